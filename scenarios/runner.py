@@ -325,6 +325,8 @@ def _complete(
     except RunError as error:
         if isinstance(error, CannotRun):
             note_app_readers(run, error)
+            run.cluster.inconclusive["cannot-run"] = str(error)
+            error.run = run.result()
         if raises or isinstance(error, CannotRun):
             raise
         result = run.result(error)

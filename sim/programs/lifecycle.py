@@ -29,6 +29,11 @@ class CannotRun(RunError):
     """A program cannot run here. This says nothing about its correctness, so it is no verdict."""
 
     is_app_read = False  # whether the checks read the ``app`` of its node
+    run: Any = None  # the `RunResult` up to here, whose verdict is unknown
+    folder = ""  # where that run is stored
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), self.args, {**vars(self), "run": None}  # a run stays in its process
 
 
 class StartupFailed(CannotRun):

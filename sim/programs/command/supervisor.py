@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections import deque
+from collections.abc import Callable
 from types import TracebackType
 from typing import NoReturn
 
@@ -47,12 +48,14 @@ class Supervisor:
     Attributes:
         has_sent: Whether the current incarnation has sent data.
         is_idle: Whether it waits for input, and has not bound a socket.
+        describe_failed_opens: Lists the files that a traced incarnation could not open.
     """
 
     def __init__(self, node: Node) -> None:
         self._node = node
         self._start_delay_us: int = node.process.start_delay_us
         self.has_sent = self.is_idle = False
+        self.describe_failed_opens: Callable[[], str] = str
         self._output: deque[str] = deque(maxlen=_LAST_LINES)
         self._panic: list[str] = []  # the first lines of the last crash report
         self._lines_since_panic = 0
@@ -181,9 +184,9 @@ class Supervisor:
             unused = "" if self.has_sent else ", without having used the network"
             self._failed_start = (
                 f"it exited with status {status} after {format_duration(uptime_us)}{unused}"
-                f"{self._last_output()}"
+                f"{self.describe_last_actions()}"
             )
-        self._last_exit = f"it exited with status {status}{self._last_output()}"
+        self._last_exit = f"it exited with status {status}{self.describe_last_actions()}"
         self._record_unready()
         keys = self._node.process
         restarts = keys.restart == "always" or (
@@ -211,7 +214,8 @@ class Supervisor:
         cause = cause_type(what + self._last_output()).with_traceback(exit_call)
         place = error_location(cause) if exit_call else ""
         error = self._node.build_run_error(kind, what, None, place)
-        error.args = (f"{error}{self._last_output()}",)
+        opens = self.describe_failed_opens() if kind is StartupFailed else ""
+        error.args = (f"{error}{self._last_output()}{opens}",)
         error.__cause__, error.output = cause, self._last_lines()
         error.add_note("If that is intended, set `restart: on-failure` or `unhandled: log`.")
         return error
@@ -220,9 +224,13 @@ class Supervisor:
         if self._last_exit:
             return self._last_exit
         unmatched = f"no line matched `ready: {self._node.process.ready_pattern}`"
-        if self._output:
-            return unmatched + self._last_output()
-        return f"{unmatched}; it printed nothing (is its output buffered, or sent to a file?)"
+        if not self._output:
+            unmatched += "; it printed nothing (is its output buffered, or sent to a file?)"
+        return unmatched + self.describe_last_actions()
+
+    def describe_last_actions(self) -> str:
+        """Return lines to append to an error: the last output, and the files that did not open."""
+        return self._last_output() + self.describe_failed_opens()
 
     def _last_lines(self) -> tuple[str, ...]:
         lines = tuple(self._output)

@@ -44,6 +44,7 @@ class Incarnation:
             self._container = Container(
                 self._executable, host.name, hosts, seed, self._on_line, preemption
             )
+        self._supervisor.describe_failed_opens = self._container.failed_opens.describe
         try:
             host.loop.call_soon(self._call_outside_host, self._start)
             await host.loop.create_future()
@@ -115,14 +116,17 @@ class Incarnation:
         except RunError as error:
             host.fail_run(error)
         except Unsupported as reason:
-            self._refuse(f"{self._executable.argv[0]} {reason}", None)
+            program, thread = self._container.describe_culprit()
+            notes = "".join(getattr(reason, "__notes__", ()))  # those of a `setup` command
+            self._refuse(f"{program} {reason}", None, thread + notes)
         except Exception as error:
             self._refuse(f"the tracer has failed, which is a bug in splitbrain: {error!r}", error)
         finally:
             running.host = host
 
-    def _refuse(self, what: str, cause: Exception | None) -> None:
-        command = self._executable.argv[0]
-        error = self._host.machine.node.build_run_error(CannotRun, what, None, command)
+    def _refuse(self, what: str, cause: Exception | None, details: str = "") -> None:
+        self._container.streams.flush_output()
+        error = self._host.machine.node.build_run_error(CannotRun, what, None, "")
+        error.args = (f"{error}{details}{self._supervisor.describe_last_actions()}",)
         error.__cause__ = cause
         self._host.fail_run(error)

@@ -39,7 +39,8 @@ def initial_storage(launch: Launch, hostname: str, hosts: Mapping[str, str]) -> 
                 _run_command(executable, hostname, hosts, index, storage)
             except Unsupported as reason:
                 command = shlex.join(launch.setup[index])
-                raise Unsupported(f"was not started: its setup `{command}` {reason}") from None
+                reason.args = (f"was not started: its setup `{command}` {reason}",)
+                raise
         if len(_cache) >= _MAX_CACHED:
             del _cache[next(iter(_cache))]
         _cache[key] = storage
@@ -62,14 +63,23 @@ def _run_command(
     container = Container(executable, hostname, hosts, seed, lambda _, line: lines.append(line))
     with closing(Mirror(storage)) as mirror, closing(container):
         container.start(mirror)
-        now_ns: int | None = 0
-        while now_ns is not None and now_ns < _MAX_NS:  # the wall clock stays before the run's
-            now_ns = container.run_until_idle(now_ns, EPOCH_NS - _MAX_NS)
-        if (status := container.exit_status) != 0:
-            what = f"exited with status {status}"
-            if status is None:
-                what = f"did not exit within {_MAX_MINUTES} simulated minutes"
+        try:
+            _run_until_exit(container)
+        except Unsupported as reason:
+            container.streams.flush_output()
             output = " / ".join(strip_ansi_colours(line).strip()[:200] for line in lines)
-            raise Unsupported(f"{what}; its last output was: {output}" if output else what)
+            error = Unsupported(f"{reason}; its last output was: {output}" if output else reason)
+            error.add_note(container.describe_culprit()[1] + container.failed_opens.describe())
+            raise error from None
         mirror.finish()
     storage.sync_all()
+
+
+def _run_until_exit(container: Container) -> None:
+    now_ns: int | None = 0
+    while now_ns is not None and now_ns < _MAX_NS:  # the wall clock stays before the run's
+        now_ns = container.run_until_idle(now_ns, EPOCH_NS - _MAX_NS)
+    if container.exit_status is None:
+        raise Unsupported(f"did not exit within {_MAX_MINUTES} simulated minutes")
+    if container.exit_status:
+        raise Unsupported(f"exited with status {container.exit_status}")

@@ -19,6 +19,7 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import check_writable, default_folder, runs_folder
 from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
+from splitbrain.sim.programs.lifecycle import CannotRun
 
 
 def run(
@@ -43,7 +44,7 @@ def run(
             in the result's ``error``.
         on: ``"grpc"`` runs each node as an operating-system process, in real time.
         out: A folder for the trace, the result and the HTML viewer. It is written even if the
-            protocol raises an exception.
+            protocol raises an exception, or a program cannot run.
         **changes: Scenario overrides, as for `load`.
 
     Returns:
@@ -67,11 +68,16 @@ def run(
         )
     if out is not None:
         check_run_folder(Path(out))
-    result = execute(scenario, seed, on=on, trace=trace, raises=False)
+    try:
+        result = execute(scenario, seed, on=on, trace=trace, raises=False)
+    except CannotRun as refusal:
+        if out is not None and refusal.run is not None:
+            save_stopped_run(refusal.run, refusal, Path(out), view=trace)
+        raise
     if raises and result.error is not None:
         error = explained_error(result)
         if out is not None:
-            save_stopped_run(result, Path(out), view=trace)
+            save_stopped_run(result, error, Path(out), view=trace)
         raise error
     if out is not None:
         save_run(result, Path(out), view=trace)
@@ -165,18 +171,21 @@ def save_run(result: RunResult, folder: Path | None, *, view: bool = True) -> di
     return write_run(result, folder or new_run_folder(result), view=view)
 
 
-def save_stopped_run(result: RunResult, folder: Path, *, view: bool) -> dict[str, Any] | None:
+def save_stopped_run(
+    result: RunResult, error: BaseException, folder: Path, *, view: bool
+) -> dict[str, Any] | None:
     """Store a run that an exception ended, and add its location to the exception as a note.
 
     Returns its ``result.json`` data, or None if it could not be stored.
     """
     from splitbrain.report.run_summary import last_lines, location_lines
 
-    assert result.error is not None
     try:
         stored = save_run(result, folder, view=view)
-    except Exception as error:  # it must not replace the user's exception
-        result.error.add_note(f"The run could not be stored in {folder}: {error!r}")
+    except Exception as failure:  # it must not replace the user's exception
+        error.add_note(f"The run could not be stored in {folder}: {failure!r}")
         return None
-    result.error.add_note("\n".join([*location_lines(stored), *last_lines(stored), ""]))
+    if isinstance(error, CannotRun):
+        error.folder = str(folder)
+    error.add_note("\n".join([*location_lines(stored), *last_lines(stored), ""]))
     return stored

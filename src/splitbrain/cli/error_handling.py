@@ -206,6 +206,8 @@ def _explain(error: BaseException, *, show: bool) -> int:
     for cause in (error, error.__cause__):
         if isinstance(cause, CannotRun):
             echo(f"splitbrain: {cause}" + (cause.place and f"\n  at {cause.place}"), err=True)
+            if cause.folder:
+                echo(f"  The run up to here and the nodes' logs are in {cause.folder}", err=True)
             return USAGE
     if isinstance(error, RunStopped):
         return _report_run_error(error, show=show)

@@ -311,10 +311,10 @@ def store_stopped(
     """Store the run that an exception ended, as `store_run` does; return None if there is none."""
     from splitbrain._api.single_run import new_run_folder, save_stopped_run
 
-    if stopped.run is None:
+    if stopped.run is None or stopped.__cause__ is None:
         return None
     folder = folder or new_run_folder(stopped.run, overridden=settings.overridden)
-    return save_stopped_run(stopped.run, folder, view=not settings.no_trace)
+    return save_stopped_run(stopped.run, stopped.__cause__, folder, view=not settings.no_trace)
 
 
 # -- several seeds ------------------------------------------------------------------------------
@@ -404,6 +404,7 @@ def run_one(scenario: Scenario, seed: int, settings: Settings) -> RunResult:
     """Run one seed with a progress display. Raises RunStopped if the run raises an exception."""
     from splitbrain._api.single_run import execute, explained_error
     from splitbrain.scenarios.checks.metrics import further_seeds
+    from splitbrain.sim.programs.lifecycle import CannotRun
 
     concrete = scenario.for_seed(seed)  # an invalid draw is an input error, not a stopped run
     if settings.on == "grpc":
@@ -418,7 +419,10 @@ def run_one(scenario: Scenario, seed: int, settings: Settings) -> RunResult:
                 has_runtimes=settings.has_runtimes,
             )  # fmt: skip
         except Exception as error:
-            raise _run_error(scenario, seed, settings) from error
+            stopped = _run_error(scenario, seed, settings)
+            if isinstance(error, CannotRun):
+                stopped.run, error.run = error.run, None
+            raise stopped from error
     if run.error is None:
         return run
     stopped = _run_error(scenario, seed, settings)

@@ -22,6 +22,7 @@ from splitbrain.sim.programs.linux.syscalls import calls, processes, table
 from splitbrain.sim.programs.linux.syscalls.descriptors import Descriptors
 from splitbrain.sim.programs.linux.syscalls.file_calls import FileCalls
 from splitbrain.sim.programs.linux.syscalls.file_status import FileStatus
+from splitbrain.sim.programs.linux.syscalls.lookups import FailedOpens, Lookups
 from splitbrain.sim.programs.linux.syscalls.signals import Signals
 from splitbrain.sim.programs.linux.syscalls.sockets import Sockets
 from splitbrain.sim.programs.linux.syscalls.streams import Streams
@@ -76,6 +77,7 @@ class Container:
         self.root = ""
         self.mounted = namespaces.hidden_entries(_paths_in(executable))
         self.exit_status: int | None = None
+        self.failed_opens = FailedOpens()
         self._cleanup = ExitStack()
         self._handlers: dict[int, Handler] = defaultdict(lambda: calls.refuse_call)
         self.descriptors = Descriptors()
@@ -140,6 +142,7 @@ class Container:
             core_calls=SystemCalls,
             file_calls=file_calls,
             file_status=FileStatus(mirror, self.executable.directory),
+            lookups=Lookups(file_calls, self.failed_opens),
             processes=processes,
             signals=self.signals,
             sockets=sockets,
@@ -245,6 +248,13 @@ class Container:
         wake_ns = self._hangs.run_until_idle(now_ns, wall_offset_ns)
         wake_ns = min(wake_ns, self._timers.next_deadline_ns())
         return None if wake_ns == inf or self.exit_status is not None else int(wake_ns)
+
+    def describe_culprit(self) -> tuple[str, str]:
+        """Return the program that was refused, and a line that says which process and thread."""
+        if (task := self._hangs.culprit) is None:
+            return self.executable.argv[0], ""
+        line = f"\n  That was thread {task.id} ({task.name}) of process {task.pid}: {task.command}"
+        return task.program, line
 
     def uname(self, process: SystemCalls, thread: Thread, out: int, *_: int) -> int:
         names = "Linux", self.hostname, "6.1.0", "#1 SMP", "x86_64", "(none)"

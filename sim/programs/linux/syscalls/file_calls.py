@@ -51,11 +51,9 @@ class FileCalls:
 
     # -- names ----------------------------------------------------------------------------
 
-    def open(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
-        return self.openat(process, thread, AT_FDCWD, *arguments)
-
     def creat(self, process: SystemCalls, thread: Thread, path: int, mode: int, *_: int) -> Result:
-        return self.open(process, thread, path, os.O_CREAT | os.O_WRONLY | os.O_TRUNC, mode)
+        flags = os.O_CREAT | os.O_WRONLY | os.O_TRUNC
+        return self.openat(process, thread, AT_FDCWD, path, flags, mode)
 
     def openat(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
         at, address, flags, mode = arguments[:4]

@@ -54,7 +54,6 @@ def _both(calls: str, treatment: Action | str) -> Row:
     return Row(calls, treatment, treatment)
 
 
-_WRITING = abi.O_WRONLY | abi.O_RDWR | abi.O_CREAT | abi.O_TRUNC | abi.O_DIRECT
 _WAITING_LOCKS = (abi.F_SETLKW, abi.F_OFD_SETLKW)
 _SOCKET_IOCTLS = (abi.FIONREAD, abi.SIOCOUTQ, *abi.INTERFACE_IOCTLS)
 
@@ -156,8 +155,8 @@ SECTIONS = {
         Row("ioctl",        KERNEL, "sockets.ioctl", When(1, values=_SOCKET_IOCTLS), setup=KERNEL),
     ),
     "Files": (
-        Row("open",                 KERNEL, "file_calls.open",      When(1, any_bits=_WRITING)),
-        Row("openat",               KERNEL, "file_calls.openat",    When(2, any_bits=_WRITING)),
+        Row("open",                 KERNEL, "lookups.open"),
+        Row("openat",               KERNEL, "lookups.openat"),
         Row("creat",                KERNEL, "file_calls.creat"),
         Row("""mkdir mkdirat mknod mknodat link linkat symlink symlinkat rename renameat renameat2
                rmdir unlink unlinkat""", KERNEL, "file_calls.change_names"),

@@ -7,14 +7,18 @@ import threading
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, suppress
 from pathlib import Path
+from typing import NamedTuple
 
+from splitbrain._runtime.text import truncate
 from splitbrain.sim.programs.children import process_cpu_s
+from splitbrain.sim.programs.linux.tracer.bindings import read_task_status
 from splitbrain.sim.programs.linux.tracer.call_names import name_of_call
 from splitbrain.sim.programs.linux.tracer.scheduler import Tracer
 from splitbrain.sim.programs.program import Misbehaviour, Unsupported
 
 INTERVAL_S = 0.02
 _BLOCKED_S = 1.0
+_MAX_COMMAND = 200
 _STOP_COST_S = 20e-6  # the tracer's CPU time for one stop, which also counts as spinning
 
 
@@ -57,6 +61,25 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=MONITOR.reset)
 
 
+class Task(NamedTuple):
+    """A thread and its process, with the ids and names that the program knows them by."""
+
+    id: int
+    name: str
+    pid: int
+    program: str
+    command: str
+
+    @classmethod
+    def of(cls, thread: int) -> Task:
+        """Describe a live thread, given its real id."""
+        status = read_task_status(thread)
+        id, pid = (int(status[field].split()[-1]) for field in ("NSpid", "NStgid"))
+        line = Path(f"/proc/{thread}/cmdline").read_bytes().decode(errors="backslashreplace")
+        command = truncate(" ".join(line.replace("\0", " ").split()), _MAX_COMMAND)
+        return cls(id, status["Name"], pid, read_task_status(int(status["Tgid"]))["Name"], command)
+
+
 class HangDetector:
     """Ends a step in which a thread spins, or waits in the real kernel.
 
@@ -67,7 +90,12 @@ class HangDetector:
         relieve: Drains the output pipes, waiting up to so many ms, and returns whether they had
             data. They are otherwise drained only while all threads wait, so that the results of
             non-blocking writes do not depend on timing.
+
+    Attributes:
+        culprit: The thread that was running when a step failed.
     """
+
+    culprit: Task | None = None
 
     def __init__(
         self,
@@ -92,6 +120,7 @@ class HangDetector:
         try:
             wake_ns = self._tracer.run_until_idle(now_ns, wall_offset_ns)
         except (Misbehaviour, Unsupported) as error:
+            self._record_culprit()
             raise self._failure or error from None
         except OSError as error:
             raise self._failure or Unsupported(f"cannot be traced ({error})") from None
@@ -112,7 +141,13 @@ class HangDetector:
                 self._check_blocked_in_kernel(thread.id)
             except (Misbehaviour, Unsupported) as failure:
                 self._failure = failure
+                self._record_culprit()
                 self._tracer.kill()
+
+    def _record_culprit(self) -> None:
+        if self.culprit is None and (thread := self._tracer.running) is not None:
+            with suppress(OSError):  # it has died
+                self.culprit = Task.of(thread.id)
 
     def _check_cpu_spin(self) -> None:
         tracer = self._tracer

@@ -153,7 +153,7 @@ def _write_artifacts(run: RunResult, at: Path, final: Path, *, view: bool) -> di
     if recorder is not None and any(colon and not is_ours(module) for module, colon, _ in named):
         nodes = {"digest": run.digest, "nodes": build_initial_states(recorder.header)}
         write_bytes_atomically(at / NODES, encode_json(nodes))
-    for name, data in {**run.more_files, **_maelstrom_files(run)}.items():
+    for name, data in {**run.more_files, **_node_logs(run), **_maelstrom_files(run)}.items():
         write_bytes_atomically(at / name, data)
     if view:
         _write_view(run, at)
@@ -173,6 +173,17 @@ def _write_artifacts(run: RunResult, at: Path, final: Path, *, view: bool) -> di
     result = explained_result(run) | ({"story": story} if story else {}) | {"artifacts": artifacts}
     write_bytes_atomically(at / RESULT, _result_file(result))
     return result
+
+
+def _node_logs(run: RunResult) -> dict[str, bytes]:
+    """Return each node's output if a program did not run. The trace lacks a refused step's."""
+    from splitbrain.sim.programs.output import Output
+
+    logs: dict[str, list[str]] = {}
+    for _, node, seen, _ in run.observations if run.cluster.inconclusive else ():
+        if isinstance(seen, Output):
+            logs.setdefault(f"node-logs/{node}.log", []).append(f"{seen.text}\n")
+    return {name: "".join(lines).encode(errors="backslashreplace") for name, lines in logs.items()}
 
 
 def _maelstrom_files(run: RunResult) -> dict[str, bytes]:

@@ -1,0 +1,82 @@
+"""What the user learns when a traced command cannot run."""
+
+import json
+import pickle
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.cli import main
+from splitbrain.sim.programs.lifecycle import CannotRun
+from splitbrain.sim.programs.linux.syscalls import container
+
+THREAD = """
+    #define _GNU_SOURCE
+    #include <pthread.h>
+    #include <sys/msg.h>
+    void *work(void *spins) {
+        pthread_setname_np(pthread_self(), "flusher");
+        while (spins) {}
+        msgget(0, 0);
+    }
+    int main(int count, char **words) {
+        pthread_t thread;
+        pthread_create(&thread, 0, work, words[1]);
+        pthread_join(thread, 0);
+    }
+"""
+
+
+def test_refusal_names_the_child_and_its_thread(traced, monkeypatch):
+    traced.compile(THREAD, "queue")
+    with pytest.raises(CannotRun, match=r"^queue uses system call 68") as raised:
+        traced.shell("printf 'phase two'; /project/queue; sleep 9")
+    assert "thread 4 (flusher) of process 3: /project/queue\n" in str(raised.value)
+    assert str(raised.value).endswith("phase two")
+    assert str(pickle.loads(pickle.dumps(raised.value))) == str(raised.value)
+    monkeypatch.setattr(container, "SPIN_S", 0.2)
+    with pytest.raises(CannotRun, match=r"thread 4 \(flusher\) of process 3: /project/queue spin"):
+        traced.shell("/project/queue spin; sleep 9")
+
+
+OPENS = "cat a/found /etc/server.conf 2>&-; echo >found; echo starting"
+
+
+def _failed_opens(text):
+    return [line.strip() for line in text.partition("failed to open")[2].splitlines()[1:]]
+
+
+@pytest.mark.parametrize(
+    ("script", "keys"),
+    [
+        (f"{OPENS}; exit 1", {"ready": "serving"}),
+        (f"{OPENS}; kill -STOP $$", {}),
+        ("sleep 9", {"setup": f"sh -c '{OPENS}; exit 1'"}),
+    ],
+)
+def test_error_lists_the_files_that_were_never_found(traced, script, keys):
+    with pytest.raises(CannotRun, match="starting") as raised:
+        traced.shell(script, keys)
+    assert _failed_opens(str(raised.value)) == ["/etc/server.conf: No such file or directory"]
+
+
+def test_server_that_is_never_ready_lists_them_too(traced):
+    run = traced.shell(f"{OPENS}; sleep 99", {"ready": "serving"})
+    assert _failed_opens(run.verdict.why)[0].startswith("/etc/server.conf: No such file")
+
+
+def test_refused_run_is_stored_with_its_logs_and_without_a_verdict(traced, tmp_path, capsys):
+    traced.write({"main.sh": "echo one; sleep 1; echo two; kill -STOP $$"})
+    scenario = traced.scenario("sh main.sh")
+    traced.write({"a.yaml": json.dumps(scenario)})
+    with pytest.raises(CannotRun):
+        sb.run(scenario, out=tmp_path / "api")
+    with pytest.raises(SystemExit) as exited:
+        main(["run", str(traced.folder / "a.yaml"), "--out", str(tmp_path / "cli")])
+    assert exited.value.code == 2
+    assert str(tmp_path / "cli") in capsys.readouterr().err
+    for folder in (tmp_path / "api", tmp_path / "cli"):
+        assert (folder / "node-logs/n1.log").read_text() == "one\ntwo\n"
+        result = json.loads((folder / "result.json").read_text())
+        assert result["verdict"] == "unknown"
+        assert "SIGSTOP" in result["why"]
