@@ -24,7 +24,12 @@ from splitbrain.scenarios.model import Scenario, failure_domains
 from splitbrain.scenarios.process.nondeterminism import NondeterminismMonitor
 from splitbrain.scenarios.runs.result import Observation, RunResult, header
 from splitbrain.scenarios.simpy_processes import attach_simpy_processes
-from splitbrain.scenarios.startup import await_startup, report_unmatched_roles, report_unready_nodes
+from splitbrain.scenarios.startup import (
+    await_startup,
+    report_unmatched_roles,
+    report_unready_nodes,
+    start_admin_commands,
+)
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.schedule import schedule as add_clients
 from splitbrain.scenarios.traffic.schedule import schedule_on_nodes
@@ -209,6 +214,7 @@ def begin(
         subjects=scenario.nodes,
         restarted=scenario.restarted,
     )
+    start_admin_commands(cluster)
     attached = attach(cluster, scenario)
     if scenario.sometimes:
         attached[KEY] = monitor_coverage_conditions(cluster, scenario)

@@ -9,6 +9,7 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.roles import LoggedRoles
 from splitbrain.sim.faults.plan import Plan
+from splitbrain.sim.programs.command.keys import CommandKeys
 from splitbrain.sim.programs.lifecycle import AsyncioNode, ProgramNode
 from splitbrain.sim.units import format_duration
 
@@ -37,6 +38,15 @@ def await_startup(cluster: Cluster, scenario: Scenario, plan: Plan) -> None:
     ]
 
 
+def start_admin_commands(cluster: Cluster) -> None:
+    """Schedule the commands of ``bootstrap`` and ``run_at``. Call this after `await_startup`."""
+    if any(isinstance(node.process, CommandKeys) for node in cluster.nodes.values()):
+        # The browser can import this module, but not the host.
+        from splitbrain.scenarios.process.admin_schedule import schedule_admin_commands
+
+        schedule_admin_commands(cluster)
+
+
 def _allowance_us(scenario: Scenario, plan: Plan) -> int:
     """Return the time that a Maelstrom scenario leaves for setup, before anything else is due."""
     traffic = scenario.traffic
@@ -53,6 +63,8 @@ def _allowance_us(scenario: Scenario, plan: Plan) -> int:
 def report_unready_nodes(run: RunResult) -> None:
     """Make a run inconclusive if start-up failed, and warn of a server that did not come back."""
     cluster, startup = run.cluster, run.cluster.startup
+    if startup.awaited and startup.awaited[0] not in run.scenario.nodes:
+        return  # a `bootstrap` reports its own failure
     if startup.awaited:
         first, *others = startup.awaited
         why = f"{first} was not ready after {format_duration(run.end_us)}"

@@ -20,6 +20,7 @@ from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import SearchDeferred
 from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.programs.lifecycle import ADMIN_FAILED
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import CheckSpec, Scenario
@@ -66,13 +67,21 @@ def check_under_contract(
     return evaluate() if contract is None else evaluate_under(contract, run, check, evaluate)
 
 
+def _why_untested(run: RunResult) -> tuple[Obligation, str] | None:
+    if not run.cluster.startup.is_complete:  # nothing was tested, and no deadline has begun
+        return _STARTUP, "start-up did not finish"
+    if ADMIN_FAILED in run.cluster.inconclusive:  # a violation may be a consequence of that
+        return Obligation(ADMIN_FAILED, "runs"), "an administrative command failed"
+    return None
+
+
 def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
     """Evaluate the scenario's checks in order and return (name, result) pairs."""
     results: list[tuple[str, Result]] = []
     for spec in run.scenario.checks:
         check = CHECKS[spec.id]
-        if not run.cluster.startup.is_complete:  # nothing was tested, and no deadline has begun
-            undecided = Evidence().undecided(_STARTUP, "start-up did not finish")
+        if untested := _why_untested(run):
+            undecided = Evidence().undecided(*untested)
             results.append((display_name(spec.id, spec.parameters), undecided))
             continue
         with run.cluster.wrap_timeout_and_exit_errors():

@@ -19,7 +19,7 @@ from splitbrain.sim.programs.program_files import file_sha256
 EXECUTABLES = "executables"
 """The key under which a trace header, a run's result and a campaign describe the executables."""
 
-_KEYS = ("command", "directory", "env", "runtime", "files", "setup")
+_KEYS = ("command", "directory", "env", "runtime", "files", "setup", "bootstrap", "run_at")
 
 
 def has_traced_commands(raw: Raw) -> bool:
@@ -97,7 +97,7 @@ def _traced_launches(raw: Raw) -> Iterator[Launch]:
 
     The ``files`` of these launches are the templates that they read.
     """
-    for keys in _parameter_sets(raw):
+    for keys in _with_admin_commands(_parameter_sets(raw)):
         words, directory = _words(keys.get("command")), str(keys["directory"])
         if not words or (
             keys.get("runtime") != "ptrace" and is_python_program(words[0], directory)
@@ -109,6 +109,14 @@ def _traced_launches(raw: Raw) -> Iterator[Launch]:
         for command in (words, *map(_words, setup if isinstance(setup, list | tuple) else [setup])):
             for name in _executable_names(command[0], directory) if command else ():
                 yield Launch((name, *command[1:]), directory, env, (), templates)
+
+
+def _with_admin_commands(sets: Iterator[dict[str, Any]]) -> Iterator[dict[str, Any]]:
+    for keys in sets:
+        yield keys
+        timed = keys["run_at"] if isinstance(keys["run_at"], Mapping) else {}
+        for command in (keys["bootstrap"], *(timed[at] for at in sorted(timed, key=str))):
+            yield {**keys, "command": command, "files": None, "setup": None}
 
 
 def _words(command: object) -> Sequence[str]:

@@ -6,11 +6,14 @@ import json
 import os
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
+from operator import itemgetter
 from types import SimpleNamespace
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import TYPE_CHECKING, Any, Literal, NoReturn, cast
 
 from splitbrain.protocols.api import process
 from splitbrain.scenarios.process.asyncio_program import Program
+from splitbrain.sim.cluster.node import Node
+from splitbrain.sim.programs.command.admin import AdminSupervisor
 from splitbrain.sim.programs.command.keys import (
     CommandKeys,
     Launch,
@@ -20,17 +23,20 @@ from splitbrain.sim.programs.command.keys import (
 )
 from splitbrain.sim.programs.command.patterns import check_patterns
 from splitbrain.sim.programs.command.python_entry import Entry, find_entry
-from splitbrain.sim.programs.command.supervisor import READY_TIMEOUT_US
+from splitbrain.sim.programs.command.supervisor import READY_TIMEOUT_US, Supervisor
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.machine import Machine
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.python.handle import NodeHandle
 from splitbrain.sim.programs.python.scripts.interpreter import Interpreter, interpreter_of
 from splitbrain.sim.programs.starting import StartupErrors
+from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import FieldError
 
 if TYPE_CHECKING:
     from splitbrain.sim.programs.linux.tracer.executable import Executable
+
+CommandLine = str | tuple[str | int | float, ...]
 
 
 def _program_words(words: tuple[str, ...], directory: str) -> list[str]:
@@ -87,6 +93,18 @@ class Command(CommandKeys, Program):
         """Reject a command that is malformed, missing or not trusted."""
         super().check_parameters()
         check_patterns(self)
+        self._check_command()
+        if self.command_bootstrap and not self._startup_timeout_us():
+            hint = "`bootstrap` runs when the servers are ready, so give these nodes `ready` too"
+            raise FieldError(None, "a pattern", path=("ready",), hint=hint)
+        for at_us, command in self._admin_commands():
+            try:
+                self._admin_process(self.me, at_us, command)._check_command()
+            except FieldError as error:
+                key = "run_at" if at_us is not None else "bootstrap"
+                raise FieldError(command, error.allowed, path=(key,), hint=error.hint) from None
+
+    def _check_command(self) -> None:
         # The other nodes do not exist yet, so stand-ins give their ports and addresses.
         stand_in = SimpleNamespace(port=1)
 
@@ -105,6 +123,35 @@ class Command(CommandKeys, Program):
             check_trust(self, launch, program)
         if launch.is_traced:
             self._find_executable(launch)
+
+    def _admin_commands(self) -> list[tuple[int | None, CommandLine]]:
+        """Return the commands of ``run_at`` with their times, after ``bootstrap`` with None."""
+        try:
+            timed = [(parse_duration(at), line) for at, line in self.command_run_at.items()]
+        except FieldError as error:
+            raise error.with_path_prefix("run_at") from None
+        first = [(None, self.command_bootstrap)] if self.command_bootstrap else []
+        return [*first, *sorted(timed, key=itemgetter(0))]
+
+    def _admin_process(self, name: str, at_us: int | None, command: CommandLine) -> AdminCommand:
+        """Create the process of the node ``name``, which runs one of `_admin_commands`."""
+        inherited = ("members", "_kinds", "directory", "env", "port", "localhost", "log")
+        text = command if isinstance(command, str) else " ".join(map(str, command))
+        return cast(Any, AdminCommand)(  # type: ignore[no-any-return]
+            me=name,
+            owner=self.me,
+            label=f"the {'bootstrap' if at_us is None else 'run_at'} command `{text}`",
+            command=command,
+            command_runtime="ptrace" if self.command_runtime == "ptrace" else "auto",
+            **{key: getattr(self, key) for key in inherited},
+        )
+
+    def _create_supervisor(self, node: Node) -> Supervisor:
+        return Supervisor(node)
+
+    def _placeholder_node(self) -> str:
+        """Return the node that ``{name}`` and the other placeholders describe."""
+        return self.me
 
     def _name_program(self, launch: Launch) -> str:
         """Name what a node runs. Trust covers it, because a placeholder may select it."""
@@ -139,7 +186,8 @@ class Command(CommandKeys, Program):
     def _attach_new_host(self, machine: Machine) -> Host:
         host, nodes = super()._attach_new_host(machine), machine.node.cluster.nodes
         try:
-            launch = launch_of(self, lambda node: nodes[node].process, machine.world.ip_of, self.me)
+            me = self._placeholder_node()
+            launch = launch_of(self, lambda node: nodes[node].process, machine.world.ip_of, me)
             if launch.is_traced:
                 from splitbrain.sim.programs.linux.incarnation import Incarnation
 
@@ -191,3 +239,18 @@ class Command(CommandKeys, Program):
         if type(self).probe is not Program.probe:
             errors = self._host.machine.get_or_create_component(_new_probe_errors)
             errors.call(lambda: self.probe(app), self._host.number, None)
+
+
+@process
+class AdminCommand(Command):
+    """Runs a command of the parameter ``bootstrap`` or ``run_at`` of the node ``owner``."""
+
+    owner: str = ""
+    label: str = ""
+    unhandled: Literal["fail", "log"] = "log"
+
+    def _create_supervisor(self, node: Node) -> Supervisor:
+        return AdminSupervisor(node)
+
+    def _placeholder_node(self) -> str:
+        return self.owner

@@ -16,6 +16,7 @@ from splitbrain.sim.programs.program_files import python_command_digest
 from splitbrain.sim.validation import FieldError
 
 Raw = Mapping[str, Any]
+ADMIN_KEYS = ("bootstrap", "run_at", "command_bootstrap", "command_run_at")
 
 
 def _kinds(raw: Raw) -> tuple[list[Kind], list[Kind]]:
@@ -109,7 +110,7 @@ def command_digests(raw: Raw) -> Iterator[str]:
             **(parameters.get(kind.name) or {}),
         }
         directories = [own["directory"], *values_under(overrides, ("directory",))]
-        texts = values_under([own, overrides], ("command", "env"))
+        texts = values_under([own, overrides], ("command", "env", *ADMIN_KEYS))
         yield python_command_digest(" ".join(texts), directories)
 
 

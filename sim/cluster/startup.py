@@ -20,6 +20,7 @@ class Startup:
         offset_us: What to add to a time in the scenario to get the time in the run.
         awaited: The nodes that have never been ready.
         held: The nodes that boot only when start-up is complete.
+        has_bootstrap: Whether a command forms the cluster once the servers are ready.
         unready: For each server that is starting or has exited, the time since which it has not
             been ready, and a function that describes what it has done instead.
     """
@@ -31,6 +32,8 @@ class Startup:
         self.awaited: list[NodeId] = []
         self.held: list[NodeId] = []
         self.unready: dict[NodeId, tuple[int, Callable[[], str]]] = {}
+        self.has_bootstrap = False
+        self._bootstraps: list[tuple[NodeId, Callable[[], None], int]] = []
         self._callbacks: list[Callable[[int], None]] = []
 
     def wait_for(self, nodes: list[NodeId], timeout_us: int, allowance_us: int = 0) -> None:
@@ -44,6 +47,15 @@ class Startup:
         """
         self.awaited, self.is_complete = nodes, False
         self._timeout_us, self._allowance_us = timeout_us, allowance_us
+
+    def add_bootstrap(self, node: NodeId, start: Callable[[], None], timeout_us: int) -> None:
+        """Call ``start`` once all earlier nodes are ready, and then wait for ``node`` too."""
+        self.has_bootstrap = True
+        self._bootstraps.append((node, start, timeout_us))
+
+    def give_up(self) -> None:
+        """End the run if it still waits for a node."""
+        self._timeout_us = self._cluster.now
 
     def when_complete(self, callback: Callable[[int], None], *, first: bool = False) -> None:
         """Call ``callback(offset_us)`` when start-up is complete, which may be now.
@@ -61,8 +73,13 @@ class Startup:
         if node not in self.awaited:
             return False
         self.awaited.remove(node)
+        now = self._cluster.now
+        if not self.awaited and self._bootstraps:
+            bootstrap, start, timeout_us = self._bootstraps.pop(0)
+            self.awaited.append(bootstrap)
+            self._timeout_us = max(self._timeout_us, now + timeout_us)
+            self._cluster.engine.call_at(now, lambda _: start(), None)
         if not self.awaited:
-            now = self._cluster.now
             self.offset_us = -(-max(0, now - self._allowance_us) // _GRAIN_US) * _GRAIN_US
             self._cluster.engine.call_at(max(now, self.offset_us), self._complete, None)
         return not self.awaited
@@ -78,4 +95,5 @@ class Startup:
         """Return when a run of this duration ends. During start-up, this is a lower bound."""
         if not self.awaited:
             return max(self._cluster.now, self.offset_us + duration_us)
-        return min(self._timeout_us, self._cluster.now + max(MS, duration_us - self._allowance_us))
+        now = self._cluster.now
+        return min(max(now, self._timeout_us), now + max(MS, duration_us - self._allowance_us))

@@ -24,6 +24,9 @@ G = TypeVar("G", bound=Guest)
 NOT_REPLAYABLE = "not_replayable"
 """The key of the trace header that gives the reason why the seed does not determine the run."""
 
+ADMIN_FAILED = "admin-failed"
+"""The rule that a run leaves undecided if a command of ``bootstrap`` or ``run_at`` fails."""
+
 
 class CannotRun(RunError):
     """A program cannot run here. This says nothing about its correctness, so it is no verdict."""

@@ -77,6 +77,8 @@ class CommandKeys:
     command_runtime: Literal["auto", "python", "ptrace"] = "auto"
     command_files: Map[str, str | Map[str, str]] = Map()
     command_setup: str | tuple[str | tuple[str | int | float, ...], ...] = ()
+    command_bootstrap: str | tuple[str | int | float, ...] = ()
+    command_run_at: Map[str, str | tuple[str | int | float, ...]] = Map()
     ready_pattern: str | None = None
     role_patterns: Map[str, str] = Map()
     _has_logged_role = False
@@ -84,6 +86,8 @@ class CommandKeys:
         "runtime": "command_runtime",
         "files": "command_files",
         "setup": "command_setup",
+        "bootstrap": "command_bootstrap",
+        "run_at": "command_run_at",
         "ready": "ready_pattern",
         "roles": "role_patterns",
     }

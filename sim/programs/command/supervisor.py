@@ -252,6 +252,6 @@ class Supervisor:
 
 
 def _new_supervisor(machine: Machine) -> Supervisor:
-    supervisor = Supervisor(machine.node)
+    supervisor: Supervisor = machine.node.process._create_supervisor(machine.node)
     machine.on_crash.append(lambda power_loss: supervisor.record_kill())
     return supervisor

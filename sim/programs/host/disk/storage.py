@@ -45,6 +45,13 @@ class Storage:
         self.volume = Volume()
         machine.on_crash.append(self._crash)
         machine.on_twin.append(self._copy_files_to_twin)
+        if (startup := machine.node.cluster.startup).has_bootstrap and not startup.is_complete:
+            startup.when_complete(self._write_back, first=True)
+
+    def _write_back(self, _: int) -> None:
+        """Make what `bootstrap` has created durable."""
+        self._mark_changes_complete()
+        self.volume.write_back()
 
     def _copy_files_to_twin(self, twin: Machine) -> None:
         """Give a twin the files that a kill would leave at this moment."""

@@ -117,6 +117,10 @@ class Volume:
                 for inode in (change.inode, *change.others):
                     self._sync(inode, change.upto)
 
+    def write_back(self) -> None:
+        """Make the complete changes durable, as the kernel does in time without being asked."""
+        self._sync(None, self.changes)
+
     def _sync(self, inode: Inode | None, upto: float) -> None:
         if inode is None:
             while self._unsynced and self._unsynced[0].number <= upto:

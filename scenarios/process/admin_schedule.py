@@ -1,0 +1,41 @@
+"""Starts the commands of the parameters ``bootstrap`` and ``run_at``.
+
+Each runs on a node that joins the cluster when the command is due. Like a client of `traffic`,
+that node is not one of the scenario's, so no fault can crash it and no invariant sees it.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from itertools import count
+
+from splitbrain.scenarios.process.command_program import AdminCommand, Command
+from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.programs.command.supervisor import READY_TIMEOUT_US
+from splitbrain.sim.units import format_duration
+
+
+def schedule_admin_commands(cluster: Cluster) -> None:
+    """Schedule the commands. One that several nodes of a kind have runs only for the first."""
+    taken = {*cluster.nodes}
+    names = (name for number in count(1) if (name := f"admin{number}") not in taken)
+    seen = set()
+    for node in cluster.nodes.values():
+        owner = node.process
+        for at_us, command in owner._admin_commands() if isinstance(owner, Command) else ():
+            if (key := (owner.members[0], at_us, command)) in seen:
+                continue
+            seen.add(key)
+            process = owner._admin_process(next(names), at_us, command)
+            if at_us is None:
+                join = partial(cluster.join, process.me, process)
+                cluster.startup.add_bootstrap(process.me, join, READY_TIMEOUT_US)
+            else:
+                cluster.startup.when_complete(partial(_schedule, cluster, process, at_us))
+
+
+def _schedule(cluster: Cluster, process: AdminCommand, at_us: int, offset_us: int) -> None:
+    rule, due_us = f"{process.me}-unfinished", offset_us + at_us
+    why = f"{process.label} was due at {format_duration(due_us)}; raise `duration`"
+    cluster.inconclusive[rule] = why
+    cluster.engine.call_at(due_us, partial(cluster.join, process.me), process)
