@@ -182,7 +182,9 @@ def _precompiled_archives(
             source = name.replace("__pycache__/", "").replace(".cpython-314.pyc", ".py")
             del packages[source]
             packages[f"{source}c"] = data
-    return _zip({**standard, **own}), _zip(dict(sorted(packages.items())))
+    # Bytecode repeats the names and docstrings of its source, which gzip finds only if it is near.
+    order = sorted(packages, key=lambda name: name.replace("__pycache__/", ""))
+    return _zip({**standard, **own}), _zip({name: packages[name] for name in order})
 
 
 def _compile(python: Mapping[str, bytes], library: bytes, script: bytes) -> bytes | None:
