@@ -18,13 +18,13 @@ from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.running import os_error
 
 FIRST_FD = 1 << 30
-"""No real descriptor is this high, so a call that is not simulated fails with EBADF."""
+"""The lowest simulated descriptor. No real one is this high, so unpatched calls get EBADF."""
 MAX_FILE_BYTES = 256 << 20
 _SYNC_FLAGS = getattr(os, "O_SYNC", 0) | getattr(os, "O_DSYNC", 0)
 _LOCK_EX, _LOCK_NB, _LOCK_UN = 2, 4, 8  # Windows has no fcntl module
 
 Trail = tuple[tuple[str, Directory], ...]
-"""The directories from the root to some directory, with their names."""
+"""The (name, directory) pairs from the root to some directory, which is ``trail[-1][1]``."""
 
 
 @dataclass(slots=True, eq=False)
@@ -33,9 +33,9 @@ class OpenFile:
 
     inode: Inode
     flags: int
-    trail: Trail  # of a directory
+    trail: Trail  # empty unless the file is a directory
     offset: int = 0
-    lock: int = 0
+    lock: int = 0  # the operation with which flock() locked it, or 0
 
 
 class Descriptors:
@@ -71,7 +71,7 @@ class Descriptors:
                 is_traceable=False,
             )
         file.mtime_ns = self.host.clock.wall_us() * 1000
-        if data or (data is None and offset != len(file.data)):
+        if data or (data is None and offset != len(file.data)):  # otherwise, nothing changes
             self.storage.apply_change(self.host, Write(file, offset, data))
 
     def close(self, fd: int) -> None:
@@ -87,7 +87,7 @@ class Descriptors:
 
     def lseek(self, fd: int, position: int, whence: int) -> int:
         file = self.get(fd)
-        origins = (0, file.offset, file.inode.size())
+        origins = (0, file.offset, file.inode.size())  # for SEEK_SET, SEEK_CUR and SEEK_END
         if whence not in range(3) or origins[whence] + position < 0:
             raise os_error(errno.EINVAL)
         file.offset = origins[whence] + position
@@ -105,6 +105,7 @@ class Descriptors:
         if isinstance(inode, File):
             self.host.machine.record_read(inode.label, self.host.cluster.now)
             return bytes(inode.data[offset : offset + size])
+        # What remains is a device, such as /dev/urandom, /dev/zero or /dev/null.
         if inode.real.endswith("random"):
             return os.urandom(size)  # seeded by the host
         return bytes(size if inode.real.endswith("zero") else 0)
@@ -130,7 +131,8 @@ class Descriptors:
             start = len(inode.data) if file.flags & os.O_APPEND else offset
             self.write_or_truncate(inode, start, data)
             if file.flags & _SYNC_FLAGS:
-                # It must not block: a buffered file holds a real lock, which threads cannot await.
+                # Sync without the delay of an fsync. A buffered file holds a real lock during this
+                # call, so if we suspended this thread, another one could block on that for ever.
                 written = (start, start + len(data))
                 self.storage.apply_change(self.host, Sync(inode, ranges=(written,)))
         elif inode.real.startswith("/dev/std"):
@@ -169,6 +171,7 @@ class Descriptors:
         file.lock = 0
         if operation & _LOCK_UN:
             return
+        # Two locks on one file conflict if either is exclusive.
         for other in self._open.values():
             if other.inode is file.inode and other.lock and (other.lock | operation) & _LOCK_EX:
                 if operation & _LOCK_NB:

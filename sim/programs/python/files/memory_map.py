@@ -1,4 +1,7 @@
-"""``mmap`` of a simulated file. It refuses the buffer protocol, which would hide its writes."""
+"""``mmap`` of a simulated file.
+
+The buffer protocol is refused, because the disk would not see the writes through a ``memoryview``.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +25,10 @@ _MMAP_NAMES = dir(mmap.mmap)
 
 
 def _buffer_base() -> Any:
-    """Return a class whose buffer protocol calls ``__buffer__``, as any does from Python 3.12."""
+    """Return a base class whose buffer protocol calls the method ``__buffer__``.
+
+    From Python 3.12, every class does so. For Python 3.11, build one through the C API.
+    """
     if sys.version_info >= (3, 12) or find_spec("_ctypes") is None:
         return object
     import ctypes as c
@@ -33,9 +39,10 @@ def _buffer_base() -> Any:
         return -1
 
     callback = c.PYFUNCTYPE(c.c_int, c.py_object, c.c_void_p, c.c_int)(get_buffer)
-    # The C structures PyType_Slot (Py_bf_getbuffer is 1) and PyType_Spec (Py_TPFLAGS_BASETYPE).
     name = c.create_string_buffer(b"splitbrain.Buffer")
+    # Two PyType_Slot structures: the callback as Py_bf_getbuffer, which is 1, and an end marker.
     slots = c.create_string_buffer(pack("iPiP", 1, c.cast(callback, c.c_void_p).value, 0, 0))
+    # A PyType_Spec: name, basic size, item size, flags (Py_TPFLAGS_BASETYPE) and slots.
     spec = pack("PiiIP", c.addressof(name), 0, 0, 1 << 10, c.addressof(slots))
     base = c.PYFUNCTYPE(c.py_object, c.c_char_p)(("PyType_FromSpec", c.pythonapi))(spec)
     base._kept_alive = callback, name
@@ -65,11 +72,14 @@ class MemoryMap(_Buffer):  # type: ignore[misc,valid-type]
             host.raise_not_simulated("a copy-on-write mmap", "read the file into a bytearray")
         if not isinstance(file.inode, File) or (self._writable and not file.flags & os.O_RDWR):
             raise os_error(errno.EACCES)
-        self._file, self._offset, self._position = file.inode, offset, 0
+        self._file = file.inode
+        self._offset = offset  # where the mapping starts in the file
+        self._position = 0  # of read() and write(), within the mapping
         self._length = length or self.size() - offset
         if not 0 < self._length <= self.size() - offset:
             raise ValueError("cannot mmap an empty file, or beyond the end of a file")
-        self._fd, self.closed = self._files.dup(fileno), False
+        self._fd = self._files.dup(fileno)
+        self.closed = False
         host.machine.record_read(file.inode.label, host.cluster.now)
 
     def __buffer__(self, flags: int) -> NoReturn:
@@ -89,6 +99,7 @@ class MemoryMap(_Buffer):  # type: ignore[misc,valid-type]
         return self._length
 
     def _to_file_offsets(self, index: Any) -> Any:
+        """Convert an index into the mapping to an offset in the file, or a slice to a range."""
         return range(self._offset, self._offset + len(self))[index]
 
     def __getitem__(self, index: Any) -> Any:
@@ -152,12 +163,14 @@ class MemoryMap(_Buffer):  # type: ignore[misc,valid-type]
 
     def write(self, data: bytes) -> int:
         start = self._position
-        self[start : self.seek(len(data), os.SEEK_CUR)] = data
+        end = self.seek(len(data), os.SEEK_CUR)
+        self[start:end] = data
         return len(data)
 
     def find(self, part: bytes, start: int | None = None, end: int | None = None) -> int:
         at = self._to_file_offsets(slice(self._position if start is None else start, end))
-        return max(-1, self._file.data.find(part, at.start, at.stop) - self._offset)
+        found = self._file.data.find(part, at.start, at.stop)
+        return -1 if found < 0 else found - self._offset
 
     def close(self, *exception: object) -> None:
         if not self.closed:

@@ -23,7 +23,10 @@ _CREATION_FLAGS = {
 
 
 def is_owning_host_running(owner: Host) -> bool:
-    """Return whether an open file's owner is running. Finalizers of dead hosts change nothing."""
+    """Return whether the host that opened a file is alive and running, so that a write counts.
+
+    Other writes are dropped, such as the flush of a file object that is finalized after a crash.
+    """
     host = running.host
     if host is not None and host is not owner and host.alive and owner.alive:
         host.report_unmodelled_option("a write to a file that another node opened")
@@ -113,7 +116,8 @@ def open_file(
         fd = os.open(file, flags, 0o666) if opener is None else opener(file, flags)
     files = host.get_or_create_component(Descriptors)
     inode = files.get(fd).inode
-    raw = RawFile(files, fd, file, f"{kind}b{'+' * update}".replace("wb+", "rb+"), closefd)
+    raw_mode = f"{kind}b+" if update else f"{kind}b"
+    raw = RawFile(files, fd, file, raw_mode.replace("wb+", "rb+"), closefd)  # as FileIO reports it
     if isinstance(inode, Directory):
         raw.close()
         raise IsADirectoryError(errno.EISDIR, os.strerror(errno.EISDIR), file)

@@ -35,7 +35,7 @@ _TWO_PATHS = ("rename", "replace", "link", "symlink")
 
 def patches() -> Iterator[Patch]:
     """List the patches of the standard library."""
-    for name in vars(FileSystem):
+    for name in vars(FileSystem):  # each public method replaces the function of `os` with its name
         if not name.startswith("_"):
             when = None if name == "umask" else _is_path_or_simulated_fd
             yield Patch(os, name, _wrap_syscall(FileSystem, name), when)
@@ -58,18 +58,22 @@ def patches() -> Iterator[Patch]:
 
 def _patches_outside_os_module() -> Iterator[Patch]:
     """Patch the places where the standard library does not go through module ``os``."""
+    # This class has captured the real os.unlink in a default argument.
     closer = vars(tempfile)["_TemporaryFileCloser"]
     method = "cleanup" if hasattr(closer, "cleanup") else "close"
     cleanup = getattr(closer, method)
     yield Patch(closer, method, lambda host, file: cleanup(file, unlink=os.unlink))
-    # Its result is cached, so its test file would show only in a process's first run.
+    # This function writes a test file, and its result is cached. On the node's disk, that file
+    # would appear only in the first run of a process.
     yield make_passthrough_patch(tempfile, "_get_default_tempdir")
+    # On macOS, shutil copies with a system call of its own.
     yield Patch(shutil, "_fastcopy_fcopyfile", lambda host, a, b, flags: shutil.copyfileobj(a, b))
+    # In Python 3.13, glob keeps the real os.scandir and os.lstat as static methods.
     globber = getattr(glob, "_StringGlobber", None)
     for name, simulated in (("scandir", _scandir), ("lstat", _wrap_syscall(FileSystem, "lstat"))):
-        if getattr(getattr(globber, name, None), "__module__", None) == os.name:  # Python 3.13
+        if getattr(getattr(globber, name, None), "__module__", None) == os.name:
             yield _StaticPatch(globber, name, simulated)
-    if os.name == "nt":
+    if os.name == "nt":  # these tests are written in C there; use the versions that call os.stat
         for name in ("exists", "lexists", "isdir", "isfile", "islink"):
             portable = getattr(import_module("genericpath"), name, None)
             if portable not in (None, getattr(os.path, name)):
@@ -82,6 +86,10 @@ class _StaticPatch(Patch):
 
 
 def _wrap_syscall(table: Any, name: str) -> Callable[..., Any]:
+    """Return a function that calls a method of the host's `FileSystem` or `Descriptors`.
+
+    ``table`` is one of these two classes. As in module ``os``, errors get the call's file names.
+    """
     method = getattr(table, name)
 
     def call_simulated_syscall(host: Host, *args: Any, **kwargs: Any) -> Any:

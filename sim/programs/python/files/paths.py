@@ -29,7 +29,14 @@ DirFd = int | None
 
 
 class Location(NamedTuple):
-    """A resolved path. ``name`` is empty if it ends in ``.`` or ``..``, or is the root."""
+    """A resolved path.
+
+    Attributes:
+        parents: The trail to the directory that contains ``name``. If ``name`` is empty and
+            ``inode`` is a directory, the trail ends with ``inode`` itself.
+        name: The last component. It is empty for the root, ``.``, ``..`` and a descriptor.
+        inode: What is at the path, or None if nothing is.
+    """
 
     parents: Trail
     name: str
@@ -48,7 +55,7 @@ class Location(NamedTuple):
         return Entry(self.parents[-1][1], self.name, inode)
 
     def directory_chain(self) -> Trail:
-        """Return the trail into the directory that is here."""
+        """Return the trail that ends with this location, which must be a directory."""
         inode = self.require_inode()
         if not isinstance(inode, Directory):
             raise os_error(errno.ENOTDIR)
@@ -91,18 +98,22 @@ class FileSystem:
         return found
 
     def _walk_path_components(self, start: Trail, text: str, follow: bool) -> Location:
-        here, names, links = Location(start, "", start[-1][1]), _reversed_path_components(text), 0
+        """Resolve a path from ``start``. Follow a symlink at its end only if ``follow`` is true."""
+        here = Location(start, "", start[-1][1])
+        names = _reversed_path_components(text)  # a stack, with the next component on top
+        links = 0
         while names:
             trail, name = here.directory_chain(), names.pop()
             if len(os.fsencode(name)) > _MAX_NAME_BYTES:
                 raise os_error(errno.ENAMETOOLONG)
             if name == "..":
-                trail = trail[:-1] or trail
+                trail = trail[:-1] or trail  # the root is its own parent
             elif name != ".":
                 inode = trail[-1][1].get(name)
                 if not (isinstance(inode, Symlink) and (names or follow)):
                     here = Location(trail, name, inode)
                     continue
+                # Continue with the components of the symlink's target.
                 if (links := links + 1) > _MAX_SYMLINKS:
                     raise os_error(errno.ELOOP)
                 names += _reversed_path_components(inode.target)
@@ -125,6 +136,7 @@ class FileSystem:
         return kind(next(self._volume.inode_numbers), mode & ~self._umask, now_ns)
 
     def _change_directory_entries(self, verb: str, *changes: tuple[Location, Inode | None]) -> None:
+        """Put each inode at its location, as one change to the disk. None removes the entry."""
         entries = tuple(at.make_directory_entry(inode) for at, inode in changes)
         labels = [self._format_path_for_trace(at) for at, _ in changes]
         for entry, label in zip(entries, labels, strict=True):
@@ -146,7 +158,8 @@ class FileSystem:
         at = self._resolve_path(
             os.fspath(path), dir_fd, follow=not (exclusive or flags & _O_NOFOLLOW)
         )
-        if not flags & (os.O_WRONLY | os.O_RDWR | os.O_TRUNC):  # even if it is missing
+        if not flags & (os.O_WRONLY | os.O_RDWR | os.O_TRUNC):
+            # Record the read even if the file is missing, because a crash may have lost it.
             host = self._host
             host.machine.record_read(self._format_path_for_trace(at), host.cluster.now)
         if at.inode is None and flags & os.O_CREAT:
@@ -162,9 +175,10 @@ class FileSystem:
         if isinstance(inode, File):
             if inode.data and flags & os.O_TRUNC:
                 self.descriptors.write_or_truncate(inode, 0, None)
-        elif trail:
+        elif trail:  # a directory
             if flags & (os.O_WRONLY | os.O_RDWR | os.O_CREAT):
-                # With O_TMPFILE, EISDIR would make tempfile avoid that flag even after the run.
+                # A write with O_DIRECTORY is a request for O_TMPFILE. After EISDIR, tempfile would
+                # stop using that flag for the rest of the real process.
                 raise os_error(errno.EOPNOTSUPP if flags & _O_DIRECTORY else errno.EISDIR)
         elif inode.real.removeprefix("/dev/") not in DEVICES:
             self._host.raise_not_simulated(
@@ -186,6 +200,7 @@ class FileSystem:
         return self._resolve_path(path, dir_fd, follow_symlinks).require_inode()
 
     def access(self, path: Any, mode: int, *, effective_ids: bool = False, **lookup: Any) -> bool:
+        """Allow reading and writing any file that exists. Only the execute bits are checked."""
         try:
             return bool(self._lookup_inode(path, **lookup).mode & 0o111 or not mode & os.X_OK)
         except OSError:
@@ -300,7 +315,8 @@ class FileSystem:
     def statvfs(self, path: Any) -> Any:
         """Report an empty 64 GiB disk, so that runs do not depend on the real one."""
         self._lookup_inode(path)
-        return os.statvfs_result((4096, 4096, *[1 << 24] * 6, 0, _MAX_NAME_BYTES))
+        counts = [1 << 24] * 6  # total, free and available, first of blocks and then of inodes
+        return os.statvfs_result((4096, 4096, *counts, 0, _MAX_NAME_BYTES))
 
     fstatvfs = statvfs
 
@@ -333,7 +349,7 @@ def _reversed_path_components(text: str) -> list[str]:
 
 def _join_absolute_path(trail: Trail, last: str = "") -> str:
     path = os.sep.join(filter(None, [*(name for name, _ in trail), last]))
-    return path if os.path.splitdrive(path)[0] else os.sep + path
+    return path if os.path.splitdrive(path)[0] else os.sep + path  # a Windows drive needs no slash
 
 
 def _check_directory_empty(at: Location) -> None:
