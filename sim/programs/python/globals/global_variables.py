@@ -64,12 +64,14 @@ def _installed_in(folder: Path) -> frozenset[str]:
 
 
 HOOKS = {f"{module.__name__}.excepthook": (module, "excepthook") for module in (sys, threading)}
+"""The exception hooks, which each host may set for itself: (owner, attribute) by full name."""
 _SCALARS = (type(None), int, bool, float)  # of counters, flags and timestamps that get reassigned
+# The globals in which `uuid` remembers its last result, so that the next one is greater.
 _UUID_STATE = ("_last_timestamp_v6", "_last_timestamp_v7", "_last_counter_v7")
 
 
 class Variable(NamedTuple):
-    """A place that holds a value, or `ABSENT`."""
+    """A place that holds a value, such as a global. Its value is `ABSENT` while it is undefined."""
 
     name: str
     get: Callable[[], Any]
@@ -92,23 +94,31 @@ def _make_variable_accessor(label: str, owner: Any, name: str) -> Variable:
 class GlobalVariables:
     """The variables of a module and of the isolated modules that it imports, transitively.
 
-    User code is isolated, and so are the packages in ``isolate``, except for those in ``share``.
-    ``found`` only grows, and so does ``enums``, which lists their enum classes with their names.
+    A module is *isolated* if each host has its own values of its variables. User code is isolated,
+    and so are the packages in ``isolate``, except for those in ``share``.
+
+    Attributes:
+        found: The variables. The list only grows, so an index into it stays valid.
+        enums: The enum classes of the isolated modules, with their names. It also only grows.
+        values: Decides which values need a copy.
     """
 
     def __init__(
         self, root: str, isolate: tuple[str, ...], share: tuple[str, ...], patcher: Patcher
     ) -> None:
         self.patcher = patcher
-        environ = (partial(access, os.environ, "_data") for access in (getattr, setattr))
-        self.found = [Variable("os.environ", *environ)]
+        get_environ = partial(getattr, os.environ, "_data")
+        set_environ = partial(setattr, os.environ, "_data")
+        self.found = [Variable("os.environ", get_environ, set_environ)]
         self.found += [_make_variable_accessor(label, *hook) for label, hook in HOOKS.items()]
         self.found += [
             _make_variable_accessor(one, uuid, one) for one in _UUID_STATE if hasattr(uuid, one)
         ]
-        file, package = getattr(sys.modules.get(root), "__file__", None), root.partition(".")[0]
+        file = getattr(sys.modules.get(root), "__file__", None)
+        package = root.partition(".")[0]
         if file and not _is_user_file(file) and package != "splitbrain":  # an installed program
             isolate = (*isolate, package)
+        # With trailing dots, a prefix test matches a package and its modules, and nothing else.
         self._isolate = tuple(f"{name}." for name in (root, *isolate))
         self._share = tuple(f"{name}." for name in share)
         self.values = StatefulValues(self.is_module_isolated, self._share)
@@ -116,9 +126,9 @@ class GlobalVariables:
             module, _, variable = name.rpartition(".")
             self.values.share(getattr(sys.modules.get(module), variable, None))
         self.enums: list[tuple[str, type]] = []
-        self._names = Names()
-        self._modules: dict[str, Names] = {}
-        self._known: dict[tuple[int, str], None] = {}
+        self._modules: dict[str, Names] = {}  # the names that each module's code uses and assigns
+        self._names = Names()  # their union
+        self._known: dict[tuple[int, str], None] = {}  # (id of owner, attribute) of each variable
         self.add_modules(
             root, *(name for name in list(sys.modules) if f"{name}.".startswith(self._isolate))
         )
@@ -144,7 +154,8 @@ class GlobalVariables:
 
     def add_modules(self, *modules: str) -> None:
         """Include these modules and their imports, as far as they are isolated and loaded."""
-        pending, before = list(modules), len(self._modules)
+        pending = list(modules)
+        count_before = len(self._modules)
         while pending:
             name = pending.pop()
             module = sys.modules.get(name)
@@ -157,18 +168,29 @@ class GlobalVariables:
             for imported in names.imports:
                 with suppress(ImportError):
                     pending.append(resolve_name(imported, module.__package__))
-        if len(self._modules) > before:  # new code may use variables of the earlier modules
-            for cls in _subclasses(asyncio.BaseProtocol):  # a library's connections
+        if len(self._modules) > count_before:
+            # A library may keep its connections in a set, whose order must be reproducible.
+            for cls in _subclasses(asyncio.BaseProtocol):
                 if self._is_library_class(cls):
                     install_library_numbering(cls, self.patcher)
+            # Scan the earlier modules again too, because the new code may use their variables.
             assigned = {name for target, name in self._names.assigned if target}
             for name in filter(self.is_module_isolated, self._modules):
                 self._scan_module(sys.modules[name], self._modules[name], assigned)
 
     def _scan_module(self, module: ModuleType, own: Names, assigned: set[str]) -> None:
+        """Add the globals and class attributes that code assigns, or whose values have state.
+
+        Args:
+            module: An isolated module.
+            own: The names in the code of this module alone.
+            assigned: The attribute names that any module assigns, as in ``anything.name = 1``.
+        """
         for owner in iter_owner_and_nested_classes(module, module.__name__):
             label = module.__name__ if owner is module else f"{module.__name__}.{owner.__name__}"
             short = owner.__name__.rpartition(".")[2]
+            # Any module can assign `Owner.name`. The owner's module can also assign a global, whose
+            # target is "", or an attribute through `cls` or `__class__`.
             for target, name in self._names.assigned:
                 local = ("",) if owner is module else ("cls", "__class__")
                 if target == short or (target in local and (target, name) in own.assigned):
@@ -181,7 +203,10 @@ class GlobalVariables:
                     self._add_enum(value)
                 if name == "_fields_" or (name.startswith("__") and name.endswith("__")):
                     continue  # ctypes forbids assigning _fields_ again
+                # The code may assign this name through an alias of the owner. That is unlikely for
+                # a descriptor, such as a method or a property.
                 rebound = name in assigned and not hasattr(type(value), "__get__")
+                # A library's object is also in use if the top level sets it up, as with @app.get.
                 is_used = name in self._names.used or (
                     name in own.configured and self.values.is_library(type(value).__module__)
                 )
@@ -220,7 +245,7 @@ class GlobalVariables:
                 self._scan_function(label, function)
 
     def _scan_function(self, label: str, function: FunctionType) -> None:
-        needs_copy, author = self.values.needs_copy, function.__globals__.get("__name__")
+        needs_copy = self.values.needs_copy
         defaults = *(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values()
         if needs_copy(defaults):
             self._add_isolated_variable(label, function, "__defaults__")
@@ -229,6 +254,9 @@ class GlobalVariables:
             is_used = name in self._names.used and not name.startswith("__")
             if is_used and (needs_copy(value) or type(value) in _SCALARS):
                 self._add_isolated_variable(f"{label}.{name}", function, name)
+        # A decorator's wrapper takes the __module__ of the function that it wraps. Its globals tell
+        # where it was written, and the closures of shared modules stay shared.
+        author = function.__globals__.get("__name__")
         if not self.is_module_isolated(author) and not self.values.is_library(author):
             return
         for cell in function.__closure__ or ():
@@ -257,7 +285,8 @@ def _names_in_module(module: ModuleType) -> Names:
     with suppress(AttributeError, OSError, SyntaxError, ValueError):
         file = str(module.__file__)
         return names_in_file(file, Path(file).stat().st_mtime_ns)
-    names = Names()  # a notebook has no source file
+    # Without a source file, as in a notebook, inspect the module's objects instead.
+    names = Names()
     for owner in iter_owner_and_nested_classes(module, module.__name__):
         for value in list(vars(owner).values()):
             origin = "__name__" if isinstance(value, ModuleType) else "__module__"

@@ -29,17 +29,23 @@ def _copy_environment(data: dict[Any, Any]) -> dict[Any, Any]:
 
 
 class ModuleState:
-    """Starts as a copy of the variables as they are outside the run."""
+    """One host's values of the variables. They start as copies of the *originals*.
+
+    The originals are the values that the variables have while no host is running. The lists of
+    getters, values and originals are in the order of ``variables.found``.
+    """
 
     def __init__(self, host: Host, variables: GlobalVariables) -> None:
-        self._variables, self._copier = variables, Copier(host, variables)
-        self._watched_enums = 0
+        self._variables = variables
+        self._copier = Copier(host, variables)
+        self._watched_enums = 0  # how many of `variables.enums` are being watched for changes
         self._getters: list[Callable[[], Any]] = []  # of the variables that have been copied
-        self._values: list[Any] = []  # the host's while it is not running
-        self.originals: list[Any] = []  # of the variables that hold the host's values right now
+        self._values: list[Any] = []  # the host's values; empty while they are in place
+        self.originals: list[Any] = []  # empty unless the host's values are in place
 
-    # A program may have hundreds of variables, of which few differ from the originals. So both
-    # directions read and compare them without a loop in Python.
+    # A program may have hundreds of variables, of which few differ from the originals. For speed,
+    # the next two methods read and compare them without a loop in Python:
+    # compress(count(), map(is_not, a, b)) yields the indexes at which the lists a and b differ.
 
     def install_host_values(self) -> None:
         """Put the host's values in place."""
@@ -50,7 +56,8 @@ class ModuleState:
             originals[:] = map(call, self._getters)
             for index in compress(count(), map(is_not, values, originals)):
                 found[index].set(values[index])
-            values.clear()  # a value that the program replaces must be finalized inside the host
+            # Keep no reference: if the program drops a value, its finalizer must run in the host.
+            values.clear()
 
     def restore_originals(self) -> None:
         """Put the originals back, also if this call or `install_host_values` was interrupted."""
@@ -83,6 +90,7 @@ class ModuleState:
         self._values.clear()
 
     def _empty_variables(self) -> None:
+        """Drop the value of each variable that differs from its original."""
         originals, found = self.originals, self._variables.found
         for index in compress(count(), map(is_not, map(call, self._getters), originals)):
             is_dict = issubclass(type(originals[index]), dict)
@@ -91,6 +99,6 @@ class ModuleState:
     def _copy_variable(self, variable: Variable) -> Any:
         if variable.name == "os.environ":
             return _copy_environment(variable.get())
-        if variable.name in HOOKS:  # that of pytest or IPython is not the program's to copy
+        if variable.name in HOOKS:  # the hook may be pytest's or IPython's, so do not copy it
             return variable.get()
         return self._copier.copy_variable(variable.name, variable.get())

@@ -47,6 +47,7 @@ _MUTABLE = (
 _SCALARS = (str, int, bytes, float)
 _CONSTANT = (type, Enum, ModuleType, *_SCALARS, BaseException)
 _STATELESS = (EllipsisType, NotImplementedType, *weakref.ProxyTypes)
+# Hosts share the objects of these packages and classes, for the reason above each group.
 _SHARED_PACKAGES = (
     # Types and schemas, which libraries compare by identity.
     "typing typing_extensions types abc dataclasses inspect importlib __future__ _frozen_importlib",
@@ -73,7 +74,8 @@ def is_real_writable_file(value: Any) -> bool:
     """Return whether this is, or wraps, a file that was opened for writing outside the run."""
     cls = type(value)
     if cls is BuiltinMethodType:
-        # A method that is bound already bypasses the guards on its class.
+        # Count the bound method of a real socket too. The patches that refuse real sockets are on
+        # the class, so a method that was bound before the run would bypass them.
         return type(value.__self__) is socket.socket or is_real_writable_file(value.__self__)
     if (name := f"{cls.__module__}.{cls.__name__}") in _DATABASES:
         return True
@@ -114,7 +116,7 @@ def is_standard_module(module: object) -> bool:
 
 
 class StatefulValues:
-    """Takes every object for stateful, unless it is a constant or belongs to a shared module.
+    """Assumes that an object has state, unless it is a constant or belongs to a shared module.
 
     Args:
         is_isolated: Whether each host has its own state of the module with a given name.
@@ -122,9 +124,10 @@ class StatefulValues:
     """
 
     def __init__(self, is_isolated: Callable[[object], bool], share: tuple[str, ...]) -> None:
-        self._is_isolated, self._shared_packages = cache(is_isolated), (*_SHARED, *share)
-        self._package_globals: dict[str, dict[int, object]] = {}
-        self._listed: dict[int, object] = {}
+        self._is_isolated = cache(is_isolated)
+        self._shared_packages = (*_SHARED, *share)
+        self._package_globals: dict[str, dict[int, object]] = {}  # by package, and then by id
+        self._listed: dict[int, object] = {}  # the objects that were passed to `share`, by id
 
     def share(self, value: object) -> None:
         """Share a library's object that the user has listed, under whichever name it is found."""
@@ -141,19 +144,22 @@ class StatefulValues:
         if cls is ContextVar:
             return self.needs_copy(_default_of(value))
         if issubclass(cls, _SCALARS) and not issubclass(cls, Enum):
-            return bool(self.held_state(value))
+            return bool(self.held_state(value))  # an instance of a subclass may have attributes
         if value is None or cls is object or issubclass(cls, _CONSTANT):
+            # These are constants, except for an instance of the program's own exception class.
             return issubclass(cls, BaseException) and self._is_isolated(cls.__module__)
         if is_real_writable_file(value):
             return True
         if issubclass(cls, (*_FILES, io.BufferedReader)):
-            return _is_open_for_reading_only(value)
+            return _is_open_for_reading_only(value)  # each host needs its own position
         if cls is CACHED_FUNCTION:
             return self._is_isolated(value.__module__)
         if cls is FunctionType:  # a library's closure holds state just as its objects do
             is_closure = value.__closure__ and self.is_library(value.__module__)
             return bool(is_closure) and not self._is_global_of(value.__module__, value)
-        if cls in BOUND_METHODS:  # a redirected built-in is bound to its replacement
+        if cls in BOUND_METHODS:
+            # While a built-in such as time.time is redirected, its __self__ is our replacement
+            # function, which is not state of the program.
             return type(value.__self__) is not FunctionType and self.needs_copy(value.__self__)
         if issubclass(cls, tuple | frozenset | partial):
             return any(map(self.needs_copy, gc.get_referents(value)))
@@ -166,10 +172,11 @@ class StatefulValues:
         return self._is_stateful_class(cls) and not self._belongs_to_shared_module(value)
 
     def held_state(self, value: Any) -> list[object] | None:
-        """Return what an object holds if a copy cannot replace it, and None for other objects.
+        """Return the contents of an object whose identity matters, and None for other objects.
 
         Enum members are compared by identity, and a log filter may read a context variable that
-        it captured at import. Hosts share such objects, so their contents must not change.
+        it captured at import. A copy cannot replace such an object, so hosts share it, and its
+        contents must not change.
         """
         cls: Any = type(value)
         if cls is ContextVar:
@@ -181,6 +188,7 @@ class StatefulValues:
         is_constant = issubclass(cls, (Enum, *_SCALARS))
         if not (is_constant and cls.__dictoffset__ and self._is_isolated(cls.__module__)):
             return None
+        # Filling a cached property is not a change, unless the cached value has state itself.
         return [
             item
             for name, item in instance_dict(value).items()
@@ -192,8 +200,8 @@ class StatefulValues:
         is_shared = f"{cls.__module__}.{cls.__name__}.".startswith(self._shared_packages)
         if is_shared or cls in _STATELESS or hasattr(cls, "__get__"):
             return False
-        # A hash by value marks a path, a date or a pattern as immutable. Outside the standard
-        # library, mutable Python classes often have one too.
+        # A class that hashes by value, such as a path or a date, should be immutable. Trust that
+        # only in the standard library and in C, because other mutable classes often do so too.
         is_value = cls.__hash__ is not None and not is_hashed_by_identity(cls)
         is_trusted = is_standard_module(cls.__module__) or slots_of_python_class(cls) is None
         return not (is_value and is_trusted)
@@ -203,12 +211,14 @@ class StatefulValues:
         cls = type(value)
         if id(value) in self._listed or any(one is value for one in vars(cls).values()):
             return True
+        # These hold the program's data, even if one of the library's globals refers to them too.
         is_cache_or_web_app = hasattr(cls, "__setitem__") or hasattr(cls, "add_route")
         if is_cache_or_web_app and cls.__dictoffset__ and not is_standard_module(cls.__module__):
             return False
         return self._is_global_of(cls.__module__, value)
 
     def _is_global_of(self, module: object, value: object) -> bool:
+        """Return whether a global variable anywhere in the module's package holds this value."""
         package = str(module).partition(".")[0]
         if package not in self._package_globals:
             self._package_globals[package] = {

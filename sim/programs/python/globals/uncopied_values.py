@@ -1,4 +1,8 @@
-"""Watches the objects that all hosts share against the program's will, as they cannot be copied."""
+"""Watches the objects in global variables that cannot be copied, and that all hosts thus share.
+
+Real processes would each have their own. If such an object changes during a run, state may have
+leaked between nodes or survived a crash, so the run is inconclusive.
+"""
 
 from __future__ import annotations
 
@@ -13,6 +17,7 @@ from splitbrain.sim.programs.host.members import instance_dict, slots_of_python_
 from splitbrain.sim.programs.python.globals.stateful_values import StatefulValues
 
 _REMEDY = "create it in the node's function, or list it in the parameter `share`"
+# Ways to read the state of an object that is written in C. Each applies only to some types.
 _PROBES = (
     repr,
     length_hint,
@@ -22,15 +27,22 @@ _PROBES = (
     lambda hasher: hasher.digest(),
 )
 _changed: dict[int, object] = {}
-"""The objects that earlier runs have changed. A later run may only repeat the same assignments."""
+"""The objects that earlier runs have changed, by id.
+
+They count as changed in later runs too. Such a run may assign the same values again, which its own
+snapshots would not show.
+"""
 
 
 class _Snapshot:
-    """All that can be seen of an object's state: what it refers to, and what it tells of itself."""
+    """The visible state of an object and of its parts, as a flat list that can be compared.
+
+    ``state`` has the text of each scalar, the id of each other part, and the results of `_PROBES`.
+    """
 
     def __init__(self, root: Any, values: StatefulValues) -> None:
         self.state: list[object] = []
-        self._parts: dict[int, object] = {}  # kept alive, so that their ids stay theirs
+        self._parts: dict[int, object] = {}  # kept alive, so that their ids are not reused
         pending = [root]
         while pending:
             value = pending.pop()
@@ -47,13 +59,16 @@ class _Snapshot:
                 self._look_at(value, pending)
 
     def _look_at(self, value: Any, pending: list[object]) -> None:
+        """Record what the probes show of a value, and add the objects in it to ``pending``."""
         cls: Any = type(value)
         if cls is dict:
-            if "__builtins__" not in value:  # a module's namespace
+            if "__builtins__" not in value:  # skip a module's namespace
                 pending += (*value, *value.values())
             return
+        # Python creates __dict__ lazily, and get_referents then returns it instead of the values
+        # of the attributes. Create it now, so that this difference is not taken for a change.
         with suppress(AttributeError):
-            instance_dict(value)  # once it exists, it replaces the attributes among the referents
+            instance_dict(value)
         if cls not in (list, tuple) and slots_of_python_class(cls) is None:
             for probe in _PROBES:
                 with suppress(Exception):  # it does not apply to this type
@@ -66,7 +81,7 @@ class UncopiedValues:
 
     def __init__(self) -> None:
         self._watched: dict[int, tuple[str, object, StatefulValues, _Snapshot]] = {}
-        self._opaque: set[int] = set()
+        self._opaque: set[int] = set()  # the ids of those that may change without showing it
 
     def add(self, name: str, value: object, values: StatefulValues, *, warn: bool = True) -> None:
         """Start to watch an object that was found in the variable ``name``.
