@@ -43,7 +43,7 @@ class Operation:
     def message(self) -> Any:
         return self.value
 
-    cancelled = message
+    cancelled = message  # for receive_close_on_server, `value` is whether the call was cancelled
 
     def initial_metadata(self) -> Metadata:
         return tuple(Metadatum(*pair) for pair in self.metadata)
@@ -122,6 +122,7 @@ class CompletionQueue:
         return Event(success=False, completion_type=cygrpc.CompletionType.queue_timeout)
 
 
+# Replacements for cygrpc's classes, such as SendMessageOperation. The first argument is the host.
 _CONSTRUCTORS: dict[str, Callable[..., Operation]] = {
     "SendInitialMetadata": lambda _, metadata, flags: Operation(
         Kind.send_initial_metadata, None, metadata or (), flags

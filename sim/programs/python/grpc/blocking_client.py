@@ -1,4 +1,9 @@
-"""Replacements for ``cygrpc.Channel`` and its calls, with the names that grpcio dictates."""
+"""Replacements for ``cygrpc.Channel`` and its calls, with the names that grpcio dictates.
+
+They adapt the asyncio classes of `client` to the batches and queues of `blocking_batches`. A
+*segregated* call has a completion queue of its own. *Integrated* calls share their channel's queue,
+which one of grpcio's threads serves.
+"""
 
 from __future__ import annotations
 
@@ -35,13 +40,14 @@ class BlockingChannel:
     def __init__(
         self, host: Host, environment: Environment, target: bytes, options: Any, credentials: object
     ) -> None:
-        self.host, self.number = host, next(host.loop.numbers)
+        self.host = host
+        self.number = next(host.loop.numbers)  # it orders the channels by creation
         self.calls: dict[BlockingCall, None] = {}  # those with events that no thread has taken
-        self.closers: Waiters = {}
+        self.closers: Waiters = {}  # the threads that wait in `close`
         self._core = host.threads.call_on_loop(Channel, environment, target, options, credentials)
-        self._queue = CompletionQueue(host)  # shared by futures and response streams
+        self._queue = CompletionQueue(host)  # of the integrated calls: futures and response streams
         self._is_secure = credentials is not None
-        self._closed_reason = ""
+        self._closed_reason = ""  # empty while the channel is open
 
     def is_own_host_running(self) -> bool:
         """Return False in a finalizer that runs after a crash, or while another node runs."""
@@ -74,7 +80,8 @@ class BlockingChannel:
     ) -> BlockingCall:
         self._refuse_if_foreign()
         validated = [(validate_batch(operations), tag) for operations, tag in batches]
-        flags = validated[0][0][Kind.send_initial_metadata].flags
+        first_batch, _tag = validated[0]
+        flags = first_batch[Kind.send_initial_metadata].flags
         wait_for_ready = None
         if flags & _Flags.wait_for_ready_explicitly_set:
             wait_for_ready = bool(flags & _Flags.wait_for_ready)
@@ -97,7 +104,7 @@ class BlockingChannel:
 
     def watch_connectivity_state(self, last: int, deadline: float) -> Event:
         async def watch() -> bool:
-            with contextlib.suppress(TimeoutError, cygrpc.UsageError):  # the channel is closed
+            with contextlib.suppress(TimeoutError, cygrpc.UsageError):  # the latter if it is closed
                 async with asyncio.timeout(deadline - time.time()):
                     return bool(await self._core.watch_connectivity_state(last, None))
             return False
@@ -112,7 +119,8 @@ class BlockingChannel:
         if not self.is_own_host_running():
             self.host.get_or_create_component(_CollectedChannels).add(self, code, details)
             return
-        self._closed_reason, threads = details, self.host.threads
+        self._closed_reason = details
+        threads = self.host.threads
         for call in self.calls:
             call.cancel(code, details)
         threads.call_on_loop(self._core.close)
@@ -120,6 +128,7 @@ class BlockingChannel:
             threads.wait_until(self._has_no_futures, [self.closers], None, "grpc.Channel.close()")
 
     def _has_no_futures(self) -> bool:
+        """Return whether all events of the integrated calls have been taken."""
         return all(call.queue is not self._queue for call in self.calls)
 
     def _refuse_if_foreign(self) -> None:
@@ -157,7 +166,7 @@ class BlockingCall:
     def __init__(self, channel: BlockingChannel, core: _BatchCall, queue: CompletionQueue) -> None:
         self.queue = queue
         self._channel, self._core = channel, core
-        self._batches_due = 0
+        self._batches_due = 0  # batches whose event no thread has taken; 0 once the call is over
 
     def start_batch(self, batch: Batch, tag: object) -> None:
         """Start the operations. Their event carries ``tag``."""
@@ -174,6 +183,7 @@ class BlockingCall:
             wake_all(self._channel.closers)
 
     def operate(self, operations: Sequence[Operation], tag: object) -> bool:
+        """Start another batch, or return False if the call is over."""
         if self._batches_due:
             self.start_batch(validate_batch(operations), tag)
         return self._batches_due > 0

@@ -23,8 +23,8 @@ from splitbrain.sim.programs.python.grpc.servicer import ServerCall, ServicerCon
 
 _NO_DEADLINE = float(2**63)
 _UNLIMITED_GRACE_S = 1e10  # grpc._server measures the grace period, and then cancels all calls
-_CANCELLATION_LAG_S = 1e-4
-_UNREGISTERED = ""
+_CANCELLATION_LAG_S = 1e-4  # how late the notice of a cancellation is if it loses a race
+_UNREGISTERED = ""  # the key of all methods that were not passed to `register_method`
 
 
 class _CallDetails(NamedTuple):
@@ -43,7 +43,11 @@ class _Listener(Server):
 
 
 class BlockingServer:
-    """The core of a ``grpc.Server``. It matches incoming calls with requests for them."""
+    """The core of a ``grpc.Server``.
+
+    ``grpc._server`` *requests* each call: it asks for the next call of a method, and passes a tag.
+    Once there is both a call and a request, it gets an event with that tag.
+    """
 
     _queue: CompletionQueue
     _starting: asyncio.Task[None] | None = None
@@ -56,7 +60,7 @@ class BlockingServer:
         self._core.on_call = self._add_call
         self._is_shutting_down = False
         self._registered: set[str] = set()
-        # Both are by registered method. The other methods share the key `_UNREGISTERED`.
+        # By method, the tag of a request that waits for a call, and the calls that wait for one.
         self._requests: dict[str, object] = {}
         self._backlog: defaultdict[str, deque[ServerCall]] = defaultdict(deque)
 
@@ -111,10 +115,11 @@ class BlockingServer:
         for key in self._backlog:
             self._match(key)
         while self._requests:
-            queue.put(Event(self._requests.popitem()[1], success=False))
+            _, request_tag = self._requests.popitem()
+            queue.put(Event(request_tag, success=False))
         queue.put_after(Event(tag), self._stop, _UNLIMITED_GRACE_S)
         if self._host.threads.current is not None:
-            # Let that task close the ports, because the caller may bind them again at once.
+            # Block until `_stop` has closed the ports, as the caller may bind them again at once.
             self._host.threads.await_on_loop(self._wait_until_started())
 
     def cancel_all_calls(self) -> None:
@@ -169,6 +174,7 @@ class BlockingServerCall:
             call.finish()
 
     async def _complete(self, batch: Batch) -> None:
+        """Wait for the end of the batch's operations, and store what they have received."""
         call = self._call
         if Kind.send_message in batch:
             await call.wait_until_writable()
@@ -178,7 +184,7 @@ class BlockingServerCall:
             self._is_reading = False
         if close := batch.get(Kind.receive_close_on_server):
             await call.wait_until(lambda: call.connection is None)
-            close.value = not call.status_sent
+            close.value = not call.status_sent  # whether the call was cancelled
             # In grpcio, the failure of a read races with this notice. If the read wins, the handler
             # sees a normal end of the requests, and may take a cancelled upload to be complete.
             if close.value and self._is_reading and call.options.environment.rng.random() < 0.5:

@@ -22,9 +22,9 @@ from splitbrain.sim.programs.python.grpc.options import Environment, Options
 from splitbrain.sim.programs.python.grpc.service_config import ServiceConfig
 from splitbrain.sim.programs.python.grpc.subchannel import Subchannel
 
-_MAX_ATTEMPTS = 5
+_MAX_ATTEMPTS = 5  # gRPC's own limit, whatever the retry policy says
 _COMPRESSION_KEY = "grpc-internal-encoding-request"  # an instruction to the core, never sent
-_RETRY_BUFFER_BYTES = 256 << 10
+_RETRY_BUFFER_BYTES = 256 << 10  # a call that has sent more than this is not retried
 
 
 class Channel:
@@ -53,7 +53,8 @@ class Channel:
         self._host = running.host
 
     def __del__(self) -> None:
-        # A dropped channel must not keep its backoff alive for the channel that replaces it.
+        # Channels to one target share their reconnection backoff. Leave that pool, so that a
+        # channel which replaces this one does not inherit the backoff.
         host = running.host
         if host is not None and host is self._host and host.alive:
             self._subchannel.abandon()
@@ -79,7 +80,7 @@ class Channel:
         state = self._subchannel.state
         if try_to_connect:
             self._subchannel.connect()
-        return int(state.value[0])
+        return int(state.value[0])  # grpc's enum values are pairs of the core's number and a name
 
     async def watch_connectivity_state(self, last: int, deadline: None) -> bool:
         self._check_open()
@@ -108,7 +109,10 @@ def _lower_limit(of_channel: int, of_method: int | None) -> int:
 
 
 class Call(Stream):
-    """The client's end of a call, with the retries of gRFC A6."""
+    """The client's end of a call, with the retries of gRFC A6.
+
+    Each *attempt* opens a new stream, and sends the call's requests again.
+    """
 
     def __init__(
         self, channel: Channel, method: str, timeout: float | None, wait: bool | None
@@ -126,11 +130,12 @@ class Call(Stream):
         )
         self._wait_for_ready = config.wait_for_ready if wait is None else wait
         self._policy = config.retry_policy if options["enable_retries"] else None
-        self._attempts = self._sent_bytes = 0
-        self._replay: list[tuple[str, bytes]] = []  # frames for the next attempt
-        self._opener: asyncio.Task[None] | None = None
+        self._attempts = 0  # those that have ended
+        self._sent_bytes = 0
+        self._replay: list[tuple[str, bytes]] = []  # (kind, data) of frames for the next attempt
+        self._opener: asyncio.Task[None] | None = None  # it waits to make the next attempt
         self._metadata: Metadata = ()
-        self._trailers: Frame | None = None
+        self._trailers: Frame | None = None  # the final status, which `_status` publishes later
         self._callbacks: list[Callable[[], None]] = []
         self._locally_cancelled = False
         self._initial_metadata: Metadata | None = None  # grpc.aio reads this and `_status`
@@ -186,6 +191,7 @@ class Call(Stream):
         """Schedule another attempt if the retry policy allows one."""
         policy = self._policy
         self._attempts += 1
+        # The server may dictate the delay. Anything but a non-negative integer forbids a retry.
         pushback_ms = dict(trailers).get("grpc-retry-pushback-ms")
         if (
             policy is None
@@ -204,6 +210,7 @@ class Call(Stream):
         return True
 
     def _is_committed_to_attempt(self) -> bool:
+        """Return whether it is too late to retry: headers have arrived, or too much was sent."""
         return self._initial_metadata is not None or self._sent_bytes > _RETRY_BUFFER_BYTES
 
     def _send_and_buffer_for_retry(self, kind: str, data: bytes = b"") -> None:
@@ -216,7 +223,8 @@ class Call(Stream):
         if frame.kind == "headers":
             self._initial_metadata = frame.metadata
         elif frame.kind == "status" and not self._try_schedule_retry(frame.code, frame.metadata):
-            self._trailers, self.input_ended = frame, True
+            self._trailers = frame
+            self.input_ended = True
             self.detach()
             if self.deadline is not None:
                 self.deadline.cancel()
@@ -231,7 +239,8 @@ class Call(Stream):
         self.send_frame("cancel")
         self.detach()
         self.inbox.clear()
-        self._trailers, self.input_ended = Frame("status", code=code, details=details), True
+        self._trailers = Frame("status", code=code, details=details)
+        self.input_ended = True
         self._finish_if_drained()
 
     def _finish_if_drained(self) -> None:

@@ -28,8 +28,8 @@ from splitbrain.sim.programs.python.grpc.options import Options
 
 cygrpc = import_module("grpc._cython.cygrpc")
 
-_WINDOW_BYTES = 4 << 20
-_OVERLAP_FAILURE_PROBABILITY = 2 / 3
+_WINDOW_BYTES = 4 << 20  # a stream's writer blocks once this much is unread
+_OVERLAP_FAILURE_PROBABILITY = 2 / 3  # see `Stream.check_no_write_pending`
 _PREFIX_BYTES = 5  # each gRPC message has a flag and a length
 _KEY = re.compile(r"[0-9a-z_.-]+")
 
@@ -94,13 +94,18 @@ class Waitable:
 
 
 class Connection(asyncio.Protocol):
-    """A multiplexed connection. Its owner gets the frames that belong to no open stream."""
+    """A TCP connection that carries the streams of many calls.
+
+    ``owner`` is a callback of the client or the server. It gets the frames that belong to no open
+    stream, and the local frames "connected" and "closed" when the connection begins and ends.
+    """
 
     transport: asyncio.Transport
 
     def __init__(self, options: Options, owner: Callable[[Connection, Frame], None]) -> None:
         self.streams: dict[int, Stream] = {}
-        self.closed = self._draining = False
+        self.closed = False
+        self._draining = False  # whether to close once the last stream has finished
         self._options, self._owner = options, owner
         self._loop = asyncio.get_running_loop()
         self._input = bytearray()
@@ -196,7 +201,13 @@ class Connection(asyncio.Protocol):
 
 
 class Stream(Waitable, ABC):
-    """One end of a call."""
+    """One end of a call.
+
+    Attributes:
+        connection: None before the stream is attached, and after it is detached.
+        inbox: The messages that have arrived and have not been read.
+        input_ended: Whether no more messages will arrive.
+    """
 
     def __init__(
         self, loop: asyncio.AbstractEventLoop, options: Options, method: str, timeout: float | None
@@ -208,9 +219,12 @@ class Stream(Waitable, ABC):
         self.input_ended = False
         self.max_sent_bytes: int = options["max_send_message_length"]
         self.max_received_bytes: int = options["max_receive_message_length"]
-        self._id = self._consumed = self._pending_writes = 0
-        self._read_pending = self._read_abandoned = False
-        self._window = _WINDOW_BYTES
+        self._id = 0
+        self._pending_writes = 0
+        self._read_pending = False
+        self._read_abandoned = False  # whether a cancelled read will swallow the next message
+        self._window = _WINDOW_BYTES  # the bytes that we may still send
+        self._consumed = 0  # the bytes that we have read, and not yet added to the peer's window
         self.deadline: asyncio.TimerHandle | None = None
         if timeout is not None:
             expired = ("DEADLINE_EXCEEDED", "Deadline Exceeded")
@@ -264,8 +278,9 @@ class Stream(Waitable, ABC):
     def check_no_write_pending(self, *, slow: bool = False) -> None:
         """Fail a write that overlaps another, as gRPC allows one at a time.
 
-        A pending write that is neither ``slow`` nor blocked races with gRPC's threads, which may
-        have completed it already.
+        The failure is certain if the earlier write is blocked by flow control, or if the caller
+        knows it to be ``slow``. Otherwise it is random, because gRPC's own threads may or may not
+        have completed that write by now.
         """
         if self._pending_writes and (
             slow

@@ -11,7 +11,9 @@ from splitbrain.sim.programs.python.grpc.options import Options
 
 TOO_MANY_PINGS = "Too many pings"
 _CALL_DATA = ("open", "headers", "request", "response", "half-close", "status")
-_MIN_GAP_S, _MIN_GAP_WITHOUT_DATA_S, _MIN_GAP_WITHOUT_CALLS_S = 1, 60, 7200
+_MIN_GAP_S = 1  # a client leaves this long between its pings
+_MIN_GAP_WITHOUT_DATA_S = 60  # or this long, once it has sent too many pings and no data
+_MIN_GAP_WITHOUT_CALLS_S = 7200  # a server demands this gap while no pings are needed
 
 
 class _Connection(Protocol):
@@ -30,8 +32,10 @@ class Keepalive:
         self._timer: asyncio.TimerHandle | None = None
         self._last_read = self._loop.time()
         self._last_ping_sent = self._last_ping_received = -math.inf
-        self._reads = self._pings_without_data = self._strikes = 0
-        self._postponed = False
+        self._reads = 0  # a timer compares this count to see whether anything has arrived
+        self._pings_without_data = 0  # the pings that we have sent since we last sent data
+        self._strikes = 0  # the client's pings that came too early
+        self._postponed = False  # whether a ping is due, but waits for the minimum gap
 
     def schedule_ping(self) -> None:
         """Replace the timer with one that expires after an interval without reads."""
@@ -68,7 +72,8 @@ class Keepalive:
         gap = options.get_seconds("http2.min_ping_interval_without_data_ms")
         if not self._is_needed():
             gap = _MIN_GAP_WITHOUT_CALLS_S
-        self._strikes += options.is_server and now < self._last_ping_received + gap
+        if options.is_server and now < self._last_ping_received + gap:
+            self._strikes += 1
         self._last_ping_received = now
         self._connection.send(Frame("pong"))
         if 0 < options["http2.max_ping_strikes"] < self._strikes:
@@ -84,6 +89,7 @@ class Keepalive:
             self._timer.cancel()
 
     def _on_timer(self, reads: int) -> None:
+        """Ping if that is needed and allowed. ``reads`` is the count when the timer was set."""
         if reads != self._reads:
             self.schedule_ping()
         elif not self._is_needed():
@@ -101,7 +107,8 @@ class Keepalive:
         return _MIN_GAP_WITHOUT_DATA_S if exhausted else _MIN_GAP_S
 
     def _ping(self) -> None:
-        self._postponed, self._last_ping_sent = False, self._loop.time()
+        self._postponed = False
+        self._last_ping_sent = self._loop.time()
         self._pings_without_data += 1
         self._connection.send(Frame("ping"))
         # Despite its name, keepalive_timeout_ms does not apply here: see Options.tcp_user_timeout.

@@ -7,9 +7,10 @@ from urllib.parse import quote
 from splitbrain.sim.programs.python.grpc.frames import Frame
 from splitbrain.sim.programs.python.grpc.options import Options
 
-_ENTRY_BYTES = 32  # RFC 9113, §6.5.2
+_ENTRY_BYTES = 32  # the overhead that is counted for each header (RFC 9113, §6.5.2)
 _OWN_HEADER_BYTES = {"open": 387, "headers": 177, "status": 88}
-"""The size of the headers that gRPC adds, measured for a target such as 127.0.0.1:50051."""
+"""By kind of frame, the size of gRPC's own headers, measured for a target like 127.0.0.1:50051."""
+# gRPC percent-encodes a status's details, except for these characters.
 _UNESCAPED = "".join(map(chr, range(0x20, 0x7F))).replace("%", "")
 
 

@@ -1,4 +1,7 @@
-"""Gives a node the simulated gRPC core, and keeps it away from the real one."""
+"""Replaces grpcio's C core, ``cygrpc``, with the simulated one while a host is running.
+
+A channel or server that was created outside the host has the real core, so its use is refused.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,7 @@ from splitbrain.sim.programs.python.grpc.options import Environment
 from splitbrain.sim.programs.python.grpc.server import Server
 
 _CALL_TYPES = ("UnaryUnary", "UnaryStream", "StreamUnary", "StreamStream")
-_CORE_ATTRIBUTES = ("_channel", "_server", "channel", "server")
+_CORE_ATTRIBUTES = ("_channel", "_server", "channel", "server")  # where grpcio keeps the core
 
 
 def patches() -> Iterator[Patch]:
@@ -64,7 +67,7 @@ def _synchronous_api_patches() -> Iterator[Patch]:
     channels, servers = import_module("grpc._channel"), import_module("grpc._server")
     yield _CALL_HANDLER
     yield Patch(import_module("grpc._simple_stubs").ChannelCache, "get", _refuse_channel_cache)
-    # Functions rather than methods, which a module may have bound before the run.
+    # Patch the functions that the methods call: a method bound before the run would evade a patch.
     yield Patch(channels, "_subscribe", _refuse_real_grpc_object, _wraps_real_grpc_object)
     for name in ("_add_insecure_port", "_add_secure_port", "_start", "_stop"):
         yield Patch(servers, name, _refuse_real_grpc_object, _wraps_real_grpc_object)
@@ -88,6 +91,7 @@ class _NumberedCallback(partial[None]):
 
 
 def _call_non_blocking_handler(host: Host, *args: Any, send_response_callback: Any) -> object:
+    """Call a handler that responds through a callback, and give the callback a fixed hash."""
     callback = _NumberedCallback(send_response_callback)
     callback.number = next(host.loop.numbers)
     return _CALL_HANDLER.original_function(*args, send_response_callback=callback)
@@ -108,9 +112,9 @@ def _wait_without_polling(
     timeout: float | None = None,
     spin_cb: object = None,
 ) -> bool:
-    """Return whether the wait timed out.
+    """Wait until ``is_complete()``, and return whether the wait timed out.
 
-    grpcio wakes ten times a second to let signal handlers run, which would only cost steps here.
+    The original wakes ten times a second to let signal handlers run, which would only cost steps.
     """
     deadline = None if timeout is None else time.monotonic() + timeout
     while not is_complete():
@@ -121,7 +125,8 @@ def _wait_without_polling(
 
 def _make_grpc_environment(host: Host) -> Environment:
     def label_next_write(transport: asyncio.Transport, frames: list[Frame]) -> None:
-        with outside_simulation():  # even without a trace, because faults can match a packet's text
+        # The text is needed even in a run without a trace, because faults can match it.
+        with outside_simulation():
             text = describe_frames(frames)
         host.label_next_transport_write(transport, text)
 

@@ -25,7 +25,7 @@ from splitbrain.sim.programs.python.grpc.servicer import (
 )
 
 _logger = logging.getLogger("grpc._cython.cygrpc")
-_END = object()
+_END = object()  # marks the end of a stream of messages
 
 
 class _CallDetails(NamedTuple):
@@ -51,11 +51,11 @@ class Server(Waitable):
         self._options = Options(options, environment, is_server=True)
         self._handlers, self._interceptors = list(handlers), tuple(interceptors)
         self._registered: dict[str, Any] = {}
-        self._sockets: list[tuple[socket.socket, str]] = []
+        self._sockets: list[tuple[socket.socket, str]] = []  # each with its security: "tls" or ""
         self._listeners: list[asyncio.AbstractServer] = []
         self._connections: dict[Connection, None] = {}
         self._calls: dict[ServerCall, None] = {}
-        self._state = "new"
+        self._state = "new"  # then "running", "stopping" and "stopped"
 
     def add_generic_rpc_handlers(self, handlers: Iterable[Any]) -> None:
         self._handlers += handlers
@@ -111,7 +111,8 @@ class Server(Waitable):
             listener.close()
         for connection in self._connections:
             connection.send(Frame("goaway"))
-        # Clients close a connection after its last call, which may still be in flight.
+        # Wait for the connections rather than the calls, since a call may still be on its way
+        # here. After "goaway", a client closes its connection once its last call has ended.
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(grace or 0):
                 await self.wait_until(lambda: not self._connections)
@@ -136,7 +137,7 @@ class Server(Waitable):
         elif frame.kind == "closed":
             del self._connections[connection]
             self.notify()
-        elif frame.kind == "settings":
+        elif frame.kind == "settings":  # the client's handshake, which we echo to accept it
             if frame.details == security and self._state == "running":
                 connection.send(frame)
             else:
@@ -159,6 +160,7 @@ class Server(Waitable):
             call.callbacks.pop(0)()
 
     async def _find_handler(self, depth: int, details: Any) -> Any:
+        """Look up a call's handler through the interceptors, starting at the index ``depth``."""
         if depth < len(self._interceptors):
             continuation = partial(self._find_handler, depth + 1)
             return await self._interceptors[depth].intercept_service(continuation, details)
@@ -188,6 +190,7 @@ class Server(Waitable):
     async def _run_handler(self, call: ServerCall) -> None:
         handler, context = call.handler, ServicerContext(call)
         streaming = (handler.request_streaming, handler.response_streaming)
+        # The handler keeps its function in an attribute such as `unary_stream`.
         function = getattr(handler, "_".join("stream" if s else "unary" for s in streaming))
         request = call if handler.request_streaming else await anext(call, _END)
         response = None
@@ -204,7 +207,7 @@ class Server(Waitable):
             if call.status_code_name() == "OK":
                 call.send_response(response)
             elif not call.headers_sent:
-                call.send_headers(())  # unlike an abort, this rules out a retry
+                call.send_headers(())  # these keep the client from retrying; an abort sends none
 
     async def _run_in_executor(self, call: ServerCall, function: Any, request: Any) -> Any:
         if call.handler.request_streaming:

@@ -1,4 +1,7 @@
-"""Service configs, parsed as strictly as grpcio parses them."""
+"""Parses a channel's service config: the JSON that sets timeouts, retries and limits per method.
+
+The parser is as strict as grpcio's.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +15,8 @@ from grpc import StatusCode
 from msgspec import Struct, convert, structs
 
 _DURATION = re.compile(r"\s*\+?(\d+(\.\d{1,9})?)s", re.ASCII)
-_MAX_SECONDS = 315_576_000_000
+_MAX_SECONDS = 315_576_000_000  # the longest protobuf duration: 10,000 years
+# The model always balances in this way, so these settings need no report.
 _PICK_FIRST = {"loadBalancingPolicy": "pick_first", "loadBalancingConfig": [{"pick_first": {}}]}
 
 
@@ -83,6 +87,7 @@ class ServiceConfig:
     def __init__(self, text: str, report: Callable[[str], None]) -> None:
         raw = json.loads(text, object_pairs_hook=_reject_duplicate_keys)
         document = convert(raw, _Document, dec_hook=_parse_scalar)
+        # By (service, method). An empty string matches any service or method.
         self._methods: dict[tuple[str, str], MethodConfig] = {}
         for entry in document.method_config:
             for name in entry.name or ():
@@ -124,6 +129,7 @@ def _attributes_by_key(cls: type[_Object]) -> dict[str, str]:
 
 
 def _unmodelled_keys(raw: Any, parsed: object) -> Iterator[str]:
+    """Yield the keys of the JSON data ``raw``, at any depth, for which ``parsed`` has no field."""
     if isinstance(parsed, list):
         for pair in zip(raw, parsed, strict=True):
             yield from _unmodelled_keys(*pair)

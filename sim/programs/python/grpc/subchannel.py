@@ -1,4 +1,7 @@
-"""A client's connection to its target: connectivity states, pick-first, backoff and the pool."""
+"""Connects a client's channel to its target, and retries failed attempts with backoff.
+
+If the target has several addresses, the first that answers is used, as in gRPC's pick-first policy.
+"""
 
 from __future__ import annotations
 
@@ -33,7 +36,7 @@ class Subchannel(Waitable):
         self.state = State.IDLE
         self.connection: Connection | None = None
         self.stream_ids: Iterator[int] = itertools.count(1)
-        self.last_error = f"invalid target {target!r}"
+        self.last_error = f"invalid target {target!r}"  # it remains if there is no address to try
         self._addresses = tuple(parse_target(target, environment))
         self._security = "" if credentials is None else "tls"
         self._pool = {} if options["use_local_subchannel_pool"] else environment.subchannels
@@ -84,7 +87,10 @@ class Subchannel(Waitable):
 
 
 class _Connector(Waitable):
-    """Makes one connection, and stays in TRANSIENT_FAILURE from a failure until it succeeds."""
+    """Makes one connection for the subchannels in ``users``.
+
+    Once every address has failed, the state stays TRANSIENT_FAILURE until an attempt succeeds.
+    """
 
     def __init__(
         self, first_user: Subchannel, addresses: tuple[tuple[str, int], ...], security: str
@@ -96,7 +102,8 @@ class _Connector(Waitable):
         self.connection: Connection | None = None
         self.users: list[Subchannel] = []
         self._addresses, self._security = addresses, security
-        self._failed: set[int] = set()
+        self._failed: set[int] = set()  # the indexes of the addresses that have failed
+        # One task per address. The list is emptied when one has connected, or at shutdown.
         self._dialers = [self.loop.create_task(self._dial(n)) for n in range(len(addresses))]
 
     def shut_down(self) -> None:
@@ -117,7 +124,7 @@ class _Connector(Waitable):
 
     async def _dial(self, index: int) -> None:
         """Try one address until some address is ready, which cancels this task."""
-        if index:
+        if index:  # give the previous address a head start, unless it has failed
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(index * _NEXT_ADDRESS_S):
                     await self.wait_until(lambda: index - 1 in self._failed)
@@ -139,6 +146,10 @@ class _Connector(Waitable):
             backoff = min(backoff * _BACKOFF_MULTIPLIER, longest)
 
     async def _handshake(self, host: str, port: int) -> None:
+        """Connect, and exchange "settings" frames with the server.
+
+        This never returns. A failure raises OSError, and the server's answer cancels the task.
+        """
         _, connection = await self.loop.create_connection(
             lambda: Connection(self.options, self._handle_connection_frame),
             host,
