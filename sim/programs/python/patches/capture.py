@@ -27,7 +27,8 @@ _LEVELS = {"debug": 10, "info": 20, "warning": 30, "error": 40, "none": 1000}
 def patches() -> Iterator[Patch]:
     """Yield the patches."""
     yield Patch(builtins, "print", _capture_print, when=_is_print_to_stdout_or_stderr)
-    # Loggers belong to the real process. Their configuration must neither change nor matter.
+    # All hosts share the loggers of the real process. So ignore a program's attempts to configure
+    # them, and let the node's parameter `log` alone decide which records reach the trace.
     yield Patch(logging.Logger, "isEnabledFor", lambda h, _, level: level >= _LEVELS[h.process.log])
     yield Patch(logging.Logger, "handle", _capture_log)
     for name in ("addHandler", "removeHandler", "setLevel"):
@@ -41,7 +42,10 @@ def patches() -> Iterator[Patch]:
 
 
 def stream_patches() -> Iterator[Patch]:
-    """Yield the patches for the current standard streams, which a handler may have captured."""
+    """Yield patches for the methods of the current stdout and stderr.
+
+    Replacing ``sys.stdout`` would miss code that has kept the object, such as a log handler.
+    """
     streams = {
         **dict.fromkeys((sys.stdout, sys.__stdout__, STDOUT_TO_STDERR), "stdout"),
         **dict.fromkeys((sys.stderr, sys.__stderr__), "stderr"),
@@ -69,7 +73,8 @@ def _do_nothing(*args: object, **kwargs: object) -> None:
 def _is_print_to_stdout_or_stderr(
     host: Host, *values: object, file: Any = None, **options: object
 ) -> bool:
-    # The host in which garbage is collected has the real streams, also for a command.
+    # A command's own sys.stdout and sys.stderr already write to the trace. The exception is the
+    # dummy host in which finalizers run, where these are the real streams.
     if host.process._has_own_streams and host is not host.world.collector:
         return False
     return file is None or file is sys.stdout or file is sys.stderr
@@ -116,7 +121,11 @@ def _capture_log(host: Host, logger: logging.Logger, record: logging.LogRecord) 
 
 
 def _warn_of_swallowed_bug(host: Host, record: Any) -> None:
-    """A server whose every handler fails does nothing, and so would satisfy most invariants."""
+    """Warn if a command logs a programming error, such as a TypeError, and continues.
+
+    Servers catch and log the exceptions of their handlers. One whose every handler fails does
+    nothing, and so would satisfy most invariants.
+    """
     error = record.exc_info[1]
     is_watched = host.node.id in host.app_usage.commands and host.process.unhandled == "fail"
     if (
@@ -136,7 +145,7 @@ def _warn_of_swallowed_bug(host: Host, record: Any) -> None:
 
 def _capture_loguru_record(host: Host, handler: object, record: Any, *args: object) -> None:
     if record["level"].no >= _LEVELS[host.process.log] and "is_traced" not in record:
-        record["is_traced"] = True  # every handler receives it
+        record["is_traced"] = True  # each handler receives the record, but trace it only once
         error = record["exception"] and record["exception"].value
         text = record["message"] + (f": {describe_exception(error)}" if error else "")
         host.write_log_record(f"{record['level'].name} {record['name']}: {text}")

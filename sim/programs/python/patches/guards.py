@@ -17,6 +17,7 @@ from splitbrain.sim.programs.host.host import Host, running
 from splitbrain.sim.programs.host.patching import Patch
 from splitbrain.sim.programs.host.running import outside_simulation
 
+# Each refusal is a pair: what is not simulated, and what to do instead.
 _PROCESS = "a subprocess", "remove the call, replace it with a fake, or run it as another node"
 _FORK = "forking", "use a thread, or make each process a node"
 _SIGNAL = "a signal", "use a crash or pause fault"
@@ -27,7 +28,7 @@ _FILE_CALLS = (
     "chmod chown link mkdir remove removexattr rename rmdir setxattr symlink truncate utime"
 )
 _PROCESS_CALLS = "exec posix_spawn spawn startfile system"
-_EVENTS = {
+_EVENTS = {  # the refusals, by the name of the event that Python passes to audit hooks
     **{f"socket.{name}": _SOCKET for name in _SOCKET_CALLS.split()},
     **{f"os.{name}": _FILE for name in _FILE_CALLS.split()},
     **{f"os.{name}": _PROCESS for name in _PROCESS_CALLS.split()},
@@ -42,19 +43,21 @@ _EVENTS = {
 def refuse_unsimulated_operation(
     event: str, args: tuple[Any, ...], events: Any = _EVENTS, thread: Any = running
 ) -> None:
-    """Refuse the audited operations that no patch has redirected.
+    """Act as an audit hook that refuses the real operations which no patch has redirected.
 
-    The defaults keep it working at interpreter shutdown, when module globals are cleared.
+    The default arguments keep it working at interpreter shutdown, when module globals are cleared.
     """
     if event not in events or (host := thread.host) is None:
         return
     if event == "open":
+        # The arguments of this event are the path, the mode and the flags.
         writes = args[2] & (os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC)
         if not writes or args[0] == os.devnull:
             return
-    if event != "sqlite3.connect" or args[0] != ":memory:":
-        what, instead = _EVENTS[event]
-        host.raise_not_simulated(f"{what} ({event})", instead)
+    if event == "sqlite3.connect" and args[0] == ":memory:":
+        return
+    what, instead = _EVENTS[event]
+    host.raise_not_simulated(f"{what} ({event})", instead)
 
 
 def make_refusal_patch(owner: Any, name: str, what: str, instead: str) -> Patch:
@@ -88,6 +91,7 @@ def patches() -> Iterator[Patch]:
     )
     for owner, name in ((asyncio, "run"), (asyncio.BaseEventLoop, "_check_running")):
         patch = make_refusal_patch(owner, name, *second_loop)
+        # Refuse it only on the host's own loop. A thread may run a loop of its own.
         patch.when = lambda host, /, *args, **kwargs: host.threads.current is None
         yield patch
     for name in ("create_unix_connection", "create_unix_server"):

@@ -1,4 +1,8 @@
-"""Hashes objects by creation order instead of by address, so that their sets iterate alike."""
+"""Makes sets of objects iterate in the same order in every run.
+
+Python's default hash is an object's address, which varies. Instead, we *number* the instances that
+a host creates, in order of creation, and use the number as the hash.
+"""
 
 from __future__ import annotations
 
@@ -18,8 +22,10 @@ ASYNCIO_CLASSES = (
     *(asyncio.StreamReader, asyncio.StreamWriter, asyncio.BaseTransport),
     *(asyncio.Event, asyncio.Queue, asyncio.Lock),
 )
-_address_of: Callable[[object], int] = object.__hash__  # as unique as id(), which calls audit hooks
-_numbers: dict[int, tuple[int, object]] = {}  # by address, since an attribute would show in vars()
+_address_of: Callable[[object], int] = object.__hash__  # like id(), but calls no audit hooks
+# By address, each object's number and a weak reference that removes the entry when the object dies.
+# The number is not an attribute of the object, because the program would see that in vars().
+_numbers: dict[int, tuple[int, object]] = {}
 
 
 def _reproducible_hash(instance: object) -> int:
@@ -56,11 +62,15 @@ def number_copy(instance: object, number: int) -> None:
 def install_instance_numbering(
     cls: Any, patcher: Patcher, numbers_of: Callable[[Any], Any] = attrgetter("loop.numbers")
 ) -> None:
-    """Number the instances that hosts create, if the class has an __init__ and the default hash."""
+    """Number the instances that hosts create, if the class has an __init__ and the default hash.
+
+    ``numbers_of(host)`` returns the counter from which to take the numbers.
+    """
     init = vars(cls).get("__init__")
     if cls.__hash__ is not object.__hash__ or not isinstance(init, FunctionType):
         return
-    if vars(cls).get("_is_protocol"):  # isinstance() would require __hash__ of its implementations
+    # In a typing.Protocol, our __hash__ would become a member that isinstance() requires.
+    if vars(cls).get("_is_protocol"):
         return
 
     @wraps(init)
@@ -74,7 +84,7 @@ def install_instance_numbering(
 
 
 def install_library_numbering(cls: Any, patcher: Patcher) -> None:
-    """Number the instances of a library's class, without affecting the order of other sets."""
+    """Number a library's instances from a separate counter, so that other numbers do not shift."""
     install_instance_numbering(cls, patcher, lambda h: h.get_or_create_component(_new_counter))
 
 

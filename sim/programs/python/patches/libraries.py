@@ -25,12 +25,13 @@ _STORAGE = "its I/O is in C, so use ordinary files or a fake"
 _CLIENT = "its I/O is in C, so use a client that is written in Python"
 _POOL = "use concurrent.futures.ThreadPoolExecutor"
 _MEMORY = "use threads and ordinary objects, or make each process a node"
-_REFUSALS = {  # module: its entry points, what they are called, and the advice
+# By module: the attributes to refuse (separated by spaces), the name in the error, and the advice.
+_REFUSALS = {
     "trio": ("run lowlevel.start_guest_run", "trio", _SCHEDULER),
     "gevent": ("hub.Hub.__init__ sleep spawn joinall wait", "gevent", _SCHEDULER),
     "eventlet.hubs": ("get_hub", "eventlet", _SCHEDULER),
     "zmq": (
-        # Not only the calls: a context's finalizer would wait for ever for an open socket.
+        # Refuse even to create a socket: its context's finalizer would wait for ever for it.
         "Socket.__init__ Socket.bind Socket.connect Socket.send Socket.recv Poller.poll",
         "zmq",
         "its I/O is in C, so use sockets, asyncio's streams or gRPC",
@@ -135,11 +136,14 @@ def _psutil_patches() -> Iterator[Patch]:
 
 
 def _database_file_patches(module: str, entry: str, keyword: str) -> Iterator[Patch]:
-    """Refuse an embedded database unless it is in memory."""
+    """Refuse an embedded database unless it is in memory.
+
+    ``entry`` names the function that opens a database, and ``keyword`` its argument for the path.
+    """
 
     def is_file(host: Host, /, *args: Any, **kwargs: Any) -> bool:
         path = args[0] if args else kwargs.get(keyword)
-        return bool(path) and not str(path).startswith(":")
+        return bool(path) and not str(path).startswith(":")  # as in ":memory:"
 
     for patch in _refusal_patches(module, entry, f"a database file of {module}", _STORAGE):
         patch.when = is_file
@@ -147,7 +151,7 @@ def _database_file_patches(module: str, entry: str, keyword: str) -> Iterator[Pa
 
 
 def _uvloop_patches() -> Iterator[Patch]:
-    """Substitute asyncio's loop. The host ignores the event loop policy."""
+    """Substitute asyncio's loop. uvloop's event loop policy needs no patch: hosts ignore it."""
 
     def run(host: Host, main: Any, *, loop_factory: object = None, **options: Any) -> Any:
         return asyncio.run(main, **options)

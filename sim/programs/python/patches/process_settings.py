@@ -22,10 +22,10 @@ from splitbrain.sim.programs.host.running import outside_simulation
 from splitbrain.sim.programs.python.patches.guards import make_passthrough_patch
 
 _FIRST_PID = 1 << 23  # above any real one
-_IGNORED = (
-    (os, "putenv unsetenv"),  # os.environ itself is a variable of the host
+_IGNORED = (  # the functions that do nothing in a host
+    (os, "putenv unsetenv"),  # each host has its own os.environ; the real one must not change
     (gc, "enable freeze unfreeze set_debug set_threshold"),  # the run decides when to collect
-    (faulthandler, "enable disable register unregister"),  # the watchdog's
+    (faulthandler, "enable disable register unregister"),  # our watchdog uses this module
     (faulthandler, "dump_traceback_later cancel_dump_traceback_later"),
     (sys, "setswitchinterval"),
     (signal, "siginterrupt"),
@@ -38,7 +38,8 @@ def patches() -> Iterator[Patch]:
         for name in names.split():
             yield Patch(module, name, lambda host, /, *args, **kwargs: None)
     yield from (_COLLECT, _RECURSION_LIMIT, _LOCALE)
-    # The handler would run when the simulator exits. That of weakref serves the whole process.
+    # Drop a program's exit handlers, which would run when the simulator exits. Keep the handler of
+    # weakref.finalize, which is registered once for the whole real process.
     yield Patch(
         atexit,
         "register",
@@ -52,7 +53,8 @@ def patches() -> Iterator[Patch]:
 def diagnostic_patches() -> Iterator[Patch]:
     """Yield patches that keep Python's own diagnostics out of the trace, for one run.
 
-    A warning is shown only once per process, and pytest replaces both functions for each test.
+    A warning is shown only once per process, so it would make the first run's trace differ. The
+    patches must be built anew for each run, because pytest replaces both functions for each test.
     """
     yield make_passthrough_patch(warnings, "_showwarnmsg")
     yield make_passthrough_patch(sys, "unraisablehook")
@@ -82,11 +84,13 @@ def _collect(host: Host, generation: int = 2) -> int:
 
 
 def _raise_recursion_limit(host: Host, limit: int) -> None:
-    _RECURSION_LIMIT.original_function(max(limit, sys.getrecursionlimit()))  # we need frames too
+    # Never lower the limit, because it also applies to the simulator's own frames.
+    _RECURSION_LIMIT.original_function(max(limit, sys.getrecursionlimit()))
 
 
 def _set_locale(host: Host, category: int, locale: Any = None) -> Any:
-    return _LOCALE.original_function(category, locale or None)  # "" would read the real variables
+    # The locale "" would be taken from the real environment variables. None changes nothing.
+    return _LOCALE.original_function(category, locale or None)
 
 
 _COLLECT = Patch(gc, "collect", _collect)
@@ -99,7 +103,7 @@ def _new_signal_handlers(host: Host) -> dict[int, Any]:
 
 
 def _signal_patches() -> Iterator[Patch]:
-    """Give the host its own handlers. Nothing sends it signals, and Ctrl-C still ends the run."""
+    """Give the host its own handlers. Real signals never reach them, so Ctrl-C ends the run."""
 
     def get_handler(host: Host, number: int) -> Any:
         return host.get_or_create_component(_new_signal_handlers).get(number, signal.SIG_DFL)
@@ -112,14 +116,19 @@ def _signal_patches() -> Iterator[Patch]:
         return previous
 
     def set_alarm(host: Host, seconds: float, idle: object) -> object:
+        """Allow only cancelling. ``idle`` is what the real function returns if no timer was set."""
         if seconds:
             instead = "use threading.Timer, asyncio.timeout() or a socket's timeout"
             host.raise_not_simulated("a timer signal (signal.alarm, signal.setitimer)", instead)
         return idle
 
     def pause(host: Host) -> None:
-        threads, before = host.threads, host.threads.interruptions
+        threads = host.threads
+        before = threads.interruptions  # the number of signal handlers that have been called
         threads.wait_until(lambda: threads.interruptions > before, (), what="waiting for a signal")
+
+    def wait_for_ever(host: Host, *signals: object) -> None:
+        host.threads.wait_until(lambda: False, (), what="waiting for a signal")
 
     yield Patch(signal, "pause", pause)
     yield Patch(signal, "signal", set_handler)
@@ -129,9 +138,7 @@ def _signal_patches() -> Iterator[Patch]:
     yield Patch(signal, "set_wakeup_fd", lambda host, fd, **options: -1)
     yield Patch(signal, "pthread_sigmask", lambda host, how, mask: set())
     for name in ("sigwait", "sigwaitinfo"):
-        yield Patch(
-            signal, name, lambda h, *_: h.threads.wait_until(bool, (), what="waiting for a signal")
-        )
+        yield Patch(signal, name, wait_for_ever)
 
 
 def _identity_patches() -> Iterator[Patch]:

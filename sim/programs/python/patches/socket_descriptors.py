@@ -40,6 +40,8 @@ def _refusal(module: Any, name: str) -> Patch:
 
 
 def _patch(module: Any, name: str, simulated: Callable[..., object]) -> Patch:
+    """Build a patch that calls ``simulated(socket, *args)`` for a simulated socket's descriptor."""
+
     def call(host: Host, file: Any, /, *args: Any) -> object:
         if (sock := host.net.sockets.get(_descriptor_of(file))) is None:
             raise os_error(errno.EBADF)
@@ -70,6 +72,6 @@ def _fcntl(sock: Socket, command: int, argument: Any = 0) -> int:
         return os.O_RDWR | (0 if _is_blocking(sock) else os.O_NONBLOCK)
     if command == constants.F_SETFL:
         _set_blocking(sock, not argument & os.O_NONBLOCK)
-    elif command != constants.F_SETFD:  # it matters only to child processes
+    elif command != constants.F_SETFD:  # ignore F_SETFD, which affects only child processes
         sock.net.host.report_unmodelled_option(f"fcntl command {command} on a socket")
     return 0

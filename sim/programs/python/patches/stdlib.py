@@ -24,7 +24,7 @@ from splitbrain.sim.programs.host.patching import Patch
 
 _UUID_EPOCH = 0x01B21DD213814000  # 100 ns intervals from 1582 to 1970
 _CPU_CLOCKS = (2, 3)  # CLOCK_PROCESS_CPUTIME_ID and CLOCK_THREAD_CPUTIME_ID on Linux
-_seed = Random.seed
+_seed = Random.seed  # the original, which a patch below replaces
 
 
 def patches() -> Iterator[Patch]:
@@ -36,7 +36,10 @@ def patches() -> Iterator[Patch]:
 
 
 def _track_gather_exception(host: Host, future: Any, error: BaseException) -> None:
-    """Follow the exception that ``gather`` takes from a task, which then counts as awaited."""
+    """Watch the future of ``gather``, so that its exception is reported if nobody awaits it.
+
+    The task that raised the exception is not reported, because ``gather`` has retrieved its result.
+    """
     asyncio.Future.set_exception(future, error)
     host.loop.track_future_failure(future)
 
@@ -47,6 +50,7 @@ def _time_patches() -> Iterator[Patch]:
         yield Patch(time, f"{name}_ns", lambda *args: read_us(*args) * 1000, is_clock=True)
 
     def make_default_time_patch(name: str, position: int, now: Callable[[], object]) -> Patch:
+        """Patch a function whose argument at ``position`` defaults to the current time."""
         return Patch(
             time,
             name,
@@ -63,15 +67,15 @@ def _time_patches() -> Iterator[Patch]:
     yield from make_clock_patches("clock_gettime", _read_clock_us)
     for name in ("gmtime", "localtime", "ctime"):
         yield make_default_time_patch(name, 0, _unix_time)
-    for position, name in enumerate(("asctime", "strftime")):
+    for name, position in (("asctime", 0), ("strftime", 1)):
         yield make_default_time_patch(name, position, lambda: time.localtime(_unix_time()))
     yield Patch(time, "sleep", lambda host, seconds: host.threads.sleep(seconds))
 
 
 def _read_clock_us(host: Host, clock: int) -> int:
-    if clock < 0 or clock in _CPU_CLOCKS:  # a negative id names some thread's or process's
+    if clock < 0 or clock in _CPU_CLOCKS:  # a negative id is the CPU clock of a thread or process
         return host.clock.cpu_us()
-    return host.clock.monotonic_us() if clock else host.clock.wall_us()
+    return host.clock.wall_us() if clock == 0 else host.clock.monotonic_us()  # 0: CLOCK_REALTIME
 
 
 def _unix_time() -> float:
@@ -89,7 +93,7 @@ def patch_datetime_clock() -> Iterator[None]:
     import ctypes
 
     def set_builtin_method(cls: type, name: str, method: object) -> None:
-        gc.get_referents(vars(cls))[0][name] = method
+        gc.get_referents(vars(cls))[0][name] = method  # the dict behind the read-only proxy
         ctypes.pythonapi.PyType_Modified(ctypes.py_object(cls))
 
     def now(host: Host, cls: Any, tz: Any = None) -> Any:
@@ -134,8 +138,11 @@ def _random_patches() -> Iterator[Patch]:
         while True:
             yield seeded_urandom(host, 4).hex()
 
-    yield from map(make_random_function_patch, filter(str.islower, vars(random)["__all__"]))
-    for name in ("random", "getrandbits"):  # a captured ``random.choice`` draws from these
+    functions = filter(str.islower, vars(random)["__all__"])  # the other names are classes
+    yield from map(make_random_function_patch, functions)
+    # A program may have stored `random.choice` before the run. That is a method of the module's
+    # hidden generator `_inst`, and gets its randomness from these two methods.
+    for name in ("random", "getrandbits"):
         yield replace(make_random_function_patch(name), owner=vars(random)["_inst"])
     yield Patch(os, "urandom", seeded_urandom)
     yield Patch(os, "getrandom", seeded_urandom)
@@ -152,6 +159,7 @@ def _random_patches() -> Iterator[Patch]:
 
 def _uuid1(host: Host, node: int | None = None, clock_seq: int | None = None) -> uuid.UUID:
     ticks = host.clock.wall_us() * 10 + _UUID_EPOCH
+    # RFC 4122 stores the time as its low 32 bits, its middle 16 bits and then its high bits.
     stamp = (ticks & 0xFFFFFFFF) << 32 | (ticks >> 32 & 0xFFFF) << 16 | ticks >> 48
     sequence = (next(host.loop.numbers) if clock_seq is None else clock_seq) & 0x3FFF
     node = uuid.getnode() if node is None else node

@@ -22,11 +22,16 @@ from splitbrain.sim.programs.python.patches.thread_loop import ThreadLoop
 
 _CPUS = 4  # it sizes pools, so it must not depend on the real machine
 _REAL_SIMPLE_QUEUE = queue.SimpleQueue
+# For each real type, the class that wraps the instances which libraries created before the run.
 _WRAPPERS: Any = {_thread.LockType: Lock, _thread.RLock: RLock, _thread._local: SharedLocal}
 
 
 class _LockType(type):
-    """The type of the replacements for the lock classes, which are written in C."""
+    """The metaclass of the stand-ins for Python's lock classes, which are written in C.
+
+    Calling a stand-in creates a ``simulated`` lock in a host, and a ``real`` one elsewhere.
+    ``isinstance`` accepts both kinds.
+    """
 
     real: Any
     simulated: type
@@ -39,7 +44,7 @@ class _LockType(type):
 
 
 class _LockFactory(metaclass=_LockType):
-    real, simulated = threading.Lock, Lock  # a function before Python 3.13
+    real, simulated = threading.Lock, Lock  # threading.Lock is a function before Python 3.13
 
 
 class _RLockFactory(metaclass=_LockType):
@@ -67,7 +72,9 @@ def replace_classes(patcher: Patcher) -> None:
     patcher.wrappers = _WRAPPERS
     for cls in (threading.Thread, futures.Future):
         install_instance_numbering(cls, patcher)
-    pool, next_number = futures.ThreadPoolExecutor, vars(futures.ThreadPoolExecutor)["_counter"]
+    # A pool's number appears in the names of its threads, so each host counts its own pools.
+    pool = futures.ThreadPoolExecutor
+    next_number = vars(pool)["_counter"]
 
     def number_pool() -> int:
         return int(next(running.host.threads.pool_numbers) if running.host else next_number())
@@ -98,10 +105,12 @@ def patches() -> Iterator[Patch]:
 
 
 def _executors_method(name: str) -> Callable[..., Any]:
+    """Return a function that forwards a pool's method to the host's `Executors`."""
     return lambda h, /, *a, **k: getattr(h.get_or_create_component(Executors), name)(*a, **k)
 
 
 def _current(host: Host) -> Any:
+    """Return the running thread's `Fiber`. The host's own event loop counts as the main thread."""
     return host.threads.current or host.threads.main
 
 
@@ -115,7 +124,8 @@ def _start_thread(host: Host, thread: Any) -> None:
         raise RuntimeError("thread.__init__() not called")
     if thread._started.is_set():
         raise RuntimeError("threads can only be started once")
-    threads, context = host.threads, vars(thread).get("_context")  # an argument since Python 3.14
+    threads = host.threads
+    context = vars(thread).get("_context")  # Thread(context=...), since Python 3.14
     threads.require_greenlet("a thread")
     fiber = threads.create_fiber(thread)
     is_context = isinstance(context, Context)

@@ -27,7 +27,7 @@ class TlsChannel:
         self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
         self._engine = context._wrap_bio(self._incoming, self._outgoing, *args, **kwargs)
         self._header, self._body_bytes_left = b"", 0  # of the record that is being received
-        self._unsent = bytearray()
+        self._unsent = bytearray()  # encrypted bytes that the socket has not accepted yet
         self._unconfirmed_bytes = 0  # encrypted by a write that has not returned
         self._socket.encrypted = True
 
@@ -48,7 +48,8 @@ class TlsChannel:
 
     def write(self, data: Any) -> int:
         def encrypt() -> None:
-            # After SSLWantWriteError or a timeout, the caller must retry with the same data.
+            # After SSLWantWriteError or a timeout, the caller must retry with the same data. That
+            # data is already encrypted and queued, so do not encrypt it again.
             if not self._unconfirmed_bytes and (count := self._engine.write(data)):
                 self._unconfirmed_bytes = count
                 self._socket.label = self._socket.label or summarize_payload(bytes(data))
@@ -63,7 +64,10 @@ class TlsChannel:
         return self._engine.owner
 
     def _drive(self, operation: str, attempt: Callable[[], Any]) -> Any:
-        """Repeat an operation until OpenSSL has the records for it, and send its own."""
+        """Call ``attempt`` until it succeeds, and move TLS records between OpenSSL and the socket.
+
+        The socket's timeout applies to the whole operation, so each wait counts from ``since``.
+        """
         since = self._host.loop.time()
         while True:
             try:
@@ -92,7 +96,11 @@ class TlsChannel:
             del self._unsent[: self._socket.send(self._unsent[:BUFFER_BYTES])]
 
     def _receive_part_of_record(self) -> None:
-        """Read no further than the record's end, like OpenSSL, so that ``select`` sees the next."""
+        """Pass bytes from the socket to OpenSSL, but none beyond the end of the current record.
+
+        OpenSSL reads a real socket in the same way. The next record then stays in the socket, where
+        ``select`` can see it.
+        """
         data = self._socket.recv(self._body_bytes_left or _HEADER_BYTES - len(self._header))
         if not data:
             self._incoming.write_eof()
@@ -103,7 +111,8 @@ class TlsChannel:
             return
         self._header += data
         if len(self._header) == _HEADER_BYTES:
-            self._header, self._body_bytes_left = b"", int.from_bytes(self._header[-2:])
+            self._body_bytes_left = int.from_bytes(self._header[-2:])
+            self._header = b""
 
     def _wait_until_ready(self, event: int, operation: str, since: float) -> bool:
         """Wait for the socket. Return False if it is non-blocking and not ready."""
