@@ -1,4 +1,8 @@
-"""The ``app`` of a command: its global variables, its modules and the instances of its classes."""
+"""The ``app`` of a command: its global variables, its modules and the instances of its classes.
+
+An unmodified script does not assign ``node.app``, so we gather its state for the invariants and for
+the driver, which is the user's test code that runs beside the command.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +21,10 @@ from splitbrain.sim.validation import did_you_mean
 
 
 class Lookups:
-    """The names that a run's driver has asked for. One that no node ever has is a mistake."""
+    """The names that a run's driver has looked up in any node's ``app``.
+
+    A name that no node ever had is probably misspelled, so it makes the run inconclusive.
+    """
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
@@ -37,34 +44,39 @@ class Instances:
     """The live instances of one incarnation's classes, by class name and in order of creation."""
 
     def __init__(self) -> None:
-        self.live: dict[str, dict[int, weakref.ref[Any]]] = {}
-        self.created: dict[str, int] = {}
+        self.live: dict[str, dict[int, weakref.ref[Any]]] = {}  # by class name, and then by id
+        self.created: dict[str, int] = {}  # by class name, how many instances there have been
 
     def track(self, cls: Any) -> None:
-        """Note instances before ``__init__`` runs, since a server's may never return."""
-        own, name = vars(cls).get("__init__"), cls.__name__
-        is_plain = cls.__init__ is object.__init__ and cls.__new__ is object.__new__
+        """Wrap the class's ``__init__``, so that it records each instance.
+
+        It does so before the original runs, because a server's ``__init__`` may never return.
+        """
+        name = cls.__name__
+        own_init = vars(cls).get("__init__")
+        has_no_constructor = cls.__init__ is object.__init__ and cls.__new__ is object.__new__
         if not cls.__weakrefoffset__ or getattr(cls, "_is_protocol", False):
             return
-        if not is_plain and type(cls.__init__) is not FunctionType:
-            return
+        if not has_no_constructor and type(cls.__init__) is not FunctionType:
+            return  # it is constructed by __new__, or in C
         live, created = self.live.setdefault(name, {}), self.created
 
         def init(self: Any, /, *args: Any, **kwargs: Any) -> None:
             if id(self) not in live and type(self).__weakrefoffset__:
                 live[id(self)] = weakref.ref(self, partial(live.pop, id(self)))
                 created[name] = created.get(name, 0) + 1
-            if own is not None:
-                return own(self, *args, **kwargs)  # type: ignore[no-any-return]
+            if own_init is not None:
+                return own_init(self, *args, **kwargs)  # type: ignore[no-any-return]
             inherited = super(cls, self).__init__
-            # object.__init__ ignores the arguments of __new__ only if it is not overridden.
+            # A subclass may take its arguments in __new__. object.__init__ would normally ignore
+            # them, but rejects them now that we have overridden it, so skip it in that case.
             is_of_object = getattr(inherited, "__objclass__", None) is object
             new: object = type(self).__new__
             if not is_of_object or new is object.__new__:
                 inherited(*args, **kwargs)
             return None
 
-        cls.__init__ = init if is_plain else wraps(cls.__init__)(init)
+        cls.__init__ = init if has_no_constructor else wraps(cls.__init__)(init)
 
     def newest(self, name: str) -> Any:
         """Return the newest live instance of a class or of its subclasses, or None."""
@@ -77,6 +89,8 @@ class App(Variables):
     __slots__ = ("__instances", "__lookups", "__overlay")
 
     def __init__(self, overlay: Overlay, instances: Instances, lookups: Lookups) -> None:
+        # Our attributes have mangled names, so that they hide none of the program's globals. They
+        # are assigned past `__setattr__`, which would write to those globals.
         assign = partial(object.__setattr__, self)
         assign("_App__overlay", overlay)
         assign("_App__instances", instances)
@@ -102,7 +116,7 @@ class App(Variables):
         self.__lookups.found.add(label)
         return found
 
-    __iter__ = None
+    __iter__ = None  # otherwise, Python would iterate by calling __getitem__ with 0, 1, ...
 
     def __namespace_with(self, name: str) -> dict[str, Any]:
         for namespace in self.__namespaces():
@@ -129,7 +143,11 @@ class App(Variables):
                     yield name, value
 
     def _variables(self) -> dict[str, Any]:
-        """Return the attributes of the objects that hold the node's state, and then the globals."""
+        """Return what a snapshot shows: the attributes of the main objects, and then the globals.
+
+        The main objects are those that the driver has looked up, and the only instance of any class
+        with methods. If several have an attribute of the same name, the former take precedence.
+        """
         variables: dict[str, Any] = {}
         holders: list[object] = []
         for name in self.__instances.live:
@@ -143,7 +161,7 @@ class App(Variables):
                     variables.setdefault(name, value)
         for name, value in self.__globals():
             variables.setdefault(name, value)
-        flattened = set(map(id, holders))
+        flattened = set(map(id, holders))  # their attributes are included already
         return {name: value for name, value in variables.items() if id(value) not in flattened}
 
     def __is_only_actor(self, name: str, cls: type) -> bool:

@@ -2,8 +2,9 @@
 
 Classes with the same file and qualified name are *counterparts*; the driver's own import of a
 module defines one more. Enums are compared with ``is``, which cannot be intercepted, so their
-counterparts are one class object whose methods are swapped. The counterparts of other classes stay
-distinct, but comparisons and the driver's ``isinstance`` treat them as one.
+counterparts are merged into one class object, which has the methods of whichever incarnation is
+running. The counterparts of other classes stay distinct, but comparisons and the driver's
+``isinstance`` treat them as one. (A driver is the user's test code that runs beside a command.)
 """
 
 from __future__ import annotations
@@ -32,8 +33,8 @@ Family = WeakValueDictionary[Key, type]  # the classes of one incarnation, or of
 _COMPARISONS = ("__eq__", "__ne__", "__lt__", "__le__", "__gt__", "__ge__")
 _PLAIN = (str, int, float, bool, bytes, type(None))
 _IMPORTLIB: Any = sys.modules["importlib._bootstrap"]
-_origins: WeakKeyDictionary[type, tuple[Key, Family]] = WeakKeyDictionary()
-_set_class = vars(object)["__class__"].__set__
+_origins: WeakKeyDictionary[type, tuple[Key, Family]] = WeakKeyDictionary()  # by registered class
+_set_class = vars(object)["__class__"].__set__  # it bypasses the __setattr__ of a frozen class
 
 
 class Counterparts:
@@ -47,10 +48,10 @@ class Counterparts:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self.names_in_enums: set[str] = set()
-        self._enums: dict[tuple[Key, str], type] = {}
+        self._enums: dict[tuple[Key, str], type] = {}  # by key and `_describe_members`
         self._driver: Family = WeakValueDictionary()
         self._keys: dict[Key, None] = {}  # of the nodes' classes, apart from enums
-        self._modules: dict[str, ModuleType] = {}
+        self._modules: dict[str, ModuleType] = {}  # the driver's own imports, by file
         with outside_simulation():
             self._add_driver_modules(list(sys.modules.values()))
         self._watch_imports()
@@ -79,6 +80,7 @@ class Counterparts:
             _register(cls, key, self._driver, ENVIRONMENT.patcher.override_attribute)
 
     def _add_driver_modules(self, modules: list[Any]) -> None:
+        """Give the driver's modules our ``isinstance``, and register their counterparts."""
         for file, module in _user_modules(modules).items():
             self._modules[file] = module
             if "isinstance" not in vars(module):
@@ -100,6 +102,11 @@ class Counterparts:
         ENVIRONMENT.patcher.override_attribute(_IMPORTLIB, "_load_unlocked", load_and_add)
 
     def _shared_enum(self, cls: Any, key: Key, drivers: Any, overlay: Overlay) -> type:
+        """Return the one class that stands for all counterparts of the new enum ``cls``.
+
+        That is ``drivers``, the driver's counterpart, if it has the same members, and otherwise the
+        first one defined. The overlay gives it the methods of ``cls`` while this incarnation runs.
+        """
         members = _describe_members(cls)
         if members is None:
             text = f"each node has its own enum {key[1]}, whose members hold objects"
@@ -108,16 +115,17 @@ class Counterparts:
         same = isinstance(drivers, EnumType) and _describe_members(drivers) == members
         shared = self._enums.setdefault((key, members), drivers if same else cls)
         for name, value in list(vars(cls).items()):
+            # Unwrap a class method, a static method or a property.
             function = getattr(value, "__func__", None) or getattr(value, "fget", value)
             is_method = type(function) is FunctionType and function.__module__ == cls.__module__
             if (is_method or name == "__module__") and name not in cls.__members__:
                 overlay.set(shared, name, value)
             if is_method:
                 self.names_in_enums.update(names_in_code(function.__code__).used)
-            for cell in (is_method and function.__closure__) or ():
-                with suppress(ValueError):  # an empty cell
-                    if cell.cell_contents is cls:  # super() reads this
-                        cell.cell_contents = shared
+                for cell in function.__closure__ or ():
+                    with suppress(ValueError):  # an empty cell
+                        if cell.cell_contents is cls:  # super() finds the class in this cell
+                            cell.cell_contents = shared
         return shared
 
     def _report_late_imports(self) -> None:
@@ -143,10 +151,12 @@ class Counterparts:
 
 def file_of(cls: type) -> str:
     """Return the file that defines an adopted class."""
-    return _origins[cls][0][0]
+    (file, _name), _family = _origins[cls]
+    return file
 
 
 def _user_modules(candidates: list[Any]) -> dict[str, ModuleType]:
+    """Select the modules that are the user's own code, and index them by their real path."""
     modules = (one for one in candidates if issubclass(type(one), ModuleType))
     files = ((object.__getattribute__(one, "__dict__").get("__file__"), one) for one in modules)
     return {
@@ -165,7 +175,8 @@ def _class_in(module: object, qualified_name: str) -> type | None:
         found = getattr(found, "__dict__", {}).get(name)
     if isinstance(found, type):
         return found
-    # A call such as Enum("Role", ...) does not know where its result will be stored.
+    # A class that comes from a call such as Enum("Role", ...) may be stored under any name, so
+    # search for it. Before Python 3.12, make_dataclass gives its classes the module "types".
     named = (one for one in _nested_classes(module, 2) if one.__qualname__ == qualified_name)
     home = getattr(module, "__name__", None)
     return next((one for one in named if one.__module__ in (home, "types")), None)
@@ -192,6 +203,7 @@ def _describe_members(cls: Any) -> str | None:
     def is_plain(value: object) -> bool:
         return all(map(is_plain, value)) if type(value) is tuple else type(value) in _PLAIN
 
+    # Two attributes differ between equal enums: the member's class, and a flag's cache of ~member.
     members = [
         (
             name,
@@ -204,7 +216,9 @@ def _describe_members(cls: Any) -> str | None:
 
 
 def _register(cls: type, key: Key, family: Family, assign: Callable[..., None]) -> None:
-    family[key], _origins[cls] = cls, (key, family)
+    """Add a class to a family, and wrap its comparisons. ``assign`` acts like ``setattr``."""
+    family[key] = cls
+    _origins[cls] = key, family
     for name in _COMPARISONS:
         method = getattr(cls, name)
         # The comparisons of built-in types, such as tuple, accept any subclass.
@@ -215,17 +229,23 @@ def _register(cls: type, key: Key, family: Family, assign: Callable[..., None]) 
 
 
 def _accepting_counterparts(compare: Any, name: str) -> Callable[[Any, Any], Any]:
+    """Wrap a comparison method, so that it sees the other operand as one of its own family."""
+
     @wraps(compare)
     def compare_as_own(self: object, other: object) -> Any:
         mine, theirs = type(self), type(other)
         if mine is theirs or theirs not in _origins or mine not in _origins:
             return compare(self, other)
-        family = _origins[mine][1]
-        counterpart = family.get(_origins[theirs][0], theirs)
+        _, family = _origins[mine]
+        their_key, _ = _origins[theirs]
+        counterpart = family.get(their_key, theirs)
         if counterpart is theirs:
             return compare(self, other)
         result = _compare_as(counterpart, compare, self, other)
-        if result is (name == "__ne__"):  # they may differ only in the classes that fields hold
+        # A field may hold a class, as in Entry(kind=Noop), and then differs between families. So
+        # after a mismatch, try again with the other's fields translated to our family.
+        mismatch = name == "__ne__"  # True for !=, and False for the other operators
+        if result is mismatch:
             fields = _fields_of(other)
             translated = {key: _translate(value, family) for key, value in fields.items()}
             if any(translated[key] is not value for key, value in fields.items()):
@@ -241,7 +261,7 @@ def _accepting_counterparts(compare: Any, name: str) -> Callable[[Any, Any], Any
 
 
 def _compare_as(counterpart: type, compare: Any, own: object, other: object) -> Any:
-    """Compare with ``other`` as a true instance of a class, since any type test must pass."""
+    """Compare while ``other`` has the class ``counterpart``, so that it passes any type test."""
     theirs = type(other)
     try:
         _set_class(other, counterpart)

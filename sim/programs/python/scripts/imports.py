@@ -30,7 +30,7 @@ class _Files:
 
     def __init__(self, cluster: Cluster) -> None:
         self.sources: dict[str, bytes] = {}
-        self.is_user_module: dict[tuple[object, ...], bool] = {}
+        self.is_user_module: dict[tuple[object, ...], bool] = {}  # by package and sys.path
 
 
 class Importer:
@@ -46,11 +46,12 @@ class Importer:
         self.isolated = {name.partition(".")[0] for name in host.process.isolate}
         self._host, self._overlay = host, overlay
         self._files = host.cluster.get_or_create_shared_state(_Files)
-        self._own: set[str] = set()
+        self._own: set[str] = set()  # the top-level packages that `claim` has accepted
         self._importers: dict[str, object] = {}  # by module, the thread that is executing it
         self._waiters: Waiters = {}
         self._real_import = builtins.__import__
-        # An import statement finds a module in sys.modules without calling any other hook.
+        # If a module is in sys.modules, an import statement calls no hook but __import__. That is
+        # our only chance to hide the real process's copy.
         overlay.set(builtins, "__import__", self._on_import_statement)
 
     def _on_import_statement(
@@ -61,8 +62,8 @@ class Importer:
         try:
             return self._real_import(name, globals, locals, fromlist, level)
         except ModuleNotFoundError as error:
-            # Python removes importlib's frames. Flask takes any frame to mean that the module
-            # exists, and that one of its own imports has failed.
+            # If this very module is missing, drop our frames, as Python drops importlib's. Flask
+            # takes any frame to mean that the module exists, and that one of its imports failed.
             if f"{name}.".startswith(f"{error.name}."):
                 error.__traceback__ = None
             raise
@@ -98,6 +99,7 @@ class Importer:
             wake_all(self._waiters)
 
     def _wait_for_other_thread(self, name: str) -> None:
+        """Block while another thread of this incarnation is executing the module."""
         threads = self._host.threads
         if self._importers.get(name, threads.current) is not threads.current:
             threads.wait_until(
@@ -123,6 +125,6 @@ def _find_spec(name: str) -> ModuleSpec | None:
 def _is_user_module(spec: ModuleSpec | None) -> bool:
     if spec is None:
         return False
-    if spec.origin is None:  # a namespace package, such as google, is shared if any part is
+    if spec.origin is None:  # a namespace package, such as google, may have installed parts
         return all(map(is_user_code, spec.submodule_search_locations or ()))
     return spec.has_location and is_user_code(spec.origin)

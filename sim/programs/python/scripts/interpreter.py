@@ -1,4 +1,7 @@
-"""One incarnation of a Python command, from ``__main__`` to its exit status."""
+"""Runs one incarnation of a Python command, from ``__main__`` to its exit status.
+
+This module also implements the hooks that `source` compiles into the command's code.
+"""
 
 from __future__ import annotations
 
@@ -47,7 +50,7 @@ from splitbrain.sim.programs.python.scripts.streams import InputSource, OutputSi
 
 _LAUNCHERS = ("aiohttp", "fastapi", "flask", "hypercorn", "quart", "uvicorn", "waitress")
 """Installed programs that only serve the user's modules, and so need not be imported afresh."""
-_NAMED_TYPES = (ModuleType, type, Logger)
+_NAMED_TYPES = (ModuleType, type, Logger)  # other incarnations can find such an object by its name
 
 
 class CommandState(OverlaidModuleState):
@@ -70,6 +73,7 @@ class Interpreter:
     """The state that a real Python process would have to itself. Create it outside the host.
 
     Attributes:
+        overlay: Its own modules and attributes of shared objects, such as ``sys.argv``.
         exit_handlers: The calls that the program has registered with ``atexit``.
         files: The files that it has opened, which Python flushes when it exits.
         sinks: Its stdout and stderr, by file descriptor.
@@ -83,14 +87,15 @@ class Interpreter:
         self._supervisor = Supervisor.of_host(host)
         self._classes: Family = WeakValueDictionary()
         self._instances = Instances()
-        self._hooks: dict[type, list[tuple[str, object, object]]] = {}  # name, original, hook
+        # The methods that `adopt_class` has put on each class, as (name, original, our method).
+        self._hooks: dict[type, list[tuple[str, object, object]]] = {}
         self.overlay = Overlay()
         self.importer = Importer(host, self.overlay)
         self.app = App(self.overlay, self._instances, shared_state(Lookups))
         self.exit_handlers: list[tuple[Callable[..., object], tuple[Any, ...], Any]] = []
         self.files: WeakValueDictionary[int, Any] = WeakValueDictionary()
         self.stdin = InputSource(host, self._supervisor, launch.stdin)
-        self._exit_call: TracebackType | None = None
+        self._exit_call: TracebackType | None = None  # where sys.exit reported a failure
         self.sinks = {
             1: OutputSink(host, self._supervisor, "stdout"),
             2: OutputSink(host, self._supervisor, "stderr"),
@@ -102,6 +107,7 @@ class Interpreter:
 
     def _set_up_sys(self) -> None:
         entry, directory = self._entry, self._launch.directory
+        # Python begins sys.path with the script's folder, or with the working directory for -m.
         first = {"script": [os.path.dirname(os.path.realpath(entry.target))], "module": [directory]}
         given = filter(None, self._launch.env.get("PYTHONPATH", "").split(os.pathsep))
         folders = [os.path.normpath(os.path.join(directory, folder)) for folder in given]
@@ -120,6 +126,7 @@ class Interpreter:
         for name, value in values.items():
             self.overlay.set(sys, name, value)
         self.importer.optimize = entry.optimize
+        # If the command is an installed program, each incarnation imports its package afresh.
         package = entry.target.partition(":")[0].partition(".")[0]
         if entry.kind != "script" and package not in (*_LAUNCHERS, *sys.stdlib_module_names):
             self.importer.isolated.add(package)
@@ -180,6 +187,11 @@ class Interpreter:
         return 0
 
     def _report_exception(self, error: Exception) -> None:
+        """Fail the run for the main thread's exception, or print it and return, as Python would.
+
+        If the command has yet to print its ``ready`` line, only a missing module fails the run
+        here. For any other exception, the supervisor decides what the exit means.
+        """
         host = self._host
         if isinstance(error, ModuleNotFoundError) and not self._supervisor.has_sent:
             advice = install_advice(str(error.name).partition(".")[0])
@@ -214,7 +226,11 @@ class Interpreter:
     # -- state outside the program's modules ----------------------------------------------
 
     def adopt_class(self, cls: type, file: str) -> type:
-        """Register a class that the program has defined, and return the one that it must use."""
+        """Register a class that the program has defined, and return the one that it must use.
+
+        The class gets methods that make its instances comparable across nodes (see `classes`),
+        visible in ``app`` and reproducibly hashed. An enum may be replaced by a shared class.
+        """
         adopted: type
         self.release_class(cls)
         before = dict(vars(cls))
@@ -237,7 +253,10 @@ class Interpreter:
             self.overlay.claim(owner, name)
 
     def release_class(self, cls: type) -> bool:
-        """Remove our methods, which a decorator would take for the program's; return if adopted."""
+        """Remove the methods that `adopt_class` added, and return whether the class was adopted.
+
+        A class decorator would otherwise take them for methods that the program has written.
+        """
         hooks = self._hooks.pop(cls, None)
         for name, original, hook in hooks or ():
             if vars(cls).get(name) is hook:
@@ -253,7 +272,10 @@ class Interpreter:
         return getattr(module, "__dict__", None) is frame.f_globals
 
     def isolate_registries(self) -> None:
-        """Give the incarnation an empty Prometheus registry, which rejects a name's second use."""
+        """Give the incarnation an empty Prometheus registry.
+
+        A shared registry would reject the metrics of the second boot as duplicates.
+        """
         registry = getattr(sys.modules.get("prometheus_client"), "REGISTRY", None)
         if registry is not None and not self.overlay.has(registry):
             for name in ("_collector_to_names", "_names_to_collectors"):
@@ -308,7 +330,9 @@ def _adopt_class(value: Any) -> Any:
 
 
 def _before_store(owner: Any, name: str) -> Any:
-    # Ordinary instances must pass quickly, and isinstance would run a proxy's __class__ property.
+    """Isolate ``owner.name`` before the program changes it, if other incarnations share it."""
+    # This runs for most stores, so ordinary instances must pass quickly. Test the type, because
+    # isinstance(owner, ...) would run the __class__ property of a proxy.
     kind = type(owner)
     may_be_shared = issubclass(kind, _NAMED_TYPES) or isinstance(kind, EnumType)
     if may_be_shared and running.host is not None and (python := interpreter_of(running.host)):
@@ -317,6 +341,7 @@ def _before_store(owner: Any, name: str) -> Any:
 
 
 def _hook_setter(function: Any) -> Any:
+    """Make ``setattr`` or ``delattr`` call `_before_store`, unless the program redefined it."""
     return (
         partial(_call_setter, function) if function is setattr or function is delattr else function
     )

@@ -1,4 +1,8 @@
-"""The attributes and modules that hold one incarnation's values while its host is running."""
+"""Gives an incarnation its own modules, and its own values of attributes such as ``sys.argv``.
+
+All hosts run in one real process. `Overlay.enter` therefore puts the incarnation's values in place
+before its host runs, and `Overlay.leave` restores the real ones afterwards.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +17,7 @@ from splitbrain.sim.programs.python.globals.module_state import ModuleState
 
 
 class Overlay:
-    """Swaps values in and out. Both directions can be repeated after an interruption.
+    """One incarnation's values. If Ctrl-C interrupts a swap, `leave` can safely be called again.
 
     Attributes:
         modules: The incarnation's own entries of ``sys.modules``, as of the last `leave`.
@@ -23,7 +27,9 @@ class Overlay:
     def __init__(self) -> None:
         self.modules: dict[str, Any] = {"__main__": ModuleType("__main__")}
         self.hidden: dict[str, None] = {}
-        self._attributes: dict[tuple[int, str], list[Any]] = {}  # owner, name, the host's value
+        # Each entry is [owner, name, the incarnation's value], by (id of owner, name).
+        self._attributes: dict[tuple[int, str], list[Any]] = {}
+        # What `enter` has displaced. The values are in the order of `_attributes`.
         self._real_values: list[Any] = []
         self._real_modules: dict[str, Any] = {}
         self._is_entered = False
@@ -93,10 +99,11 @@ class Overlay:
         if not self._is_entered:
             return
         for entry, real in zip(self._attributes.values(), self._real_values, strict=False):
-            entry[2] = _own(entry[0], entry[1])
-            _assign(entry[0], entry[1], real)
+            owner, name, _ = entry
+            entry[2] = _own(owner, name)  # the program may have assigned it
+            _assign(owner, name, real)
         self._real_values.clear()
-        if "__main__" in self._real_modules:
+        if "__main__" in self._real_modules:  # otherwise, `enter` did not get to swap the modules
             self._collect_modules()
             for name in self.modules:
                 sys.modules.pop(name, None)
@@ -105,8 +112,10 @@ class Overlay:
         self._is_entered = False
 
     def _collect_modules(self) -> None:
-        # `enter` added __main__ first, and installed packages are imported only after `leave`. So
-        # all later entries are the program's, unless a real thread has imported something.
+        """Update `modules` with what the program has imported or removed since `enter`."""
+        # sys.modules is in order of insertion, and `enter` added __main__ before our other modules.
+        # Shared packages are imported only while the overlay is left. So all entries from __main__
+        # on are the program's, unless a real thread has imported something.
         names = []
         for name in reversed(sys.modules):
             names.append(name)
@@ -127,11 +136,13 @@ def _is_installed(module: object) -> bool:
 
 
 def _own(owner: object, name: str) -> Any:
+    """Return an attribute that ``owner`` has itself and does not inherit, or `ABSENT`."""
     return vars(owner).get(name, ABSENT)
 
 
 def _assign(owner: object, name: str, value: object) -> None:
-    if value is _own(owner, name):  # also if the owner is immutable and has rejected a store
+    # An immutable owner has rejected the program's store, and would reject ours too.
+    if value is _own(owner, name):
         return
     if value is ABSENT:
         delattr(owner, name)

@@ -37,14 +37,15 @@ def patches() -> Iterator[Patch]:
     yield _patch(os, "read", lambda python, fd, size: python.stdin.read1(size), _is_input)
     yield _patch(os, "_exit", lambda python, status: python.exit(status & 0xFF))
     yield _patch(os, "abort", lambda python: python.exit(128 + signal.SIGABRT))
-    # weakref.finalize registers one handler for the whole real process.
+    # Leave out the handler of weakref.finalize, which is registered once for the real process.
     yield _patch(atexit, "register", _register, when=lambda f, *_, **__: not _is_weakrefs(f))
     yield _patch(atexit, "unregister", _unregister)
     yield _patch(signal, "raise_signal", _deliver)
     yield _patch(Loop, "add_signal_handler", _add_loop_handler)
     yield _patch(Loop, "remove_signal_handler", _remove_loop_handler)
     yield _patch(os, "kill", lambda p, _, n: _deliver(p, n), lambda pid, _: pid == os.getpid())
-    yield _patch(logging.Logger, "addFilter", lambda *_: None)  # loggers outlive the incarnation
+    # Ignore filters: all hosts share the loggers, so a filter would outlive its incarnation.
+    yield _patch(logging.Logger, "addFilter", lambda *_: None)
 
 
 def _patch(
@@ -53,7 +54,10 @@ def _patch(
     simulated: Callable[..., Any],
     when: Callable[..., object] = lambda *_, **__: True,
 ) -> Patch:
-    """Build a patch that receives the interpreter instead of the host."""
+    """Build a patch that applies only in a command, and only if ``when(*args)`` is true.
+
+    ``simulated`` receives the command's interpreter instead of the host.
+    """
     return Patch(
         owner,
         name,
@@ -66,7 +70,7 @@ def _import(python: Interpreter, name: str, import_parent: Callable[..., Any]) -
     if python.importer.claim(name):
         return python.importer.load(name, import_parent)
     module = _IMPORT.original_function(name, import_parent)
-    python.isolate_registries()
+    python.isolate_registries()  # this import may have loaded prometheus_client
     return module
 
 
@@ -86,7 +90,7 @@ _FINDER = _patch(PathFinder, "_path_importer_cache", _finder_for_folder)
 
 def _input(python: Interpreter, prompt: object = "") -> str:
     print(prompt, end="", flush=True)
-    if not (line := sys.stdin.readline()):  # the program has replaced sys.stdin
+    if not (line := sys.stdin.readline()):  # our stdin never ends, but the program may replace it
         raise EOFError("EOF when reading a line")
     return line.removesuffix("\n")
 
@@ -142,7 +146,8 @@ def _deliver(python: Interpreter, number: int) -> None:
     handler = signal.getsignal(number)
     if number == 0 or handler == signal.SIG_IGN:
         return
-    # A KeyboardInterrupt would be taken for the user's Ctrl-C.
+    # Exit if there is no handler. Also exit for Python's default handler of SIGINT, because its
+    # KeyboardInterrupt would be taken for the user's Ctrl-C.
     if not callable(handler) or handler is signal.default_int_handler:
         python.exit(128 + number)
     python.threads.interrupt_main(lambda: handler(number, sys._getframe()))

@@ -1,4 +1,8 @@
-"""Compiles a command's modules, with preemption points and hooks on classes and assignments."""
+"""Compiles a command's modules, with preemption points and hooks on classes and assignments.
+
+The hooks are built-in functions that `interpreter` defines. They register each new class, and keep
+an assignment to a shared object, such as a library's module, from reaching other nodes.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +27,7 @@ RELEASE_HOOK = "__splitbrain_release__"
 @lru_cache(maxsize=1024)
 def compile_module(source: bytes, path: str, optimize: bool) -> CodeType:
     """Compile a module. ``optimize`` has the effect of ``python -O``."""
-    # Only the first boot in a process compiles, so its warnings must not reach the trace.
+    # The result is cached, so a warning would appear only in the trace of a process's first run.
     with warnings.catch_warnings(action="ignore"):
         tree = ast.parse(source, path)
         if optimize:
@@ -34,6 +38,8 @@ def compile_module(source: bytes, path: str, optimize: bool) -> CodeType:
 
 
 def _add_class_hooks(tree: ast.Module) -> None:
+    """Pass the result of each class statement, and of calls that may make a class, to the hook."""
+
     def hook(place: ast.AST, name: str = CLASS_HOOK) -> ast.Name:
         return ast.copy_location(ast.Name(name, ast.Load()), place)
 
@@ -41,7 +47,8 @@ def _add_class_hooks(tree: ast.Module) -> None:
     for node in list(ast.walk(tree)):
         if isinstance(node, ast.ClassDef):
             classes.add(node.name)
-            node.decorator_list.insert(0, hook([*node.decorator_list, node][0]))
+            first_line = node.decorator_list[0] if node.decorator_list else node
+            node.decorator_list.insert(0, hook(first_line))  # the outermost decorator runs last
     for node in tree.body:
         match node:
             case ast.Assign(value=ast.Call(args=[ast.Constant(str()), _, *_]) as call):
@@ -60,7 +67,7 @@ def _add_store_hooks(tree: ast.Module) -> None:
     def hooked(hook: str, value: ast.expr, *more: ast.expr) -> ast.expr:
         return ast.copy_location(ast.Call(ast.Name(hook, ast.Load()), [value, *more], []), value)
 
-    pending: list[tuple[ast.AST, ast.ClassDef | None]] = [(tree, None)]
+    pending: list[tuple[ast.AST, ast.ClassDef | None]] = [(tree, None)]  # each with its class
     while pending:
         node, cls = pending.pop()
         for child in ast.iter_child_nodes(node):
@@ -68,7 +75,9 @@ def _add_store_hooks(tree: ast.Module) -> None:
             pending.append((child, cast(ast.ClassDef, node) if is_body else cls))
         match node:
             case ast.Attribute(value=ast.Name("self")) if cls is not None and not cls.bases:
-                pass  # the most frequent store; an enum, logger or metaclass would have a base
+                # Skip the most frequent store, for speed. Only an enum member, a logger, a module
+                # or a class can be shared, and the class of any of these has a base.
+                pass
             case ast.Attribute(ctx=ast.Store() | ast.Del()):
                 node.value = hooked(STORE_HOOK, node.value, ast.Constant(_mangle(node.attr, cls)))
             case ast.Call(func=ast.Name("setattr" | "delattr")):
@@ -76,6 +85,7 @@ def _add_store_hooks(tree: ast.Module) -> None:
 
 
 def _mangle(name: str, cls: ast.ClassDef | None) -> str:
+    """Mangle a private name as Python does: ``__term`` in class ``Raft`` is ``_Raft__term``."""
     prefix = "" if cls is None else cls.name.lstrip("_")
     is_private = name.startswith("__") and not name.endswith("__")
     return f"_{prefix}{name}" if prefix and is_private else name

@@ -21,9 +21,13 @@ class OutputSink(io.BufferedIOBase):
     mode = "wb"
 
     def __init__(self, host: Host, supervisor: Supervisor, stream: str) -> None:
-        # click caches every stream for the life of the real process, which must not keep the run.
-        self._host, self._supervisor, self._stream = ref(host), proxy(supervisor), stream
-        self._real, self._unfinished, self.name = getattr(sys, stream), b"", f"<{stream}>"
+        # click caches every stream for the life of the real process. The references are weak, so
+        # that this cache does not keep the whole run in memory.
+        self._host, self._supervisor = ref(host), proxy(supervisor)
+        self._stream = stream  # "stdout" or "stderr"
+        self._real = getattr(sys, stream)
+        self._unfinished = b""  # the output since the last newline
+        self.name = f"<{stream}>"
 
     def writable(self) -> bool:
         return True
@@ -61,7 +65,7 @@ class OutputSink(io.BufferedIOBase):
 
 
 class InputSource(io.BufferedIOBase):
-    """Gives the parameter ``stdin``, and then blocks like a terminal at which nobody types.
+    """Supplies the text of the parameter ``stdin``, and then blocks like an idle terminal.
 
     Unlike a BufferedReader it has no real lock, which a second reading thread would block on.
     """
@@ -71,15 +75,18 @@ class InputSource(io.BufferedIOBase):
     def __init__(
         self, host: Host, supervisor: Supervisor, parts: Iterable[tuple[int, str]]
     ) -> None:
-        self._host, self._supervisor, self._real = proxy(host), proxy(supervisor), sys.stdin
-        self._data, now_us = io.BytesIO(), host.cluster.now
+        self._host, self._supervisor = proxy(host), proxy(supervisor)
+        self._real = sys.stdin
+        self._data = io.BytesIO()  # the part that is being read
+        now_us = host.cluster.now
+        # The later parts, each with the time in µs from which it can be read.
         self._parts = deque(
             (now_us + delay_us, text.removesuffix("\n").encode() + b"\n")
             for delay_us, text in parts
             if text
         )
         self._waiters: Waiters = {}
-        self._has_typist = False
+        self._has_typist = False  # whether any input has come through the `Console`
         host.get_or_create_component(Console).attach(self._type)
 
     def _type(self, line: str) -> None:
@@ -101,12 +108,14 @@ class InputSource(io.BufferedIOBase):
         return data
 
     def _wait_for_next_part(self) -> None:
-        host, wait_s = self._host, None
+        host = self._host
+        wait_s = None
         if self._parts:
             wait_s = (self._parts[0][0] - host.cluster.now) / 1e6
             if wait_s <= 0:
                 self._data = io.BytesIO(self._parts.popleft()[1])
                 return
+        # If the command does nothing but wait here, the supervisor will suggest setting `stdin`.
         self._supervisor.is_idle = not (host.net.bound or self._has_typist)
         count = len(self._parts)
         host.threads.wait_until(
