@@ -1,4 +1,7 @@
-"""The process-wide changes that are in force while at least one run with programs is open."""
+"""Applies the library patches when a run with programs begins, and reverts them when it ends.
+
+The patches change the whole real process, so runs that are open at the same time share them.
+"""
 
 from __future__ import annotations
 
@@ -28,7 +31,7 @@ from splitbrain.sim.programs.python.patches import (
 from splitbrain.sim.programs.python.patches.libraries import LIBRARY_PATCHES
 from splitbrain.sim.programs.python.preemption import make_module_preemptible
 
-_HEAP_GROWTH = 1.1
+_HEAP_GROWTH = 1.1  # collect before a run once the heap has grown by this factor
 
 
 class Environment:
@@ -36,9 +39,11 @@ class Environment:
 
     def __init__(self) -> None:
         self.patcher = Patcher()
-        self._runs = self._heap_blocks = 0
+        self._runs = 0
+        self._heap_blocks = 0  # the size of the heap after `_suspend_gc` last collected
         self._lock = threading.RLock()
         self._undo = ExitStack()
+        # The libraries that have not been imported yet, each with a function for its patches.
         self._pending: list[tuple[str, Callable[[], Iterable[Patch]]]] = []
 
     def begin_run(self) -> None:
@@ -86,8 +91,9 @@ class Environment:
 
         Each run collects at reproducible points instead, and those collections skip frozen objects.
         """
-        # Freezing resets the collector's counters, so it would never get to earlier runs' results.
-        blocks = sys.getallocatedblocks()  # it walks the heap
+        # Freezing resets the counters that trigger automatic collection, so in a series of runs
+        # the garbage of earlier ones would never be freed. Collect it here from time to time.
+        blocks = sys.getallocatedblocks()  # this call is slow, because it walks the heap
         self._heap_blocks = self._heap_blocks or blocks
         if blocks >= self._heap_blocks * _HEAP_GROWTH:
             gc.collect()
@@ -116,11 +122,16 @@ def make_user_code_preemptible(host: Host) -> None:
 
 
 def _preemptible_modules(cluster: object) -> set[str]:
+    """Create a run's set of the modules that already have preemption points."""
     return set()
 
 
 def _import_outside_host(host: Host, name: str, *args: Any) -> Any:
-    """Import outside the host: it happens once per process, so it must not affect the run."""
+    """Import a module with the host suspended, and then patch and isolate what was loaded.
+
+    A module is executed only once per real process. If that happened inside the host, the first
+    run would differ from later runs with the same seed.
+    """
     with outside_simulation():
         host.globals.restore_originals()
         try:
@@ -144,9 +155,8 @@ _IMPORT = Patch(sys.modules["importlib._bootstrap"], "_find_and_load", _import_o
 
 @cache
 def _core_patches() -> list[Patch]:
-    sys.addaudithook(
-        guards.refuse_unsimulated_operation
-    )  # it cannot be removed, and does nothing outside a host
+    # An audit hook cannot be removed, so add it only once. It does nothing outside a host.
+    sys.addaudithook(guards.refuse_unsimulated_operation)
     modules = stdlib, process_settings, capture, guards, thread_patches
     return [_IMPORT, *(patch for module in modules for patch in module.patches())]
 

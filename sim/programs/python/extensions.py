@@ -1,4 +1,4 @@
-"""The simulated libraries that are built on the asyncio host."""
+"""Lists the modules of patches that `environment` loads only once their library is imported."""
 
 from __future__ import annotations
 

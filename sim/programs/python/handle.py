@@ -28,7 +28,10 @@ class RecordedCall:
 
 
 def new_pending_invocation_table(host: Host) -> dict[int, asyncio.Future[int]]:
-    """Create a host's table of the calls that await their operation id, by ``id(call)``."""
+    """Create a host's table of the calls that wait for their operation's number, by ``id(call)``.
+
+    `NodeHandle.record` adds a future, and the process resolves it when the operation is invoked.
+    """
     return {}
 
 
@@ -103,7 +106,8 @@ class NodeHandle:
     __slots__ = ("_host", "members", "name", "peers")
 
     def __init__(self, host: Host) -> None:
-        self._host, self.name = host, host.name
+        self._host = host
+        self.name = host.name
         self.members: tuple[str, ...] = host.process.members
         self.peers = tuple(member for member in self.members if member != self.name)
 
@@ -187,10 +191,12 @@ class NodeHandle:
     def _record_function(
         self, op: str, key: Any, value: Any, call: Callable[[], Any], timeout: float | None
     ) -> Outcome:
-        host, threads, outcome = self._host, self._host.threads, info("interrupted")
+        host, threads = self._host, self._host.threads
+        outcome = info("interrupted")  # this is recorded if the call raises
 
         async def invoke() -> int | None:
-            if host.node.alias:
+            """Return the operation's number in the history, or None if it is not recorded."""
+            if host.node.alias:  # a twin: see `_record_coroutine`
                 await asyncio.sleep(_INVOKE_DELAY_US / 1e6)
                 return None
             return await self._schedule_invocation(recorded)
@@ -200,7 +206,7 @@ class NodeHandle:
         try:
             if timeout is None:
                 outcome = _call_as_outcome(call)
-            else:  # a thread cannot be cancelled, so the call gets one that can be left behind
+            else:  # a function cannot be cancelled, so run it in a thread that we can abandon
                 running = threads.run_in_thread(f"{op} of {self.name}", call)
                 waiting = await_call_as_outcome(running, timeout)
                 outcome = threads.await_on_loop(waiting, "node.record()")
@@ -216,10 +222,14 @@ class NodeHandle:
             raise TypeError(
                 f"call: expected a coroutine such as get(key), got {type(call).__name__}"
             )
-        if self._host.node.alias:  # a twin is Byzantine, so its results prove nothing
+        # A node with an alias is a twin, a second copy of another node. It counts as Byzantine, so
+        # its results prove nothing and stay out of the history.
+        if self._host.node.alias:
             await asyncio.sleep(_INVOKE_DELAY_US / 1e6)
             return await await_call_as_outcome(call, timeout)
-        host, outcome, number = self._host, info("interrupted"), None
+        host = self._host
+        outcome = info("interrupted")  # this is recorded if the call raises or is cancelled
+        number = None
         try:
             number = await self._schedule_invocation(
                 RecordedCall(op, frozen_copy(key), frozen_copy(value))
@@ -227,17 +237,20 @@ class NodeHandle:
             outcome = await await_call_as_outcome(call, timeout)
         finally:
             if number is None and iscoroutine(call):
-                call.close()
+                call.close()  # it never started, and Python would warn that it was not awaited
             if number is not None and host.ctx is not None:
                 host.ctx.reply(number, outcome)
         return outcome
 
     def _schedule_invocation(self, call: RecordedCall) -> asyncio.Future[int]:
-        """Invoke the operation in a step of its own, as the readers of traces expect."""
+        """Schedule the operation's invocation, and return a future of its number in the history.
+
+        The invocation is a step of its own, like that of a workload's operation, because the code
+        that reads traces expects one.
+        """
         host, node = self._host, self._host.node
-        future = host.get_or_create_component(new_pending_invocation_table)[id(call)] = (
-            asyncio.get_running_loop().create_future()
-        )
+        pending = host.get_or_create_component(new_pending_invocation_table)
+        future = pending[id(call)] = asyncio.get_running_loop().create_future()
 
         def invoke(cause: int) -> None:
             if host.alive:

@@ -23,6 +23,8 @@ class PythonIsolation:
     """The isolation of one run. `host.isolation.Isolation` describes the methods."""
 
     def __init__(self) -> None:
+        # Finding a program's variables is slow, so nodes with the same module and settings share
+        # the result. Each host still has its own values.
         self._variables: dict[object, GlobalVariables] = {}
 
     def begin_run(self) -> None:

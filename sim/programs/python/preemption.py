@@ -20,11 +20,13 @@ from splitbrain.sim.programs.host.host import running
 from splitbrain.sim.programs.host.members import iter_decorator_chain, iter_owner_and_nested_classes
 from splitbrain.sim.programs.host.patching import Patcher
 
+# The names of the built-in functions that the rewritten code calls.
 _STATEMENT, _ITERATION = "__splitbrain_statement__", "__splitbrain_iteration__"
 _FUNCTIONS = ast.FunctionDef | ast.AsyncFunctionDef
 
 
 def _before_statement() -> None:
+    """Count a statement against the thread's budget, and preempt the thread once that is spent."""
     if (host := running.host) is not None:
         threads = host.threads
         threads.budget -= 1
@@ -36,6 +38,7 @@ def _before_statement() -> None:
 
 
 def _before_iteration() -> None:
+    """Count an iteration of a ``while`` loop, so that a busy loop lets simulated time pass."""
     if (host := running.host) is not None:
         host.threads.busy_loops.count_iteration()
 
@@ -49,7 +52,8 @@ def compile_preemptible(source: str | bytes | ast.Module, filename: str) -> Code
             continue
         for field in ("body", "orelse", "finalbody"):
             if isinstance(block := getattr(node, field, None), list):
-                start = int(isinstance(node, _FUNCTIONS) and ast.get_docstring(node) is not None)
+                has_docstring = isinstance(node, _FUNCTIONS) and ast.get_docstring(node) is not None
+                start = 1 if has_docstring else 0  # a docstring must stay the first statement
                 block[start:] = [
                     new for old in block[start:] for new in (_call_at(_STATEMENT, old), old)
                 ]
@@ -75,10 +79,12 @@ def make_module_preemptible(module: ModuleType, patcher: Patcher) -> list[str]:
     for function in _functions_of(module):
         code = function.__code__
         if _STATEMENT in code.co_names or code.co_filename == "<string>":
-            continue
+            continue  # it is already preemptible, or generated, like a dataclass's __init__
         linecache.checkcache(code.co_filename)
         source = "".join(linecache.getlines(code.co_filename, vars(module)))
         plain, new = _code_pairs(source, code.co_filename).get(_key(code), (None, None))
+        # If the source compiles to other bytecode than the function has, the file has changed.
+        # That test does not apply to a module whose assertions pytest has rewritten.
         has_rewritten_asserts = "@pytest_ar" in vars(module)
         if plain is None or (plain.co_code != code.co_code and not has_rewritten_asserts):
             atomic.append(f"{module.__name__}.{code.co_qualname}")
@@ -97,6 +103,7 @@ def _functions_of(module: ModuleType) -> Iterator[FunctionType]:
 
 
 def _key(code: CodeType) -> tuple[object, ...]:
+    """Identify a function across compilations of its file."""
     return code.co_qualname, code.co_firstlineno, code.co_freevars
 
 
@@ -113,6 +120,7 @@ def _code_pairs(source: str, filename: str) -> dict[object, tuple[CodeType, Code
 
 
 def _by_key(code: CodeType) -> dict[object, CodeType]:
+    """Index a code object and all those nested in it by `_key`."""
     found: dict[object, CodeType] = {_key(code): code}
     for constant in code.co_consts:
         if isinstance(constant, CodeType):
