@@ -23,6 +23,8 @@ from splitbrain.sim.programs.linux.syscalls.descriptors import Descriptors
 from splitbrain.sim.programs.linux.syscalls.file_calls import FileCalls
 from splitbrain.sim.programs.linux.syscalls.file_status import FileStatus
 from splitbrain.sim.programs.linux.syscalls.lookups import FailedOpens, Lookups
+from splitbrain.sim.programs.linux.syscalls.proc_files import ProcFiles
+from splitbrain.sim.programs.linux.syscalls.proc_tree import ProcTree
 from splitbrain.sim.programs.linux.syscalls.signals import Signals
 from splitbrain.sim.programs.linux.syscalls.sockets import Sockets
 from splitbrain.sim.programs.linux.syscalls.streams import Streams
@@ -100,7 +102,7 @@ class Container:
 
         Args:
             mirror: Supplies its files and records their changes. By default its disk is empty.
-            net: Its network. A ``setup`` command has none.
+            net: Its network. A ``setup`` command has none, but can use Unix sockets.
 
         Raises:
             Unsupported: If it cannot be started.
@@ -108,8 +110,7 @@ class Container:
         if mirror is None:
             mirror = Mirror(Storage.from_templates({}))
             self._cleanup.callback(mirror.close)
-        policy = table.SETUP if net is None else table.COMMAND
-        self._connect_handlers(policy, mirror, net)
+        proc = self._connect_handlers(mirror, net)
         with suppress(ValueError, OSError):  # we hold a descriptor for each of its sockets
             hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
             resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
@@ -117,7 +118,8 @@ class Container:
         # Fork twice before the program's first instruction; only the third process, `main`, runs.
         # `spawned` will not do, because only its children enter the new pid namespace. Nor will
         # `init`, because it has pid 1 there, to which default signal actions do not apply.
-        spawned = self._spawn(policy)
+        spawned = self._spawn(table.COMMAND)
+        proc.writable = self._take_writable_proc(spawned)
         init = self.tracer.clone_at_start(spawned, _CLONE_PARENT | signal.SIGCHLD)
         self.root = f"/proc/{init.id}/root"
         self.descriptors.listen(init)
@@ -132,23 +134,36 @@ class Container:
         self._cleanup.enter_context(MONITOR.poll_in_background(self._check_for_hang))
         mirror.populate(self.root, self.mounted)
 
-    def _connect_handlers(self, policy: table.Policy, mirror: Mirror, net: Net | None) -> None:
-        sockets = None if net is None else Sockets(net, self)
-        file_calls = FileCalls(mirror, calls.refuse_call if sockets is None else sockets.bind)
+    def _take_writable_proc(self, first: Thread) -> Path:
+        """Move the one descriptor that the first process has besides its streams to us."""
+        number = max(map(int, os.listdir(f"/proc/{first.id}/fd")))
+        ours = os.dup(first.process.copy_descriptor(first, number))
+        self._cleanup.callback(os.close, ours)
+        self.tracer.execute(first, NUMBERS["close"], number)
+        first.wake(first.result)
+        return Path(f"/proc/self/fd/{ours}")
+
+    def _connect_handlers(self, mirror: Mirror, net: Net | None) -> ProcTree:
+        sockets, status = Sockets(net, self), FileStatus(mirror, self.executable.directory)
+        file_calls = FileCalls(mirror, sockets.bind)
+        proc = ProcTree(
+            ProcFiles(self.tracer, self.descriptors, status.number_of), status.number_of
+        )
         self.streams.write_file = file_calls.write_at_position
-        self._handlers |= policy.handlers(
+        self._handlers |= table.COMMAND.handlers(
             calls=calls,
             container=self,
             core_calls=SystemCalls,
             file_calls=file_calls,
-            file_status=FileStatus(mirror, self.executable.directory),
-            lookups=Lookups(file_calls, self.failed_opens),
+            file_status=status,
+            lookups=Lookups(file_calls, status, proc, self.failed_opens),
             processes=processes,
             signals=self.signals,
             sockets=sockets,
             streams=self.streams,
             timers=self._timers,
         )
+        return proc
 
     def _stop_before_exec_and_exit(self, init: Thread) -> None:
         """Add a second seccomp filter, which traces exec and exit.
@@ -243,6 +258,8 @@ class Container:
         Raises:
             Unsupported: If it does something that is not simulated.
         """
+        if self._main is not None and not self.tracer.steps:
+            self._main.started_ns = now_ns
         if jump_ns := wall_offset_ns - self.tracer.wall_offset_ns:
             self._timers.follow_clock_jump(self.tracer.threads, jump_ns)
         wake_ns = self._hangs.run_until_idle(now_ns, wall_offset_ns)

@@ -109,8 +109,8 @@ class _Proxy:
     unwritable.
     """
 
-    def __init__(self, emulated: Emulated, end: socket.socket, inode: int) -> None:
-        self.emulated, self.end, self.inode = emulated, end, inode
+    def __init__(self, emulated: Emulated, end: socket.socket, status: os.stat_result) -> None:
+        self.emulated, self.end, self.status, self.inode = emulated, end, status, status.st_ino
         self._tokens = 0  # the bytes that make it readable
         self._arrivals = 0
         self._is_plugged = self._is_shut = self.is_hung_up = False
@@ -196,7 +196,7 @@ class Descriptors:
             theirs.connect(PROXY_ADDRESS)
         finally:
             theirs.detach()
-        proxy = _Proxy(emulated, self._listener.accept()[0], os.fstat(copy).st_ino)
+        proxy = _Proxy(emulated, self._listener.accept()[0], os.fstat(copy))
         proxy.end.setblocking(False)
         self._proxies[emulated] = self._by_inode[proxy.inode] = proxy
         self._by_end[proxy.end.fileno()] = proxy
@@ -216,6 +216,10 @@ class Descriptors:
             return None
         self._used.append((proxy, copy))
         return proxy.emulated
+
+    def real_files(self) -> list[tuple[Emulated, os.stat_result]]:
+        """Return each emulated object, with the status of the socket that the program holds."""
+        return [(emulated, proxy.status) for emulated, proxy in self._proxies.items()]
 
     def is_blocking(self, thread: Thread) -> bool:
         """Return whether the descriptor of the thread's call lacks O_NONBLOCK."""

@@ -47,9 +47,6 @@ class FileStatus:
             process.memory.write(out, self._virtual_status(process, out))
         return result
 
-    def newfstatat(self, process: SystemCalls, thread: Thread, at: int, *rest: int) -> Result:
-        return self.stat(process, thread, *rest)
-
     def statx(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
         at, path, flags, _, out = arguments
         result = process.tracer.execute(
@@ -76,13 +73,20 @@ class FileStatus:
             is_generated = status.dev in self._mirror.generated_devices
             if is_generated or not status.nlink or not stat.S_ISREG(status.mode):
                 status.mtime = abi.timespec(EPOCH_NS)
-            status.dev, status.ino = 1, self._numbers.setdefault(real, 1 + len(self._numbers))
+            status.dev, status.ino = 1, self._number(real)
             status.nlink = 1 if is_directory else status.nlink
         status.atime = status.mtime if found is None else abi.timespec(found.inode.atime_ns)
         status.ctime, status.blksize = status.mtime, _BLOCK_BYTES
         status.size = _BLOCK_BYTES if is_directory else status.size
         status.blocks = -(-status.size // _BLOCK_BYTES) * (_BLOCK_BYTES // 512)
         return status
+
+    def number_of(self, status: os.stat_result) -> int:
+        """Return the inode number that the program sees for a file without a model."""
+        return self._number((status.st_dev, status.st_ino))
+
+    def _number(self, real: tuple[int, int]) -> int:
+        return self._numbers.setdefault(real, 1 + len(self._numbers))
 
     def statfs(self, process: SystemCalls, thread: Thread, path: int, out: int, *_: int) -> Result:
         result = process.tracer.execute(thread)

@@ -1,4 +1,4 @@
-"""The calls that look up a path. Failed opens are remembered, to explain a failed start."""
+"""The calls that look up a path. They update ``/proc`` first, and remember failed opens."""
 
 from __future__ import annotations
 
@@ -9,7 +9,10 @@ import re
 from splitbrain.sim.programs.host.disk.storage import escape_surrogates
 from splitbrain.sim.programs.linux.disk.file_paths import AT_FDCWD, absolute_path
 from splitbrain.sim.programs.linux.syscalls.file_calls import FileCalls
+from splitbrain.sim.programs.linux.syscalls.file_status import FileStatus
+from splitbrain.sim.programs.linux.syscalls.proc_tree import ProcTree
 from splitbrain.sim.programs.linux.tracer import abi
+from splitbrain.sim.programs.linux.tracer.bindings import signed
 from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.linux.tracer.core_calls import Result, SystemCalls, Thread
 
@@ -46,8 +49,11 @@ class FailedOpens:
 class Lookups:
     """Handles the calls of one container that look up a path."""
 
-    def __init__(self, file_calls: FileCalls, failed_opens: FailedOpens) -> None:
-        self._file_calls, self._failed_opens = file_calls, failed_opens
+    def __init__(
+        self, file_calls: FileCalls, status: FileStatus, proc: ProcTree, failed_opens: FailedOpens
+    ) -> None:
+        self._file_calls, self._status = file_calls, status
+        self._proc, self._failed_opens = proc, failed_opens
 
     def open(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
         return self.openat(process, thread, AT_FDCWD, *arguments)
@@ -63,12 +69,42 @@ class Lookups:
             self._failed_opens.record(path, result)
         return result
 
+    def access(self, process: SystemCalls, thread: Thread, path: int, *_: int) -> None:
+        self._begin(process, thread, AT_FDCWD, path)
+
+    def faccessat(self, process: SystemCalls, thread: Thread, at: int, path: int, *_: int) -> None:
+        self._begin(process, thread, at, path)
+
+    def stat(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        self._begin(process, thread, AT_FDCWD, arguments[0])
+        return self._status.stat(process, thread, *arguments)
+
+    def newfstatat(self, process: SystemCalls, thread: Thread, at: int, *rest: int) -> Result:
+        self._begin(process, thread, at, rest[0])
+        return self._status.stat(process, thread, *rest)
+
+    def statx(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        self._begin(process, thread, *arguments[:2])
+        return self._status.statx(process, thread, *arguments)
+
+    def readlink(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        return self.readlinkat(process, thread, AT_FDCWD, *arguments)
+
+    def readlinkat(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        at, address, out, size = arguments[:4]
+        path = os.path.normpath(self._begin(process, thread, at, address))
+        if signed(size) <= 0 or (target := self._proc.read_link(process, path)) is None:
+            return None
+        process.memory.write(out, data := os.fsencode(target)[: signed(size)])
+        return len(data)
+
     def _begin(self, process: SystemCalls, thread: Thread, at: int, address: int) -> str:
-        """Return the absolute path of a call, or "" if it has none. The kernel reports errors."""
+        """Prepare a call's path, and return it as an absolute one, or "" if there is none."""
         try:
             name = process.memory.read_string(address)
-            if not name or name.startswith(b"/"):
-                return os.fsdecode(name)
-            return absolute_path(thread.id, at, name)
-        except (OSError, OverflowError):
+            is_relative = name and not name.startswith(b"/")
+            path = absolute_path(thread.id, at, name) if is_relative else os.fsdecode(name)
+        except (OSError, OverflowError):  # the kernel will report it
             return ""
+        self._proc.update(thread, path := self._proc.inner_path(path))
+        return path

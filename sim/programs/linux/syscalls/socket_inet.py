@@ -16,6 +16,7 @@ from zlib import crc32
 
 from splitbrain.sim.programs.host.net.addresses import ANY, LOOPBACK, MAPPED_PREFIX
 from splitbrain.sim.programs.host.net.packets import summarize_payload
+from splitbrain.sim.programs.host.net.sockets import Socket
 from splitbrain.sim.programs.host.net.tcp import BUFFER_BYTES
 from splitbrain.sim.programs.host.net.tcp_sockets import TcpSocket
 from splitbrain.sim.programs.host.net.udp_sockets import UdpSocket
@@ -133,6 +134,19 @@ class InetSocket(EmulatedSocket, Generic[S]):
         """Return the result of ``getpeername``."""
         return self._encode_address(self.sock.getpeername())
 
+    def table_row(self) -> tuple[bytes, bytes, int, int, int] | None:
+        """Return both addresses, the state and both queues, or None if Linux would not list it."""
+        sock, state, local = self.sock, self._state(), self.local_address()
+        if not sock.port or (state == _CLOSED and sock.type == socket.SOCK_STREAM):
+            return None
+        if sock.listening:
+            return local, bytes(len(local)), state, 0, 0
+        remote = self._encode_address(Socket.getpeername(sock)) if sock.peer else bytes(len(local))
+        return local, remote, state, self.queued_bytes(False), self.queued_bytes(True)
+
+    def _state(self) -> int:
+        return _ESTABLISHED if self.sock.peer else _CLOSED
+
     @abstractmethod
     def queued_bytes(self, incoming: bool) -> int:
         """Return the result of ``FIONREAD``, or else that of ``SIOCOUTQ``."""
@@ -193,16 +207,15 @@ class StreamSocket(InetSocket[TcpSocket]):
     def get_option(self, level: int, option: int) -> bytes:
         if (level, option) != (_TCP, socket.TCP_INFO):
             return super().get_option(level, option)
+        return bytes(TcpInfo(self._state(), snd_mss=_MSS, rcv_mss=_MSS))
+
+    def _state(self) -> int:
         connection = self.sock.connection
         if connection is None or connection.ended:
-            state = _LISTEN if self.sock.listening else _CLOSED
-        elif not connection.established:
-            state = _SYN_SENT
-        else:
-            state = (
-                _CLOSE_WAIT if connection.eof else _FIN_WAIT2 if connection.shut else _ESTABLISHED
-            )
-        return bytes(TcpInfo(state, snd_mss=_MSS, rcv_mss=_MSS))
+            return _LISTEN if self.sock.listening else _CLOSED
+        if not connection.established:
+            return _SYN_SENT
+        return _CLOSE_WAIT if connection.eof else _FIN_WAIT2 if connection.shut else _ESTABLISHED
 
     def connect(self, call: Call) -> Steps[int]:
         address = self._decode_address(call.address)

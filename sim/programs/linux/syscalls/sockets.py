@@ -81,9 +81,9 @@ def _if_emulated(method: Callable[..., None]) -> Handler:
 
 
 class Sockets:
-    """Handles the socket calls of one container."""
+    """Handles the socket calls of one container. Without a ``net``, it has only Unix sockets."""
 
-    def __init__(self, net: Net, container: SocketOwner) -> None:
+    def __init__(self, net: Net | None, container: SocketOwner) -> None:
         self._net, self._container, self.descriptors = net, container, container.descriptors
 
     # -- creating and connecting ----------------------------------------------------------
@@ -94,6 +94,8 @@ class Sockets:
         new: EmulatedSocket
         if family == socket.AF_UNIX:
             return None
+        if self._net is None:
+            return -errno.EAFNOSUPPORT
         if flags & ~(_TYPE_BITS | _FLAG_BITS):
             return -errno.EINVAL
         if (family, protocol) == (socket.AF_NETLINK, socket.NETLINK_ROUTE):
@@ -280,7 +282,9 @@ class Sockets:
     def ioctl(self, process: SystemCalls, thread: Thread, *arguments: int) -> int | None:
         descriptor, request, out = arguments[0], signed(arguments[1]), arguments[2]
         sock = self.descriptors.find(process, thread, descriptor)
-        if request in abi.INTERFACE_IOCTLS:  # any socket will do for these
+        if (
+            self._net is not None and request in abi.INTERFACE_IOCTLS
+        ):  # any socket will do for these
             return socket_interfaces.answer_ioctl(self._net.ip, process.memory, request, out)
         if sock is None:
             return None

@@ -40,14 +40,12 @@ class Row(NamedTuple):
     Attributes:
         when: The command's handler gets only the calls that meet this condition. The kernel
             executes the others.
-        setup: The treatment in a ``setup`` command, which has no network, if that differs.
     """
 
     calls: str
     maelstrom: Action | str
     command: Action | str
     when: When | None = None
-    setup: Action | str | None = None
 
 
 def _both(calls: str, treatment: Action | str) -> Row:
@@ -133,26 +131,26 @@ SECTIONS = {
         _both("rt_sigaction rt_sigprocmask rt_sigpending rt_sigreturn sigaltstack", KERNEL),
     ),
     "Sockets": (
-        Row("socket",       "core_calls.socket",    "sockets.socket", setup="calls.lack_network"),
-        Row("socketpair",   KERNEL,                 "sockets.socketpair",   setup=KERNEL),
-        Row("bind",         KERNEL,                 "file_calls.bind"),  # it may create a file
-        Row("listen",       KERNEL,                 "sockets.listen",       setup=REFUSED),
-        Row("connect",      KERNEL,                 "sockets.connect",      setup=REFUSED),
-        Row("accept",       KERNEL,                 "sockets.accept",       setup=REFUSED),
-        Row("accept4",      KERNEL,                 "sockets.accept4",      setup=REFUSED),
-        Row("sendto",       KERNEL,                 "sockets.sendto",       setup=REFUSED),
-        Row("sendmsg",      KERNEL,                 "sockets.sendmsg",      setup=REFUSED),
-        Row("sendmmsg",     KERNEL,                 "sockets.sendmmsg",     setup=REFUSED),
-        Row("sendfile",     KERNEL,                 "sockets.sendfile",     setup=REFUSED),
-        Row("recvfrom",     "core_calls.recvfrom", "sockets.recvfrom", setup="core_calls.recvfrom"),
-        Row("recvmsg",      "core_calls.recvmsg",  "sockets.recvmsg",  setup="core_calls.recvmsg"),
-        Row("recvmmsg",     KERNEL,                 "sockets.recvmmsg",     setup=REFUSED),
-        Row("shutdown",     KERNEL,                 "sockets.shutdown",     setup=REFUSED),
-        Row("getsockname",  KERNEL,                 "sockets.getsockname",  setup=REFUSED),
-        Row("getpeername",  KERNEL,                 "sockets.getpeername",  setup=REFUSED),
-        Row("getsockopt",   KERNEL,                 "sockets.getsockopt",   setup=REFUSED),
-        Row("setsockopt",   KERNEL,                 "sockets.setsockopt",   setup=REFUSED),
-        Row("ioctl",        KERNEL, "sockets.ioctl", When(1, values=_SOCKET_IOCTLS), setup=KERNEL),
+        Row("socket",               "core_calls.socket",    "sockets.socket"),
+        Row("socketpair",           KERNEL,                 "sockets.socketpair"),
+        Row("bind",                 KERNEL,                 "file_calls.bind"),  # may create a file
+        Row("listen",               KERNEL,                 "sockets.listen"),
+        Row("connect",              KERNEL,                 "sockets.connect"),
+        Row("accept",               KERNEL,                 "sockets.accept"),
+        Row("accept4",              KERNEL,                 "sockets.accept4"),
+        Row("sendto",               KERNEL,                 "sockets.sendto"),
+        Row("sendmsg",              KERNEL,                 "sockets.sendmsg"),
+        Row("sendmmsg",             KERNEL,                 "sockets.sendmmsg"),
+        Row("sendfile",             KERNEL,                 "sockets.sendfile"),
+        Row("recvfrom",             "core_calls.recvfrom",  "sockets.recvfrom"),
+        Row("recvmsg",              "core_calls.recvmsg",   "sockets.recvmsg"),
+        Row("recvmmsg",             KERNEL,                 "sockets.recvmmsg"),
+        Row("shutdown",             KERNEL,                 "sockets.shutdown"),
+        Row("getsockname",          KERNEL,                 "sockets.getsockname"),
+        Row("getpeername",          KERNEL,                 "sockets.getpeername"),
+        Row("getsockopt",           KERNEL,                 "sockets.getsockopt"),
+        Row("setsockopt",           KERNEL,                 "sockets.setsockopt"),
+        Row("ioctl",                KERNEL, "sockets.ioctl", When(1, values=_SOCKET_IOCTLS)),
     ),
     "Files": (
         Row("open",                 KERNEL, "lookups.open"),
@@ -176,20 +174,22 @@ SECTIONS = {
         Row("fchmod",               KERNEL, "file_calls.fchmod"),
         Row("fchmodat",             KERNEL, "file_calls.fchmodat"),
         Row("utimensat",            KERNEL, "file_calls.utimensat"),
-        Row("stat fstat lstat",     KERNEL, "file_status.stat"),
-        Row("newfstatat",           KERNEL, "file_status.newfstatat"),
-        Row("statx",                KERNEL, "file_status.statx"),
+        Row("access chdir",         KERNEL, "lookups.access"),
+        Row("faccessat faccessat2", KERNEL, "lookups.faccessat"),
+        Row("fstat",                KERNEL, "file_status.stat"),
+        Row("stat lstat",           KERNEL, "lookups.stat"),
+        Row("newfstatat",           KERNEL, "lookups.newfstatat"),
+        Row("statx",                KERNEL, "lookups.statx"),
         Row("statfs fstatfs",       KERNEL, "file_status.statfs"),
         Row("getdents64",           KERNEL, "file_status.getdents64"),
-        Row("readlink",             KERNEL, "calls.readlink"),
-        Row("readlinkat",           KERNEL, "calls.readlinkat"),
+        Row("readlink",             KERNEL, "lookups.readlink"),
+        Row("readlinkat",           KERNEL, "lookups.readlinkat"),
         Row("flock",                KERNEL, "processes.flock"),
         Row("fcntl",                KERNEL, "processes.lock_range", When(1, values=_WAITING_LOCKS)),
         Row("""setxattr lsetxattr fsetxattr getxattr lgetxattr fgetxattr listxattr llistxattr
                flistxattr removexattr lremovexattr fremovexattr""", KERNEL, "calls.lack_support"),
-        _both("""access faccessat faccessat2 getcwd chdir fchdir chown lchown fchown fchownat
-                 fadvise64 readahead inotify_init inotify_init1 inotify_add_watch
-                 inotify_rm_watch""", KERNEL),
+        _both("""getcwd fchdir chown lchown fchown fchownat fadvise64 readahead inotify_init
+                 inotify_init1 inotify_add_watch inotify_rm_watch""", KERNEL),
         Row("openat2 fchmodat2 name_to_handle_at cachestat statmount listmount", KERNEL, ABSENT),
     ),
     "Memory": (
@@ -207,9 +207,10 @@ SECTIONS = {
         Row("getpriority",          KERNEL,                 "calls.getpriority"),
         Row("sched_setaffinity sched_setparam sched_setscheduler setpriority getgroups",
                                     KERNEL,                 "calls.return_zero"),
+        Row("ioprio_get",           KERNEL,                 "calls.return_zero"),
         _both("""sched_getparam sched_getscheduler sched_get_priority_max
                  sched_get_priority_min""",                 KERNEL),
-        Row("sched_getattr sched_setattr ioprio_get ioprio_set perf_event_open bpf",
+        Row("sched_getattr sched_setattr ioprio_set perf_event_open bpf",
                                     KERNEL,                 ABSENT),
     ),
 }
@@ -252,8 +253,4 @@ MAELSTROM = Policy({number: row.maelstrom for number, row in _ROWS.items()}, {})
 COMMAND = Policy(
     {number: row.command for number, row in _ROWS.items()},
     {number: row.when for number, row in _ROWS.items() if row.when},
-)
-SETUP = Policy(
-    {number: row.setup or row.command for number, row in _ROWS.items()},
-    {number: row.when for number, row in _ROWS.items() if row.when and not row.setup},
 )

@@ -55,8 +55,9 @@ class ChildSetup:
             self._continue_in_new_interpreter()
         directory = os.path.realpath(self.executable.directory)
         try:
-            namespaces.enter_namespaces(directory, self.files, self.mounted)
+            proc = namespaces.enter_namespaces(directory, self.files, self.mounted)
             namespaces.reset_process_settings()
+            os.set_inheritable(proc, True)  # the container takes it before the program starts
         except OSError as error:  # subprocess would not pass it on
             os.write(self.report, os.fsencode(f"{error.filename}: {error.strerror}"))
             raise

@@ -16,13 +16,20 @@ import signal
 import socket
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from functools import cached_property
 from math import inf
 from operator import attrgetter
 from random import Random
 from typing import Protocol, TypeAlias
 
 from splitbrain.sim.programs.linux.tracer import abi
-from splitbrain.sim.programs.linux.tracer.bindings import R9, Registers, duplicate_child_fd, signed
+from splitbrain.sim.programs.linux.tracer.bindings import (
+    R9,
+    Registers,
+    duplicate_child_fd,
+    read_task_status,
+    signed,
+)
 from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.linux.tracer.memory import WALL_CLOCKS, Memory
 from splitbrain.sim.programs.program import (
@@ -79,6 +86,11 @@ class Thread:
         self.cpu_ns = 0
         self.core: int | None = None  # the one that it is pinned to
 
+    @cached_property
+    def inner_id(self) -> int:
+        """Its id in its own pid namespace."""
+        return int(read_task_status(self.id)["NSpid"].split()[-1])
+
     def use_cpu(self, duration_ns: int) -> None:
         """Advance the CPU-time clocks of the thread and its process."""
         self.cpu_ns += duration_ns
@@ -116,7 +128,7 @@ class SystemCalls:
     pid: int
     pidfd: int
     tracer: ProcessTree
-    inner_pid = group = session = cpu_ns = 0
+    inner_pid = group = session = cpu_ns = started_ns = 0
     vfork_parent: Thread | None = None
 
     def __init__(self, entropy: Random) -> None:

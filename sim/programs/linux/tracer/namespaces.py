@@ -30,7 +30,7 @@ OUTSIDE = "/.outside"
 _NEW_NAMESPACES = 0x10000000 | 0x20000 | 0x20000000 | 0x40000000 | 0x8000000  # user mnt pid net ipc
 _BIND, _RECURSIVE, _PRIVATE = 0x1000, 0x4000, 0x40000
 _AT_FDCWD, _AT_RECURSIVE, _READ_ONLY = -100, 0x8000, 1
-_CLOSE_RANGE_CLOEXEC = 4
+_CLOSE_RANGE_CLOEXEC, _OPEN_TREE_CLONE = 4, 1
 _OWN = {"/dev", "/etc", "/proc", "/sys", PROJECT, *WRITABLE}
 _MAX_OPEN_FILES = 16384
 _LINKS = {
@@ -43,6 +43,7 @@ _LINKS = {
     "/dev/fd": "/proc/self/fd",
     "/etc/localtime": "/usr/share/zoneinfo/UTC",
 }
+_UNUSED_MEMORY = ("Buffers", "Cached", "Active", "Inactive", "SwapTotal", "SwapFree", "Shmem")
 # The real ones change all the time, and would make runs differ.
 _FIXED_FILES = {
     "/etc/passwd": f"root:x:0:0::/:/bin/sh\nnode:x:{USER_ID}:{USER_ID}::{DATA}:/bin/sh\n",
@@ -54,7 +55,9 @@ _FIXED_FILES = {
     "/proc/loadavg": "0.00 0.00 0.00 1/1 1\n",
     "/proc/meminfo": "".join(
         f"{name}: {MEMORY_BYTES >> 10} kB\n" for name in ("MemTotal", "MemFree", "MemAvailable")
-    ),
+    )
+    + "".join(f"{name}: 0 kB\n" for name in _UNUSED_MEMORY),
+    "/proc/sys/kernel/pid_max": "4194304\n",
     "/proc/sys/net/core/somaxconn": "4096\n",
     "/proc/sys/vm/overcommit_memory": "1\n",
     "/sys/devices/system/cpu/online": f"0-{CPUS - 1}\n",
@@ -72,13 +75,16 @@ def hidden_entries(paths: Iterable[str]) -> list[str]:
     return sorted(entries)
 
 
-def enter_namespaces(directory: str, files: Mapping[str, str], mounted: Iterable[str]) -> None:
+def enter_namespaces(directory: str, files: Mapping[str, str], mounted: Iterable[str]) -> int:
     """Move this process, which has just been forked, to a machine of its own.
 
     Args:
         directory: The real folder to show as `PROJECT`, without symbolic links.
         files: More read-only files, by their path.
         mounted: Real entries of the `WRITABLE` directories that stay visible, read-only.
+
+    Returns:
+        A descriptor of its ``/proc``, through which that can still be changed.
 
     Raises:
         OSError: If the system does not allow it. Its ``filename`` names the step.
@@ -94,6 +100,7 @@ def enter_namespaces(directory: str, files: Mapping[str, str], mounted: Iterable
     os.mkdir(f"/tmp{OUTSIDE}")
     _call("pivot_root", "/tmp", f"/tmp{OUTSIDE}")
     _build_root(directory, _FIXED_FILES | dict(files))
+    proc = _call("open_tree", _AT_FDCWD, "/proc", _OPEN_TREE_CLONE)
     read_only = bytes(MountAttr(attr_set=_READ_ONLY))
     _call("mount_setattr", _AT_FDCWD, "/", _AT_RECURSIVE, read_only, len(read_only))
     for folder in WRITABLE:
@@ -101,6 +108,7 @@ def enter_namespaces(directory: str, files: Mapping[str, str], mounted: Iterable
     for entry in mounted:
         _show(entry)
     os.chdir(DATA)
+    return proc
 
 
 def _build_root(directory: str, files: Mapping[str, str]) -> None:
@@ -163,10 +171,12 @@ def _write(path: str, text: str) -> None:
         os.close(descriptor)
 
 
-def _call(name: str, *arguments: str | bytes | int | None) -> None:
+def _call(name: str, *arguments: str | bytes | int | None) -> int:
     converted = (
         os.fsencode(one) if isinstance(one, str | bytes) else ctypes.c_long(one or 0)
         for one in arguments
     )
-    if libc().syscall(NUMBERS[name], *converted) < 0:
+    result: int = libc().syscall(NUMBERS[name], *converted)
+    if result < 0:
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()), name)
+    return result

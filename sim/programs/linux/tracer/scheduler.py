@@ -169,7 +169,7 @@ class Tracer:
         new = self._add_process(id)
         new.memory, new.group, new.session = old.memory.copy_for_child(id), old.group, old.session
         new.inner_pid = int(status["NSpid"].split()[-1])
-        old.children[new.inner_pid] = new
+        old.children[new.inner_pid], new.started_ns = new, old.memory.now_ns()
         if event == bindings.EVENT_VFORK:
             new.vfork_parent, parent.deadline_ns, parent.is_interruptible = parent, inf, False
 
