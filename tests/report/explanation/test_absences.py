@@ -395,3 +395,23 @@ def test_unacknowledged_element_is_not_blamed_beside_a_lost_one():
     found = sb.explain(sb.run(scenario | {"checks": [{"linearizable": {"model": "set"}}]}))
     assert found.happened.endswith("expected a result with element-0")
     assert [one.request for one in found.operations] == ["add(s, element-0)", "read(s)"]
+
+
+def shelf_is_empty(state):
+    return not state["n1"].many or "key-77 is left"
+
+
+@sb.process
+class Crowded:
+    many: sb.Map[str, int] = sb.volatile(sb.Map())
+
+    def on_start(self, ctx):
+        self.many = sb.Map({f"key-{number}": number for number in range(80)})
+
+
+def test_state_shows_the_key_that_an_invariant_names():
+    checks = [{"finally": {"that": shelf_is_empty}}]
+    found = sb.explain(
+        sb.run({"protocol": Crowded, "nodes": 1, "checks": checks, "duration": "1s"})
+    )
+    assert found.state == (("n1", "many[key-77]=77"),)

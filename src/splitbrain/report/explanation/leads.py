@@ -13,7 +13,10 @@ from splitbrain.sim.trace.validate import STEPS
 def answering_steps(found: Candidates) -> Iterator[int]:
     """Yield the steps that produced the results of the last conflicting operations."""
     operations, pool = found.witness.operations, found.pool
+    wrong_us = next((one.end_us for one in operations if one.offending), None)
     for one in operations:
+        if wrong_us is not None and (one.end_us or 0) > wrong_us:
+            continue  # its result came too late to matter
         is_central = one.offending or one in operations[-2:]
         if is_central and one.completed is not None and one.completed in pool:
             step = pool[one.completed]

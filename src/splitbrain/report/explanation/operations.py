@@ -51,7 +51,7 @@ def narrow(shown: Counterexample, failure: Failure, history: Iterable[Operation]
         if missed.kind != "ok" or (missed.end or 0) >= wrong.start:
             after = prefix[prefix.index(missed) + 1 :]
             for reader in [one for one in after if _occurrences(missed, one.result, keys)][:1]:
-                roles[reader] = "saw that write"
+                roles[reader] = "saw the missed write"
     sources = [one for one in earlier if surplus(one) > 0]
     if roles:  # beside a lost element, one that was added without an acknowledgement is not wrong
         optional = [one for one in sources if one.op == "add" and one.kind == "info"]

@@ -86,7 +86,7 @@ def offending_state(found: Candidates, state: StateReplay) -> tuple[tuple[str, s
         }
         for node in sorted(nodes, key=lambda node: node not in witness.nodes)
     }
-    keys = {*map(canonical, witness.keys)}
+    keys = {*map(canonical, witness.keys or witness.values)}
     known = sorted({cell for values in held.values() for cell in values}, key=str)
     keyed = [cell for cell in known if cell[1] is not None and canonical(cell[1]) in keys]
     others = [cell for cell in known if witness.fields and (cell[1] is None or not keyed)]
