@@ -1,4 +1,4 @@
-"""Redirects the built-in functions that were captured where no assignment can replace them.
+"""Redirects a built-in function even for callers whose reference to it cannot be reassigned.
 
 With ``Field(default_factory=time.time)``, pydantic keeps ``time.time`` in Rust, and msgspec keeps
 it in C. The function object itself is therefore made to call the replacement while a run is open.
@@ -16,7 +16,7 @@ from functools import cache
 from types import BuiltinFunctionType
 from typing import Any
 
-_METH_VARARGS_KEYWORDS = 3
+_METH_VARARGS_KEYWORDS = 3  # CPython's METH_VARARGS | METH_KEYWORDS
 # The fields of CPython's PyCFunctionObject that follow the object header.
 _DEFINITION, _SELF, _MODULE, _WEAK_REFERENCES, _VECTORCALL = range(5)
 _Fields = ctypes.c_void_p * 5
@@ -73,15 +73,21 @@ class Redirection:
         self._definition = ctypes.addressof(_forwarding_definition(function.__name__))
         self._original = None if why_not_redirectable() else self._fields[:]
         if self._original is not None:
+            # The function object will be overwritten, so duplicate it for the real calls.
             create = ctypes.PYFUNCTYPE(ctypes.py_object, *[ctypes.c_void_p] * 3)
             real = create(("PyCFunction_NewEx", ctypes.pythonapi))(*self._original[:3])
             self._replacement = wrap(real)
             _real_functions[id(real)] = real
-            # The collector counts the function's pointer as a reference, so one must exist.
+            # `apply` makes the function point to the replacement. The garbage collector takes that
+            # pointer for a counted reference, so count it.
             ctypes.pythonapi.Py_IncRef(ctypes.py_object(self._replacement))
 
     def apply(self) -> None:
-        """Forward the calls. Without a vectorcall, CPython passes a tuple and a dict."""
+        """Make the function call the replacement.
+
+        With its vectorcall cleared, CPython passes it ``__self__``, a tuple and a dict, which are
+        the arguments of ``PyObject_Call``.
+        """
         if self._original is not None:
             self._write(self._definition, id(self._replacement), None)
 
@@ -91,13 +97,17 @@ class Redirection:
             self._write(original[_DEFINITION], original[_SELF], original[_VECTORCALL])
 
     def _write(self, definition: int, bound: int, vectorcall: int | None) -> None:
-        # Another thread may call the function. A statement without calls does not release the GIL.
+        # Another thread may call the function, so the three fields must change together. They do,
+        # because a statement without calls does not release the GIL.
         fields = self._fields
         fields[_DEFINITION], fields[_SELF], fields[_VECTORCALL] = definition, bound, vectorcall
 
 
 def find_captured_date_methods() -> list[Any]:
-    """Search the heap for ``datetime.now`` and its relatives: each access creates a new object."""
+    """Search the heap for references to ``datetime.now`` and its relatives.
+
+    Each access to such a method creates a new function object, so each needs its own `Redirection`.
+    """
     return [
         one
         for one in gc.get_referrers(datetime, date)

@@ -33,10 +33,12 @@ class _Job(NamedTuple):
 
 @dataclass(slots=True)
 class _Pool:
+    """One host's state of an executor."""
+
     waiting: Any  # a queue of jobs
     idle: list[Fiber] = field(default_factory=list)
-    created: int = 0
-    busy: int = 0
+    created: int = 0  # the number of workers so far
+    busy: int = 0  # the number of workers that have a job
 
 
 class Executors:
@@ -60,7 +62,11 @@ class Executors:
         return job.future
 
     def _pool_of(self, executor: Any) -> _Pool:
-        """Use the executor's own queue, which programs measure or replace, unless it is shared."""
+        """Return the executor's pool, creating it on first use.
+
+        Jobs wait in the executor's own queue if possible, because programs measure or replace it.
+        A private queue is used if that one is the real ``SimpleQueue``, or another host uses it.
+        """
         if (pool := self._pools.get(executor or self)) is None:
             queue, token = getattr(executor, "_work_queue", None), self._host.threads.token
             is_simulated = queue is not None and type(queue) is not SimpleQueue
@@ -69,8 +75,9 @@ class Executors:
         return pool
 
     def shutdown(self, executor: Any, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        """Simulate ``ThreadPoolExecutor.shutdown``. The host's own loop does not wait."""
-        executor._shutdown, threads, pool = True, self._host.threads, self._pool_of(executor)
+        """Simulate ``ThreadPoolExecutor.shutdown``. Only a thread waits, not the host's loop."""
+        threads, pool = self._host.threads, self._pool_of(executor)
+        executor._shutdown = True
         while cancel_futures and not pool.waiting.empty():
             pool.waiting.get().future.cancel()
         self._start_waiting_jobs(executor, pool)

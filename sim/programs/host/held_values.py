@@ -1,4 +1,7 @@
-"""Finds the places inside a library's objects that hold certain values, such as real locks."""
+"""Finds the places inside a library's objects that hold certain values, such as real locks.
+
+The caller can then put other values there, such as simulated locks.
+"""
 
 from __future__ import annotations
 
@@ -13,12 +16,13 @@ from typing import Any
 
 from splitbrain.sim.programs.host.members import instance_dict, slots_of_python_class
 
-# These lead to the rest of the process. Loggers and real threads keep their real locks.
+# The search does not enter these. The first five refer to the rest of the interpreter, and loggers
+# and real threads must keep their real locks.
 _OPAQUE = (type, ModuleType, CodeType, FrameType, GeneratorType, logging.Filterer, threading.Thread)
 
 
 class Place:
-    """An item of a dict or a list, or a slot, with the interface of a cell."""
+    """An item of a dict or a list, or a slot. Like a closure's cell, it has ``cell_contents``."""
 
     def __init__(self, read: Callable[[], Any], write: Callable[[Any], None]) -> None:
         self._read, self._write = read, write
@@ -40,7 +44,7 @@ def find_places(
         skipped_modules: Prefixes of the modules whose objects are not searched.
         seen: The objects that have been searched, by their ids. It is updated.
     """
-    # An object that the collector does not track holds only constants.
+    # An object that the garbage collector does not track holds only constants.
     pending: list[Any] = list(filter(gc.is_tracked, roots))
     while pending:
         cls = type(holder := pending.pop())
@@ -64,6 +68,7 @@ def _is_searched(cls: type, skipped_modules: tuple[str, ...]) -> bool:
 
 
 def _places_in(holder: Any) -> Iterator[tuple[tuple[int, object], Place]]:
+    """Yield an object's slots, its items if it is a dict or a list, and its attributes."""
     cls: Any = type(holder)
     slots = [CellType.cell_contents] if cls is CellType else slots_of_python_class(cls) or ()
     for slot in slots:

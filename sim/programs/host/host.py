@@ -36,7 +36,7 @@ from splitbrain.sim.programs.lifecycle import CannotRun, describe_refusal
 from splitbrain.sim.programs.output import Output
 
 T = TypeVar("T")
-MAX_LINE = 2000
+MAX_LINE = 2000  # characters of a line of output that the trace keeps
 
 
 _WAKE = Wake()
@@ -57,7 +57,16 @@ def describe_exception(error: BaseException) -> str:
 
 
 class Host:
-    """Runs a program from its boot to its crash. It has effects only while ``ctx`` is set."""
+    """Runs a program from its boot to its crash.
+
+    Attributes:
+        name: The node's name on the network, which a twin shares with its original.
+        number: Identifies this incarnation among all those of the run.
+        alive: False once it has crashed or exited. Only cleanup code runs in a dead host.
+        app: The object that the program has exposed as ``node.app``, for probes and invariants.
+        ctx: The context of the current step. While it is None, the host has no effects.
+        wake_us: The monotonic time for which the node's `Wake` timer is set, if it is.
+    """
 
     def __init__(self, machine: Machine) -> None:
         node = machine.node
@@ -71,6 +80,7 @@ class Host:
         self.on_log_record: Callable[[str], None] | None = None
         self.ctx: Context | None = None
         self.next_fd: Callable[[], int] = count(SOCKET_FDS.start).__next__
+        # The monotonic clock starts at a random uptime, between 100 and 1,000 seconds.
         self.clock = Clock(node, self.rng.randrange(100_000_000, 1_000_000_000))
         self.net = Net(self)
         self.loop = Loop(self)
@@ -82,12 +92,12 @@ class Host:
         self._snapshots: AppSnapshots = node.cluster.get_or_create_shared_state(AppSnapshots)
         self.thread_reports = self._acting.threads if self._acting.wanted else None
         self._has_probe: bool = self.process._has_probe()
-        self._failure: BaseException | None = None
-        self._fields: dict[str, object] = {}
+        self._failure: BaseException | None = None  # ends the run after this step
+        self._fields: dict[str, object] = {}  # the process's fields at the moment of the crash
         self._parts: dict[object, object] = {}
 
     def get_or_create_component(self, create: Callable[[Host], T]) -> T:
-        """Return this incarnation's one result of ``create``."""
+        """Return ``create(self)``, which is called only once for each incarnation."""
         if create not in self._parts:
             self._parts[create] = create(self)
         return cast(T, self._parts[create])
@@ -99,7 +109,7 @@ class Host:
         loop: Any = _get_running_loop()
         outer, hooks = running.host, sys.get_asyncgen_hooks()
         self.clock.sync_to_simulated_time()
-        nested = bool(self.globals.originals)
+        nested = bool(self.globals.originals)  # an outer call has installed this host's globals
         task = loop and current_task(loop)  # the caller's own, as in a notebook or an async test
         try:
             self.globals.install_host_values()
@@ -131,10 +141,13 @@ class Host:
         """Call ``event``, run the loop until it is idle, and set a timer for its next deadline.
 
         Pass ``may_be_idle`` for an event that runs no code of the program and often wakes none.
+        The program's globals are then installed only if the loop has work, which saves time.
         """
         if not self.alive:
             return
-        self.ctx, due_us, progress.has_stepped = ctx, None, True
+        self.ctx = ctx
+        progress.has_stepped = True  # for the watchdog
+        due_us = None
         step = self.node.step_cause
         is_traced = step in self._acting.wanted
         try:
@@ -155,12 +168,13 @@ class Host:
             self._acting.threads.record_stacks(self, step)
         if self._snapshots.recording:
             self._record_app()
-        if self._fields:  # the host has halted in this step
+        if self._fields:  # the host has crashed in this step
             self.restore_crash_snapshot()
         if (error := self._failure) is not None:
             if not isinstance(error, NotSimulatedError):
                 raise error
-            place = error_location(error)  # a refusal is no verdict
+            # Using what is not simulated is no bug of the program, so it must not be a violation.
+            place = error_location(error)
             raise self.node.build_run_error(CannotRun, str(error), None, place) from error
         if due_us is not None and (self.wake_us is None or due_us < self.wake_us):
             self.wake_us = due_us
@@ -189,13 +203,14 @@ class Host:
 
     def _drain_loop(self) -> int | None:
         due_us = self.loop.run_until_idle()
-        # A preempted thread may be halfway through an update, so the fields keep their values.
+        # The probe copies state from `app` into the process's fields. Skip it while a thread is
+        # preempted, because that thread may be halfway through an update.
         if self._has_probe and self.app is not None and self.alive and not self.threads.preempted:
             self.observe_app(self.process._run_probe)
         return due_us
 
     def observe_app(self, function: Callable[[Any], T]) -> T:
-        """Return ``function(app)``, which no lock of a suspended thread can block."""
+        """Return ``function(app)``. It can take a lock even if a suspended thread holds that."""
         threads = self.threads
         before, threads.is_observing = threads.is_observing, True
         try:
@@ -325,12 +340,15 @@ class Host:
             text += f", which {called} uses" if called != lines[-1].package else ""
         refusal = NotSimulatedError(text)
         refusal.traceable_feature = what.removesuffix(",") if is_traceable else ""
-        # A shared package may have kept the refusing object from an earlier host.
+        # `self` may be a dead host, one of whose objects an installed package has kept.
         (running.host or self).fail_run(refusal.with_traceback(stack))
         raise NotSimulatedError(text)
 
     def refuse_use_by_other_host(self, what: str) -> None:
-        """End the run if another host uses an object of this one, which a shared package kept."""
+        """End the run if another host is using an object of this one.
+
+        That happens if an installed package, whose globals all hosts share, has kept the object.
+        """
         user = running.host
         if user is not self and user is not None and user.ctx is not None:
             packages = dict.fromkeys(line.package for line in library_lines(_program_stack()))
@@ -365,7 +383,9 @@ class Host:
         if self.alive:
             if self._snapshots.recording:
                 self._record_app()
-            self.alive, self.ctx, self.threads.budget = False, None, 0
+            self.alive = False
+            self.ctx = None
+            self.threads.budget = 0  # a thread is unwound at its next preemption point
             self.snapshot_fields_at_crash()
             self.machine.crash_after_step(self, restart_us, exited=exited)
         raise Halt

@@ -15,7 +15,7 @@ class HostGlobals(Protocol):
     """One incarnation's values of the global variables."""
 
     originals: list[Any]
-    """The values that the host's have displaced; empty unless the host's are in place."""
+    """The variables' values outside the host. Empty unless the host's values are installed."""
 
     def install_host_values(self) -> None:
         """Put the host's values in place."""

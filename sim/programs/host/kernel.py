@@ -40,8 +40,8 @@ class Kernel:
         self._machine = machine
         self._node = machine.node
         self.powered = True
-        self._idle: MachineHost | None = None
-        self._continue_queued = False
+        self._idle: MachineHost | None = None  # see `_idle_host`
+        self._continue_queued = False  # whether a `Continue` waits for the end of the pause
 
     def _idle_host(self) -> MachineHost:
         """Return the host without a program that holds the connections of a killed process."""
@@ -69,7 +69,10 @@ class Kernel:
         return False
 
     def _other_copy_answers(self, peer: str) -> bool:
-        """Return whether a running twin hears this peer too. A reset would always preempt it."""
+        """Return whether this node, which is down, has a running twin that hears the peer too.
+
+        The kernel must then stay silent, or its resets would end the twin's connections.
+        """
         cluster, name = self._node.cluster, self._node.alias or self._node.id
         twin = cluster.twins.copies.get(name)
         if twin is None or not cluster.twins.reaches_both_copies(peer, name):
@@ -94,7 +97,10 @@ class Kernel:
             node.deliver_or_queue(Fire(Continue()), node.step_cause)
 
     def continue_process(self, ctx: Context, host: MachineHost) -> None:
-        """Run the first step after a pause. It makes up for any `Wake` that the kernel took."""
+        """Run the first step after a pause.
+
+        The step sets the `Wake` timer anew, since the kernel may have consumed it during the pause.
+        """
         self._continue_queued = False
         host.run_event_step(ctx, host.mark_wake_timer_unset)
 
@@ -117,7 +123,8 @@ class Kernel:
 
     def on_crash(self, power_loss: bool) -> None:
         """Note that the process is gone, and with a power loss the kernel too."""
-        self.powered, self._continue_queued = not power_loss, False
+        self.powered = not power_loss
+        self._continue_queued = False
         if power_loss:
             self._idle = None
 

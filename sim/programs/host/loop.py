@@ -17,10 +17,11 @@ from splitbrain.sim.programs.host.executors import Executors
 from splitbrain.sim.programs.host.net.polling import Selector
 from splitbrain.sim.programs.host.net.stack import NetHost
 
-BUSY_TURNS, BUSY_US = 200, 1000  # a loop that is never idle takes this long for so many turns
-_GRACE_S = 1.0
-_FOREVER_S = 1e9
-_RESOLUTION_S = 5e-7
+# If the loop is not idle after `BUSY_TURNS` turns, its step ends, and it continues `BUSY_US` later.
+BUSY_TURNS, BUSY_US = 200, 1000
+_GRACE_S = 1.0  # how long the program has to await a failed task before that is reported
+_FOREVER_S = 1e9  # a later deadline is treated as none
+_RESOLUTION_S = 5e-7  # half a tick of the clock, to absorb rounding errors
 _MAX_UNPRUNED_TIMERS = 100  # as in CPython; pruning affects the order of equal deadlines
 _Base: Any = BaseSelectorEventLoop  # its private members have no type stubs
 
@@ -78,14 +79,17 @@ class Loop(_Base):  # type: ignore[misc]
     """An event loop that is always running and never waits."""
 
     _debug = False
-    get_debug = bool  # returns False without a Python call; every handle asks
+    get_debug = bool  # every `Handle` calls this, and bool() returns False faster than a method
 
     def __init__(self, host: LoopHost, selector: Any = None) -> None:
-        self.host, self.numbers = host, count(1)
+        self.host = host
+        self.numbers = count(1)  # the hashes of its tasks and futures
         self.tasks: dict[int, Any] = {}  # strong references: the collector must not end a task
         self.failed: list[weakref.ref[Any]] = []  # the tasks that raised in this step
         self._watched: dict[int, Any] = {}  # earlier ones, which the program may still await
-        self._clock, self._tie_s, self._names = host.clock, 0.0, count(1)
+        self._clock = host.clock
+        self._tie_s = 0.0  # grows with each timer of a step; see `call_later`
+        self._names = count(1)
         super().__init__(selector or Selector(host.net))
         self._clock_resolution, self._thread_id = _RESOLUTION_S, threading.get_ident()
 
@@ -110,7 +114,8 @@ class Loop(_Base):  # type: ignore[misc]
                 elif timers[0]._cancelled:
                     self._pop_cancelled_timers()
                 if timers and not ready:
-                    read_clock_us()  # as CPython does for its timeout; a busy wait counts reads
+                    # CPython reads the clock here, and reads advance it during a busy wait.
+                    read_clock_us()
             if active:
                 self._process_events(select())
             limit_s = read_clock_us() / 1e6 + _RESOLUTION_S
@@ -139,7 +144,8 @@ class Loop(_Base):  # type: ignore[misc]
     def has_work(self) -> bool:
         """Return whether a turn would run or free anything.
 
-        Even a cancelled timer holds context variables, and their finalizers are the program's code.
+        Dropping a cancelled timer counts, because that frees its context variables, whose
+        finalizers are the program's code.
         """
         if self._ready or self.failed:
             return True
@@ -158,7 +164,8 @@ class Loop(_Base):  # type: ignore[misc]
             self._timer_cancelled_count -= 1
 
     def _prune_timers(self) -> None:
-        self._timer_cancelled_count, before = 0, self._scheduled[:]
+        self._timer_cancelled_count = 0
+        before = self._scheduled[:]
         self._scheduled[:] = [timer for timer in before if not timer._cancelled]
         heapify(self._scheduled)  # `before` delays all finalizers until the heap is valid
 
@@ -239,6 +246,7 @@ class Loop(_Base):  # type: ignore[misc]
 
     def _watch_unawaited_failure(self, task: Any, idle: bool) -> None:
         """Report a failed task that the program holds but does not await; asyncio never would."""
+        # asyncio clears `_log_traceback` once the task's exception has been retrieved.
         if task is None or not task._log_traceback:
             return
         if idle and isinstance(task._exception, AssertionError):  # no waiter is about to wake
@@ -298,7 +306,11 @@ class Loop(_Base):  # type: ignore[misc]
             _remove_from_weak_containers(task)
 
     def discard_tasks(self) -> None:
-        """Free the tasks of a dead host. Python runs their ``finally`` blocks; let it be now."""
+        """Free the tasks of a dead host.
+
+        Python runs the ``finally`` blocks of a coroutine that it frees. Closing the coroutines here
+        makes that happen now, when the blocks have no effect.
+        """
         for _ in range(3):  # cleanup code may start further tasks
             tasks, self.tasks = self.tasks, {}
             for task in tasks.values():

@@ -28,7 +28,12 @@ class Shutdown:
 
 
 class Machine:
-    """The guest of a node that runs an asyncio program."""
+    """What a node keeps from one incarnation of its program to the next: its *guest*.
+
+    Attributes:
+        variables: The global variables of which each incarnation gets its own copy.
+        host: The current incarnation, or None while the node is down.
+    """
 
     def __init__(
         self, node: Node, world: World, create_host: Callable[[Machine], MachineHost]
@@ -43,16 +48,17 @@ class Machine:
         self.on_crash: list[Callable[[bool], None]] = []  # called with `power_loss`
         self.on_twin: list[Callable[[Machine], None]] = []  # called with the twin's machine
         self._parts: dict[object, object] = {}
-        self._notes: list[str] = []
+        self._notes: list[str] = []  # see `add_crash_note`
         self._exited: MachineHost | None = None  # the incarnation that has ended by itself
         if self.world.collector is None:
             self.world.collector = self.create_dead_host()
+        # Only a twin has an alias, which is the name of its original.
         if node.alias and isinstance(original := node.cluster.nodes[node.alias].guest, Machine):
             for callback in original.on_twin:
                 callback(self)
 
     def get_or_create_component(self, create: Callable[[Machine], T]) -> T:
-        """Return this machine's one result of ``create``."""
+        """Return ``create(self)``, which is called only once for each machine."""
         if create not in self._parts:
             self._parts[create] = create(self)
         return cast(T, self._parts[create])
@@ -66,7 +72,7 @@ class Machine:
     def add_crash_note(self, text: str) -> None:
         """Add a line to the trace of a crash. Call this from an ``on_crash`` callback."""
         self._notes.append(text)
-        self.details.reads.setdefault(self.node.id, {})
+        self.details.reads.setdefault(self.node.id, {})  # from now on, `record_read` records
 
     def record_read(self, path: str, time_us: int) -> None:
         """Remember that the program tried to read a file, if a crash may have damaged it."""
@@ -74,7 +80,7 @@ class Machine:
             reads[path] = time_us
 
     def record_delayed_start(self) -> None:
-        """Remember that the coming crash only stands for the wait until ``start_delay``."""
+        """Remember that the coming crash is no fault: it keeps the node down for `start_delay`."""
         self.details.delayed_starts.add((self.node.cluster.now, self.node.id))
 
     def record_payload(self, dst: str, packet: object) -> None:

@@ -1,4 +1,4 @@
-"""What a machine, its kernel and the world need from the hosts that come and go."""
+"""The interface through which `Machine`, `Kernel` and `World` use a `Host` without importing it."""
 
 from __future__ import annotations
 

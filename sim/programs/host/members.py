@@ -21,6 +21,7 @@ def iter_owner_and_nested_classes(owner: Any, module: str) -> Iterator[Any]:
     for value in list(vars(owner).values()):
         if not issubclass(type(value), type) or value.__module__ != module:
             continue
+        # A nested class has a longer qualified name. This skips references to an outer class.
         nested = not isinstance(owner, type) or len(value.__qualname__) > len(owner.__qualname__)
         if nested and not value.__flags__ & _IMMUTABLE_TYPE and not issubclass(value, Enum):
             yield from iter_owner_and_nested_classes(value, module)
@@ -60,7 +61,11 @@ def hides_instance_dict(cls: Any) -> bool:
 
 
 def native_type_of(owner: object) -> Any:
-    """Return the type whose ``__setattr__`` bypasses a class's metaclasses, except those in C."""
+    """Return the type whose ``__setattr__`` to use for setting an attribute of ``owner``.
+
+    For a class, that is its first metaclass with a ``__setattr__`` in C, so that no Python code of
+    a metaclass sees the assignment. For any other object, it is the object's type.
+    """
     base: Any = type(owner)
     if not issubclass(base, type):
         return base
@@ -77,6 +82,7 @@ def slots_of_python_class(cls: Any) -> tuple[MemberDescriptorType, ...] | None:
             return None
         if "__slots__" in vars(base):
             slots += (one for one in vars(base).values() if type(one) is MemberDescriptorType)
+    # An instance that is larger than its pointers to slots, dict and weak references has C fields.
     pointers = len(slots) + (cls.__dictoffset__ > 0) + (cls.__weakrefoffset__ > 0)
     if cls.__basicsize__ != object.__basicsize__ + pointers * calcsize("P"):
         return None

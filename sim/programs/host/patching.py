@@ -32,11 +32,13 @@ from splitbrain.sim.programs.real_clock import note_real_clock_read
 ABSENT: Any = object()
 _DEFAULTS = ("__defaults__", "__kwdefaults__")
 _IMPORT_STATE = ("__builtins__", "__loader__", "__spec__")
-_NO_LIBRARIES = sys.stdlib_module_names | {"splitbrain"}
+_NOT_THIRD_PARTY = sys.stdlib_module_names | {"splitbrain"}
+# The prefixes of the modules that keep the real functions: the simulator, pytest and debuggers.
 _TOOLS = (
     *("splitbrain.sim.", "splitbrain._runtime."),
     *("_pytest", "_pydev", "pydevd", "debugpy", "coverage"),
 )
+# Code tests whether a function is in these sets, so its replacement must be in them too.
 _CAPABILITIES = (os.supports_fd, os.supports_dir_fd, os.supports_follow_symlinks)
 
 
@@ -45,8 +47,8 @@ class Patch:
     """Makes ``owner.name(*args)`` call ``simulated(host, *args)`` while a host is running.
 
     ``owner`` is a module or a class. If ``when(host, *args)`` is given and false, the real function
-    is called. A name that this platform lacks is skipped. If it ``is_clock``, a predicate that
-    calls it outside a host is reported.
+    is called. A name that this platform lacks is skipped. ``is_clock`` marks a function that reads
+    the time, so that `real_clock` can report an invariant which calls it outside a host.
     """
 
     owner: Any
@@ -67,7 +69,7 @@ class Patch:
 
     @cached_property
     def redirection(self) -> Redirection | None:
-        """What redirects the captured references to a clock or a source of randomness."""
+        """For a built-in clock or source of randomness, what redirects the function object."""
         function = self.original_function
         wanted = self.owner in (time, random) or self.name == "urandom"
         if not wanted or type(function) is not BuiltinFunctionType:
@@ -142,13 +144,15 @@ class _Aliases:
         self.module = module  # not its id, which a later module of this name may reuse
         self.places: dict[tuple[int, object], tuple[Any, str]] = {}
         package = name.partition(".")[0]
-        # Notebooks and tests rebind their globals between runs. Comparing those of every installed
-        # module would take longer than a short run.
+        # Notebooks and tests rebind their globals between runs, so a module's callables are
+        # compared with last time's. Installed modules are exempt: that would take longer than a
+        # short run.
         self._installed = (
             package in sys.stdlib_module_names
             or package == "splitbrain"
             or "-packages" in str(vars(module).get("__file__"))
         )
+        # What `has_changed_since_last_call` saw last time.
         self._sizes = 0, 0, 0
         self._spec: object = None
         self._bound: tuple[Any, ...] = ()
@@ -171,9 +175,9 @@ class Patcher:
 
     def __init__(self) -> None:
         self.replacements: dict[int, Any] = {}  # by the id of the original function
-        self._wrapped: dict[int, Any] = {}
+        self._wrapped: dict[int, Any] = {}  # the results of `wrappers`, by the id of the real lock
         self.wrappers: dict[type, Callable[[Any], Any]] = {}  # for libraries' locks, by their type
-        self._undo: list[tuple[Any, str, Any, Any]] = []
+        self._undo: list[tuple[Any, str, Any, Any]] = []  # owner, name, old value, new value
         self._aliases: dict[str, _Aliases] = {}
         self._redirected: dict[Redirection, None] = {}
         self._date_methods: list[Redirection] = []
@@ -209,11 +213,10 @@ class Patcher:
             known = self._aliases.get(name)
             if known is None or known.module is not module:
                 known = self._aliases[name] = _Aliases(name, module)
-            if known.has_changed_since_last_call(
-                len(self.replacements)
-            ) and not _is_exempt_from_patching(name):
+            has_changed = known.has_changed_since_last_call(len(self.replacements))
+            if has_changed and not _is_exempt_from_patching(name):
                 has_new_code = True
-                # References that are redirected at the moment would not be found again.
+                # Keep the known places: a search misses those that hold a replacement right now.
                 for owner, key in self._find_alias_locations(name, module):
                     known.places[id(owner), key] = owner, key
                 for identity, place in self._find_held_locks(name, module, searched):
@@ -276,14 +279,10 @@ class Patcher:
                         continue
                     places: list[tuple[Any, str]] = [(function, one) for one in _DEFAULTS]
                     places += [(cell, "cell_contents") for cell in function.__closure__ or ()]
-                    for place in places:
-                        if (
-                            self._replacement_for_attribute(
-                                place[0], old := _own_attribute_or_absent(*place)
-                            )
-                            is not old
-                        ):
-                            yield place
+                    for holder, attribute in places:
+                        old = _own_attribute_or_absent(holder, attribute)
+                        if self._replacement_for_attribute(holder, old) is not old:
+                            yield holder, attribute
 
     def _is_lock_or_its_method(self, value: Any) -> bool:
         return (
@@ -294,7 +293,7 @@ class Patcher:
         self, name: str, module: ModuleType, searched: dict[int, object]
     ) -> Iterator[tuple[tuple[int, object], Place]]:
         """Search the objects that a library's globals and class attributes lead to."""
-        if name.partition(".")[0] not in _NO_LIBRARIES:
+        if name.partition(".")[0] not in _NOT_THIRD_PARTY:
             searched[id(vars(module))] = module
             for owner in iter_owner_and_nested_classes(module, module.__name__):
                 roots = (one for key, one in list(vars(owner).items()) if key not in _IMPORT_STATE)

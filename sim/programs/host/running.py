@@ -54,7 +54,7 @@ class Running(threading.local, Generic[H]):
     """Holds the running host, or None outside the simulation."""
 
     host: H | None = None
-    is_importing = False  # whether a host is suspended while a shared package is imported
+    is_importing = False  # whether a host has left the simulation to import an installed package
 
 
 running: Running[BaseHost] = Running()
@@ -63,7 +63,7 @@ running: Running[BaseHost] = Running()
 class NotSimulatedError(RuntimeError):
     """A program used something that is not simulated, such as a thread or a subprocess."""
 
-    traceable_feature = ""  # what it used, if the tracer simulates that
+    traceable_feature = ""  # what the program used, if `runtime: ptrace` would simulate that
 
 
 class Halt(SystemExit):

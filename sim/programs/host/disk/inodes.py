@@ -17,7 +17,10 @@ DEVICES = ("null", "zero", "random", "urandom", "stdout", "stderr")
 
 
 class Inode:
-    """Attributes of any kind of file. ``real`` is the path that supplies its initial contents."""
+    """The attributes of any kind of file.
+
+    ``real`` is the path on the real disk that supplies its initial contents, or "" if none does.
+    """
 
     def __init__(self, number: int, mode: int, mtime_ns: int = 0, real: str = "") -> None:
         self.number, self.mode, self.real = number, mode, real
@@ -31,7 +34,8 @@ class Inode:
 
     def stat(self) -> os.stat_result:
         """Return the result of ``os.stat``."""
-        size, owner = self.size(), os.getuid() if hasattr(os, "getuid") else 0
+        size = self.size()
+        owner = os.getuid() if hasattr(os, "getuid") else 0
         times = {"st_atime": self.atime_ns, "st_mtime": self.mtime_ns, "st_ctime": self.mtime_ns}
         named: dict[str, float] = {"st_blksize": 4096, "st_blocks": -(-size // 512), "st_rdev": 0}
         named |= {"st_flags": 0, "st_file_attributes": 0, "st_reparse_tag": 0}
@@ -66,7 +70,7 @@ class Write(NamedTuple):
 class File(Inode):
     """A regular file."""
 
-    real_size = 0
+    real_size = 0  # lets `size` answer before `durable` has read the real file
 
     @cached_property
     def durable(self) -> bytearray:
@@ -117,20 +121,26 @@ class Symlink(Inode):
 
 
 class Directory(Inode):
-    """A directory. Its entries hide those of the real one; None marks a deleted real entry."""
+    """A directory, stored as its differences from the real one, if there is one.
+
+    Attributes:
+        entries: The changed entries that the program sees. None marks a deleted real entry.
+        durable: Likewise, the changed entries that survive any power loss.
+        initial: The real entries that have been looked up.
+    """
 
     def __init__(self, number: int, mode: int, mtime_ns: int = 0, real: str = "") -> None:
         super().__init__(number, mode, mtime_ns, real)
         self.entries: dict[str, Inode | None] = {}
         self.durable: dict[str, Inode | None] = {}
-        self.initial: dict[str, Inode] = {}  # the real entries that have been looked up
+        self.initial: dict[str, Inode] = {}
 
     def get(self, name: str) -> Inode | None:
         """Look up an entry."""
         if name in self.entries:
             return self.entries[name]
         if name not in self.initial and self.real:
-            drive = os.path.splitdrive(name)[0]
+            drive = os.path.splitdrive(name)[0]  # on Windows, the drives are entries of the root
             found = _load_inode_from_real_disk(
                 drive + os.sep if drive else os.path.join(self.real, name)
             )

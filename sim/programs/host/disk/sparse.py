@@ -27,7 +27,7 @@ class SparseBytes:
         self._size = max(self._size, end)
         for offset in range(start - start % PAGE_BYTES, end, PAGE_BYTES):
             page = data[max(0, offset - start) : offset + PAGE_BYTES - start]
-            if len(page) < PAGE_BYTES:
+            if len(page) < PAGE_BYTES:  # keep the bytes of the page before and after the data
                 old, low = self.pages.get(offset, ZERO_PAGE), max(0, start - offset)
                 page = old[:low] + page + old[low + len(page) :]
             if page == ZERO_PAGE:

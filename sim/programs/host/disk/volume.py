@@ -1,7 +1,11 @@
 """The durability model: which changes to files survive a kill or a power loss.
 
-A change is first in the *journal*, while the step that made it is still in progress as far as other
-nodes can tell. It is then *unsynced* (in the page cache), and *durable* after an fsync.
+A change goes through three stages:
+
+1. It is in the *journal* while, as far as other nodes can tell, the step that made it is still in
+   progress. Any crash may undo it, as if the crash had come first.
+2. It is then *complete* but *unsynced* (in the page cache). Only a power loss can lose it.
+3. After an fsync, it is *durable*.
 """
 
 from __future__ import annotations
@@ -48,7 +52,8 @@ class Sync(NamedTuple):
     Attributes:
         upto: It covers only this many changes: those that were made before it began.
         ranges: If given, it covers only the pages of the file that these (start, end) touch.
-        others: More inodes that it covers. A file without a name can be reached only in this way.
+        others: More inodes that it covers. A sync of everything walks the directories, so it
+            misses a file without a name unless that is listed here.
     """
 
     inode: Inode | None
@@ -73,9 +78,9 @@ class Volume:
         if self.root.get("data") is None:
             data = self.root.initial["data"] = Directory(next(self.inode_numbers), self.root.mode)
             data.links = 1
-        self.changes = 0
+        self.changes = 0  # how many have been made
         self._journal: deque[Change] = deque()
-        self._unsynced: deque[Relink] = deque()
+        self._unsynced: deque[Relink] = deque()  # unsynced writes are kept by their files
 
     def copy(self) -> Volume:
         """Return an independent copy."""
@@ -100,7 +105,7 @@ class Volume:
                 entry.apply(entry.directory.entries)
 
     def mark_changes_complete(self, count: int) -> None:
-        """Record that no crash can precede the first ``count`` changes."""
+        """Move the first ``count`` changes ever made out of the journal, and perform the fsyncs."""
         while len(self._journal) > self.changes - count:
             change = self._journal.popleft()
             if isinstance(change, Write):
@@ -131,7 +136,8 @@ class Volume:
             later = sum(write.number > upto for write in inode.unsynced_writes)
             _persist_unsynced_writes(inode, keep=later)
         elif isinstance(inode, Directory):
-            # A rename is atomic, so it takes along the earlier changes of its other directory.
+            # A rename between two directories is atomic, and each directory's changes persist in
+            # order. Syncing one therefore also persists the other's changes up to the rename.
             needed, changes, synced = {inode}, self._unsynced, []
             self._unsynced = deque()
             for change in reversed(changes):
@@ -171,7 +177,8 @@ class Volume:
 
     def _lose_unsynced_entries(self, rng: Random) -> Iterator[str]:
         """Keep a prefix of each directory's unsynced changes."""
-        cut: set[Directory] = set()
+        cut: set[Directory] = set()  # those that have lost a change, and so lose all later ones
+        # The chance that a change survives: lose all, lose early, lose about one, or lose none.
         survival = rng.choice((0, 0.5, 1 - 1 / (len(self._unsynced) + 1), 1))
         while self._unsynced:
             change = self._unsynced.popleft()
@@ -215,7 +222,7 @@ def _persist_unsynced_writes(file: File, keep: int = 0) -> None:
 
 def _persist_pages(file: File, start: int, end: int, upto: float) -> None:
     """Persist what has been written to the pages of a range, as ``O_DSYNC`` and ``msync`` do."""
-    start, end = start - start % PAGE_BYTES, end + -end % PAGE_BYTES
+    start, end = start - start % PAGE_BYTES, end + -end % PAGE_BYTES  # round outwards
     unsynced: list[Write] = []
     for write in file.unsynced_writes:
         if write.number > upto:
@@ -239,6 +246,7 @@ def _clip(write: Write, start: int, end: int) -> Iterator[Write]:
 
 
 def _lose_unsynced_writes(file: File, rng: Random, tears: bool) -> str | None:
+    """Draw which unsynced writes survive a power loss, and describe the loss, if there is one."""
     count = len(file.unsynced_writes)
     outcomes = ("lost", "lost", "prefix", "torn", "reordered", "kept")
     outcome = "torn" if tears else rng.choice(outcomes)
@@ -280,7 +288,7 @@ def _lose_sectors(file: File, rng: Random) -> int:
             write.apply(file.durable)
             continue
         end = offset + len(data)
-        Write(file, end, b"").apply(file.durable)
+        Write(file, end, b"").apply(file.durable)  # extends the file with zeros
         for sector in range(offset - offset % SECTOR_BYTES, end, SECTOR_BYTES):
             if sector in stale or rng.random() < 0.5:
                 stale.add(sector)

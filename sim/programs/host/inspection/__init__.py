@@ -1,1 +1,1 @@
-"""Records what reports show of a program in a repeated run: its state, lines and threads."""
+"""Records a program's state, lines and threads for a report, while a run is being repeated."""

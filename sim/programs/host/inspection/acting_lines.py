@@ -1,4 +1,7 @@
-"""Finds the line of a program that acted in a step, by tracing only that step of a repeated run."""
+"""Finds the line of a program that a report shows for a step, such as the one that sent a message.
+
+The run is repeated for this, and only the steps in question run under ``sys.settrace``.
+"""
 
 from __future__ import annotations
 
@@ -28,9 +31,12 @@ _MAX_SNAPSHOTS = 300  # per step
 class ActingLines:
     """The lines that acted in the ``wanted`` steps, as ``found`` by event id.
 
-    That is the line of the step's first effect, or else the first that changed ``node.app``, given
-    ``snapshots`` to compare it. If a library sends on the program's behalf, as a server does after
-    a handler returns, or if there is no effect, it is the last line that ran.
+    A step's line is the first of these that exists:
+
+    1. The line of its first effect: a message, an observation or a reply. If a library sends on
+       the program's behalf, as a server does after a handler returns, the last line before that.
+    2. The first line that changed ``node.app``, if ``snapshots`` is set.
+    3. The last line that ran.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -42,7 +48,8 @@ class ActingLines:
     @contextmanager
     def tracing(self, event: int, process: Any, app: Callable[[], object]) -> Iterator[None]:
         """Trace the step ``event`` within this context."""
-        probe, acted = getattr(process.probe, "__code__", None), False
+        probe = getattr(process.probe, "__code__", None)
+        acted = False  # whether the step's line is final
         assignment = _FirstAssignment(self.snapshots, app)
 
         def on_line(frame: FrameType, kind: str, _: object) -> Callable[..., Any]:
@@ -54,7 +61,7 @@ class ActingLines:
 
         def on_call(frame: FrameType, kind: str, _: object) -> Callable[..., Any] | None:
             nonlocal acted
-            if frame.f_code is probe and not acted:
+            if frame.f_code is probe and not acted:  # the probe runs after the program's own code
                 use_assignment()
                 acted = True
             if acted:
@@ -88,7 +95,8 @@ class _FirstAssignment:
         self.line: SourceLine | None = None
         self._snapshots, self._app, self._remaining = snapshots, app, _MAX_SNAPSHOTS
         self._before: object = None
-        self._running: dict[int, int] = {}  # by id, since a frame would keep its variables alive
+        # The current line of each frame. The key is its id, as a frame keeps its variables alive.
+        self._running: dict[int, int] = {}
 
     def watch(self, frame: FrameType, kind: str) -> None:
         if self._snapshots is None or self.line or not self._remaining:

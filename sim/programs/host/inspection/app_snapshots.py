@@ -24,8 +24,10 @@ from splitbrain.sim.trace.format_events import format_value
 ADDRESS = re.compile(r" at 0x[0-9a-fA-F]{6,}")
 _MANGLING = re.compile(r"^_[^\W_]\w*?__(?=.)")
 _MAX_DEPTH, _MAX_TEXT, _MAX_ITEMS, _MAX_ATTRIBUTES = 4, 200, 8, 24
-_BUDGET, _NAMED_BUDGET = 48, 400  # values per attribute; more for one that an invariant names
-_PRINTABLE = ("datetime", "decimal", "fractions", "ipaddress", "uuid")
+# A budget is the number of values that a copy may have. A container divides its own among its
+# items. Each attribute of `app` starts with one of these: the larger if an invariant names it.
+_BUDGET, _NAMED_BUDGET = 48, 400
+_PRINTABLE = ("datetime", "decimal", "fractions", "ipaddress", "uuid")  # shown with str()
 
 
 def source_name(attribute: str) -> str:
@@ -43,7 +45,7 @@ class Variables:
 
 
 class AppSnapshots:
-    """The values that the nodes' ``app`` had, in the trace's notation.
+    """The values that the nodes' ``app`` had. As in traces, the key "$" holds an object's class.
 
     Attributes:
         names_in: Returns the names that the failed invariants use, given the class of an object.
@@ -57,7 +59,7 @@ class AppSnapshots:
         self.recording = False
         self.taken: dict[str, dict[int, Any]] = {}
         self.classes: dict[type, Collection[str]] = {}
-        self._latest: dict[int, Any] = {}
+        self._latest: dict[int, Any] = {}  # by incarnation
         self._enclosing: dict[int, int] = {}  # by depth, the ids of the values being copied
         self._descriptors: dict[type, list[tuple[str, Any]] | None] = {}
 
@@ -69,6 +71,7 @@ class AppSnapshots:
     def snapshot(self, app: object) -> Any:
         """Return a bounded copy of ``app``."""
         copy = self._copy(app, _NAMED_BUDGET, 0)
+        # If it has gathered no variables yet, the copy has only the class's name.
         return None if issubclass(type(app), Variables) and len(copy) == 1 else copy
 
     def _copy(self, value: Any, budget: int, depth: int) -> Any:
@@ -109,7 +112,8 @@ class AppSnapshots:
             )
             items = [self._copy(item, budget // len(last), depth) for item in last]
             return [f"{skipped} more", *items] if skipped else items
-        # Any part of a set, or of a dict that was filled from one, would depend on hashes.
+        # Copy all items or none. Which come first in a set, or in a dict that was filled from one,
+        # depends on the hash seed.
         if size > budget:
             return f"{size} items"
         if kind is not dict:
@@ -128,6 +132,7 @@ class AppSnapshots:
         return repr(text) if text == "$" else text
 
     def _copy_object(self, value: Any, budget: int, depth: int) -> Any:
+        """Copy the attributes that invariants name. Copy the others too if the object is small."""
         cls = type(value)
         if cls not in self._descriptors:
             self._descriptors[cls] = found = _find_descriptors(cls)
@@ -149,7 +154,8 @@ class AppSnapshots:
             part = self._copy(attributes[name], share, depth)
             is_object = type(part) is dict and "$" in part
             is_internal = is_object and name.startswith("_") and name not in names
-            if (is_app and name in names) or not (is_internal or (is_object and len(part) == 1)):
+            is_empty_object = is_object and len(part) == 1
+            if (is_app and name in names) or not (is_internal or is_empty_object):
                 copy[source_name(name)] = part
         if len(copy) == 1 and small and not is_app and kept[0].startswith("_"):
             return copy.popitem()[1]  # a wrapper, such as a counter with its lock

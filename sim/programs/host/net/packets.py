@@ -9,7 +9,7 @@ from splitbrain.protocols.api import message
 
 _HTTP = re.compile(rb"(?:[A-Z]{3,9} [!-~]+ HTTP/1\.[01]|HTTP/1\.[01] \d{3}[ -~]*)(?=\r\n)")
 _TEXT = re.compile(rb"[ -~\t\r\n]*")
-_PREVIEW = 120
+_PREVIEW = 120  # characters of a payload that are shown
 _SIZE_ONLY = re.compile(r"\d+ bytes\b")
 # Shorter runs of printable bytes are mostly numbers and checksums, unless they end the payload.
 _PRINTABLE = re.compile(rb"[ -~]{4,}|\w{2,}\Z")
@@ -26,9 +26,11 @@ class Packet:
 
     __slots__ = ("body",)
     body: tuple[Any, ...]
+    """Its layout is described by `Connection` for TCP, and by `UdpSocket` for UDP."""
 
 
 attach_body = vars(Packet)["body"].__set__
+"""``attach_body(packet, body)`` sets the slot, although messages are frozen."""
 
 
 @message
@@ -66,8 +68,11 @@ def summarize_payload(data: bytes) -> str:
 
 
 def printable_part(packet: Tcp | Udp) -> str | None:
-    """Return the text within a packet, or None unless the trace describes it only by its size."""
-    data = packet.body[6 if isinstance(packet, Tcp) else 2]
+    """Return the readable pieces of a binary payload, of which the trace shows only the size.
+
+    Return None if the trace already describes the packet in another way.
+    """
+    data = packet.body[6 if isinstance(packet, Tcp) else 2]  # the payload
     size = _SIZE_ONLY.match(packet.text)
     if size is None or data.startswith(size[0].encode()):  # a text may begin with such words
         return None

@@ -72,12 +72,12 @@ def _require_open_fd(host: SocketHost, file: Any) -> int:
 
 
 def _poll_flags(host: SocketHost, fd: int, mask: int) -> int:
-    """Return what Linux's ``poll`` reports for a descriptor. Errors are reported unasked."""
+    """Return what Linux's ``poll`` reports: the events in ``mask``, and any error or hang-up."""
     sock = host.net.sockets.get(fd)
     if sock is None:
         return _NVAL
     events = sock.ready_events()
-    flags: int = (events & EVENT_READ and _IN) | (events & EVENT_WRITE and _OUT)
+    flags = (_IN if events & EVENT_READ else 0) | (_OUT if events & EVENT_WRITE else 0)
     if (connection := getattr(sock, "connection", None)) is not None:
         if connection.ended or connection.eof:
             flags |= _RDHUP | (_HUP if connection.ended or connection.shut else 0)
@@ -175,10 +175,12 @@ class Epoll:
     """Simulates ``select.epoll``."""
 
     def __init__(self, host: SocketHost, sizehint: int = -1, flags: int = 0) -> None:
-        self._host, self._fd, self.closed = host, host.next_fd(), False
+        self._host = host
+        self._fd = host.next_fd()
+        self.closed = False
         self._masks: dict[int, int] = {}
         self._reported: dict[int, int] = {}  # each socket's ``changes`` at its last event
-        self._waiters: Waiters = {}
+        self._waiters: Waiters = {}  # the threads in `poll`, which a registration wakes
 
     def __enter__(self) -> Self:
         return self
@@ -190,6 +192,7 @@ class Epoll:
         self.closed = True
 
     def fileno(self) -> int:
+        """Return the descriptor. The other methods call this to check that the object is usable."""
         if self.closed:
             raise ValueError("I/O operation on closed epoll object")
         self._host.refuse_use_by_other_host("an epoll object")
@@ -241,7 +244,10 @@ class Epoll:
 
 
 class _RealPoller:
-    """A poll or epoll object that a shared package made at import. It knows no node's sockets."""
+    """Wraps a real poll or epoll object that an installed package created when it was imported.
+
+    That cannot watch simulated sockets, so its use in a host is refused.
+    """
 
     def __init__(self, real: Any) -> None:
         self._real = real
@@ -262,6 +268,8 @@ class _RealPoller:
 
 
 class _PollerPatch(Patch):
+    """Also wraps the real objects that are created while an installed package is imported."""
+
     def make_replacement(self, real: Any) -> Any:
         @wraps(real, updated=())
         def create(*args: Any, **kwargs: Any) -> Any:

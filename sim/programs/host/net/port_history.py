@@ -10,10 +10,15 @@ from splitbrain.sim.programs.host.net.sockets import Socket
 
 
 class PortHistory:
-    """Outlives crashes, so that a shared ``localhost`` still leads to a node that is down."""
+    """The bindings of all incarnations, including those that have crashed.
+
+    If the nodes share one ``localhost``, a packet to the port of a node that is down must still go
+    to that node. The history also reveals programs that need a shared ``localhost`` but lack it.
+    """
 
     def __init__(self) -> None:
-        self._bindings: dict[tuple[int, int], list[tuple[str, str]]] = {}  # node and IP, by port
+        # The (node, IP) pairs, by (socket type, port).
+        self._bindings: dict[tuple[int, int], list[tuple[str, str]]] = {}
         self._unserved: set[tuple[str, int, Address]] = set()
 
     def record_binding(self, sock: Socket) -> None:
@@ -38,7 +43,8 @@ class PortHistory:
             if node in self.nodes_that_served(kind, (ip, port)):
                 continue
             for peer, bound_ip in sorted(self._bindings.get((kind, port), ())):
-                # Each node finds another address under gethostname(), where a laptop has one.
+                # The second case: both used their own host name. On one real machine that is the
+                # same address, but here each node has its own.
                 same = bound_ip in (ip, ANY) or (ip, bound_ip) == (ips[node], ips[peer])
                 if peer != node and same:
                     verb = "connected" if kind == socket.SOCK_STREAM else "sent"

@@ -41,8 +41,10 @@ def _conflicts(new: Socket, ip: str, old: Socket) -> bool:
     """Return whether ``old`` keeps ``new`` from using the same port at ``ip``."""
     if ip != old.ip and ANY not in (ip, old.ip):
         return False
+    # Nodes that share a localhost ignore each other's connected sockets. Otherwise, in a few seeds,
+    # a client's ephemeral port would happen to be the one that a server needs in order to boot.
     if old.net is not new.net and old.type == socket.SOCK_STREAM and old.peer is not None:
-        return False  # or, in a few seeds, a client's ephemeral port would stop a server's boot
+        return False
     if new.family != old.family and (new.options.get(_V6ONLY) or old.options.get(_V6ONLY)):
         return False
     if new.options.get(_REUSEPORT) and old.options.get(_REUSEPORT):
@@ -66,8 +68,9 @@ def select_receivers(sockets: list[Any], sender: Address, ip: str) -> list[Any]:
 
     highest = max(map(specificity, eligible))
     best = [sock for sock in eligible if specificity(sock) == highest]
-    # SO_REUSEPORT spreads the senders by a hash. With SO_REUSEADDR, the latest socket wins.
-    return [best[sender[1] % len(best) if best[-1].options.get(_REUSEPORT) else -1]]
+    if best[-1].options.get(_REUSEPORT):  # Linux spreads senders by a hash; ours is their port
+        return [best[sender[1] % len(best)]]
+    return [best[-1]]  # with SO_REUSEADDR, the latest socket wins
 
 
 class Ports:
@@ -75,8 +78,10 @@ class Ports:
 
     def __init__(self, net: PortStack) -> None:
         self._net, self._host, self._world = net, net.host, net.world
-        self._descriptors: dict[tuple[int, int], list[list[int]]] = {}  # by socket type and port
-        self._cursor = self._host.rng.randrange(len(_EPHEMERAL))
+        # By (socket type, port), the `descriptors` list of each socket. Holding the socket objects
+        # instead would keep them open after the program has dropped them.
+        self._descriptors: dict[tuple[int, int], list[list[int]]] = {}
+        self._cursor = self._host.rng.randrange(len(_EPHEMERAL))  # where free ports are sought
 
     def __len__(self) -> int:
         return len(self._descriptors)

@@ -14,6 +14,7 @@ from splitbrain.sim.programs.host.net.udp_sockets import MAX_QUEUED, UdpSocket
 from splitbrain.sim.programs.host.running import os_error
 
 _FAMILY = getattr(socket, "AF_UNIX", socket.AF_INET)
+_TYPE_MASK = 0xF  # removes flags such as SOCK_NONBLOCK from a socket's type
 
 
 class _StreamEnd:
@@ -62,6 +63,8 @@ class _StreamEnd:
 
 
 class _Unnamed:
+    """Gives a socket the empty address that both ends of a pair report."""
+
     __slots__ = ()
     family = _FAMILY
 
@@ -94,7 +97,7 @@ class _DatagramPairSocket(_Unnamed, UdpSocket):
 
     def recvfrom(self, size: int, flags: int = 0) -> tuple[bytes, None]:
         data = super().recvfrom(size, flags)[0]
-        self._release_resources()
+        self._release_resources()  # despite its name, this only wakes the sender
         return data, None
 
     def ready_events(self) -> int:
@@ -115,13 +118,13 @@ def create_socket_pair(
     if family not in (None, _FAMILY):
         raise os_error(errno.EOPNOTSUPP)
     pair: Any
-    if type & 15 == socket.SOCK_STREAM:
+    if type & _TYPE_MASK == socket.SOCK_STREAM:
         pair = _StreamPairSocket(host.net), _StreamPairSocket(host.net)
         ends = _StreamEnd(), _StreamEnd()
         for sock, end, other in zip(pair, ends, ends[::-1], strict=True):
             end.other = other
             sock._attach_connection(end)
-    elif type & 15 == socket.SOCK_DGRAM:
+    elif type & _TYPE_MASK == socket.SOCK_DGRAM:
         pair = _DatagramPairSocket(host.net), _DatagramPairSocket(host.net)
         for sock, other in (pair, pair[::-1]):
             sock.other_descriptors = other.descriptors

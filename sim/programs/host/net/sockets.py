@@ -107,10 +107,10 @@ class Socket(ABC):
     type: socket.SocketKind
     listening = False
     changes = 0  # counts the moments at which its readiness may have changed
-    on_change: Callable[[], None] | None = None  # called at those moments, instead of the loop
-    read_shut = False
-    _blocked_calls = 0
-    _fd_of_blocked_calls: int | None = None
+    on_change: Callable[[], None] | None = None  # if set, it is told of them instead of the loop
+    read_shut = False  # by shutdown()
+    _blocked_calls = 0  # the threads that are waiting in one of its methods
+    _fd_of_blocked_calls: int | None = None  # a duplicate that keeps it open for those threads
 
     def __init__(self, net: SocketStack, proto: int = 0) -> None:
         self.net, self.proto = net, proto
@@ -149,14 +149,14 @@ class Socket(ABC):
     # -- descriptors ----------------------------------------------------------------------
 
     def _take_descriptor(self, fd: int) -> None:
-        self.fd = self._number = fd
+        self.fd = self._number = fd  # `_number` is the hash, which must outlast close()
         self.timeout: float | None = self.net.default_timeout
         self._io_refs, self._closed = 0, False  # as in socket.socket, for `makefile`
         if fd not in self.descriptors:
             self.descriptors.append(fd)
         self.net.sockets[fd] = self
         if (placeholder := self.net.detached.pop(fd, None)) is not None:
-            placeholder.fd = -1
+            placeholder.fd = -1  # the object that `detach` left must not close it when it is freed
 
     def new_object_for(self, fd: int) -> Self:
         """Return another object for this socket, which owns the descriptor ``fd``."""
@@ -305,6 +305,7 @@ class Socket(ABC):
         return ip, port
 
     def _autobind_source_address(self, destination: str) -> Address:
+        """Bind to a free port if unbound, and return the source address for this destination."""
         if not self.port:
             self.net.bound.add(self, ANY, 0)
         if self.ip == ANY or self.ip in BROADCASTS:
@@ -389,7 +390,9 @@ class Socket(ABC):
             if not self._blocked_calls and self._fd_of_blocked_calls is not None:
                 host.loop.call_soon(self.net.sockets[self._fd_of_blocked_calls].close)
                 self._fd_of_blocked_calls = None
-        if timeout is not None:  # the system call comes after the poll, and finds no descriptor
+        # With a timeout, CPython waits in poll() and only then makes the system call, which fails
+        # if another thread has closed the socket meanwhile.
+        if timeout is not None:
             self._check_open()
         if not ready:
             raise TimeoutError("timed out")

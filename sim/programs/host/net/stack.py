@@ -22,7 +22,7 @@ from splitbrain.sim.programs.host.net.udp_sockets import UdpSocket
 from splitbrain.sim.programs.host.patching import Patch
 from splitbrain.sim.programs.host.running import os_error, outside_simulation
 
-_LOOPBACK_S = 20e-6
+_LOOPBACK_S = 20e-6  # the latency of a packet from a host to itself
 _COALESCE_PROBABILITY = 0.5
 _CLASSES: dict[int, Any] = {socket.SOCK_STREAM: TcpSocket, socket.SOCK_DGRAM: UdpSocket}
 _NONBLOCK = getattr(socket, "SOCK_NONBLOCK", 0)
@@ -49,7 +49,7 @@ def create_socket(
     """Create a socket in place of ``socket.socket``."""
     if fileno in host.net.sockets:
         return host.net.sockets[fileno].new_object_for(fileno)
-    kind = socket.SOCK_STREAM if type == -1 else type & 15
+    kind = socket.SOCK_STREAM if type == -1 else type & 0xF  # without flags such as SOCK_NONBLOCK
     cls: Any = _CLASSES.get(kind)
     if family not in (-1, socket.AF_INET, socket.AF_INET6) or fileno is not None or not cls:
         host.raise_not_simulated("a Unix, raw or inherited socket", "use TCP or UDP on localhost")
@@ -99,8 +99,8 @@ class Net:
         self.bound = Ports(self)
         self.connections: dict[int, Connection] = {}
         self.accepted: dict[int, Connection] = {}  # by the peer's id, to ignore a duplicate SYN
-        self.withheld: frozenset[int] = frozenset()  # set during a kernel step
-        self._collected: dict[int, Socket] = {}
+        self.withheld: frozenset[int] = frozenset()  # see `TcpStack`; only the `Kernel` sets it
+        self._collected: dict[int, Socket] = {}  # see `close_in_next_step`
         with outside_simulation():  # a module may have set it when it was imported
             self.default_timeout = socket.getdefaulttimeout()
 
@@ -193,7 +193,10 @@ class Net:
         return self.host.ctx is None
 
     def draw_coalescing(self, gap_us: int) -> bool:
-        """Decide whether a reader, which wakes as late as a timer, misses a gap between writes."""
+        """Decide whether the reader gets two writes at once that were made this far apart.
+
+        Like a timer, a reader wakes up to ``lateness_us`` late, so it can miss a shorter gap.
+        """
         host = self.host
         return gap_us <= host.process.lateness_us and host.rng.random() < _COALESCE_PROBABILITY
 
@@ -202,7 +205,7 @@ class Net:
     def send(self, node: str, packet: Packet) -> None:
         """Transmit a packet. Loopback takes time too, or a local exchange could stop the clock."""
         host = self.host
-        if node == host.name and not host.node.paused:  # else the loop is stopped
+        if node == host.name and not host.node.paused:  # a paused host's loop runs no timers
             host.loop.call_later(_LOOPBACK_S, host.send, node, packet)
         else:
             host.send(node, packet)
@@ -210,12 +213,13 @@ class Net:
     def receive_packet(self, src: str, packet: Any) -> None:
         """Pass a packet to its socket or connection, or reject it."""
         body = getattr(packet, "body", None)
-        if body is None:
+        if body is None:  # a fault has corrupted the packet
             return
         self.host.threads.busy_loops.note_activity()
         if type(packet) is Udp:
             self._deliver_datagram(src, packet.port, *body)
             return
+        # `sender` and `receiver` are the ids of endpoints, and 0 is one that is not known yet.
         kind, sender, receiver, port, seq, ack, data, (peer_ip, ip) = body
         connection = self.connections.get(receiver)
         if connection is not None and connection.peer_id in (0, sender):

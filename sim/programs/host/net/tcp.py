@@ -2,8 +2,10 @@
 
 Timeouts are Linux's defaults. There is no congestion control, and sequence numbers count segments.
 
-A trace shows each write as its own segment, so writes coalesce at the receiver: a segment of the
-kind "more" is followed by another at once, and the reader is not woken until that has arrived too.
+
+Real TCP may merge two writes into one read. Here each write stays a segment of its own, so that the
+trace shows it. To merge two, the sender changes the first one's kind to "more", and the receiver
+then does not wake its reader until the second has arrived too.
 """
 
 from __future__ import annotations
@@ -18,10 +20,12 @@ from typing import Protocol
 from splitbrain.sim.programs.host.net.packets import Packet, Tcp, TcpControl, attach_body
 
 BUFFER_BYTES = 256 * 1024
-_FIRST_BYTES, _SEGMENT_BYTES = 1460, 16 * 1024
-_RTO_S, _SYN_RTO_S, _MAX_RTO_S, _ACK_DELAY_S, _ORPHAN_S = 0.2, 1.0, 120.0, 0.04, 60.0
+_FIRST_BYTES, _SEGMENT_BYTES = 1460, 16 * 1024  # the first segment of a write, and the later ones
+_RTO_S, _SYN_RTO_S, _MAX_RTO_S = 0.2, 1.0, 120.0  # retransmission timeouts
+_ACK_DELAY_S = 0.04
+_ORPHAN_S = 60.0  # how long a closed endpoint waits for the peer's FIN
 _RETRIES, _SYN_RETRIES = 15, 6
-UNNUMBERED = -1
+UNNUMBERED = -1  # the `seq` of a segment that is never retransmitted, such as an ack
 TCP_USER_TIMEOUT = 18  # Linux's number for the option, which the socket module lacks elsewhere
 
 
@@ -65,14 +69,24 @@ class TcpStack(Protocol):
 
 
 class HandshakeBytes(bytes):
-    """TLS records whose size varies with OpenSSL's version and randomness, so it has no effect."""
+    """TLS records. Their size varies with OpenSSL and its randomness, so TCP must ignore it."""
 
 
 class Connection:
-    """An endpoint. Its ``id`` is unique in the run and does the job of the initial sequence number:
-    a segment of an earlier connection is never accepted.
+    """One endpoint of a connection.
 
     A segment's body is (kind, sender's id, receiver's id, sender's port, seq, ack, data, ``ips``).
+
+    Attributes:
+        id: Unique in the run. It does the job of the initial sequence number: a segment of an
+            earlier connection is never accepted.
+        peer_id: The other endpoint's id, or 0 until that has answered our SYN.
+        changed: Called when the endpoint may have become readable or writable.
+        error: The error number that the socket has yet to report, or 0.
+        eof: Whether the peer's FIN has been accepted.
+        shut: Whether our FIN has been sent.
+        orphan: Whether the program has closed its socket.
+        ended: Whether the endpoint is gone: fully closed, reset or timed out.
     """
 
     def __init__(
@@ -93,14 +107,18 @@ class Connection:
         self.received = bytearray()
         self.error = self.unacked_bytes = 0
         self.established = self.eof = self.shut = self.orphan = self.ended = False
+        # The next seq to accept, and the last ack sent. An accepting endpoint has had the SYN, 0.
         self._expected = self._acked = 1 if peer_id else 0
-        self._next = self._backoff = self._silences = self._probes = 0
+        self._next = 0  # the next seq to send
+        self._backoff = 0  # retransmissions since the last new ack; each doubles the timeout
+        self._silences = 0  # the same, but a "zero-window" answer resets it too
+        self._probes = 0  # unanswered keepalives
         self._unacked: deque[tuple[int, int, Packet]] = deque()  # seq, size, segment
-        self._early: dict[int, tuple[str, bytes]] = {}
+        self._early: dict[int, tuple[str, bytes]] = {}  # by seq: out of order, or without room
         self._timers: dict[str, tuple[Timer, Callable[[], None]]] = {}
         self.has_received_tls = False  # from a host's `ssl`, whose records differ between replays
-        self._heard_us = self._written_us = 0
-        self._wakeup_deferred = False
+        self._heard_us = self._written_us = 0  # the times of the last arrival and the last write
+        self._wakeup_deferred = False  # the last segment was of the kind "more"
         self.user_timeout_s = 0.0
         net.connections[self.id] = self
         self._send_reliably("syn-ack" if peer_id else "syn")
@@ -111,7 +129,7 @@ class Connection:
         return self._expected
 
     def write(self, data: bytes, text: str, *, split: bool) -> None:
-        """Send data. Splitting and coalescing expose readers that take a read for a message."""
+        """Send data, split or merged so as to expose readers that expect one message per read."""
         if self.net.is_frozen():
             return
         self._maybe_coalesce_with_previous_write()
@@ -162,11 +180,15 @@ class Connection:
             self._terminate(errno.ECONNRESET)
 
     def abandon(self, unsent: Collection[int], *, reset: bool) -> None:
-        """Schedule the close that follows a kill, without the segments whose ids are ``unsent``."""
+        """Schedule the close that follows a kill.
+
+        ``unsent`` has the ``id()`` of each segment that still waited for an fsync. Those never left
+        the machine, so they are forgotten.
+        """
         while self._unacked and id(self._unacked[-1][2]) in unsent:
             self._next, size, _ = self._unacked.pop()
             self.unacked_bytes -= size
-            self.shut = False  # nothing follows a FIN, so this was it or there was none
+            self.shut = False  # a FIN is the last segment, so if there was one, it is gone now
         self.changed = None
         self._start_timer("close", 0, self.reset if reset else self.close)
 
@@ -190,7 +212,9 @@ class Connection:
             return
         if wait_s <= 0:
             silent_s, limit_s = idle_s - wait_s, self.user_timeout_s
-            if (self._probes and silent_s >= limit_s) if limit_s else self._probes >= count:
+            # As on Linux, TCP_USER_TIMEOUT overrides the number of probes.
+            gives_up = (self._probes and silent_s >= limit_s) if limit_s else self._probes >= count
+            if gives_up:
                 self._terminate(errno.ETIMEDOUT)
                 return
             self._probes, wait_s = self._probes + 1, interval_s
@@ -205,7 +229,9 @@ class Connection:
         if self.orphan and data and seq >= self._expected:
             self.reset()
             return
-        self.established, self._probes, self._heard_us = True, 0, self.net.clock.now_us
+        self.established = True
+        self._probes = 0
+        self._heard_us = self.net.clock.now_us
         self._on_ack(ack)
         is_next = seq == self._expected
         if seq != UNNUMBERED:
@@ -216,7 +242,7 @@ class Connection:
             self._send_segment("ack")
         self._wakeup_deferred = kind == "more" and is_next and self._expected == seq + 1
         if self._wakeup_deferred:
-            if "ack" not in self._timers:  # which ends the wait if the next segment is lost
+            if "ack" not in self._timers:  # this timer wakes the reader if the next segment is lost
                 self._start_timer("ack", _ACK_DELAY_S, self._send_delayed_ack)
         elif self.changed is not None:
             self.changed()
@@ -262,7 +288,7 @@ class Connection:
         elif not duplicate:
             self._early[seq] = kind, data
             self._deliver_in_order_segments()
-        if self._expected in self._early:
+        if self._expected in self._early:  # the next segment is here, but the buffer is full
             self._send_segment("zero-window")
         elif duplicate or not data or is_large or self._expected > self._acked + 16:
             self._send_segment("ack")
@@ -284,6 +310,8 @@ class Connection:
     def _on_ack(self, ack: int) -> None:
         unacked = self._unacked
         if unacked and unacked[0][0] < ack:
+            # The running timer is a long one after a backoff or a SYN, and must then be restarted.
+            # An ordinary one keeps running, and `_retransmit` notices the progress.
             slow_timer = self._backoff or unacked[0][0] == 0
             while unacked and unacked[0][0] < ack:
                 self.unacked_bytes -= unacked.popleft()[1]
@@ -328,6 +356,7 @@ class Connection:
             self.stop_timer("rto")
 
     def _retransmit(self, oldest: int) -> None:
+        """Resend the unacknowledged segments, unless seq ``oldest`` has been acknowledged since."""
         withheld = self.net.withheld
         segments = [segment for _, _, segment in self._unacked if id(segment) not in withheld]
         if segments and self._unacked[0][0] == oldest:
@@ -340,7 +369,8 @@ class Connection:
                 self._terminate(errno.ETIMEDOUT)
                 return
             for segment in segments:
-                # A copy, so that a segment waits for an fsync only if it has never been sent.
+                # Send a copy. `withheld` and `abandon` recognize a segment by its identity, and
+                # must match it only if its first transmission is waiting for an fsync.
                 again: Packet = replace(segment)  # type: ignore[type-var]
                 attach_body(again, segment.body)
                 self.net.send(self.peer, again)

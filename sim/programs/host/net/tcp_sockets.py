@@ -23,16 +23,19 @@ from splitbrain.sim.programs.host.net.tcp import (
 from splitbrain.sim.programs.host.running import os_error
 
 _Standard: Any = socket.socket  # its private members have no type stubs
+# The options for the arguments of `start_keepalive`, with Linux's defaults.
 _KEEPALIVE = (("TCP_KEEPIDLE", 7200), ("TCP_KEEPINTVL", 75), ("TCP_KEEPCNT", 9))
 
 
+# These two callbacks get a socket's descriptors and not the socket, which they would keep alive.
 def _on_connection_changed(net: SocketStack, descriptors: list[int]) -> None:
     if descriptors and (sock := net.sockets.get(descriptors[0])) is not None:
         sock._mark_possibly_ready()
 
 
 def _on_handshake_done(net: SocketStack, descriptors: list[int], connection: Connection) -> None:
-    connection.changed, listener = None, net.socket_with(descriptors)
+    connection.changed = None
+    listener = net.socket_with(descriptors)
     if listener is None or not listener.listening:
         connection.reset()
     elif not connection.ended:
@@ -45,7 +48,8 @@ class TcpSocket(Socket):
 
     type = socket.SOCK_STREAM
     connection: Connection | None = None
-    encrypted = _connecting = False
+    encrypted = False  # whether it sends TLS records, whose bytes and sizes differ between replays
+    _connecting = False
 
     def __init__(self, net: SocketStack, proto: int = 0) -> None:
         super().__init__(net, proto)
@@ -54,7 +58,7 @@ class TcpSocket(Socket):
     # -- listening ------------------------------------------------------------------------
 
     def listen(self, backlog: int = 0) -> None:
-        index(backlog)
+        index(backlog)  # only checks the type: the backlog is unlimited
         self._check_open()
         if self.connection is not None:
             raise os_error(errno.EINVAL)
@@ -73,7 +77,8 @@ class TcpSocket(Socket):
         if not self.listening:
             raise os_error(errno.EINVAL)
         connection, sock = self._backlog.popleft(), TcpSocket(self.net, self.proto)
-        (sock.ip, peer_ip), sock.port, sock.family = connection.ips, self.port, self.family
+        sock.ip, peer_ip = connection.ips
+        sock.port, sock.family = self.port, self.family
         sock.peer = peer_ip, connection.peer_port
         sock.options.update(self.options)
         sock._attach_connection(connection)
@@ -95,7 +100,8 @@ class TcpSocket(Socket):
             if self.timeout == 0:
                 raise os_error(errno.EINPROGRESS)
             if self.timeout is not None:
-                # CPython only polls, so Linux ends this attempt in the next call of connect.
+                # With a timeout, CPython polls for the result and does not call connect(2) again.
+                # To Linux, the attempt thus stays open until the program's next connect().
                 self._wait_until_ready(EVENT_WRITE, "socket.connect()")
                 if not self._is_established():
                     raise os_error(self._take_error())
@@ -109,7 +115,10 @@ class TcpSocket(Socket):
     def _start_connecting(self, ip: str, port: int) -> None:
         source = self._autobind_source_address(ip)
         node = self.net.select_node(self.type, source, (ip, port))
-        self._bound_ip, self.ip, self.peer, self._connecting = self.ip, source[0], (ip, port), True
+        self._bound_ip = self.ip  # restored if the attempt fails
+        self.ip = source[0]
+        self.peer = ip, port
+        self._connecting = True
         self._attach_connection(Connection(self.net, self.port, node, port, ips=(self.ip, ip)))
 
     def _finish_connecting(self) -> None:
@@ -273,9 +282,10 @@ class TcpSocket(Socket):
         self._mark_possibly_ready()
 
     def connections_reset_by_close(self) -> list[Connection]:
-        """Return the connections not yet accepted, or the socket's own if it must not linger."""
+        """Return a listener's backlog, or the socket's connection if SO_LINGER says to abort it."""
         linger = self.options.get((socket.SOL_SOCKET, socket.SO_LINGER), b"")
-        aborts = any(linger) and not any(linger[len(linger) // 2 :])  # on, with a timeout of 0
+        # The two halves of a struct linger are a switch and a timeout. On with 0 means abort.
+        aborts = any(linger) and not any(linger[len(linger) // 2 :])
         return [self.connection] if self.connection and aborts else [*self._backlog]
 
     def _release_resources(self) -> None:

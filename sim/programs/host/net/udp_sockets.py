@@ -13,7 +13,8 @@ from splitbrain.sim.programs.host.net.packets import Udp, attach_body, summarize
 from splitbrain.sim.programs.host.net.sockets import Socket, SocketStack, view_bytes
 from splitbrain.sim.programs.host.running import os_error
 
-_MAX_DATAGRAM, MAX_QUEUED = 65507, 256
+_MAX_DATAGRAM = 65507  # bytes
+MAX_QUEUED = 256  # unread datagrams per socket; further ones are dropped
 
 
 class UdpSocket(Socket):
@@ -67,7 +68,8 @@ class UdpSocket(Socket):
             nodes = net.nodes_in_broadcast(sender[0])
         else:
             nodes = [net.select_node(self.type, sender, (ip, port))]
-        packet, self.label = Udp(port, self.label or summarize_payload(data)), ""
+        packet = Udp(port, self.label or summarize_payload(data))
+        self.label = ""
         attach_body(packet, (sender, ip, data, self.peer is not None and ip not in BROADCASTS))
         for node in nodes:
             net.send(node, packet)

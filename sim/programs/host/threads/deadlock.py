@@ -1,4 +1,4 @@
-"""Finds cycles of threads that wait, without a timeout, for each other's locks or ends."""
+"""Finds cycles of threads that wait, without a timeout, to take a lock or to join a thread."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any, Protocol, cast
 from splitbrain.sim.programs.host.running import BaseHost, running
 from splitbrain.sim.programs.host.threads.fiber import Fiber, Threads, Waiters
 
-_GRACE_S = 5.0
+_GRACE_S = 5.0  # how long a cycle must last if a thread outside it could still break it
 
 
 class _Host(BaseHost, Protocol):
@@ -27,8 +27,9 @@ def wait_for_owner(
     """Wait for a lock or a thread, and end the run if that closes a cycle.
 
     ``resource.owner`` is the thread that holds it. If ``resource.is_scoped``, no other thread will
-    release it. Otherwise one might, so the cycle must last for a while. A thread that waits for
-    itself may then be waiting for a signal, and is left to `note_possible_deadlock`.
+    release it, so a cycle of such resources is reported at once. Any other cycle must last for
+    `_GRACE_S`. A thread that waits for an unscoped lock which it holds itself may be using the lock
+    as a signal from another thread; that case is left to `note_possible_deadlock`.
     """
     host = cast("_Host", running.host)
     fiber = host.threads.current
@@ -36,7 +37,8 @@ def wait_for_owner(
         return host.threads.wait_until(is_free, [waiters], timeout, what)
     fiber.wanted = resource
 
-    def check() -> bool:  # whenever it blocks, since the last thread to block closes a cycle
+    # This runs each time before the thread blocks, since the last thread to block closes a cycle.
+    def check() -> bool:
         if is_free():
             return True
         if (cycle := _cycle_through(fiber)) and (len(cycle) > 1 or resource.is_scoped):
@@ -75,6 +77,7 @@ def _cycle_through(start: Fiber) -> list[Fiber]:
 
 
 def _report(host: _Host, cycle: list[Fiber], waits: list[int]) -> None:
+    """End the run if each thread of the cycle is still in the same wait as when it was found."""
     if _cycle_through(cycle[0]) != cycle or [one.waits for one in cycle] != waits:
         return
     error = DeadlockError("deadlock: " + "; ".join(_describe(host, one) for one in cycle))

@@ -32,8 +32,10 @@ class Fiber:
         wanted: The lock or thread for which it waits without a timeout.
         waits: How often `wanted` has been set.
         event_loop: The loop of ``asyncio.set_event_loop``.
-        iterations: Those of ``while`` loops since it last blocked.
-        is_poller: Whether it has ever spun for long, unlike a computation.
+        iterations: How often its ``while`` loops have iterated since it last blocked.
+        is_poller: Whether it has ever looped for so long that it seems to poll, not to compute.
+        timed_out: Whether its last wait ended by the timeout.
+        kills: How often the scheduler has raised `Killed` in it.
     """
 
     def __init__(self, thread: Any, ident: int) -> None:
@@ -47,7 +49,7 @@ class Fiber:
         self._body: Callable[[], None] | None = None
         self._context = Context()
         self._greenlet: Any = None
-        self._base: FrameType | None = None
+        self._base: FrameType | None = None  # the outermost frame of its stack
 
     def begin(self, body: Callable[[], None]) -> None:
         """Give the thread a function, which the next `resume` calls."""
@@ -114,7 +116,10 @@ class Threads(Protocol):
 
 
 def _switch(transfer: Callable[[], object]) -> None:
-    """Run another fiber. asyncio keeps its state per real thread, which all fibers share."""
+    """Call ``transfer``, which runs another fiber, and then restore this fiber's asyncio state.
+
+    asyncio keeps the running loop and task per real thread, and all fibers share one of those.
+    """
     loop = _get_running_loop()
     if loop is None:
         try:

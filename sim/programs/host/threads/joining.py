@@ -9,6 +9,7 @@ from splitbrain.sim.programs.host.running import running
 from splitbrain.sim.programs.host.threads.deadlock import wait_for_owner
 from splitbrain.sim.programs.host.threads.fiber import Fiber
 
+# The attribute in which a `Thread` keeps its handle, by the minor version of Python.
 HANDLE_ATTRIBUTE = {11: "_tstate_lock", 12: "_tstate_lock", 13: "_handle"}.get(
     sys.version_info.minor, "_os_thread_handle"
 )
@@ -17,10 +18,11 @@ HANDLE_ATTRIBUTE = {11: "_tstate_lock", 12: "_tstate_lock", 13: "_handle"}.get(
 class ThreadHandle:
     """Has the interface of a thread's handle, and of the lock that preceded it in Python 3.12."""
 
-    is_scoped = is_mutex = True  # only the thread itself can end the wait
+    is_scoped = is_mutex = True  # for `wait_for_owner`: only the thread itself can end a join
 
     def __init__(self, fiber: Fiber) -> None:
-        # A cycle would keep the objects of a finished thread, and their sockets, alive.
+        # The fiber refers to its Thread, and that to this handle. A strong reference would close a
+        # cycle, and keep a finished thread's objects, such as sockets, alive.
         self._fiber = weakref.ref(fiber)
 
     @property
