@@ -14,7 +14,7 @@ from contextlib import ExitStack, suppress
 from io import RawIOBase
 from typing import Any, cast
 
-CHUNK = 1 << 16
+CHUNK = 1 << 16  # bytes per read
 _SELECTABLE_PIPES = os.name != "nt"
 
 if sys.platform == "win32":
@@ -53,7 +53,8 @@ else:
         """A process group whose leader, a shell, kills it when our end of a pipe is closed."""
 
         def __init__(self) -> None:
-            # A group with a stopped member gets SIGHUP when it is orphaned.
+            # `read` returns when we die, and the shell then kills its group. It must survive until
+            # then, although an orphaned group with a stopped member gets SIGHUP.
             script = "trap '' HUP INT TERM; read line; kill -s KILL -- -$$"
             self._leader = subprocess.Popen(
                 ("/bin/sh", "-c", script), stdin=subprocess.PIPE, process_group=0
@@ -78,6 +79,7 @@ class Child:
     """A process and its descendants, which are killed when ``cleanup`` is closed."""
 
     def __init__(self, argv: Sequence[str], cleanup: ExitStack) -> None:
+        # `cleanup` runs in reverse order, so the waits in this inner stack come after the kills.
         after_kill = cleanup.enter_context(ExitStack())
         self.group = ProcessGroup()
         cleanup.callback(self.group.close)
@@ -95,7 +97,7 @@ class Child:
 
     def has_unread_input(self) -> bool:
         """Return whether the stdin pipe is known to hold data. Only Linux reports it."""
-        count = bytes(4)
+        count = bytes(4)  # a C int
         if sys.platform == "linux":
             import fcntl
             import termios

@@ -52,7 +52,7 @@ class RestartRun(CannotRun):
 def describe_refusal(what: str, instead: str, *, is_traceable: bool = True) -> str:
     """Say that the host does not simulate something, and whether tracing the program would."""
     tracing = ". On Linux, the program can also run as a command with `runtime: ptrace`"
-    return f"{what} is not simulated; {instead}{tracing * is_traceable}"
+    return f"{what} is not simulated; {instead}{tracing if is_traceable else ''}"
 
 
 def why_no_tracer() -> str:
@@ -91,7 +91,8 @@ class AppUsage:
         assigned: The nodes that assigned ``node.app``.
         booted: The nodes whose program has started.
         read: The nodes whose ``app`` an invariant read.
-        delayed_boots: The steps that started a program after its boot delay, unless it has ended.
+        delayed_boots: How many steps have only started a program after its boot delay. They do
+            not count as activity. A start is left out if ``main`` was the whole program.
         preempted: The threads of each node that are preempted now, perhaps halfway through an
             update of its state.
         commands: The nodes that run a command, and whether its current incarnation has begun.

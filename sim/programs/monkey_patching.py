@@ -33,14 +33,14 @@ class _Guard:
 
     def __init__(self, refuse: Callable[[str, str], NoReturn], undo: ExitStack) -> None:
         self._refuse, self._undo = refuse, undo
-        self.thread: int | None = threading.get_ident()
+        self.thread: int | None = threading.get_ident()  # the guarded thread; None afterwards
 
     def find_spec(self, name: str, path: Any = None, target: object = None) -> ModuleSpec | None:
         spec = PathFinder.find_spec(name, path) if name in PATCHERS and "." in name else None
         if spec is not None and (loader := spec.loader) is not None:
 
             def load_and_guard(module: ModuleType) -> None:
-                del vars(loader)["exec_module"]
+                del vars(loader)["exec_module"]  # uncovers the loader's own method
                 loader.exec_module(module)
                 self.guard(module)
 

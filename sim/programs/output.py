@@ -7,6 +7,7 @@ import re
 from splitbrain.protocols.api import observation
 
 _COLOUR = re.compile(r"\x1b\[[0-9;]*m")
+# A word such as "error", except in "error=0" and the like, or a name such as ValueError.
 _ERROR = re.compile(
     r"(?i:\b(?:error|fatal|panic|critical|exception|failed)\b(?![\"']?[=:] ?(?:0|null|none)\b))"
     r"|\w(?:Error|Exception)\b"
@@ -73,7 +74,9 @@ TRACE_ONLY = frozenset({Output, *FILE_OPERATIONS})
 
 
 class UntracedDetails:
-    """What reports show of a run's programs, but its trace omits so that stored runs still replay.
+    """Details of a run's programs that reports show.
+
+    They are kept out of the trace, because a stored run replays only if its trace stays the same.
 
     Attributes:
         payloads: The printable part of each binary packet of a recorded run, by the time at which

@@ -1,4 +1,7 @@
-"""A program's settings and errors, and the interface that its runtimes implement."""
+"""The settings and errors of a program that is a child process or a WebAssembly module.
+
+`Instance` is the interface of a runtime, which executes such a program.
+"""
 
 from __future__ import annotations
 
@@ -74,7 +77,7 @@ class ProgramError(RunError):
 
 
 class Misbehaviour(Exception):
-    """A runtime's report, which the guest turns into a `ProgramError`."""
+    """Raised by a runtime. The node's guest adds context, and turns it into a `ProgramError`."""
 
     def __init__(self, kind: str, what: str) -> None:
         super().__init__(what)
@@ -161,7 +164,8 @@ class Instance(ABC):
 def polling_delay_ns(empty_polls: int) -> int:
     """Return the virtual time that a poll takes after so many in a row found nothing.
 
-    Computation is free, so a program that polls without ever waiting would stop time.
+    Computation is free, so a program that polls without ever waiting would stop time. After 32
+    empty polls, each therefore takes 50 µs longer than the last, up to 10 ms.
     """
     return min(10_000_000, max(0, empty_polls - 32) * 50_000)
 

@@ -19,9 +19,10 @@ from pathlib import Path
 from splitbrain._runtime.shell import TRUST_VARIABLE as TRUST_VARIABLE
 
 _LARGE_BYTES = 1 << 20
-_scopes: list[str | None] = []  # for each open scope, the value from before the first
+# One item for each open `trust_all_commands_scope`: the variable's value before any was opened.
+_scopes: list[str | None] = []
 _scopes_lock = threading.Lock()
-_marked: set[Path] = set()  # the markers that this process could not write
+_marked: set[Path] = set()  # the marker files of trusted commands that could not be written
 
 
 @contextmanager
@@ -94,12 +95,15 @@ def file_sha256(path: str) -> str:
     """Return the SHA-256 of a file. A large one is read again only when it has changed."""
     status = os.stat(path)
     version = status.st_ino, status.st_size, status.st_mtime_ns, status.st_ctime_ns
-    # Timestamps advance in ticks, and a small file can be rewritten within one.
-    return (_sha256 if status.st_size > _LARGE_BYTES else _sha256.__wrapped__)(path, version)
+    if status.st_size > _LARGE_BYTES:
+        return _sha256(path, version)
+    # Bypass the cache: timestamps advance in ticks, and a small file can be rewritten within one.
+    return _sha256.__wrapped__(path, version)
 
 
 @lru_cache(maxsize=64)
 def _sha256(path: str, version: object) -> str:
+    """Hash a file. ``version`` only serves as part of the cache's key."""
     with open(path, "rb") as file:
         return hashlib.file_digest(file, "sha256").hexdigest()
 
@@ -126,12 +130,13 @@ def python_command_digest(text: str, directories: Sequence[str]) -> str:
 
 
 def _is_python(path: Path) -> bool:
+    """Guess whether a file is Python code. A small executable may be a script without a suffix."""
     return path.suffix == ".py" or (os.access(path, os.X_OK) and path.stat().st_size < _LARGE_BYTES)
 
 
 def _digest(files: list[Path], roots: list[Path]) -> str:
     digest, known = hashlib.sha256(), set(files)
-    for file in files:  # grows while it is read
+    for file in files:  # the loop appends each file's imports
         with suppress(OSError):  # executable but unreadable
             content = file.read_bytes()
             digest.update(content)

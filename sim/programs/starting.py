@@ -1,8 +1,8 @@
 """Excuses the exceptions of an invariant or a probe that reads a command which is still starting.
 
-A script defines its state bit by bit, and nothing says when it has finished. The reader itself
-does: once it has run without an exception, the state that it needs exists. Nothing is checked until
-then, so a start that takes too long makes the run inconclusive.
+A script defines its variables one by one, so a *reader* (an invariant or a probe) may raise merely
+because it has come too early. The start counts as finished once the reader has run without an
+exception. Nothing is checked until then, so a start that takes too long makes the run inconclusive.
 """
 
 from __future__ import annotations
@@ -33,10 +33,11 @@ class StartupErrors:
 
     def __init__(self, cluster: Cluster, reader: str) -> None:
         self._cluster, self._reader = cluster, reader
-        self._proven_boot: int | None = None
+        self._proven_boot: int | None = None  # the latest boot in which the reader has succeeded
         self._failing_since_us: int | None = None
-        self._longest_start_us = self._skipped_us = 0
-        self._suspect: tuple[int, int] | None = None  # a boot, and since when an error has lasted
+        self._longest_start_us = self._skipped_us = 0  # the longest and the total time of failing
+        # The boot and the time since which the reader has raised errors that might be real bugs.
+        self._suspect: tuple[int, int] | None = None
         self._error = ""
         cluster.cleanup.callback(self._report_lasting_error)
 
@@ -76,7 +77,7 @@ class StartupErrors:
         return True
 
     def _report_suspect_error(self) -> None:
-        """An error such as a missing key may be the very bug, so it is excused only briefly."""
+        """Excuse an error such as a missing key only briefly, because it may be a real bug."""
         if self._suspect is not None and self._cluster.now - self._suspect[1] > SECOND:
             self._make_inconclusive(f"for over 1s from {format_duration(self._suspect[1])}")
 
@@ -88,7 +89,8 @@ class StartupErrors:
         self._suspect = None
         self._proven_boot = boot if boot is not None else self._proven_boot
         if self._failing_since_us is not None:
-            start_us, self._failing_since_us = self._cluster.now - self._failing_since_us, None
+            start_us = self._cluster.now - self._failing_since_us
+            self._failing_since_us = None
             self._longest_start_us = max(self._longest_start_us, start_us)
             self._skipped_us += start_us
 
