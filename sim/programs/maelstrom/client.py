@@ -31,8 +31,8 @@ from splitbrain.sim.programs.maelstrom.messages import (
 from splitbrain.sim.programs.maelstrom.operations import OPERATIONS, WORKLOADS, Cas, Read, Rpc, Txn
 
 MALFORMED = "malformed reply"
-_DEFINITE = {code.value: code.name.lower().replace("_", "-") for code in ErrorCode}
-_QUOTED = 200
+_DEFINITE_ERROR_NAMES = {code.value: code.name.lower().replace("_", "-") for code in ErrorCode}
+_MAX_QUOTED_CHARS = 200
 
 
 @timer
@@ -108,36 +108,38 @@ def outcome_of_reply(rpc: Rpc, call: Any, reply: Message) -> Outcome:
     if reply.type == "error":
         return _error_outcome(call, reply)
     if problem := _find_reply_schema_error(rpc, call, reply):
-        return info(f"{MALFORMED}: {problem}, in {reply.type} {to_json_text(reply.body)[:_QUOTED]}")
+        body = to_json_text(reply.body)[:_MAX_QUOTED_CHARS]
+        return info(f"{MALFORMED}: {problem}, in {reply.type} {body}")
     result = next((reply.body[key] for key in rpc.reply), None)
-    if result is None and call == Read():  # an empty set
+    if result is None and call == Read():  # Go encodes an empty set as null
         return ok(())
-    return ok(isinstance(call, Cas) or result)
+    return ok(True if isinstance(call, Cas) else result)
 
 
 def _indeterminate_outcome(call: Any, reason: str) -> Outcome:
+    """End an operation that may have taken effect. A read has no effect, so it simply fails."""
     return fail(reason) if isinstance(call, Read) else info(reason)
 
 
 def _error_outcome(call: Any, reply: Message) -> Outcome:
-    code = reply.body.get("code", 0)  # Go omits a zero
+    code = reply.body.get("code", 0)  # Maelstrom's Go library omits a code of 0
     missing = code == ErrorCode.KEY_DOES_NOT_EXIST
     # These errors reveal a register's state, so they are results that can be checked.
     if isinstance(call, Read) and call.key is not None and missing:
         return ok(None)
     if isinstance(call, Cas) and (missing or code == ErrorCode.PRECONDITION_FAILED):
         return ok(False)
-    text = f": {str(reply.body['text'])[:_QUOTED]}" if reply.body.get("text") else ""
-    if type(code) is int and code in _DEFINITE:
-        return fail(f"{_DEFINITE[code]}{text}")
-    return _indeterminate_outcome(call, f"error {to_json_text(code)[:_QUOTED]}{text}")
+    text = f": {str(reply.body['text'])[:_MAX_QUOTED_CHARS]}" if reply.body.get("text") else ""
+    if type(code) is int and code in _DEFINITE_ERROR_NAMES:
+        return fail(f"{_DEFINITE_ERROR_NAMES[code]}{text}")
+    return _indeterminate_outcome(call, f"error {to_json_text(code)[:_MAX_QUOTED_CHARS]}{text}")
 
 
 def find_unexpected_field(reply: Message, keys: Collection[str] = ()) -> str:
     """Describe a field that a reply with these ``keys`` must not have, or return ""."""
     for key in reply.body:
         if key not in ("in_reply_to", "msg_id", *keys):
-            return f"unexpected key {key[:_QUOTED]!r}"
+            return f"unexpected key {key[:_MAX_QUOTED_CHARS]!r}"
     if type(reply.body.get("msg_id", 0)) is not int:
         return "expected an integer 'msg_id', or no such key"
     return ""

@@ -21,7 +21,7 @@ NOT_SIMULATED = (
 
 
 class EnvironmentRecord(msgspec.Struct):
-    """The variables that programs inherit, in a form that can be shared.
+    """Hashes of the environment variables that programs inherit, for storing in a run's folder.
 
     A plain hash would let a reader test guesses of a password, so the hashes have a key that stays
     in the user's cache.
@@ -47,8 +47,10 @@ def record_environment() -> EnvironmentRecord:
 
 
 def _read_or_create_key() -> bytes:
-    path, key = user_cache_folder() / "environment-key", os.urandom(32)
-    with suppress(OSError):  # it exists, or the cache is read-only and the key serves only once
+    path = user_cache_folder() / "environment-key"
+    key = os.urandom(32)
+    # This fails if a key exists, or if the cache is read-only. The new key is then not stored.
+    with suppress(OSError):
         path.parent.mkdir(parents=True, exist_ok=True)
         with open(path, "xb", opener=lambda name, flags: os.open(name, flags, 0o600)) as file:
             file.write(key)
@@ -97,4 +99,4 @@ def possible_causes(folder: Path) -> Iterator[str]:
             "the program inherits the environment, and these variables differ from the recorded "
             f"run's: {', '.join(sorted(changed))}"
         )
-    yield f"the program may {'also ' * bool(changed)}depend on {NOT_SIMULATED}"
+    yield f"the program may {'also ' if changed else ''}depend on {NOT_SIMULATED}"

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.cluster.context import SimContext
     from splitbrain.sim.cluster.node import Node
 
-MAX_DEPTH = 64
+MAX_DEPTH = 64  # of nested lists and objects in a body
 
 
 class ErrorCode(IntEnum):
@@ -82,6 +82,7 @@ def freeze_json(value: Any, depth: int = 0) -> Any:
     if depth > MAX_DEPTH:
         raise ValueError(f"nested more than {MAX_DEPTH} levels deep")
     if type(value) is list:
+        # Most items are integers, and skipping the call for them saves time.
         return tuple([one if type(one) is int else freeze_json(one, depth + 1) for one in value])
     if type(value) is dict:
         return Map(
@@ -131,7 +132,10 @@ def parse_message_line(sender: NodeId, line: str) -> tuple[NodeId, Message]:
 
 
 class MessageCounts:
-    """A run's messages, counted under ``clients`` if one end is a client, else ``servers``."""
+    """A run's messages, counted under ``clients`` if one end is a client, else ``servers``.
+
+    If ``log_sent`` and ``log_received`` are set, they are called with each message's JSON line.
+    """
 
     def __init__(self, cluster: Cluster) -> None:
         self.sent: Counter[str] = Counter()

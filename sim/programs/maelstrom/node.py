@@ -33,8 +33,8 @@ from splitbrain.sim.validation import FieldError
 SETUP_CLIENT = "c0"
 """The sender of ``init`` and ``topology``."""
 INIT_TIMEOUT_US = 10 * SECOND
-_SETUP_IDS = {"init": 1, "topology": 2}
-_POLL_INTERVAL_US = 10 * MS
+_SETUP_IDS = {"init": 1, "topology": 2}  # the `msg_id` of each setup request
+_POLL_INTERVAL_US = 10 * MS  # of `AwaitPeers`
 
 
 @timer
@@ -68,14 +68,14 @@ class MaelstromNode(ProgramNode):
         bin: The executable, script or ``.wasm`` file.
         args: Its arguments.
         topology: The neighbours to suggest after ``init``, for the broadcast workload.
-        await_setup: Whether ``topology`` waits for every node's ``init_ok``, and faults and
-            operations for every node's setup, as in Maelstrom.
+        await_setup: Whether to wait as Maelstrom does: ``topology`` is sent only after every node
+            has answered ``init``, and faults and operations begin only after every node's setup.
         max_messages: The run's message budget.
         max_cpu_us: The CPU budget of all the run's programs.
         read_interval_us: In virtual time, how long the program is busy after it has read input.
             The lines that arrive meanwhile reach it together.
-        phase: ``boot``, the setup request that awaits its reply, ``waiting`` for the other nodes'
-            replies to ``init``, or ``ready``.
+        phase: ``boot`` before the program starts; ``init`` or ``topology`` while that request
+            awaits its reply; ``waiting`` until the other nodes have answered ``init``; ``ready``.
         deferred: The messages that arrived too early, with their senders.
     """
 
@@ -118,10 +118,11 @@ class MaelstromNode(ProgramNode):
     def _startup_timeout_us(self) -> int | None:
         if not self.await_setup:
             return None
-        return len(_SETUP_IDS) * self.init_timeout_us + SECOND  # `SetupTimeout` comes first
+        # The extra second lets `SetupTimeout` fire first, with its more specific error.
+        return len(_SETUP_IDS) * self.init_timeout_us + SECOND
 
     def on_start(self, ctx: Context) -> None:
-        """Boot after a random delay, because programs seed their RNGs from the clock."""
+        """Boot after a random delay, so that nodes which seed an RNG from the clock differ."""
         self._get_or_create_guest(ctx)
         ctx.set_timer(Boot(), after=(0, 50 * MS))
 
@@ -136,6 +137,7 @@ class MaelstromNode(ProgramNode):
     def on_setup_timeout(self, ctx: Context, _: SetupTimeout) -> None:
         """End the run, unless a fault may have delayed the program."""
         cluster = node_of_context(ctx).cluster
+        # `lifecycle` is empty until a node crashes or pauses. No fault explains a missing newline.
         if not cluster.lifecycle or self._get_or_create_guest(ctx).unterminated_output:
             limit = format_duration(self.init_timeout_us)
             raise self._get_or_create_guest(ctx).make_overdue_reply_error(
@@ -147,7 +149,7 @@ class MaelstromNode(ProgramNode):
         cluster = node_of_context(ctx).cluster
         peers = (cluster.nodes[name].process for name in cluster.startup.awaited if name != self.me)
         if any(getattr(peer, "phase", "") in ("boot", "init") for peer in peers):
-            if self.phase != "waiting":  # a delay is now the fault of another node
+            if self.phase != "waiting":  # this node must not time out because another is slow
                 ctx.cancel_timer(SetupTimeout())
             self.phase = "waiting"
             ctx.set_timer(AwaitPeers(), after=_POLL_INTERVAL_US)
@@ -164,7 +166,10 @@ class MaelstromNode(ProgramNode):
 
     @on(Message, Forwarded)
     def receive(self, ctx: Context, src: NodeId, message: Message) -> None:
-        """Pass a message to the program. During setup it may call services and other nodes."""
+        """Pass a message to the program, or defer it.
+
+        During setup, only clients' messages wait: the program may call services and other nodes.
+        """
         if self.phase != "ready" and (self.phase == "boot" or src.startswith("c")):
             self.deferred += ((src, message),)
         else:
@@ -194,7 +199,8 @@ class MaelstromNode(ProgramNode):
             ctx.set_timer(Wake(), after=wake_us - now)
         elif Wake() in node_of_context(ctx).timers:  # keep needless effects out of the trace
             ctx.cancel_timer(Wake())
-        for dest, message in messages:  # last, because the next steps print later lines
+        # Setup replies come last. They step the program again, whose output must follow the above.
+        for dest, message in messages:
             if dest == SETUP_CLIENT:
                 self._continue_setup(ctx, message)
 

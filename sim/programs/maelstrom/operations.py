@@ -113,7 +113,7 @@ class Rpc:
     def request_fields(self, call: Any) -> dict[str, Any]:
         """Return the request's body without ``type`` and ``msg_id``."""
         values = (getattr(call, one.name) for one in fields(call))
-        return dict(zip(self.request, values, strict=False))
+        return dict(zip(self.request, values, strict=False))  # a read may have no key on the wire
 
 
 _LIST = list[Any] | None  # Go encodes an empty slice as null

@@ -22,7 +22,7 @@ from splitbrain.sim.programs.maelstrom.messages import (
 Body = dict[str, Any]
 Cell = tuple[()] | tuple[Any]
 """A key's value, or () if it has none. None is a valid value."""
-SEQUENTIAL_STATES = 32
+SEQUENTIAL_STATES = 32  # how many versions seq-kv keeps, including the latest
 
 
 @observation
@@ -111,6 +111,7 @@ class SequentialStore(Service):
     """seq-kv: a request that changes nothing may see any version since the caller's last one.
 
     ``undo`` maps each recent version to the key that it changed and that key's previous value.
+    ``seen`` has the version that each caller saw last.
     """
 
     data: Map[str, Any] = volatile(Map())
@@ -122,11 +123,13 @@ class SequentialStore(Service):
         key = to_json_text(request.body.get("key"))
         oldest = max(self.seen.get(caller, 0), self.version - len(self.undo))
         version = ctx.choose(range(oldest, self.version + 1))
+        # The key's value at `version` is what the first later write to that key replaced.
         later = (self.undo[one] for one in range(version + 1, self.version + 1))
         latest = _lookup_value_or_empty(self.data, key)
         old = next((cell for changed, cell in later if changed == key), latest)
         after, reply = _apply_kv_request(old, request)
         if _format_optional_value(after) != _format_optional_value(old):
+            # The request changes the value, so it must act on the latest version instead.
             after, reply = _apply_kv_request(latest, request)
             version = self.version = self.version + 1
             self.undo = self.undo.set(version, (key, latest))
@@ -153,6 +156,8 @@ class LastWriteWinsStore(Service):
 
     def execute(self, ctx: Context, caller: NodeId, request: Message) -> Body:
         key = to_json_text(request.body.get("key"))
+        # First merge the key from `source` into `target`, where the later write wins. Then serve
+        # the request at `replica`.
         source, target, replica = (ctx.choose((0, 1)) for _ in range(3))
         offered = self.data.get((source, key))
         if offered and offered[:2] > self.data.get((target, key), ())[:2]:

@@ -35,8 +35,10 @@ from splitbrain.sim.programs.program import (
 EPOCH_US = 1_700_000_000 * SECOND
 """Unix time at the start of a run in virtual time."""
 _UPTIME_US = 1_000 * SECOND  # programs subtract from the monotonic clock, which must not underflow
+# In each window, a program may print `_FLOOD_LINES` lines, and more for each line of input.
 _FLOOD_WINDOW_US, _FLOOD_LINES, _LINES_PER_INPUT = 5 * SECOND, 200_000, 100
-_QUOTED_LINES, _QUOTED_WIDTH, _KEPT_LINES = 12, 200, 1_000
+_QUOTED_LINES, _QUOTED_WIDTH = 12, 200  # of the output in an error's message
+_KEPT_LINES = 1_000  # in `ProgramError.stderr`
 
 
 class Output(NamedTuple):
@@ -61,6 +63,7 @@ def runtime_used_by_run(cluster: Cluster) -> Runtime | None:
 
 
 def _switch_run_to_real_time(runtime: Runtime, cluster: Cluster) -> None:
+    """Mark the run as not replayable. Restart it if its trace's header can no longer say so."""
     cluster.get_or_create_shared_state(_RunState).runtime = runtime
     recorder = cluster.recorder
     if recorder is not None and not recorder.amend_header({NOT_REPLAYABLE: runtime.reason}):
@@ -99,14 +102,14 @@ class ExternalGuest:
             if not self.runtime.is_replayable:
                 _switch_run_to_real_time(self.runtime, node.cluster)
         elif self.runtime.name == "ptrace" and program.runtime == "auto":
-            self.runtime = run.runtime
+            self.runtime = run.runtime  # the run is in real time already, so follow it
         self._instance: Instance | None = None
         self._monotonic = NodeClock(_UPTIME_US)
-        self._stdout: deque[str] = deque(maxlen=3)
+        self._stdout: deque[str] = deque(maxlen=3)  # the latest lines, for errors
         self._stderr: deque[str] = deque(maxlen=_QUOTED_LINES)
-        self._charged_s = 0.0
-        self._window_end_us = self._lines_left = 0
-        self._held_lines: list[str] = []
+        self._charged_s = 0.0  # the incarnation's CPU time that the run's total includes
+        self._flood_window_end_us = self._lines_left = 0
+        self._held_lines: list[str] = []  # input that waits until the program is no longer busy
         self._busy_until_us = 0  # on the monotonic clock
 
     def step(self, now_us: int, line: str = "") -> Output:
@@ -134,16 +137,16 @@ class ExternalGuest:
             stdout, stderr = instance.stdout.take_lines(), instance.stderr.take_lines()
             self._stdout.extend(stdout)
             self._stderr.extend(stderr)
-            self._enforce_resource_limits(
-                instance, len(stdout) + len(stderr) - _LINES_PER_INPUT * len(lines)
-            )
+            excess_lines = len(stdout) + len(stderr) - _LINES_PER_INPUT * len(lines)
+            self._enforce_resource_limits(instance, excess_lines)
         except Misbehaviour as found:
             raise self.make_program_error(str(found), kind=found.kind) from None
         except Unsupported as reason:
             raise self._make_restart_or_abort_error(str(reason)) from None
         if wake_ns is None:
             return Output(stdout, stderr, None)
-        return Output(stdout, stderr, now_us + max(1, -(-wake_ns // 1000) - monotonic_us))
+        deadline_us = -(-wake_ns // 1000)  # rounded up
+        return Output(stdout, stderr, now_us + max(1, deadline_us - monotonic_us))
 
     def _monotonic_us(self) -> int:
         """Read a clock that follows the drift of the node's clock, but not its jumps."""
@@ -176,8 +179,8 @@ class ExternalGuest:
 
     def _enforce_resource_limits(self, instance: Instance, lines: int) -> None:
         now = self._node.cluster.engine.now
-        if now >= self._window_end_us:
-            self._window_end_us, self._lines_left = now + _FLOOD_WINDOW_US, _FLOOD_LINES
+        if now >= self._flood_window_end_us:
+            self._flood_window_end_us, self._lines_left = now + _FLOOD_WINDOW_US, _FLOOD_LINES
         self._lines_left -= lines
         if self._lines_left < 0:
             rate = f"over {_FLOOD_LINES:,} lines within {_FLOOD_WINDOW_US // SECOND} s"
@@ -230,11 +233,13 @@ class ExternalGuest:
         when = f"t = {node.cluster.now} µs, seed {node.cluster.streams.seed}"
         text = [f"node {node.id} {what} ({when})"]
         text += _quote_output("stdout", [*self._stdout, *stdout][-3:])
+        # Fill up the quotation with lines from earlier steps.
         earlier = list(self._stderr)[len(stderr) - _QUOTED_LINES :]
         text += _quote_output("stderr", earlier + stderr if len(stderr) < _QUOTED_LINES else stderr)
         error = ProgramError("\n".join(text))
         error.kind, error.node, error.stderr = kind, node.id, tuple(stderr)
-        error.output, node.failure = tuple(map(str.strip, text[1:])), (what, None)
+        error.output = tuple(map(str.strip, text[1:]))
+        node.failure = what, None
         error.place = f"{shell.join(self._program.argv)} ({kind})"
         return error
 
@@ -256,7 +261,7 @@ class ExternalGuest:
 
 
 def _quote_output(stream: str, lines: list[str]) -> list[str]:
-    # Go and Rust print a panic's message first, and Python prints an exception's last.
+    # Keep both ends: Go and Rust print a panic's message first, and Python an exception's last.
     if len(lines) > _QUOTED_LINES:
         lines = [*lines[: _QUOTED_LINES // 2], "…", *lines[-_QUOTED_LINES // 2 :]]
     return [f"  {stream}: {_escape_and_truncate(line)}" for line in lines]
@@ -265,4 +270,4 @@ def _quote_output(stream: str, lines: list[str]) -> list[str]:
 def _escape_and_truncate(line: str) -> str:
     start = line[:_QUOTED_WIDTH].expandtabs(4)
     text = "".join(char if char.isprintable() else repr(char)[1:-1] for char in start)
-    return text + "…" * (len(line) > _QUOTED_WIDTH)
+    return f"{text}…" if len(line) > _QUOTED_WIDTH else text

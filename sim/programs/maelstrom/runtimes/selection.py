@@ -31,7 +31,7 @@ def resolve_command(program: Program) -> Program:
         if os.path.isfile(name):
             raise CannotRun(f"{name} is not executable; build it, or run `chmod +x {name}`")
         problem = "is a directory" if os.path.isdir(name) else "was not found"
-        hint = ", with its arguments as separate words" * (" " in name)
+        hint = ", with its arguments as separate words" if " " in name else ""
         raise CannotRun(f"{name} {problem}; expected an executable or a .wasm file{hint}")
     head = _read_first_line(found)
     crlf = head.startswith(b"#!") and head.endswith(b"\r\n")
@@ -48,7 +48,10 @@ def resolve_command(program: Program) -> Program:
 
 @cache
 def _interpreter_behind_shim(python: str, directory: str) -> str:
-    """Return the interpreter behind a pyenv or asdf shim, whose forks rule out virtual time."""
+    """Return the interpreter behind a pyenv or asdf shim, or "" if ``python`` is no shim.
+
+    The shim itself forks, so it could not run in virtual time.
+    """
     if os.path.basename(os.path.dirname(python)) != "shims":
         return ""
     command = (python, "-I", "-c", "import sys; print(sys.executable)")

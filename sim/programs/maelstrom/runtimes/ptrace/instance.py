@@ -39,12 +39,12 @@ class TracedInstance(Instance):
         self._hangs = HangDetector(tracer, program.spin_s, self._spin_error, self._drain_output)
         self._cleanup = ExitStack()
         self._pid = 0
-        self._stops_when_drained = 0
+        self._stops_when_drained = 0  # the tracer's `stops` when the output pipes were last empty
 
     def start(self) -> None:
         with ExitStack() as theirs:
             pipes = [os.pipe() for _ in range(3)]
-            pipes[0] = pipes[0][::-1]
+            pipes[0] = pipes[0][::-1]  # our end comes first, and for stdin that is the writing end
             for our_end, their_end in pipes:
                 self._cleanup.callback(os.close, our_end)
                 theirs.callback(os.close, their_end)
@@ -88,13 +88,15 @@ class TracedInstance(Instance):
 
     def _spin_error(self) -> Exception:
         spin = Misbehaviour.from_busy_loop(self.program.spin_s)
-        # With preemption, the other threads might keep the node working.
+        # The tracer cannot preempt a spinning thread. In real time the others would still run and
+        # might keep the node working, so fall back to that.
         if len(self._tracer.threads) > 1 and self.program.runtime == "auto":
             return Unsupported(f"has a thread that {spin}")
         return spin
 
     def _exchange(self) -> bool:
-        if self._stops_when_drained != self._tracer.stops:  # or no thread can have printed
+        """Read the program's output, or else write its input. Return whether anything moved."""
+        if self._stops_when_drained != self._tracer.stops:  # a thread has run, and may have printed
             if self._drain_output():
                 return True
             self._stops_when_drained = self._tracer.stops
@@ -125,6 +127,7 @@ def _raise_exit(process: SystemCalls, code: int) -> None:
 
 
 def _check_program(process: SystemCalls) -> None:
+    """After an exec, refuse a JVM, and make the stdin of a Go program non-blocking."""
     executable = Path(f"/proc/{process.pid}/exe")
     if executable.readlink().name == "java":
         raise Unsupported("runs on a JVM")
@@ -136,7 +139,8 @@ def _check_program(process: SystemCalls) -> None:
 
 def _child_environment() -> dict[str, str]:
     variables = {"GOMAXPROCS": "1", **reproducible_env_vars()}
-    # Go would preempt with signals, and Python's bytecode cache would make the first run special.
+    # Go would preempt with signals, at real times. Python would write its bytecode cache in the
+    # first run and read it in later ones, so that their system calls would differ.
     variables["GODEBUG"] = f"{variables.get('GODEBUG', '')},asyncpreemptoff=1".lstrip(",")
     variables["PYTHONDONTWRITEBYTECODE"] = "1"
     return variables

@@ -32,6 +32,7 @@ def why_unavailable() -> str:
         return f"the ptrace self-test {error}"
     except (OSError, ImportError) as error:
         return f"the ptrace self-test could not start: {error}"
+    # The probe starts at 10 s, with the wall clock 5 s ahead, and sleeps for an hour.
     if first[:1] != ["hello 3610 3615"]:
         return "the ptrace self-test did not see virtual time"
     return "" if first == second else "the ptrace self-test gave two results for one seed"

@@ -46,6 +46,7 @@ def load_module(path: str) -> CompiledModule:
 
 @cache
 def _compile(path: str, version: object) -> CompiledModule:
+    """Compile and link a file. ``version`` only serves as part of the cache's key."""
     try:
         import wasmtime
     except ImportError:
@@ -53,8 +54,9 @@ def _compile(path: str, version: object) -> CompiledModule:
     except OSError as error:
         raise CannotRun(f"wasmtime does not load ({error}); use a native executable") from None
     config = wasmtime.Config()
-    config.epoch_interruption = config.cranelift_nan_canonicalization = True
-    config.memory_may_move = False  # we keep a view of it
+    config.epoch_interruption = True  # lets `close` stop a module that spins
+    config.cranelift_nan_canonicalization = True  # the same NaN bits on every CPU
+    config.memory_may_move = False  # `_memory_view` keeps a view of the memory
     config.parallel_compilation = False  # its thread pool would not survive a fork
     with suppress(wasmtime.WasmtimeError):  # without a writable cache directory
         config.cache = True
@@ -84,7 +86,7 @@ def _make_wasi_host_function(name: str) -> Callable[..., int]:
     def call_wasi_method(*arguments: int) -> int:
         if method is None:
             raise Unsupported(f"calls the WASI function {name}, which is not simulated")
-        return method(_current.wasi, *arguments) or 0
+        return method(_current.wasi, *arguments) or 0  # None means success, which is errno 0
 
     return call_wasi_method
 
@@ -98,8 +100,9 @@ class WasmInstance(Instance):
         self._wasi = Wasi(self, seed, self._memory_view, self._suspend)
         self._thread = threading.Thread(target=self._run_module, name="wasm", daemon=True)
         self._resumes: SimpleQueue[bool] = SimpleQueue()  # False: end the instance
+        # The thread's answer to each resumption: its next deadline, if any, or why it has ended.
         self._results: SimpleQueue[int | Exception | None] = SimpleQueue()
-        self._bytes = memoryview(b"")
+        self._bytes = memoryview(b"")  # the module's memory
         self._executing = False
         self._cpu_s = 0.0
 
@@ -151,7 +154,8 @@ class WasmInstance(Instance):
             end = Misbehaviour("exit", f"crashed: {str(trap).strip().splitlines()[-1].strip()}")
         except Exception as error:
             end = error.with_traceback(None)  # its frames hold views of memory that is now freed
-        self._executing, self._bytes = False, memoryview(b"")
+        self._executing = False
+        self._bytes = memoryview(b"")
         store.close()
         self._results.put(end)
 
