@@ -8,6 +8,7 @@ parameters:
   redis:
     command: redis-server --protected-mode no --appendonly yes --appendfsync always
     ready: Ready to accept connections
+    crash: kill  # after a power loss, Redis may refuse its torn log and exit
   worker:
     command: celery -A celery_tasks worker --concurrency 1 --loglevel info
     runtime: ptrace  # the worker forks

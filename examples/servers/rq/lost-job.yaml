@@ -8,6 +8,7 @@ parameters:
   redis:
     command: redis-server --protected-mode no --appendonly yes --appendfsync always
     ready: Ready to accept connections
+    crash: kill  # after a power loss, Redis may refuse its torn log and exit
   worker:
     command: rq worker
     runtime: ptrace  # the worker forks
