@@ -26,9 +26,9 @@ def schedule_admin_commands(cluster: Cluster) -> None:
             if (key := (owner.members[0], at_us, command)) in seen:
                 continue
             seen.add(key)
-            process = owner._admin_process(next(names), at_us, command)
+            process = owner._admin_process(next(names), command)
             if at_us is None:
-                join = partial(cluster.join, process.me, process)
+                join = partial(_join, cluster, process)
                 cluster.startup.add_bootstrap(process.me, join, READY_TIMEOUT_US)
             else:
                 cluster.startup.when_complete(partial(_schedule, cluster, process, at_us))
@@ -36,6 +36,11 @@ def schedule_admin_commands(cluster: Cluster) -> None:
 
 def _schedule(cluster: Cluster, process: AdminCommand, at_us: int, offset_us: int) -> None:
     rule, due_us = f"{process.me}-unfinished", offset_us + at_us
-    why = f"{process.label} was due at {format_duration(due_us)}; raise `duration`"
+    why = f"the command `{process.text}` was due at {format_duration(due_us)}; raise `duration`"
     cluster.inconclusive[rule] = why
-    cluster.engine.call_at(due_us, partial(cluster.join, process.me), process)
+    cluster.engine.call_at(due_us, partial(_join, cluster), process)
+
+
+def _join(cluster: Cluster, process: AdminCommand) -> None:
+    cluster.admin_nodes[process.me] = cluster.now, process.text
+    cluster.join(process.me, process)

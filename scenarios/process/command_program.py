@@ -99,7 +99,7 @@ class Command(CommandKeys, Program):
             raise FieldError(None, "a pattern", path=("ready",), hint=hint)
         for at_us, command in self._admin_commands():
             try:
-                self._admin_process(self.me, at_us, command)._check_command()
+                self._admin_process(self.me, command)._check_command()
             except FieldError as error:
                 key = "run_at" if at_us is not None else "bootstrap"
                 raise FieldError(command, error.allowed, path=(key,), hint=error.hint) from None
@@ -133,14 +133,14 @@ class Command(CommandKeys, Program):
         first = [(None, self.command_bootstrap)] if self.command_bootstrap else []
         return [*first, *sorted(timed, key=itemgetter(0))]
 
-    def _admin_process(self, name: str, at_us: int | None, command: CommandLine) -> AdminCommand:
+    def _admin_process(self, name: str, command: CommandLine) -> AdminCommand:
         """Create the process of the node ``name``, which runs one of `_admin_commands`."""
         inherited = ("members", "_kinds", "directory", "env", "port", "localhost", "log")
         text = command if isinstance(command, str) else " ".join(map(str, command))
         return cast(Any, AdminCommand)(  # type: ignore[no-any-return]
             me=name,
             owner=self.me,
-            label=f"the {'bootstrap' if at_us is None else 'run_at'} command `{text}`",
+            text=text,
             command=command,
             command_runtime="ptrace" if self.command_runtime == "ptrace" else "auto",
             **{key: getattr(self, key) for key in inherited},
@@ -246,7 +246,7 @@ class AdminCommand(Command):
     """Runs a command of the parameter ``bootstrap`` or ``run_at`` of the node ``owner``."""
 
     owner: str = ""
-    label: str = ""
+    text: str = ""
     unhandled: Literal["fail", "log"] = "log"
 
     def _create_supervisor(self, node: Node) -> Supervisor:

@@ -92,6 +92,8 @@ class Cluster:
         self.history: list[OperationRecord] = []
         self.on_complete: list[Completed] = []
         self.lifecycle: list[tuple[int, NodeId, str]] = []
+        # When each node of `bootstrap` or `run_at` joined, and its command. Its exit is no crash.
+        self.admin_nodes: dict[NodeId, tuple[int, str]] = {}
         self.lifecycle_observers: list[LifecycleObserver] = []
         self.cleanup = ExitStack()  # unwound by `close`
         self.inconclusive: dict[str, str] = {}  # why the run cannot pass, by the id of a rule
@@ -305,7 +307,8 @@ class Cluster:
         """Record a node event such as a crash. Return its trace id, or -1 without a recorder."""
         now, recorder = self.engine.now, self.recorder
         event = -1 if recorder is None else recorder.record_event(now, node, kind, cause, **more)
-        if node in self.nodes:  # a twin has no history of its own
+        # A twin has no history of its own.
+        if node in self.nodes and node not in self.admin_nodes:
             self.lifecycle.append((now, node, kind))
             for observer in self.lifecycle_observers:
                 observer(node, kind, event)

@@ -27,7 +27,7 @@ class AdminSupervisor(Supervisor):
         self._startup.give_up()
 
     def _describe(self, what: str) -> str:
-        return f"{self._node.process.label} {what}{self.describe_last_actions()}"
+        return f"the command `{self._node.process.text}` {what}{self.describe_last_actions()}"
 
     def _report_failed_start(self) -> None:
         if self._booted_us is not None:

@@ -304,6 +304,8 @@ def check_trust(keys: CommandKeys, launch: Launch, program: str) -> None:
     elif not is_command_trusted(_identity(keys, launch, program)):
         text = keys.command if isinstance(keys.command, str) else shlex.join(map(str, keys.command))
         others = [f"its `{key}`" for key in ("setup", "files") if getattr(launch, key)]
+        admin = {"bootstrap": keys.command_bootstrap, "run_at": keys.command_run_at}
+        others += [f"its `{key}`" for key, value in admin.items() if value]
         what = " and ".join([f"`{text}`", *others])
         hint = f"review {what} in {keys.directory}, then pass --trust or set {TRUST_VARIABLE}=1"
         raise FieldError(keys.command, "a trusted command", path=("command",), hint=hint)

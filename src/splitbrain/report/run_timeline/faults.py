@@ -90,6 +90,10 @@ def fault_facts(
         text, noun = f"{name(nodes, at)} {stop}", kind.replace("leave", "departure")
         fact = Fact(at, "fault", _describe_faults, nodes, text, key, until, noun)
         yield from with_repair(fact, f"{format_nodes(nodes)} {restart}")
+    for node, (at, command) in run.cluster.admin_nodes.items():
+        if run.cluster.startup.is_complete and at >= run.startup_us:
+            text = f"{node} runs `{command}`"
+            yield Fact(at, "fault", _describe_faults, (node,), text, node, None, "command")
     used = [(u, u.fault_with_actual_times) for u in run.usage if u.touched]
     releases = [fault.at_us for _, fault in used if isinstance(fault, f.Release)]
     facts = []

@@ -75,7 +75,9 @@ def test_timed_command_survives_a_crash_of_all_nodes(project, scenario):
     own = {"n2": {"run_at": {"1s": "python tell.py late {name}"}}}
     faults = [{"at": "1100ms", "for": "100ms", "crash": "all"}]
     run = sb.run(scenario({}, node_parameters=own, faults=faults))
-    assert run.passed and (run.startup_us + 1_000_000, "admin1", "join") in run.cluster.lifecycle
+    assert run.passed and run.cluster.admin_nodes["admin1"][0] == run.startup_us + 1_000_000
+    assert {node for _, node, _ in run.cluster.lifecycle} == {"n1", "n2"}
+    assert "admin1 runs" in str(run.timeline)
     assert "got late" in project.output(run, node="n2")
     assert "got late" not in project.output(run, node="n1")
 
