@@ -33,7 +33,7 @@ from splitbrain.sim.programs.linux.tracer.namespaces import WRITABLE
 from splitbrain.sim.programs.program import Unsupported
 
 _CHANGES_PER_SYNC = 10  # on a disk with a latency, this many changes take as long as an fsync
-_MAX_WARNINGS = 3  # per node
+_MAX_WARNINGS = 3  # per node, about changes to read-only paths
 
 
 class NodeStorage(Storage):
@@ -44,7 +44,7 @@ class NodeStorage(Storage):
     def __init__(self, machine: Machine) -> None:
         super().__init__(Volume(real=""), Volume(real=""))
         self._machine, self._node = machine, machine.node
-        self._initial: Storage | None = None
+        self._initial: Storage | None = None  # its files before the first boot
         self._booted_us = 0
         self._mirror = Mirror(self)
         self._refused_paths: set[str] = set()
@@ -67,9 +67,12 @@ class NodeStorage(Storage):
 
     def boot(self, host: Host, launch: Launch, hosts: Mapping[str, str]) -> Mirror:
         """Begin an incarnation. The first gets the initial files, as does one after a `wipe`."""
-        self._host, self._booted_us, disk = host, self._node.cluster.now, self._node.disk
+        self._host = host
+        self._booted_us = self._node.cluster.now
+        disk = self._node.disk
         fields = durable_state(self._node.process)
-        # These two fields never change. `wipe` and undetected `corrupt` remove them.
+        # Disk faults act on the process's durable fields, and not on files. These two fields stand
+        # for the files: if `wipe` or an undetected `corrupt` has removed one, the files are lost.
         is_erased = disk is not None and not {"has_files", "file_changes"} <= disk.stored.keys()
         if self._initial is None or is_erased:
             self._initial = initial_storage(launch, host.name, hosts)
@@ -86,7 +89,9 @@ class NodeStorage(Storage):
             super().apply_change(mount, change)
         else:
             self.disk.apply_change(change)
-            disk.write({})  # an empty write represents the change, so a lying disk can delay it
+            # An empty write stands for the change on the cluster's disk. During a `lose-unsynced`
+            # fault it stays in `acknowledged`, which keeps the change in the volume's journal.
+            disk.write({})
             disk.sync(len(disk.unsynced))
             self._mark_changes_complete()
         self._host.observe(change_to_observation(change))
@@ -97,6 +102,7 @@ class NodeStorage(Storage):
 
     @contextmanager
     def crash_point(self) -> Iterator[None]:
+        """Let a crash that will end this step strike just before or after a file operation."""
         was_pending = self._host.is_crash_pending
         if was_pending and self._machine.rng.random() < HALT_PROBABILITY:
             self._host.crash_mid_step()
@@ -163,13 +169,11 @@ class NodeStorage(Storage):
             self._mirror.capture_mapped(None)
         self._mark_changes_complete()
         other = twin.get_or_create_component(NodeStorage)
-        other._initial, other.disk, other.memory = (
-            self._initial,
-            self.disk.copy(),
-            self.memory.copy(),
-        )
+        other._initial = self._initial
+        other.disk, other.memory = self.disk.copy(), self.memory.copy()
         other.disk.crash(twin.rng, power_loss=False)
 
 
 def _share_ns(sync_us: int, is_sync: bool) -> int:
+    """Return the latency of an fsync or of a single change, given that of an fsync."""
     return sync_us * 1000 // (1 if is_sync else _CHANGES_PER_SYNC)

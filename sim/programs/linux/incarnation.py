@@ -30,7 +30,7 @@ class Incarnation:
         self._supervisor = Supervisor.of_host(host)
         self._console = host.get_or_create_component(Console)
         self._timer: TimerHandle | None = None
-        self._wake_ns: int | None = None
+        self._wake_ns: int | None = None  # the program's deadline for which `_timer` is set
         self._has_pending_step = False
 
     async def run(self) -> None:
@@ -39,15 +39,15 @@ class Incarnation:
         self._supervisor.stay_down_until_start(host)
         self._supervisor.record_boot()
         hosts = {name: ip for name in world.program_node_ids() if (ip := world.ip_of(name))}
-        seed, preemption = host.rng.getrandbits(64), host.process.preemption
+        seed = host.rng.getrandbits(64)
         with outside_simulation():
             self._container = Container(
-                self._executable, host.name, hosts, seed, self._on_line, preemption
+                self._executable, host.name, hosts, seed, self._on_line, host.process.preemption
             )
         self._supervisor.describe_failed_opens = self._container.failed_opens.describe
         try:
             host.loop.call_soon(self._call_outside_host, self._start)
-            await host.loop.create_future()
+            await host.loop.create_future()  # never completes; callbacks drive the program
         finally:
             with outside_simulation():
                 self._container.close()
@@ -59,16 +59,16 @@ class Incarnation:
         container.start(storage.boot(host, self._launch, container.hosts), host.net)
         for delay_us, text in self._launch.stdin:
             if text:
-                host.loop.call_later(delay_us / 1e6, self._type, text)
-        self._console.attach(self._type_soon)
+                host.loop.call_later(delay_us / 1e6, self._write_stdin, text)
+        self._console.attach(self._write_stdin_soon)
         self._step()
 
-    def _type(self, text: str) -> None:
+    def _write_stdin(self, text: str) -> None:
         self._container.streams.stdin += text.removesuffix("\n").encode() + b"\n"
         self._call_outside_host(self._step)
 
-    def _type_soon(self, text: str) -> None:
-        self._host.loop.call_soon(self._type, text)
+    def _write_stdin_soon(self, text: str) -> None:
+        self._host.loop.call_soon(self._write_stdin, text)
 
     def _on_line(self, stream: str, line: str) -> None:
         if (text := self._console.filter_line(line)) is not None:
@@ -82,7 +82,7 @@ class Incarnation:
             self._host.loop.call_soon(self._call_outside_host, self._step_if_changed)
 
     def _step_if_changed(self) -> None:
-        if self._container.descriptors.signal_changes():  # most acknowledgements change nothing
+        if self._container.descriptors.signal_changes():  # most TCP acks wake no thread
             self._step()
         self._has_pending_step = False
 
@@ -106,7 +106,10 @@ class Incarnation:
                 self._timer = host.loop.call_at(wake_ns / 1e9 + 1e-6, step)
 
     def _call_outside_host(self, action: Callable[[], None]) -> None:
-        """Call the tracer with the real ``os``. None of its errors is a verdict."""
+        """Call tracer code with the host's patches suspended, because it needs the real ``os``.
+
+        If the tracer refuses the program or fails, the run ends without a verdict.
+        """
         host = self._host
         if host.ctx is None:
             return

@@ -18,9 +18,10 @@ from splitbrain.sim.programs.linux.tracer.executable import PROJECT, Executable,
 from splitbrain.sim.programs.output import strip_ansi_colours
 from splitbrain.sim.programs.program import Unsupported
 
-_MAX_MINUTES = 10
+_MAX_MINUTES = 10  # of simulated time, for each command
 _MAX_NS = _MAX_MINUTES * 60 * 10**9
-_LAST_LINES, _MAX_CACHED = 5, 32
+_LAST_LINES = 5  # of a failed command's output, for the error
+_MAX_CACHED = 32
 _cache: dict[str, Storage] = {}
 
 
@@ -77,7 +78,8 @@ def _run_command(
 
 def _run_until_exit(container: Container) -> None:
     now_ns: int | None = 0
-    while now_ns is not None and now_ns < _MAX_NS:  # the wall clock stays before the run's
+    while now_ns is not None and now_ns < _MAX_NS:
+        # The wall clock starts `_MAX_NS` early, so that no file gets a time after the run's start.
         now_ns = container.run_until_idle(now_ns, EPOCH_NS - _MAX_NS)
     if container.exit_status is None:
         raise Unsupported(f"did not exit within {_MAX_MINUTES} simulated minutes")

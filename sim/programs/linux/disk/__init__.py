@@ -1,1 +1,1 @@
-"""Keeps a traced program's real files and their model on the host's disk equal."""
+"""Mirrors a traced program's real files in the model that decides what a crash loses."""

@@ -1,4 +1,8 @@
-"""Keeps the model of a node's files equal to the tmpfs mounts of one incarnation."""
+"""Keeps the model of a node's files equal to the tmpfs mounts of one incarnation.
+
+The model is a `Volume`, which outlives crashes. At boot, its files are copied into the mounts.
+From then on, the program's changes to the mounts are recorded in it.
+"""
 
 from __future__ import annotations
 
@@ -18,8 +22,8 @@ from splitbrain.sim.programs.linux.tracer.namespaces import WRITABLE
 from splitbrain.sim.programs.program import Unsupported
 
 MAX_MOUNT_BYTES = 256 << 20
-_END = 1 << 63
-_SWEEP_INTERVAL = 32  # new inodes
+_END = 1 << 63  # an offset beyond the end of any file
+_SWEEP_INTERVAL = 32  # `forget_deleted_files` acts only after this many new inodes
 _KINDS = {stat.S_IFREG: SparseFile, stat.S_IFDIR: Directory, stat.S_IFLNK: Symlink}
 
 
@@ -34,16 +38,18 @@ class Mirror:
     """Maps real inodes to their models. A model's ``label`` is its latest path in the program.
 
     Attributes:
-        generated_devices: The read-only file systems whose files are new in each run.
+        generated_devices: The device numbers of the read-only file systems whose files are new in
+            each run, and so have real times that must be hidden.
     """
 
     def __init__(self, storage: Storage) -> None:
         self.storage = storage
-        self._inodes: dict[tuple[int, int], Mirrored] = {}
+        self._inodes: dict[tuple[int, int], Mirrored] = {}  # by real device and inode number
         self._mounts: dict[str, int] = {}  # these descriptors outlive the program's namespace
-        self._devices: dict[int, str] = {}
+        self._devices: dict[int, str] = {}  # the mount of each device number
         self._mapped: dict[Mirrored, int] = {}  # files with writable mappings, opened for reading
-        self._root, self._next_sweep = -1, _SWEEP_INTERVAL
+        self._root = -1  # a descriptor of the program's root directory
+        self._next_sweep = _SWEEP_INTERVAL
         self._foreign: Collection[str] = ()
         # The path, outside path, model and access time of each file at boot.
         self._initial_files: list[tuple[str, str, Inode, int]] = []
@@ -101,7 +107,12 @@ class Mirror:
     # -- from the model to the mounts -----------------------------------------------------
 
     def populate(self, root: str, foreign: Collection[str]) -> None:
-        """Fill the mounts of a container, which have only the ``foreign`` entries so far."""
+        """Copy the model's files into the mounts of a new container.
+
+        Args:
+            root: The path under which we see the container's root directory.
+            foreign: The files of the real machine that the mounts show. They have no model.
+        """
         self._root, self._foreign = os.open(root, os.O_PATH), foreign
         self.generated_devices = os.fstat(self._root).st_dev, os.stat("/proc").st_dev
         for mount in WRITABLE:
@@ -109,7 +120,8 @@ class Mirror:
             self._devices[os.fstat(self._mounts[mount]).st_dev] = mount
             created: dict[Inode, str] = {}
             for path, inode in walk(self.storage.top_directory(mount), mount):
-                real, inode.label = self.outside_path(mount, path), path
+                real = self.outside_path(mount, path)
+                inode.label = path
                 if path in foreign:
                     raise Unsupported(f"needs this machine's {path}, and has its own; rename one")
                 if inode in created:
@@ -117,10 +129,11 @@ class Mirror:
                 elif path != mount:
                     _create(real, inode)
                 if isinstance(inode, SparseFile):
-                    os.utime(real, (0, 0))  # the program sees the model's times
+                    os.utime(real, (0, 0))  # for `files_read`; the program sees the model's times
                     self._initial_files.append((path, real, inode, inode.atime_ns))
                 created.setdefault(inode, real)
-            for inode, real in reversed(created.items()):  # a directory may deny access
+            # Children come first, because a directory's mode may deny us access to them.
+            for inode, real in reversed(created.items()):
                 status = os.lstat(real)
                 self._inodes[status.st_dev, status.st_ino] = Mirrored(inode, mount)
                 if not isinstance(inode, Symlink):
@@ -134,7 +147,7 @@ class Mirror:
             self.capture_mapped(old)
             os.close(self._mapped.pop(old))
         if file not in self._mapped:
-            # A duplicate would share the program's offset, and keep its locks.
+            # Open it anew. A duplicate of `copy` would share the program's offset and its locks.
             self._mapped[file] = os.open(f"/proc/self/fd/{copy}", os.O_RDONLY)
 
     def capture_mapped(self, file: Mirrored | None, start: int = 0, end: int = _END) -> None:
@@ -152,7 +165,10 @@ class Mirror:
             self.storage.apply_change(file.mount, Write(file.inode, offset, data[: size - offset]))
 
     def files_read(self) -> Iterator[str]:
-        """Yield the files from before the boot that have been read. Reads do not stop a thread."""
+        """Yield the files from before the boot that have been read.
+
+        The tracer does not record reads. `populate` has set each real access time to 0 instead.
+        """
         for path, real, inode, atime_ns in self._initial_files if self._mounts else ():
             with suppress(OSError):  # the program has removed it
                 file = self.find_status(status := os.lstat(real))
@@ -243,6 +259,7 @@ def _next_data(fd: int, offset: int) -> int:
 
 def _runs(pages: Mapping[int, bytes]) -> Iterator[tuple[int, bytes]]:
     """Join adjacent pages, and yield the offset and contents of each run."""
+    # Within a run, a page's offset minus its index times the page size is constant.
     for _, run in groupby(enumerate(sorted(pages)), lambda one: one[1] - one[0] * PAGE_BYTES):
         offsets = [offset for _, offset in run]
         yield offsets[0], b"".join(pages[offset] for offset in offsets)

@@ -20,7 +20,9 @@ IN_MEMORY = ("/run", "/dev/shm")
 
 
 class Storage:
-    """The files of a node, as ``setup`` uses them. `linux.files.NodeStorage` adds the faults.
+    """The files of a node on a disk without faults or latency, as ``setup`` commands use them.
+
+    The subclass `linux.files.NodeStorage` adds those. The methods that do nothing here are for it.
 
     Attributes:
         disk: The volume of the mounts `ON_DISK`.
@@ -35,9 +37,11 @@ class Storage:
         """Create a storage that has only these files, given as text by absolute path."""
         storage = Storage(Volume(real=""), Volume(real=""))
         for mount in WRITABLE:
-            volume, mode = storage.volume_of(mount), 0o700 if mount == "/data" else 0o1777
+            volume = storage.volume_of(mount)
+            mode = 0o700 if mount == "/data" else 0o1777
             top = Directory(next(volume.inode_numbers), stat.S_IFDIR | mode, EPOCH_NS)
-            volume.root.initial[mount[1:]], top.links = top, 1
+            top.links = 1
+            volume.root.initial[mount[1:]] = top
         for path, text in files.items():
             mount = next(one for one in WRITABLE if path.startswith(f"{one}/"))
             *folders, name = PurePosixPath(path).relative_to(mount).parts
@@ -72,7 +76,10 @@ class Storage:
         return top
 
     def sync_all(self, unnamed: tuple[Inode, ...] = ()) -> None:
-        """Make every change durable at once, also in files on the disk that may be ``unnamed``."""
+        """Make every change durable at once.
+
+        A file on the disk that is open but has no name is covered only if it is in ``unnamed``.
+        """
         for mount in WRITABLE:
             self.apply_change(mount, Sync(None, others=unnamed if mount in ON_DISK else ()))
 

@@ -28,7 +28,7 @@ def lack_support(*_: object) -> int:
 
 
 def getpriority(*_: object) -> int:
-    return 20  # a nice value of 0
+    return 20  # the kernel returns 20 minus the nice value
 
 
 def sysinfo(process: SystemCalls, thread: Thread, out: int, *_: int) -> int:

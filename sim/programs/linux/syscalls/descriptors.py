@@ -1,7 +1,8 @@
 """Descriptors whose data the tracer supplies, such as simulated sockets and timers.
 
-The program holds a Unix socket that carries only *readiness*, and the tracer holds its other end.
-The kernel therefore keeps doing epoll, poll, dup, inheritance and close.
+For each, the program holds a real Unix socket, and the tracer holds the other end (the *proxy*).
+No data passes through it: the tracer only makes it readable or writable at the right times. The
+kernel can therefore still handle epoll, poll, dup, inheritance and close.
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ from splitbrain.sim.programs.linux.tracer.core_calls import Result, SystemCalls,
 _FLAGS = socket.SOCK_NONBLOCK | socket.SOCK_CLOEXEC
 PROXY_ADDRESS = b"\0splitbrain"  # an abstract name, which only the node's network namespace has
 _PLUG = bytes(2048)  # a Unix socket is not writable while a quarter of its buffer is in use
-_MAX_VECTORS = 1024
+_MAX_VECTORS = 1024  # Linux's IOV_MAX
 
 
 @dataclass(slots=True)
@@ -112,7 +113,7 @@ class _Proxy:
     def __init__(self, emulated: Emulated, end: socket.socket, status: os.stat_result) -> None:
         self.emulated, self.end, self.status, self.inode = emulated, end, status, status.st_ino
         self._tokens = 0  # the bytes that make it readable
-        self._arrivals = 0
+        self._arrivals = 0  # `count_arrivals` when it was last signalled
         self._is_plugged = self._is_shut = self.is_hung_up = False
 
     def raise_readiness(self, events: int) -> bool:
@@ -120,7 +121,8 @@ class _Proxy:
         changed = False
         try:
             if self._is_plugged and events & select.POLLOUT:
-                self._is_plugged, changed = False, True
+                self._is_plugged = False
+                changed = True
                 self.end.recv(len(_PLUG))
             if events & select.POLLIN and not self._is_shut:
                 before, self._arrivals = self._arrivals, self.emulated.count_arrivals()
@@ -144,7 +146,8 @@ class _Proxy:
         Withdrawing needs ``copy``, our copy of the program's descriptor.
         """
         self.raise_readiness(events := self.emulated.poll_events())
-        if (spare := self._tokens - bool(events & select.POLLIN)) > 0:
+        needed = 1 if events & select.POLLIN else 0
+        if (spare := self._tokens - needed) > 0:
             self._tokens -= len(posix.read(copy, spare))
         if not events & select.POLLOUT and not self._is_plugged:
             self._is_plugged = posix.write(copy, _PLUG) > 0
@@ -160,11 +163,12 @@ class Descriptors:
     def __init__(self) -> None:
         self.on_change: Callable[[], None] = lambda: None
         self._proxies: dict[Emulated, _Proxy] = {}
-        self._by_inode: dict[int, _Proxy] = {}
-        self._by_end: dict[int, _Proxy] = {}
+        self._by_inode: dict[int, _Proxy] = {}  # by the inode of the program's socket
+        self._by_end: dict[int, _Proxy] = {}  # by the descriptor of our end
         self._changed: dict[_Proxy, None] = {}
-        self._used: list[tuple[_Proxy, int]] = []  # in the current call, each with its copy
-        self._hangups = select.epoll()
+        # Those that the current call has used, each with our copy of the program's descriptor.
+        self._used: list[tuple[_Proxy, int]] = []
+        self._hangups = select.epoll()  # reports the sockets that the program has closed
         self._listener: socket.socket | None = None
 
     def listen(self, thread: Thread) -> None:
@@ -264,7 +268,8 @@ class Descriptors:
         """Close the emulated objects whose last descriptor the program has closed."""
         for end, events in self._hangups.poll(0, len(self._by_end) + 1):  # in the order of closing
             proxy = self._by_end[end]
-            # After our own hangup, the sign of a close is the error that an unread token causes.
+            # If we have hung up ourselves, that is reported here too. A real close then shows as
+            # an error, because the program's socket is closed with a token still unread.
             if proxy.is_hung_up and not events & select.EPOLLERR:
                 continue
             del self._by_end[end], self._proxies[proxy.emulated], self._by_inode[proxy.inode]

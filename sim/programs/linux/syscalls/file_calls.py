@@ -1,4 +1,8 @@
-"""The system calls that change files. The kernel executes them, and we record what has changed."""
+"""The system calls that change files. The kernel executes them, and we record what has changed.
+
+The record is the *model* of the files (see `Mirror`), from which a crash draws what survives. As in
+all handlers, returning None leaves the call to the kernel.
+"""
 
 from __future__ import annotations
 
@@ -24,13 +28,16 @@ from splitbrain.sim.programs.linux.tracer.core_calls import Handler, Result, Sys
 from splitbrain.sim.programs.program import Unsupported
 
 _OPENAT, _FTRUNCATE = NUMBERS["openat"], NUMBERS["ftruncate"]
-_AT_SYMLINK_NOFOLLOW, _MS_SYNC, _KEEP_SIZE = 0x100, 4, 1
+_AT_SYMLINK_NOFOLLOW = 0x100
+_MS_SYNC = 4
+_KEEP_SIZE = 1  # FALLOC_FL_KEEP_SIZE
 _RWF_DSYNC_OR_SYNC, _RWF_APPEND = 0x6, 0x10
 _UTIME_NOW, _UTIME_OMIT = (1 << 30) - 1, (1 << 30) - 2
-_FAULT_POLL_NS = 50_000_000
+_FAULT_POLL_NS = 50_000_000  # how often a delayed thread checks whether a `slow` fault has ended
 
 _NAME_CHANGES: dict[str, tuple[tuple[int | None, int], ...]] = {
-    # For each name that a call changes, the positions of its directory and its path.
+    # For each name that a call changes, which of its arguments are the directory's descriptor (None
+    # for the working directory) and the path.
     **dict.fromkeys(("mkdir", "mknod", "rmdir", "unlink"), ((None, 0),)),
     **dict.fromkeys(("mkdirat", "mknodat", "unlinkat"), ((0, 1),)),
     **dict.fromkeys(("link", "symlink"), ((None, 1),)),
@@ -76,7 +83,7 @@ class FileCalls:
             elif is_new:
                 file.inode.label = f"{path}/(unnamed)"  # O_TMPFILE
             elif isinstance(file.inode, SparseFile) and status.st_size != file.inode.size():
-                self._record_write(process, file, status.st_size, None)
+                self._record_write(process, file, status.st_size, None)  # O_TRUNC
             else:
                 return fd
         return self._take_time(process, thread, file.mount, lambda: fd)
@@ -87,7 +94,8 @@ class FileCalls:
             _read_path(process, thread, AT_FDCWD if at is None else arguments[at], arguments[path])
             for at, path in _NAME_CHANGES[call]
         ]
-        return self._change_names(process, thread, call.removesuffix("2").removesuffix("at"), paths)
+        verb = call.removesuffix("2").removesuffix("at")  # renameat2 becomes rename
+        return self._change_names(process, thread, verb, paths)
 
     def bind(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
         """Record the file that a Unix socket creates. `Sockets` binds all other addresses."""
@@ -104,7 +112,8 @@ class FileCalls:
         """Execute the thread's call, which creates, removes or renames these absolute paths."""
         if verb not in _REMOVALS and self._lacks_space_for(paths[0]):
             return -errno.ENOSPC
-        places = [self._locate(path) for path in paths]  # a rename may change where a path leads
+        # Locate the paths first, because a rename may change where they lead.
+        places = [self._locate(path) for path in paths]
         with self._storage.crash_point():
             result = process.tracer.execute(thread)
             if result < 0:
@@ -185,7 +194,7 @@ class FileCalls:
     def _write(
         self, transfer: Transfer, copy: int, file: Mirrored, offset: int | None, flags: int
     ) -> Result:
-        """Write through our copy of the descriptor, which saves a stop."""
+        """Write through our copy of the descriptor, which is faster than resuming the thread."""
         process, thread, size = transfer.process, transfer.thread, transfer.size
         mode = fcntl.fcntl(copy, fcntl.F_GETFL)
         if not (size > 0 and mode & (os.O_WRONLY | os.O_RDWR)) or (offset or 0) < 0:
@@ -270,6 +279,7 @@ class FileCalls:
         return copy, file if file and isinstance(file.inode, SparseFile) else None
 
     def mmap(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
+        """Watch a file that gets a writable shared mapping. Private ones do not reach this."""
         access, flags, fd = arguments[2:]
         if access & mmap.PROT_WRITE and not flags & mmap.MAP_ANONYMOUS:
             copy, file = self._find_open(process, thread, fd)
@@ -316,7 +326,7 @@ class FileCalls:
                 if access.endswith(b"s") and low < address + size and address < high:
                     major, minor = (int(one, 16) for one in device.split(b":"))
                     if file := self._mirror.find(os.makedev(major, minor), int(number)):
-                        shift = int(offset, 16) - low
+                        shift = int(offset, 16) - low  # from an address to an offset in the file
                         start, end = max(low, address) + shift, min(high, address + size) + shift
                         self._mirror.capture_mapped(file, start, end)
                         ranges.setdefault(file, []).append((start, end))

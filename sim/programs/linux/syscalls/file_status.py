@@ -37,8 +37,11 @@ class FileStatus:
     def __init__(self, mirror: Mirror, project: str) -> None:
         self._mirror = mirror
         self._project_paths = f"{PROJECT}/", os.path.join(os.path.realpath(project), "")
-        self._numbers: dict[tuple[int, int], int] = {}  # of the inodes that have no model
-        self._names: list[bytes] = [b""]  # a directory's offset is the index of its last name here
+        # The numbers that we have given to the inodes without a model, in the order of their use.
+        self._numbers: dict[tuple[int, int], int] = {}
+        # Every name that has been listed. The offset of a directory's descriptor is an index into
+        # this list: that of the last name which the program has received.
+        self._names: list[bytes] = [b""]
         self._name_indexes: dict[bytes, int] = {}
 
     def stat(self, process: SystemCalls, thread: Thread, path: int, out: int, *_: int) -> Result:
@@ -65,11 +68,13 @@ class FileStatus:
         """Read the ``struct stat`` that the kernel has written, and replace what would vary."""
         status = process.memory.load(abi.Stat, address)
         real, is_directory = (status.dev, status.ino), stat.S_ISDIR(status.mode)
+        # The read-only files are on device 1, and each writable mount has its own, from 2 on.
         if (found := self._mirror.find(*real)) is not None:
             status.dev, status.ino = 2 + WRITABLE.index(found.mount), found.inode.number
             status.mtime = abi.timespec(found.inode.mtime_ns)
         else:
-            # Other files keep their time, because Python validates its bytecode files by it.
+            # Only regular files of the real machine keep their time, because Python validates its
+            # bytecode files by it.
             is_generated = status.dev in self._mirror.generated_devices
             if is_generated or not status.nlink or not stat.S_ISREG(status.mode):
                 status.mtime = abi.timespec(EPOCH_NS)
@@ -141,5 +146,5 @@ class FileStatus:
             kind = stat.S_IFMT(status.st_mode) >> 12
             if found := self._mirror.find_status(status):
                 number = found.inode.number
-        length = (abi.Dirent.name.offset + len(name) + 1 + 7) & -8
+        length = (abi.Dirent.name.offset + len(name) + 1 + 7) & -8  # with a NUL, aligned to 8
         return bytes(abi.Dirent(number, offset, length, kind, name))[:length]

@@ -26,7 +26,8 @@ class FailedOpens:
     """The files that the processes of a container could not open."""
 
     def __init__(self) -> None:
-        # By the last name, because a search through several directories fails only if all do.
+        # The path and errno, by base name. A program may try several directories for one file, and
+        # a success in any of them cancels the earlier failures.
         self._failures: dict[str, tuple[str, int]] = {}
 
     def record(self, path: str, result: Result) -> None:

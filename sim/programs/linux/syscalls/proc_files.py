@@ -21,7 +21,7 @@ from splitbrain.sim.programs.linux.tracer.core_calls import SystemCalls, Thread
 from splitbrain.sim.programs.linux.tracer.namespaces import CPUS, OUTSIDE, USER_ID
 from splitbrain.sim.programs.linux.tracer.scheduler import Tracer
 
-_TICK_NS = 10**7
+_TICK_NS = 10**7  # the unit of times in /proc
 _VIRTUAL_PAGES, _RESIDENT_PAGES = 65536, 4096  # 256 and 16 MiB
 _STATES = {"R": "running", "S": "sleeping", "Z": "zombie"}
 _INET_TABLES = {
@@ -47,8 +47,8 @@ class ProcFiles:
     """Describes the processes and sockets of one container.
 
     Args:
-        tracer: Has its processes.
-        descriptors: Has its TCP and UDP sockets.
+        tracer: Has the container's processes.
+        descriptors: Has the container's TCP and UDP sockets.
         number_of: Returns the inode number that the program sees for a real file.
     """
 
@@ -89,7 +89,7 @@ class ProcFiles:
                         yield child
 
     def _process(self, process: SystemCalls) -> dict[str, Entry]:
-        # The slashes give a link the same size whatever the real pid is.
+        # Pad the real pid with slashes, so that a link's size does not reveal its length.
         real = f"{OUTSIDE}/proc{process.pid:/>8}"
 
         def numbers() -> list[str]:
@@ -134,7 +134,8 @@ class ProcFiles:
     def _status(self, process: SystemCalls, thread: Thread | None) -> dict[str, object]:
         real = read_task_status(thread.id if thread else process.pid)
         parent = self.tracer.processes.get(int(real["PPid"]))
-        state, is_alive = "Z", bool(process.threads)
+        is_alive = bool(process.threads)
+        state = "Z"
         if is_alive:
             state = "S" if (thread or process.threads[0]).deadline_ns else "R"
         ids = "\t".join([str(USER_ID)] * 4)
@@ -172,8 +173,8 @@ class ProcFiles:
             18: 20,  # the priority
             20: status["Threads"],
             22: process.started_ns // _TICK_NS,
-            23: is_alive * _VIRTUAL_PAGES * 4096,
-            24: is_alive * _RESIDENT_PAGES,
+            23: _VIRTUAL_PAGES * 4096 if is_alive else 0,
+            24: _RESIDENT_PAGES if is_alive else 0,
             38: 17,  # its exit sends SIGCHLD
         }
         return " ".join(str(fields.get(number, 0)) for number in range(1, 53)) + "\n"
@@ -181,7 +182,7 @@ class ProcFiles:
     # -- sockets --------------------------------------------------------------------------
 
     def _net(self) -> dict[str, Entry]:
-        self._descriptors.collect_closed()  # a close does not stop
+        self._descriptors.collect_closed()  # close() is not traced, so look for its effects
         tables = {name: partial(self._inet_table, *kind) for name, kind in _INET_TABLES.items()}
         return {**tables, "unix": self._unix_table}
 
@@ -204,6 +205,7 @@ class ProcFiles:
         """List the real sockets in the order of their descriptors, without our proxies."""
         folders = [Path(f"/proc/{pid}") for pid in self.tracer.processes]
         header, *lines = (folders[0] / "net/unix").read_bytes().decode("latin-1").split("\n")
+        # The seventh column is the socket's inode number.
         rows = {row[6]: row for line in lines if len(row := line.split(maxsplit=7)) > 6}
         for _, status in self._descriptors.real_files():
             rows.pop(str(status.st_ino), None)

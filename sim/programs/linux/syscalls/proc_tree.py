@@ -31,7 +31,7 @@ class ProcTree:
         number_of: Returns the inode number that the program sees for a real file.
 
     Attributes:
-        writable: A path under which we can change it, once the container has started.
+        writable: A path under which we can change this ``/proc``, once the container has started.
     """
 
     writable: Path
@@ -55,7 +55,7 @@ class ProcTree:
 
     def read_link(self, caller: SystemCalls, path: str) -> str | None:
         """Return the target of a process's link, or None if ``path`` is no such link."""
-        if path == "/proc/self":  # it is a directory, so that calls which do not stop can use it
+        if path == "/proc/self":  # really a directory, so that untraced calls can use it too
             return str(caller.inner_pid)
         if not (link := _LINK.fullmatch(path)):
             return None
@@ -85,13 +85,14 @@ def _update_folder(folder: Path, entries: dict[str, Entry], names: list[str]) ->
         elif isinstance(entry, str):
             _remove(path)
             path.symlink_to(entry)
-        elif names or not path.exists():
+        elif names or not path.exists():  # for a listing, an empty file is enough
             _replace(path, entry().encode("latin-1") if names else b"")
 
 
 def _replace(path: Path, data: bytes) -> None:
     """Write a new file, so that whoever has the old one open does not read a mixture of both."""
-    if not path.exists() or path.read_bytes() != data:  # `cp` compares the inodes of stat and open
+    # An unchanged file keeps its inode, because `cp` compares the inodes that stat and open find.
+    if not path.exists() or path.read_bytes() != data:
         _remove(path)
         path.write_bytes(data)
         path.chmod(0o444)

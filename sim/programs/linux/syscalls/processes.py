@@ -24,19 +24,19 @@ def wake_waiting_parents(tracer: Tracer) -> None:
     """Let the threads that wait for a child look again, since a process has ended."""
     for thread in tracer.threads:
         if thread.registers[ORIG_RAX] in (_WAIT4, _WAITID) and callable(thread.result):
-            thread.deadline_ns = 0
+            thread.deadline_ns = 0  # ready at once; its continuation then tries again
 
 
 def wait4(process: SystemCalls, thread: Thread, pid: int, status: int, *rest: int) -> Result:
     options, usage = rest[:2]
     pid = signed(pid)
 
-    def attempt(child: int = pid) -> int | None:
+    def attempt(child: int = pid) -> int | None:  # None if no child has ended yet
         found = process.tracer.execute(thread, _WAIT4, child, status, options | os.WNOHANG, 0)
         process.children.pop(found, None)
         return found or None
 
-    if pid == 0 or pid < -1:
+    if pid == 0 or pid < -1:  # any child in a process group
         each = partial(_try_each_in_group, process, -pid, attempt)
         return _wait_for_child(process, thread, each, options, usage)
     return _wait_for_child(process, thread, attempt, options, usage)
@@ -52,7 +52,7 @@ def waitid(process: SystemCalls, thread: Thread, kind: int, id: int, *rest: int)
             result = process.tracer.execute(
                 thread, _WAITID, kind, child, out, options | os.WNOHANG, 0
             )
-            found = process.memory.read(out, 28)  # up to si_status; the real CPU times follow
+            found = process.memory.read(out, 28)  # up to si_status, without the real CPU times
         if info and not result:
             process.memory.write(info, found)
         return result if result or any(found) else None
@@ -101,8 +101,10 @@ def exit_thread(process: SystemCalls, thread: Thread, code: int, *_: int) -> Res
     main = process.threads[0]
     if thread is main and len(process.threads) > 1:
         # The kernel would not report the main thread's exit before that of all others.
+        # Suspend it for good instead.
         thread.deadline_ns, thread.is_interruptible = inf, False
     elif len(process.threads) == 2 and main.registers[ORIG_RAX] == EXIT:
+        # This is the last thread besides that suspended main thread, so end the process.
         process.tracer.execute(thread, NUMBERS["exit_group"], 0)
     return None
 
@@ -142,6 +144,7 @@ def setsid(process: SystemCalls, *_: object) -> int:
 
 
 def _retry_lock(process: SystemCalls, thread: Thread, *call: int) -> Result:
+    """Wait for a lock by polling. A thread that blocked in the kernel would stop all others."""
     result = process.tracer.execute(thread, *call)
     if result != -errno.EAGAIN:
         return result

@@ -25,9 +25,10 @@ _NEVER_RESTARTED = frozenset(
         clock_nanosleep
     """)
 )
+# The calls that wait with a signal mask of their own, and the register that points to it.
 _MASK_ARGUMENT = {NUMBERS["rt_sigsuspend"]: RDI, NUMBERS["ppoll"]: R10, NUMBERS["epoll_pwait"]: R8}
 _IGNORED_BY_DEFAULT = sum(
-    1 << one - 1 for one in (signal.SIGCHLD, signal.SIGURG, signal.SIGWINCH, signal.SIGCONT)
+    1 << (one - 1) for one in (signal.SIGCHLD, signal.SIGURG, signal.SIGWINCH, signal.SIGCONT)
 )
 _SI_TIMER = -2
 _STOPPING = (signal.SIGSTOP, signal.SIGTSTP, signal.SIGTTIN, signal.SIGTTOU)
@@ -68,14 +69,16 @@ class Signals:
         return self._send_directly(2, process, thread, *arguments)
 
     def kill(self, process: SystemCalls, thread: Thread, pid: int, number: int, *_: int) -> int:
-        pid, everyone = signed(pid), list(self._tracer.processes.values())
+        pid = signed(pid)
+        everyone = list(self._tracer.processes.values())
         if pid > 0:
             return self._send_directly(1, process, thread, pid, number)
         if pid == -1:
             targets = [one for one in everyone if one is not process]
         else:
             targets = [one for one in everyone if one.group == (-pid or process.group)]
-        for target in sorted(targets, key=lambda one: one is process):  # it may kill itself
+        # The sender comes last, because it may kill itself.
+        for target in sorted(targets, key=lambda one: one is process):
             self._send_directly(1, process, thread, target.inner_pid, number, call=NUMBERS["kill"])
         return 0 if targets else -errno.ESRCH
 
@@ -90,7 +93,9 @@ class Signals:
             targets = list(self._tracer.processes.values())
             targets = [one for one in targets if one.inner_pid == signed(arguments[0])] or targets
             self._signalled.update(dict.fromkeys(targets))
-            self.interrupt_waits()  # or the sender would take what is meant for its main thread
+            # Choose the receiving thread now. Otherwise the sender, which is resumed next, would
+            # take a signal that is meant for its main thread.
+            self.interrupt_waits()
         return result
 
     def _reap_killed(self) -> None:
@@ -131,7 +136,7 @@ class Signals:
             if (info := _take_signal(process, thread, _read_mask(process, signals))) is not None:
                 if out:
                     process.memory.write(out, info)
-                return info[0]
+                return info[0]  # the signal's number
             if (left_ns := deadline_ns - process.now()) <= 0:
                 return process.sleep(thread, 0) or -errno.EAGAIN
             process.sleep(thread, left_ns)
@@ -152,6 +157,7 @@ class Signals:
 
 
 def _pending(status: dict[str, str]) -> int:
+    """Return the mask of the signals that are pending for a thread or for its whole process."""
     return int(status["SigPnd"], 16) | int(status["ShdPnd"], 16)
 
 
@@ -159,7 +165,8 @@ def _is_killed(process: SystemCalls) -> bool:
     if not process.threads:
         return False
     status = bindings.read_task_status(process.pid)
-    return status["State"][0] in "ZX" or bool(_pending(status) & 1 << signal.SIGKILL - 1)
+    is_dead = status["State"][0] in "ZX"  # a zombie, or dead
+    return is_dead or bool(_pending(status) & (1 << (signal.SIGKILL - 1)))
 
 
 def _read_mask(process: SystemCalls, address: int) -> int:
@@ -186,7 +193,9 @@ def _interrupt(process: SystemCalls, thread: Thread, status: dict[str, str]) -> 
         return False
     thread.write_time_left()
     if own_mask:
-        thread.wake(None)  # only the kernel can swap the mask, and it returns at once
+        # Only the kernel can swap the mask, so let it execute the call. With the signal pending,
+        # that does not block.
+        thread.wake(None)
     else:
         # A restart would begin the timeout of a futex or a socket anew, again and again.
         has_timeout = thread.deadline_ns < inf and (call == _FUTEX or thread.poller is not None)
@@ -196,7 +205,8 @@ def _interrupt(process: SystemCalls, thread: Thread, status: dict[str, str]) -> 
 
 def _take_signal(process: SystemCalls, thread: Thread, mask: int) -> bytes | None:
     """Dequeue one of these signals, and return its siginfo without the real CPU times."""
-    with process.memory.borrow(ULONG.pack(mask) + bytes(16)) as at:  # and a timeout of zero
+    # The borrowed memory holds the mask, a timeout of zero at offset 8, and the result at 24.
+    with process.memory.borrow(ULONG.pack(mask) + bytes(16)) as at:
         number = process.tracer.execute(thread, _SIGTIMEDWAIT, at, at + 24, at + 8, 8)
         info = process.memory.read(at + 24, 32)
     return info.ljust(128, b"\0") if number > 0 else None
@@ -227,7 +237,7 @@ class _SignalFd(Emulated):
 
     def read(self, transfer: Transfer) -> Result:
         process, thread = transfer.process, transfer.thread
-        if transfer.size < 128:
+        if transfer.size < 128:  # the size of one record
             return -errno.EINVAL
         if (info := _take_signal(process, thread, self.mask)) is not None:
             taken = Siginfo.from_buffer_copy(info)

@@ -57,10 +57,13 @@ class Call:
         flags: The ``MSG_`` flags.
         address: The ``sockaddr`` of the destination, or afterwards that of the sender.
         done: The number of bytes that have been transferred so far.
+        is_truncated: Whether a received datagram was larger than the buffers.
     """
 
-    address, done, is_truncated = b"", 0, False
-    _deadline_ns = 0.0
+    address = b""
+    done = 0
+    is_truncated = False
+    _deadline_ns = 0.0  # set by the first wait
 
     def __init__(self, transfer: Transfer, flags: int = 0, *, can_restart: bool = True) -> None:
         self.transfer, self.process, self.thread = transfer, transfer.process, transfer.thread
@@ -77,7 +80,8 @@ class Call:
             self._deadline_ns = now_ns + (timeval_ns(timeval) or inf)
         if now_ns >= self._deadline_ns:
             raise os_error(errno.EAGAIN)
-        # After a signal the call would start again, and transfer its first part twice.
+        # Once a part has been transferred, no signal may interrupt the call. It would start again,
+        # and transfer that part twice.
         thread.is_interruptible = self._can_restart and not self.done
         return self._deadline_ns - now_ns
 
@@ -127,7 +131,7 @@ class EmulatedSocket(Emulated):
 
     def connect(self, call: Call) -> Steps[int]:
         """Connect to the call's address."""
-        yield from ()
+        yield from ()  # makes this a generator, although it never waits
         return 0
 
     @abstractmethod
@@ -151,7 +155,7 @@ class EmulatedSocket(Emulated):
         return self.options.get((level, option), bytes(4))
 
     def set_option(self, level: int, option: int, value: bytes) -> None:
-        """Store an option."""
+        """Store an option. One that has a value already keeps its size."""
         size = len(self.options.get((level, option), b""))
         if len(value) < size:
             raise os_error(errno.EINVAL)

@@ -40,7 +40,7 @@ _SOCKET, _IP, _TCP, _IPV6 = socket.SOL_SOCKET, socket.SOL_IP, socket.SOL_TCP, so
 _MAX_DATAGRAM, _MSS = 1 << 16, 1460
 _IPV6_NAMES = {bytes(16): ANY, bytes(15) + b"\1": LOOPBACK}
 _IPV6_MAPPED = bytes(10) + b"\xff\xff"
-_RESP_LENGTH = re.compile(rb"[*$]\d+\r\n")
+_RESP_LENGTH = re.compile(rb"[*$]\d+\r\n")  # a length prefix in Redis's protocol
 _TIMEOUTS = (_SOCKET, socket.SO_RCVTIMEO), (_SOCKET, socket.SO_SNDTIMEO)
 _KEEPALIVE = {
     (_TCP, socket.TCP_KEEPIDLE): 7200,
@@ -50,8 +50,10 @@ _KEEPALIVE = {
 _DEFAULTS = {**_KEEPALIVE, (_TCP, socket.TCP_MAXSEG): _MSS, (_IP, socket.IP_TTL): 64}
 # IP_ADD_MEMBERSHIP, IPV6_JOIN_GROUP and MCAST_JOIN_GROUP
 _MULTICAST = (_IP, 35), (_IPV6, 20), (_IP, 42), (_IPV6, 42)
-# Programs probe for these, and would rely on them: SO_ZEROCOPY, TCP_ULP, UDP_SEGMENT and UDP_GRO.
+# SO_ZEROCOPY, TCP_ULP, UDP_SEGMENT and UDP_GRO must fail rather than be ignored, because a program
+# that can set one relies on its effect.
 _ABSENT = (_SOCKET, 60), (_TCP, 31), (socket.SOL_UDP, 103), (socket.SOL_UDP, 104)
+# Linux's numbers for the states of a connection, as TCP_INFO reports them.
 _ESTABLISHED, _SYN_SENT, _FIN_WAIT2, _CLOSED, _CLOSE_WAIT, _LISTEN = 1, 2, 5, 7, 8, 10
 
 
@@ -68,7 +70,8 @@ def label_payload(data: bytes) -> str:
 class InetSocket(EmulatedSocket, Generic[S]):
     """What TCP and UDP sockets have in common."""
 
-    # The host has one loopback address. A socket reports it in the notation that it was last given.
+    # To the host, ::1 and ::ffff:127.0.0.1 are one address. A socket reports it in the notation
+    # that the program last used, and this is true for ::1.
     _names_ipv6_loopback = False
 
     def __init__(self, container: SocketOwner, sock: S, family: int) -> None:
@@ -89,7 +92,7 @@ class InetSocket(EmulatedSocket, Generic[S]):
 
     def poll_events(self) -> int:
         ready = self.sock.ready_events()
-        return (ready & EVENT_READ and POLLIN) | (ready & EVENT_WRITE and POLLOUT)
+        return (POLLIN if ready & EVENT_READ else 0) | (POLLOUT if ready & EVENT_WRITE else 0)
 
     def count_arrivals(self) -> int:
         return self.sock.changes
@@ -103,7 +106,8 @@ class InetSocket(EmulatedSocket, Generic[S]):
         family = int.from_bytes(address[:2], "little")
         if len(address) < (24 if family == socket.AF_INET6 else 16):
             raise os_error(errno.EINVAL)
-        port, self._names_ipv6_loopback = int.from_bytes(address[2:4]), False
+        port = int.from_bytes(address[2:4])
+        self._names_ipv6_loopback = False
         is_dual_stack_udp = self.family == socket.AF_INET6 and self.sock.type == socket.SOCK_DGRAM
         if family == socket.AF_INET and (self.family == family or is_dual_stack_udp):
             return socket.inet_ntoa(address[4:8]), port
@@ -186,7 +190,7 @@ class StreamSocket(InetSocket[TcpSocket]):
 
     def poll_events(self) -> int:
         events, connection = super().poll_events(), self.sock.connection
-        # A hangup is final, so a failed attempt has none: the program may try again.
+        # POLLHUP cannot be withdrawn, so a failed connect does not report it: it may be retried.
         if connection is None or not connection.established:
             return events
         if connection.ended or (connection.eof and connection.shut):
@@ -215,7 +219,9 @@ class StreamSocket(InetSocket[TcpSocket]):
             return _LISTEN if self.sock.listening else _CLOSED
         if not connection.established:
             return _SYN_SENT
-        return _CLOSE_WAIT if connection.eof else _FIN_WAIT2 if connection.shut else _ESTABLISHED
+        if connection.eof:
+            return _CLOSE_WAIT
+        return _FIN_WAIT2 if connection.shut else _ESTABLISHED
 
     def connect(self, call: Call) -> Steps[int]:
         address = self._decode_address(call.address)
@@ -270,7 +276,8 @@ class StreamSocket(InetSocket[TcpSocket]):
                 data = self.in_host(sock.recv, transfer.size - call.done, peek)
                 if not call.flags & TRUNC:
                     transfer.scatter(data, call.done)
-                call.done, call.thread.empty_polls = call.done + len(data), 0
+                call.done += len(data)
+                call.thread.empty_polls = 0
                 if not data or peek or not call.flags & WAITALL or call.done == transfer.size:
                     return call.done
         except OSError as error:
@@ -280,7 +287,7 @@ class StreamSocket(InetSocket[TcpSocket]):
 class DatagramSocket(InetSocket[UdpSocket]):
     """A UDP socket."""
 
-    _bound_ip = ANY
+    _bound_ip = ANY  # restored when it disconnects
 
     def poll_events(self) -> int:
         return super().poll_events() | (POLLIN | POLLRDHUP if self.sock.read_shut else 0)

@@ -33,6 +33,7 @@ _GETTERS: dict[int, Callable[[_Interface], bytes]] = {
     abi.SIOCGIFHWADDR: lambda one: one.hardware_type.to_bytes(2, "little") + one.mac,
     abi.SIOCGIFINDEX: lambda one: INT.pack(one.number),
 }
+# The types and flags of netlink messages, such as NLMSG_ERROR, RTM_NEWLINK and NLM_F_DUMP.
 _ERROR, _DONE, _NEW_LINK, _GET_LINK, _NEW_ADDRESS, _GET_ADDRESS = 2, 3, 16, 18, 20, 22
 _MULTIPART, _DUMP = 0x2, 0x300
 _PORT_ID = 1  # replies go only to the socket that asked, so all sockets can have the same
@@ -50,7 +51,8 @@ class _Interface(NamedTuple):
 
 
 def _interfaces(ip: str) -> tuple[_Interface, ...]:
-    # Both are UP and RUNNING, and have the flag LOOPBACK or BROADCAST.
+    # The hardware types are ARPHRD_LOOPBACK and ARPHRD_ETHER. The flags are UP and RUNNING, with
+    # LOOPBACK or BROADCAST.
     return (
         _Interface(1, b"lo", 772, 0x49, 65536, bytes(6), LOOPBACK, ANY),
         _Interface(2, b"eth0", 1, 0x43, 1500, b"\2\0" + socket.inet_aton(ip), ip, BROADCASTS[1]),
@@ -84,6 +86,7 @@ def answer_ioctl(ip: str, memory: Memory, request: int, address: int) -> int:
 
 
 def _attributes(values: dict[int, bytes]) -> bytes:
+    """Encode netlink attributes, given by type. Each is padded to a multiple of 4 bytes."""
     return b"".join(
         bytes(abi.Rtattr(4 + len(value), kind)) + value + bytes(-len(value) % 4)
         for kind, value in values.items()
@@ -96,9 +99,12 @@ def _dump(ip: str, request: int, family: int) -> Iterator[tuple[int, bytes]]:
         name, address = one.name + b"\0", socket.inet_aton(one.ip)
         if request == _GET_LINK:
             header = bytes(abi.Ifinfomsg(0, one.hardware_type, one.number, one.flags))
+            # The attributes are IFLA_ADDRESS, IFLA_IFNAME and IFLA_MTU.
             yield _NEW_LINK, header + _attributes({1: one.mac, 3: name, 4: INT.pack(one.mtu)})
         elif family != socket.AF_INET6:
-            scope = 254 if one.ip == LOOPBACK else 0
+            scope = 254 if one.ip == LOOPBACK else 0  # RT_SCOPE_HOST or RT_SCOPE_UNIVERSE
+            # The flag is IFA_F_PERMANENT, and the attributes are IFA_ADDRESS, IFA_LOCAL, IFA_LABEL
+            # and IFA_BROADCAST.
             header = bytes(abi.Ifaddrmsg(socket.AF_INET, _PREFIX_BITS, 0x80, scope, one.number))
             broadcast = {} if scope else {4: socket.inet_aton(one.broadcast)}
             yield _NEW_ADDRESS, header + _attributes({1: address, 2: address, 3: name, **broadcast})
@@ -122,6 +128,7 @@ class NetlinkSocket(EmulatedSocket):
         """Do nothing: the interfaces never change, so there is nothing to subscribe to."""
 
     def send(self, call: Call) -> Steps[int]:
+        # A request has a header of 16 bytes, and its next byte is the address family.
         request = call.transfer.gather(0, 17).ljust(17, b"\0")
         header, family = abi.Nlmsghdr.from_buffer_copy(request), request[16]
 

@@ -54,7 +54,11 @@ def execute_when_ready(call: Call, root: str, events: int, *replacement: int) ->
 
 
 def transfer_all(call: Call, root: str, events: int, *first: int) -> Steps[int]:
-    """Execute the call ``first``, and then send or receive what a blocking call must add to it."""
+    """Execute a call that sends or receives, given by its number and arguments in ``first``.
+
+    It runs without blocking, so it may transfer only a part. A send, or a receive with
+    ``MSG_WAITALL`` on a stream, then continues with further calls, as a blocking one would.
+    """
     call.done = yield from execute_when_ready(call, root, events, *first)
     if events == POLLIN:
         kind = get_socket_option(call.thread.descriptors[0], socket.SO_TYPE)
@@ -63,7 +67,8 @@ def transfer_all(call: Call, root: str, events: int, *first: int) -> Steps[int]:
     number, count = NUMBERS["sendto" if events == POLLOUT else "recvfrom"], call.done
     try:
         while count and (rest := call.transfer.ranges(call.done, call.transfer.size)):
-            more = number, first[1], *rest[0], call.flags, 0, 0
+            descriptor, (address, size) = first[1], rest[0]
+            more = number, descriptor, address, size, call.flags, 0, 0
             count = yield from execute_when_ready(call, root, events, *more)
             call.done += count
     except OSError as error:
@@ -80,7 +85,7 @@ def _check_destination(call: Call, root: str) -> None:
     name, process, thread = call.address[2:], call.process, call.thread
     if name == PROXY_ADDRESS:
         raise os_error(errno.ECONNREFUSED)
-    if not name or not name[0]:
+    if not name or not name[0]:  # an abstract name starts with a NUL
         return
     with process.memory.borrow(name + b"\0") as path:
         number = process.tracer.execute(thread, NUMBERS["open"], path, os.O_PATH)

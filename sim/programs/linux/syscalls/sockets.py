@@ -1,7 +1,8 @@
 """The socket system calls of a traced program.
 
-It never gets a real network socket. TCP, UDP and netlink sockets are emulated descriptors, Unix
-sockets are real, and other families do not exist.
+The program never gets a real network socket. TCP, UDP and netlink sockets are emulated descriptors,
+Unix sockets are real, and other families do not exist. In a handler, ``sock`` is None for a real
+descriptor, and ``rest`` has the arguments of the call in the order of its manual page.
 """
 
 from __future__ import annotations
@@ -44,7 +45,7 @@ from splitbrain.sim.programs.linux.tracer.core_calls import Handler, Result, Sys
 from splitbrain.sim.programs.program import Unsupported
 
 _TYPE_BITS, _FLAG_BITS = 0xF, int(socket.SOCK_NONBLOCK | socket.SOCK_CLOEXEC)
-_OOB, _ERRQUEUE, _WAITFORONE, _FASTOPEN = 0x1, 0x2000, 0x10000, 0x20000000
+_OOB, _ERRQUEUE, _WAITFORONE, _FASTOPEN = 0x1, 0x2000, 0x10000, 0x20000000  # MSG_ flags
 _MAX_ADDRESS, _MAX_OPTION, _MAX_MESSAGES = 128, 4096, 1024
 _TIMESTAMP_OPTIONS = (29, 35, 37, 63, 64, 65)  # SO_TIMESTAMP, …NS and …ING, each old and new
 _SENDTO, _RECVFROM = NUMBERS["sendto"], NUMBERS["recvfrom"]
@@ -115,7 +116,7 @@ class Sockets:
 
     @_if_emulated
     def bind(self, sock: EmulatedSocket, process: SystemCalls, *rest: int) -> None:
-        self.descriptors.collect_closed()  # a close does not stop, but it may have freed the port
+        self.descriptors.collect_closed()  # close() is not traced, and may have freed the port
         sock.bind(_read_address(process, rest[0], rest[1]))
 
     @_if_emulated
@@ -163,14 +164,16 @@ class Sockets:
 
     @_may_block
     def sendto(self, sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
-        (_, buffer, size, call.flags, address), length = rest, call.thread.registers[R9]
+        _, buffer, size, call.flags, address = rest
+        length = call.thread.registers[R9]  # the sixth argument
         call.transfer = Transfer(call.process, call.thread, [(buffer, size)])
         call.address = _read_address(call.process, address, length)
         return self._transfer(sock, call, POLLOUT, _SENDTO, *rest, length)
 
     @_may_block
     def recvfrom(self, sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
-        (_, buffer, size, call.flags, out), length = rest, call.thread.registers[R9]
+        _, buffer, size, call.flags, out = rest
+        length = call.thread.registers[R9]  # the sixth argument
         call.transfer = Transfer(call.process, call.thread, [(buffer, size)])
         count = yield from self._transfer(sock, call, POLLIN, _RECVFROM, *rest, length)
         if sock is not None and out:
@@ -181,7 +184,8 @@ class Sockets:
         self, sock: EmulatedSocket | None, call: Call, *rest: int, events: int
     ) -> Steps[int]:
         """Handle ``sendmsg`` or ``recvmsg``. An emulated socket has no ancillary data."""
-        (descriptor, header, flags), process = rest[:3], call.process
+        descriptor, header, flags = rest[:3]
+        process = call.process
         message = process.memory.load(Msghdr, header)
         transfer = Transfer.of_vectors(process, call.thread, message.iov, message.iovlen)
         call = Call(transfer, flags, can_restart=not call.done)
@@ -192,22 +196,27 @@ class Sockets:
         if sock is not None and events == POLLIN:
             if message.name:
                 _write_address(process, call.address, message.name, header + Msghdr.namelen.offset)
-            control_and_flags = LONG.pack(0) + INT.pack(call.is_truncated * TRUNC)
+            control_and_flags = LONG.pack(0) + INT.pack(TRUNC if call.is_truncated else 0)
             process.memory.write(header + Msghdr.controllen.offset, control_and_flags)
         return size
 
     def _transfer_messages(
         self, sock: EmulatedSocket | None, call: Call, *rest: int, events: int
     ) -> Steps[int]:
-        """Handle ``sendmmsg`` or ``recvmmsg``. As on Linux, a timeout does not end a wait."""
-        (descriptor, header, count, flags), process = rest[:4], call.process
+        """Handle ``sendmmsg`` or ``recvmmsg``. Here ``call.done`` counts messages.
+
+        As on Linux, the timeout is checked only between messages, so it does not end a wait.
+        """
+        descriptor, header, count, flags = rest[:4]
+        process = call.process
         deadline_ns = process.now() + process.read_duration(rest[4] if events == POLLIN else 0)
         try:
             while call.done < min(count & 0xFFFFFFFF, _MAX_MESSAGES):
                 arguments = descriptor, header, flags & ~_WAITFORONE
                 size = yield from self._transfer_message(sock, call, *arguments, events=events)
                 process.memory.write(header + Mmsghdr.len.offset, INT.pack(size))
-                call.done, header = call.done + 1, header + ctypes.sizeof(Mmsghdr)
+                call.done += 1
+                header += ctypes.sizeof(Mmsghdr)
                 flags |= DONTWAIT if flags & _WAITFORONE else 0
                 if process.now() >= deadline_ns:
                     break
@@ -222,7 +231,8 @@ class Sockets:
 
     @_may_block
     def sendfile(self, sock: EmulatedSocket | None, call: Call, *rest: int) -> Steps[int]:
-        (_, source, position, count, _), process = rest, call.process
+        _, source, position, count, _ = rest
+        process = call.process
         file = process.copy_descriptor(call.thread, source)
         if not isinstance(sock, StreamSocket) or not stat.S_ISREG(
             (status := os.fstat(file)).st_mode
@@ -266,7 +276,8 @@ class Sockets:
         process.memory.write(length, INT.pack(len(value)))
 
     def setsockopt(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> int | None:
-        (level, option), (value, size) = map(signed, rest[:2]), rest[2:]
+        level, option = map(signed, rest[:2])
+        value, size = rest[2:]
         sock = _find(self, process, thread, fd)
         data = process.memory.read(value, min(size & 0xFFFFFFFF, _MAX_OPTION))
         if sock is not None:

@@ -25,8 +25,10 @@ from splitbrain.sim.programs.linux.tracer.core_calls import (
 )
 from splitbrain.sim.programs.program import Unsupported, random_bytes
 
-_MAX_TRANSFER, _MAX_LINE = 1 << 20, 1 << 16
+_MAX_TRANSFER = 1 << 20  # bytes per attempt to write to a pipe or a Unix socket
+_MAX_LINE = 1 << 16  # longer output is reported without waiting for its newline
 _RWF_NOWAIT = 8
+# A program may print this many lines and bytes within each window of simulated time.
 _FLOOD_LINES, _FLOOD_BYTES, _FLOOD_WINDOW_S = 200_000, 64 << 20, 5
 
 
@@ -54,7 +56,7 @@ class Streams:
         self.standard = stdin, stdout, stderr
         # Nothing passes through these two pipes. They only identify the streams, across dup.
         self._outputs = {os.fstat(stdout).st_ino: "stdout", os.fstat(stderr).st_ino: "stderr"}
-        self._unfinished = dict.fromkeys(self._outputs.values(), b"")
+        self._unfinished = dict.fromkeys(self._outputs.values(), b"")  # each stream's partial line
         self._window_end_ns = self._lines_left = self._bytes_left = 0
 
     def read(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> Result:
@@ -69,7 +71,7 @@ class Streams:
         return None  # the kernel reads a file, and refuses an offset for a pipe or socket
 
     def preadv2(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> Result:
-        if rest[2] != -1:  # this offset makes it a readv with flags
+        if rest[2] != -1:  # with the offset -1, the call is a readv with flags
             return self.preadv(process, thread, fd, *rest)
         if thread.registers[R9] & _RWF_NOWAIT and not self._is_readable(process, thread, fd):
             return process.sleep(thread, 0) or -errno.EAGAIN
@@ -116,7 +118,7 @@ class Streams:
         timeout_ns = inf
         if stat.S_ISSOCK(status.st_mode):
             timeout_ns = timeval_ns(get_socket_option(copy, socket.SO_RCVTIMEO)) or inf
-        thread.wake(None)
+        thread.wake(None)  # closes `copy`, since the next call makes its own
         return process.block_unless_readable(thread, descriptor, timeout_ns=timeout_ns)
 
     def _write(self, transfer: Transfer, descriptor: int) -> Result:
@@ -176,6 +178,6 @@ def _write_without_blocking(transfer: Transfer, copy: int, done: int) -> Result:
     except OSError as error:
         if error.errno != errno.EPIPE:
             raise
-        return done or None  # the kernel fails at once, and raises SIGPIPE
+        return done or None  # None leaves it to the kernel, which fails at once and sends SIGPIPE
     finally:
         os.set_blocking(copy, True)

@@ -19,16 +19,18 @@ from splitbrain.sim.programs.linux.tracer.core_calls import Result, SystemCalls,
 from splitbrain.sim.programs.linux.tracer.memory import WALL_CLOCKS
 
 _NS = 10**9
-_ELAPSED_CLOCKS = (*WALL_CLOCKS, 1, 4, 6, 7)  # timers on a CPU-time clock never fire
+# The wall clocks, three kinds of CLOCK_MONOTONIC and CLOCK_BOOTTIME. Timers on others never fire.
+_ELAPSED_CLOCKS = (*WALL_CLOCKS, 1, 4, 6, 7)
 _SIGEV_NONE, _SIGEV_THREAD_ID = 1, 4
 
 
 class _Timer:
     def __init__(self, clock: int, expire: Callable[[int], None]) -> None:
-        self.clock, self.expire = clock, expire  # called with the number of expirations
-        self.deadline_ns: float = inf
-        self.interval_ns = 0
-        self.has_wall_deadline = False
+        self.clock = clock
+        self.expire = expire  # called with the number of expirations
+        self.deadline_ns: float = inf  # on the monotonic clock; inf while it is disarmed
+        self.interval_ns = 0  # 0 if it fires only once
+        self.has_wall_deadline = False  # whether a jump of the wall clock moves the deadline
 
 
 class Timers:
@@ -37,7 +39,8 @@ class Timers:
     def __init__(self, signals: Signals, descriptors: Descriptors) -> None:
         self._signals, self._descriptors = signals, descriptors
         self._armed: dict[_Timer, None] = {}
-        self._of_process: dict[SystemCalls, dict[int, _Timer]] = {}  # by id; negative for itimers
+        # Each process's timers by id. Those of setitimer and alarm have negative ids.
+        self._of_process: dict[SystemCalls, dict[int, _Timer]] = {}
 
     def next_deadline_ns(self) -> float:
         """Return the time of the next expiration, which may be inf."""
@@ -49,7 +52,8 @@ class Timers:
             return
         now_ns = now()
         for timer in [one for one in self._armed if one.deadline_ns <= now_ns]:
-            times = 1 + int(now_ns - timer.deadline_ns) // (timer.interval_ns or 1 << 63)
+            late_ns = int(now_ns - timer.deadline_ns)
+            times = 1 + late_ns // timer.interval_ns if timer.interval_ns else 1
             self._arm(timer, timer.deadline_ns + (times * timer.interval_ns or inf))
             timer.expire(times)
 
@@ -88,15 +92,16 @@ class Timers:
             process.memory.write(old, Itimerspec(*durations))
         if setting:
             timer.interval_ns, value_ns = int(setting[0]), setting[1]
-            start_ns, is_absolute = now_ns, bool(flags & 1)  # TIMER_ABSTIME
+            is_absolute = bool(flags & 1)  # TIMER_ABSTIME
             timer.has_wall_deadline = is_absolute and timer.clock in WALL_CLOCKS
+            start_ns = now_ns  # the monotonic time from which the value counts
             if is_absolute:
-                start_ns = -process.memory.wall_offset_ns * timer.has_wall_deadline
-            self._arm(timer, start_ns + (value_ns or inf))
+                start_ns = -process.memory.wall_offset_ns if timer.has_wall_deadline else 0
+            self._arm(timer, start_ns + (value_ns or inf))  # a value of 0 disarms it
         return 0
 
     def _itimer(self, process: SystemCalls, kind: int) -> _Timer:
-        clock = 1 if kind == signal.ITIMER_REAL else 2
+        clock = 1 if kind == signal.ITIMER_REAL else 2  # CLOCK_MONOTONIC, or the process's CPU time
         new = _Timer(clock, lambda _: self._signals.send_timer_signal(process, signal.SIGALRM))
         return self._of_process.setdefault(process, {}).setdefault(-1 - kind, new)
 
@@ -161,7 +166,7 @@ class Timers:
         if not isinstance(found := self._descriptors.find(process, thread, fd), _TimerFd):
             return -errno.EINVAL
         self._set(process, found.timer, *rest[:3])
-        if rest[1]:
+        if rest[1]:  # a new setting
             found.expirations = 0
         return 0
 
@@ -170,7 +175,8 @@ class _TimerFd(Emulated):
     def __init__(
         self, clock: int, descriptors: Descriptors, stop: Callable[[_Timer], None]
     ) -> None:
-        self.timer, self.expirations = _Timer(clock, self._expire), 0
+        self.timer = _Timer(clock, self._expire)
+        self.expirations = 0  # since the last read
         self._descriptors, self._stop = descriptors, stop
 
     def _expire(self, times: int) -> None:

@@ -15,6 +15,7 @@ from splitbrain.sim.programs.linux.tracer.abi import SockFilter, SockFprog
 from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.program import Unsupported
 
+# The requests of ptrace, without the prefix PTRACE_.
 TRACEME, CONT, GETREGS, SETREGS, SETOPTIONS, GETEVENTMSG = 0, 7, 12, 13, 0x4200, 0x4201
 SYSCALL, GETSIGMASK, SETSIGMASK = 24, 0x420A, 0x420B
 EVENT_FORK, EVENT_VFORK, EVENT_CLONE, EVENT_EXEC, EVENT_SECCOMP = 1, 2, 3, 4, 7
@@ -22,16 +23,18 @@ _EXITKILL = 1 << 20  # the kernel kills the child when its tracer dies
 _SYSGOOD = 1  # a stop at a system call differs from one for SIGTRAP
 _EVENTS = EVENT_FORK, EVENT_VFORK, EVENT_CLONE, EVENT_EXEC, EVENT_SECCOMP
 OPTIONS = sum(1 << event for event in _EVENTS) | _SYSGOOD | _EXITKILL
-WALL = 0x40000000  # waitpid also reports threads
+WALL = 0x40000000  # __WALL ("wait for all"): waitpid also reports threads
 
 Registers = ctypes.c_long * 27
 """A ``struct user_regs_struct``, with the indexes below."""
 RBX, R11, R10, R9, R8, RAX, RCX, RDX, RSI, RDI, ORIG_RAX, RIP = range(5, 17)
 ARGUMENTS = RDI, RSI, RDX, R10, R8, R9
 
-_BPF_LOAD, _BPF_JEQ, _BPF_JSET, _BPF_RETURN, _ARCH_X86_64 = 0x20, 0x15, 0x45, 0x06, 0xC000003E
+_BPF_LOAD, _BPF_JEQ, _BPF_JSET, _BPF_RETURN = 0x20, 0x15, 0x45, 0x06
+_ARCH_X86_64 = 0xC000003E
 _RET_ALLOW, _RET_TRACE, _RET_ERRNO = 0x7FFF0000, 0x7FF00000, 0x50000
-_PR_SET_PDEATHSIG, _PR_SET_SECCOMP, _PR_SET_NO_NEW_PRIVS, _MODE_FILTER = 1, 22, 38, 2
+_PR_SET_PDEATHSIG, _PR_SET_SECCOMP, _PR_SET_NO_NEW_PRIVS = 1, 22, 38
+_MODE_FILTER = 2  # SECCOMP_MODE_FILTER
 _ADDR_NO_RANDOMIZE = 0x40000
 _STICKY_TIMEOUTS = 0x4000000  # or select would subtract real time from its timeout argument
 _PIDFD_GETFD = NUMBERS["pidfd_getfd"]
@@ -52,7 +55,7 @@ def _unsupported_error(call: str) -> Unsupported:
 
 def ptrace(request: int, thread: int, data: object, address: int | None = None) -> None:
     """Make a ptrace request for a stopped thread. A number must fit in a C ``int``."""
-    # Declaring the argument types would double the cost of this call, and a stop takes three.
+    # Declaring the argument types would double the cost, and each stop of a thread makes 3 calls.
     if libc().ptrace(request, thread, address, data):
         raise _unsupported_error("ptrace")
 
@@ -105,6 +108,10 @@ def _filter_rules(
     allowed: Collection[int] | None,
     conditions: Mapping[int, When],
 ) -> list[tuple[int, int, int, int]]:
+    """Return BPF instructions as (opcode, how many to skip if true, and if false, operand).
+
+    A load reads the call's number at offset 0, its architecture at 4, and its arguments from 16 on.
+    """
     allow, trace, enosys = (
         (_BPF_RETURN, 0, 0, action)
         for action in (_RET_ALLOW, _RET_TRACE, _RET_ERRNO | errno.ENOSYS)
@@ -145,7 +152,7 @@ def child_setup(
     only if that holds.
     """
     code = ctypes.create_string_buffer(build_filter(traced, absent, allowed, conditions))
-    # Symbol lookup takes a lock, which another thread may hold at the fork.
+    # Look the functions up before the fork: that takes a lock, which another thread may hold then.
     personality, trace, prctl = libc().personality, libc().ptrace, libc().prctl
 
     def enable_tracing_in_child() -> None:

@@ -13,6 +13,7 @@ from typing import NoReturn
 from splitbrain.sim.programs.linux.tracer import bindings, namespaces
 from splitbrain.sim.programs.linux.tracer.executable import Executable
 
+# The program of the new interpreter in `_continue_in_new_interpreter`.
 _CONTINUE = (
     "import pickle, sys; file = open(int(sys.argv[1]), 'rb');"
     "sys.path[:] = pickle.load(file); pickle.load(file).start_program()"

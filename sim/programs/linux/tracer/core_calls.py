@@ -41,12 +41,14 @@ from splitbrain.sim.programs.program import (
 )
 
 EXIT = NUMBERS["exit"]
-_NS, _INT = 10**9, 0xFFFFFFFF
-_CPU_MASK = 0b1111  # with one CPU, a pool whose worker blocks on stdin would starve
+_NS = 10**9  # per second
+_INT = 0xFFFFFFFF  # the bits of a C int in a register
+_CPU_MASK = 0b1111  # four CPUs. With one, a pool's only worker might block on stdin forever
 RANDOM_DEVICES = (0x108, 0x109)  # /dev/random and /dev/urandom
 _PROCESS_CPU_CLOCK, _THREAD_CPU_CLOCK = 2, 3
 _CPU_TICK_NS = 10_000  # each reading costs a stop, so a loop that spins on the clock must end soon
 _CLONE_THREAD = 0x10000
+# The operations of futex.
 _WAIT, _WAKE, _REQUEUE, _CMP_REQUEUE, _WAIT_BITSET, _WAKE_BITSET = 0, 1, 3, 4, 9, 10
 _FUTEX_PRIVATE, _FUTEX_CLOCK_REALTIME = 128, 256
 _ARRIVAL = attrgetter("futex_ticket")
@@ -65,7 +67,16 @@ class ProcessTree(Protocol):
 
 
 class Thread:
-    """A stopped thread, and the conditions on which it may continue."""
+    """A stopped thread, and the conditions on which it may continue.
+
+    Attributes:
+        result: What the handler of its call has returned.
+        is_interruptible: Whether a signal ends its wait.
+        deadline_ns: The monotonic time at which its wait ends, or 0 if it is ready.
+        futex: The address of the futex on which it waits, or 0.
+        poller: Watches the descriptors whose readiness also ends its wait.
+        empty_polls: How many of its polls in a row have found nothing.
+    """
 
     process: SystemCalls
 
@@ -114,7 +125,7 @@ class Thread:
 
 
 class SystemCalls:
-    """The virtual kernel state of one process.
+    """One traced process: its simulated kernel state, and the handlers of its calls.
 
     Attributes:
         pid: The id by which the tracer knows it.
@@ -136,8 +147,9 @@ class SystemCalls:
         self.threads: list[Thread] = []
         self.children: dict[int, SystemCalls] = {}
         self.now_ns = 0  # the clock when it was last read or set
-        self._tickets = 0
-        self._pid = entropy.randrange(1 << 23, 1 << 24)  # above PID_MAX_LIMIT: no real process
+        self._tickets = 0  # the last `futex_ticket`
+        # What getpid returns to a Maelstrom node. It is above PID_MAX_LIMIT, so no process has it.
+        self._pid = entropy.randrange(1 << 23, 1 << 24)
 
     # -- time -----------------------------------------------------------------------------
 
@@ -150,7 +162,7 @@ class SystemCalls:
         """Read a clock as the program does."""
         now, offset = self.now() + tick_ns, self.memory.wall_offset_ns
         self.memory.set_clock(now, offset)
-        return now + offset * (clock in WALL_CLOCKS)
+        return now + offset if clock in WALL_CLOCKS else now
 
     def read_duration(self, address: int, unit_ns: int = 1, *, normalize: bool = False) -> float:
         """Read a timespec, or a timeval if ``unit_ns`` is 1000. A null pointer means forever.
@@ -168,7 +180,7 @@ class SystemCalls:
         return int(seconds * _NS + fraction * unit_ns)
 
     def _sleep_until(self, thread: Thread, time_ns: float, wall: bool) -> int:
-        left_ns = time_ns - self.memory.wall_offset_ns * wall - self.now()
+        left_ns = time_ns - (self.memory.wall_offset_ns if wall else 0) - self.now()
         thread.has_wall_deadline = wall and left_ns > 0
         return self.sleep(thread, left_ns)
 
@@ -208,7 +220,7 @@ class SystemCalls:
     def times(self, thread: Thread, out: int, *_: int) -> int:
         if out:
             self.memory.write(out, abi.Tms())
-        return self.tick_and_read_clock(1) // 10**7
+        return self.tick_and_read_clock(1) // 10**7  # CLOCK_MONOTONIC, in ticks of 10 ms
 
     def getrusage(self, thread: Thread, who: int, out: int, *_: int) -> int:
         self.memory.write(out, abi.Rusage())
@@ -288,6 +300,7 @@ class SystemCalls:
 
     def read(self, thread: Thread, descriptor: int, out: int, size: int, *_: int) -> int | None:
         result, copies = self.block_unless_readable(thread, descriptor), thread.descriptors
+        # Descriptor 0 is the pipe of stdin, so it needs no fstat.
         if descriptor and copies and posix.fstat(copies[0]).st_rdev in RANDOM_DEVICES:
             return self.getrandom(thread, out, size)
         return result
@@ -347,6 +360,7 @@ class SystemCalls:
             if address:
                 bits = int.from_bytes(self.memory.read(address, size), "little")
                 wanted += [(number, events) for number in range(count) if bits >> number & 1]
+        # A timeout empties the sets, and leaves no time in the timeout's 16 bytes.
         cleared = [(address, size) for address in sets if address] + [(timeout, 16)]
         return self._block_unless_fds_ready(
             thread, wanted, self._count_down(thread, timeout, unit_ns), cleared
@@ -358,7 +372,9 @@ class SystemCalls:
     # -- threads --------------------------------------------------------------------------
 
     def futex(self, thread: Thread, word: int, flags: int, value: int, arg: int, to: int) -> int:
-        operation, value = flags & 127, value & _INT
+        """Wait or wake. ``arg`` is a wait's timeout, or how many waiters a requeue moves ``to``."""
+        operation = flags & 127  # without _FUTEX_PRIVATE and _FUTEX_CLOCK_REALTIME
+        value &= _INT
         bits = thread.registers[R9] & _INT if operation in (_WAIT_BITSET, _WAKE_BITSET) else _INT
         if operation in (_WAKE, _WAKE_BITSET, _REQUEUE, _CMP_REQUEUE):
             waiters = [one for one in self.threads if one.futex == word and one.futex_bits & bits]
@@ -428,7 +444,7 @@ class SystemCalls:
 
     def sched_getaffinity(self, thread: Thread, pid: int, size: int, out: int, *_: int) -> int:
         self.memory.write(out, abi.ULONG.pack(_CPU_MASK))
-        return 8
+        return 8  # the size of the mask
 
     # -- calls with which a Maelstrom node would escape virtual time -----------------------
 
@@ -466,4 +482,4 @@ class SystemCalls:
 
 
 def _timeout_ms_to_ns(timeout: int) -> float:
-    return inf if timeout & 1 << 31 else (timeout & _INT) * 10**6
+    return inf if timeout & (1 << 31) else (timeout & _INT) * 10**6  # negative means forever

@@ -93,7 +93,10 @@ def find_executable(launch: Launch, words: Sequence[str] | None = None) -> Execu
 
 
 def _is_python_script(name: str, directory: str) -> bool:
-    """Return whether a file asks for any Python, which means splitbrain's as it does in process."""
+    """Return whether a file is a Python script that names no particular interpreter.
+
+    Such a script runs with splitbrain's Python, as it does under ``runtime: python``.
+    """
     file = os.path.join(directory, name)
     if not os.path.isfile(file) or not ("/" in name or name.endswith(".py")):
         return False
@@ -164,7 +167,7 @@ def _inside_path(file: str, directory: str) -> str:
     path = Path(file)
     if not path.is_relative_to(directory):
         return file
-    # These environments have their own location written into their files.
+    # A virtual or conda environment has its location written into its files, so it keeps its path.
     prefixes = (one for one in path.parents if one.is_relative_to(directory))
     if any((one / "pyvenv.cfg").exists() or (one / "conda-meta").exists() for one in prefixes):
         return file
@@ -172,7 +175,10 @@ def _inside_path(file: str, directory: str) -> str:
 
 
 def _argument(word: str, launch: Launch) -> str:
-    """Redirect a word that names a file in ``directory``, which is not the working directory."""
+    """Make an argument absolute if it names a file in ``directory``.
+
+    The program would not find that file otherwise, because its working directory is `DATA`.
+    """
     file = os.path.normpath(os.path.join(launch.directory, word))
     is_template = os.path.normpath(os.path.join(DATA, word)) in launch.files
     if ("." in word or "/" in word) and not is_template and os.path.isfile(file):

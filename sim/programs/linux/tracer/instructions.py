@@ -32,7 +32,10 @@ _HIDDEN_BITS = {
 
 
 def trap_cpuid(process: SystemCalls) -> None:
-    """Make a program that has just been loaded ask for the trap, which every exec turns off."""
+    """Make ``cpuid`` raise SIGSEGV in a program that has just been loaded.
+
+    Every exec turns that off, so inject code that turns it on and then jumps to the entry point.
+    """
     if _real_cpuid() is None:
         return
     r = bindings.Registers()
@@ -57,9 +60,10 @@ def emulate_trapped_instruction(thread: Thread) -> bool:
     if instruction == _CPUID:
         r[RAX], r[RBX], r[RCX], r[RDX] = _cpuid(r[RAX] & _ALL, r[RCX] & _ALL)
     elif instruction in (_RDTSC, _RDTSCP):
-        r[RDX], r[RAX] = divmod(thread.process.tick_and_read_clock(1), 1 << 32)  # it runs at 1 GHz
+        # The counter is CLOCK_MONOTONIC in nanoseconds, as if the processor ran at 1 GHz.
+        r[RDX], r[RAX] = divmod(thread.process.tick_and_read_clock(1), 1 << 32)
         if instruction == _RDTSCP:
-            r[RCX] = 0
+            r[RCX] = 0  # the core's id
     else:
         return False
     r[RIP] += len(instruction)

@@ -23,7 +23,7 @@ from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.program import CLOCK_TICK_NS, Unsupported
 
 WALL_CLOCKS = (0, 5, 11)  # CLOCK_REALTIME, CLOCK_REALTIME_COARSE and CLOCK_TAI
-_AT_RANDOM, _AT_EXECFN, _AT_SYSINFO_EHDR = 25, 31, 33
+_AT_RANDOM, _AT_EXECFN, _AT_SYSINFO_EHDR = 25, 31, 33  # entries of the auxiliary vector
 _SLOT = 128  # bytes for each replacement function
 _PAGE, _BORROWED = 4096, 256
 
@@ -65,7 +65,11 @@ class Memory:
 
     @contextmanager
     def borrow(self, data: bytes | ctypes.Structure) -> Iterator[int]:
-        """Put up to 256 bytes on top of the stack for an injected call, and give their address."""
+        """Put up to 256 bytes into the child's memory within this context, and give their address.
+
+        They are for the arguments of a call that the tracer makes the child execute. They overwrite
+        the start of its stack, which is restored afterwards.
+        """
         address = self._counter - _BORROWED
         saved = self.read(address, _BORROWED)
         self.write(address, data)
@@ -87,12 +91,14 @@ class Memory:
     def patch_vdso_and_entropy(self, entropy: bytes) -> None:
         """Replace the vDSO's functions and the 16 random bytes that the kernel passes."""
         self.write(self._auxv[_AT_RANDOM], entropy)
-        # The stack ends with the executable's name and one unused word (fs/exec.c).
+        # The stack ends with the executable's name and one unused word (fs/exec.c). That word
+        # becomes the monotonic clock, because the child can write to it, unlike to the vDSO.
         name = self._auxv[_AT_EXECFN]
         self._counter = name + self.read(name, 4096).index(0) + 1
         if self.read(self._counter, 8) != bytes(8) or _AT_SYSINFO_EHDR not in self._auxv:
             raise Unsupported("has an unknown memory layout")
-        # Loaders use program headers, so the vDSO's section headers can be overwritten.
+        # Loaders use program headers, so the vDSO's section headers can be overwritten. They get
+        # the wall clock's offset (8 bytes), a slot for each function, and a `syscall` instruction.
         base = self._auxv[_AT_SYSINFO_EHDR]
         header = self.load(ElfHeader, base)
         self._offset = base + header.shoff
@@ -127,6 +133,7 @@ class Memory:
 
 
 def _vdso_replacements(counter: int, offset: int) -> dict[str, bytes]:
+    """Return each function's code, given the addresses of the clock and of the wall offset."""
     wall_mask = sum(1 << clock for clock in WALL_CLOCKS)
     tick = (
         b"\x48\xb9" + pack("Q", counter),  # mov rcx, counter

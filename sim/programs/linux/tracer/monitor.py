@@ -1,4 +1,7 @@
-"""A thread that inspects traced programs while the tracer is blocked in ``waitpid``."""
+"""Detects a traced thread that hangs: one that spins, or blocks in the real kernel.
+
+The tracer cannot notice that, as it is blocked in ``waitpid``. A background thread checks instead.
+"""
 
 from __future__ import annotations
 
@@ -16,13 +19,15 @@ from splitbrain.sim.programs.linux.tracer.call_names import name_of_call
 from splitbrain.sim.programs.linux.tracer.scheduler import Tracer
 from splitbrain.sim.programs.program import Misbehaviour, Unsupported
 
-INTERVAL_S = 0.02
-_BLOCKED_S = 1.0
-_MAX_COMMAND = 200
+INTERVAL_S = 0.02  # between checks
+_BLOCKED_S = 1.0  # how long a thread may sleep in the kernel
+_MAX_COMMAND = 200  # characters of a command line in an error
 _STOP_COST_S = 20e-6  # the tracer's CPU time for one stop, which also counts as spinning
 
 
 class _Monitor:
+    """The one background thread that runs the checks of all tracers."""
+
     def __init__(self) -> None:
         self.reset()
 
@@ -108,8 +113,9 @@ class HangDetector:
         self._spin_error, self._relieve = spin_error, relieve
         self.lock = threading.RLock()
         self._failure: Exception | None = None
-        self._seen_step = self._seen_stop = -1
-        self._step_start_s = self._blocked_s = 0.0
+        self._seen_step = self._seen_stop = -1  # the tracer's counters at the last check
+        self._step_start_s = 0.0  # the CPU time when the current step was first seen
+        self._blocked_s = 0.0  # how long the running thread has slept in the kernel
 
     def watching(self) -> AbstractContextManager[None]:
         """Watch the tracer within this context."""
@@ -161,7 +167,7 @@ class HangDetector:
         task, stop = Path(f"/proc/{thread}"), self._tracer.stops
         if stop != self._seen_stop or b"\nState:\tS" not in (task / "status").read_bytes():
             self._seen_stop, self._blocked_s = stop, 0.0
-        elif self._relieve(0):
+        elif self._relieve(0):  # it may only have been waiting for room in an output pipe
             self._blocked_s = 0.0
             while stop == self._tracer.stops and self._relieve(2):
                 self._check_cpu_spin()

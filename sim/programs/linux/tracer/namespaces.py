@@ -31,7 +31,7 @@ _NEW_NAMESPACES = 0x10000000 | 0x20000 | 0x20000000 | 0x40000000 | 0x8000000  # 
 _BIND, _RECURSIVE, _PRIVATE = 0x1000, 0x4000, 0x40000
 _AT_FDCWD, _AT_RECURSIVE, _READ_ONLY = -100, 0x8000, 1
 _CLOSE_RANGE_CLOEXEC, _OPEN_TREE_CLONE = 4, 1
-_OWN = {"/dev", "/etc", "/proc", "/sys", PROJECT, *WRITABLE}
+_OWN = {"/dev", "/etc", "/proc", "/sys", PROJECT, *WRITABLE}  # not mounted from the real root
 _MAX_OPEN_FILES = 16384
 _LINKS = {
     **{
@@ -66,7 +66,10 @@ _FIXED_FILES = {
 
 
 def hidden_entries(paths: Iterable[str]) -> list[str]:
-    """Return the real entries of `WRITABLE` directories that lead to ``paths``."""
+    """Return the real entries of `WRITABLE` directories that lead to ``paths``.
+
+    The node's own mounts would hide them. For ``/run/build/server``, the entry is ``/run/build``.
+    """
     entries = set()
     for path in (form for one in paths for form in (os.path.normpath(one), os.path.realpath(one))):
         for folder in WRITABLE:
@@ -96,7 +99,8 @@ def enter_namespaces(directory: str, files: Mapping[str, str], mounted: Iterable
     _write("/proc/self/gid_map", f"{USER_ID} {group} 1")
     os.umask(0o022)
     _call("mount", None, "/", None, _RECURSIVE | _PRIVATE, None)
-    _mount_tmpfs("/tmp", "mode=755")  # any directory will do: the next lines uncover it again
+    # This mount becomes the new root. pivot_root moves it away, which uncovers the real /tmp again.
+    _mount_tmpfs("/tmp", "mode=755")
     os.mkdir(f"/tmp{OUTSIDE}")
     _call("pivot_root", "/tmp", f"/tmp{OUTSIDE}")
     _build_root(directory, _FIXED_FILES | dict(files))
@@ -151,7 +155,7 @@ def reset_process_settings() -> None:
     for kind, wanted in (
         (resource.RLIMIT_CORE, 0),
         (resource.RLIMIT_NOFILE, _MAX_OPEN_FILES),
-        (resource.RLIMIT_STACK, 8 << 20),  # it moves all other mappings
+        (resource.RLIMIT_STACK, 8 << 20),  # the addresses of all other mappings depend on it
     ):
         hard = resource.getrlimit(kind)[1]
         limit = wanted if hard == resource.RLIM_INFINITY else min(wanted, hard)

@@ -47,10 +47,13 @@ _SLACK_NS = 50_000  # a shorter sleep ends within the same step
 _SYSCALL_STOP = signal.SIGTRAP | 0x80
 _DEADLINE = attrgetter("deadline_ns")
 _FIVE_ARGUMENTS = itemgetter(*bindings.ARGUMENTS[:5])
-_SLICE_CALLS = 200  # a thread sleeps after this many calls without a wait,
-_STEP_STOPS = 2000  # or when its node has made this many calls without being idle
+# Calls take no time, so a program that never waits would stop the clock. A thread therefore stalls
+# for up to `_MAX_SLICE_MS` after `_SLICE_CALLS` calls without a wait, and also when its node has
+# made `_STEP_STOPS` calls without being idle.
+_SLICE_CALLS = 200
+_STEP_STOPS = 2000
 _MAX_SLICE_MS = 5
-_MAX_STALL_NS = 5_000_000
+_MAX_STALL_NS = 5_000_000  # of a random preemption
 
 
 class _ThreadEnded(Exception):
@@ -96,7 +99,7 @@ class Tracer:
         self.steps = self.stops = self._stops_at_pause = 0
         self._child: subprocess.Popen[bytes] | None = None
         self._pin = CorePin()
-        self._dormant: list[SystemCalls] = []
+        self._dormant: list[SystemCalls] = []  # the parents of `clone_at_start`, which never run
         self._newborn: set[int] = set()  # their first stop was reported before their parent's clone
         # Each address space has its own copy of the clock. This process's copy is the current one.
         self._timekeeper: SystemCalls | None = None
@@ -120,7 +123,8 @@ class Tracer:
             self._child = subprocess.Popen(argv, start_new_session=True, **options)
         start_watchdog()  # a fork stops it
         pid = self._child.pid
-        if not os.WIFSTOPPED(os.waitpid(pid, bindings.WALL)[1]):  # the filter hid the error
+        # If it has not stopped, its exec has failed, and the filter has kept Popen from noticing.
+        if not os.WIFSTOPPED(os.waitpid(pid, bindings.WALL)[1]):
             self._child.returncode = 255
             raise OSError(errno.ENOEXEC, os.strerror(errno.ENOEXEC))
         ptrace(bindings.SETOPTIONS, pid, bindings.OPTIONS)
@@ -163,7 +167,7 @@ class Tracer:
             self._wait_for_any(parent)
         self._newborn.remove(id)
         status = bindings.read_task_status(id)
-        if int(status["Tgid"]) != id:
+        if int(status["Tgid"]) != id:  # a thread, and not a process
             self._add_thread(old, id)
             return
         new = self._add_process(id)
@@ -171,7 +175,8 @@ class Tracer:
         new.inner_pid = int(status["NSpid"].split()[-1])
         old.children[new.inner_pid], new.started_ns = new, old.memory.now_ns()
         if event == bindings.EVENT_VFORK:
-            new.vfork_parent, parent.deadline_ns, parent.is_interruptible = parent, inf, False
+            new.vfork_parent = parent
+            parent.deadline_ns, parent.is_interruptible = inf, False
 
     def _load_program(self, process: SystemCalls) -> None:
         if hasattr(process, "memory"):
@@ -236,7 +241,8 @@ class Tracer:
     def run_until_idle(self, now_ns: int, wall_offset_ns: int) -> float:
         """Run until all threads wait, and return their earliest deadline, which may be inf."""
         self.wall_offset_ns = wall_offset_ns
-        self.steps, self._stops_at_pause = self.steps + 1, self.stops
+        self.steps += 1
+        self._stops_at_pause = self.stops
         try:
             self._pin.acquire()
             return self._run_ready_threads(now_ns)
@@ -260,7 +266,7 @@ class Tracer:
     def _choose_thread(self) -> Thread | None:
         last, threads = self.running, self.threads
         if self._preemption is None or not last or last.deadline_ns or last not in threads:
-            last = None
+            last = None  # otherwise, the last thread keeps running
         # A call that is left to the kernel must follow its handler at once, or it may block.
         if last and last.result is None:
             return last
@@ -273,7 +279,9 @@ class Tracer:
         ready = [one for one in threads if one.deadline_ns <= now_ns]
         if not ready:
             ready = [one for one in threads if one.poller and one.poller.poll(0)]
-        return self._rng.choice(ready) if len(ready) > 1 else ready[0] if ready else None
+        if len(ready) > 1:
+            return self._rng.choice(ready)
+        return ready[0] if ready else None
 
     def _preempt_if_due(self, thread: Thread, probability: float) -> None:
         """Decide whether a thread loses time after the call that has just been handled."""
@@ -284,13 +292,14 @@ class Tracer:
         slices, rest = divmod(thread.calls_since_wait, _SLICE_CALLS)
         if self.stops - self._stops_at_pause >= _STEP_STOPS:
             # Threads that wake each other all wait often, and would still stop the clock.
-            slices, rest, self._stops_at_pause = _MAX_SLICE_MS, 0, self.stops
+            slices, rest = _MAX_SLICE_MS, 0  # forces the longest stall below
+            self._stops_at_pause = self.stops
         if slices and not rest:  # a long series of calls may be a polling loop
             self._stall(thread, busy_ns := min(slices, _MAX_SLICE_MS) * 1_000_000)
             thread.use_cpu(busy_ns)
         elif len(self.threads) > 1 and self._rng.random() < probability:
             # Merely switching threads would expose few races, because the request that races with
-            # this thread is usually still on its way. Most stalls are short, as in process.
+            # this thread is usually still on its way. The fourth power makes most stalls short.
             self._stall(thread, 1 + int(_MAX_STALL_NS * self._rng.random() ** 4))
 
     def _stall(self, thread: Thread, duration_ns: int) -> None:
@@ -339,7 +348,7 @@ class Tracer:
     def _complete_call(self, thread: Thread, result: int | None) -> bool:
         """Resume the thread with a result. Return whether it has stopped at another call."""
         if thread.poller is not None:
-            if thread.poller.poll(0):
+            if thread.poller.poll(0):  # the call no longer blocks, so the kernel can execute it
                 result, thread.empty_polls = None, 0
                 thread.write_time_left()
             else:
@@ -382,9 +391,10 @@ class Tracer:
         return int(r[RAX])
 
     def _enter_injected_call(self, thread: Thread, r: ctypes.Array[ctypes.c_long]) -> None:
+        """Send a thread that is past its own call to a ``syscall`` instruction, to make another."""
         r[RAX], r[ORIG_RAX], r[RIP] = r[ORIG_RAX], -1, thread.process.memory.syscall_address
         ptrace(bindings.SETREGS, thread.id, r)
-        # On the way through user mode, a signal handler would run with these registers.
+        # Block all signals meanwhile, or a signal handler would run with these registers.
         mask = ctypes.c_long()
         ptrace(bindings.GETSIGMASK, thread.id, ctypes.byref(mask), 8)
         ptrace(bindings.SETSIGMASK, thread.id, ctypes.byref(ctypes.c_long(-1)), 8)
