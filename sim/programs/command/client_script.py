@@ -24,7 +24,7 @@ MARKER = "\x1ereply "
 
 Reply = tuple[str, Any]
 """The kind and value of an outcome, or ``("bug", message)``."""
-_RUNTIME_ERRORS = (OSError, EOFError, RuntimeError)
+_RUNTIME_ERRORS = (OSError, EOFError, RuntimeError)  # the built-in ones that a fault may cause
 
 
 class _Misuse(Exception):
@@ -46,7 +46,11 @@ class _Script:
         return function
 
     def connect_arguments(self, kinds: dict[str, list[str]], choice: int) -> dict[str, Any]:
-        """Give each parameter of ``connect`` one node of the kind that it names, or all of them."""
+        """Return the arguments of ``connect``, each of whose parameters names a kind of node.
+
+        A parameter that is a ``str`` or has no annotation gets the one node that ``choice``
+        selects. Any other gets all nodes of its kind.
+        """
         arguments: dict[str, Any] = {}
         for name, one in signature(self.function("connect")).parameters.items():
             if nodes := kinds.get(name):
@@ -58,7 +62,10 @@ class _Script:
         return arguments
 
     def call(self, function: Callable[[], Any], timeout: float, on_loop: bool = False) -> Any:
-        """Call a function. An awaitable result has done nothing yet, so wait for that too."""
+        """Call a function, and await its result if that is awaitable.
+
+        With ``on_loop``, the call itself is made on the event loop too.
+        """
         if not on_loop:
             if not isawaitable(result := function()):
                 return result
@@ -126,6 +133,7 @@ class _Connection:
                 self._replies.put(call() or ("ok", None))
             except Exception as error:
                 self._replies.put(_reply_to_error(name, error))
+        # It has been abandoned, so close what `connect` returned.
         for part in self.value if isinstance(self.value, tuple) else (self.value,):
             with suppress(Exception):  # it may be broken, or have nothing to close
                 close = getattr(part, "aclose", None) or part.close
@@ -146,9 +154,10 @@ def _plain(value: Any) -> Any:
 
 
 def _reply_to_error(name: str, error: Exception) -> Reply:
-    """Blame the script only for a built-in exception that no fault explains and no library raised.
+    """Turn an operation's exception into a reply.
 
-    Any other leaves open whether the operation took effect.
+    It is a bug of the script only if it is a built-in exception that no fault explains and no
+    library raised. Any other leaves open whether the operation took effect.
     """
     frames = traceback.extract_tb(error.__traceback__)
     own = [one for one in frames if one.filename != __file__ and not _is_library(one.filename)]
@@ -168,6 +177,7 @@ def _is_library(file: str) -> bool:
 
 
 def _answer(script: _Script, connections: dict[str, _Connection], request: dict[str, Any]) -> Reply:
+    """Perform a request. Its connection is kept for the next one only if it succeeds."""
     while request["reconnect"] and connections:
         connections.popitem()[1].abandon()
     arguments = script.connect_arguments(request["kinds"], request["choice"])

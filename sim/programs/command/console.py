@@ -17,8 +17,8 @@ class Console:
     """
 
     def __init__(self, host: Host) -> None:
-        self.filter_line: Callable[[str], str | None] = str
-        self._early: list[str] = []
+        self.filter_line: Callable[[str], str | None] = str  # keeps every line
+        self._early: list[str] = []  # the input before `attach`
         self._write: Callable[[str], None] = self._early.append
 
     def type_line(self, line: str) -> None:

@@ -1,4 +1,8 @@
-"""The scenario keys of a command, and their values for one node."""
+"""The scenario keys of a command, and their values for one node.
+
+The keys are fields of the node's process. That may be a *driver*: a class of the user's that adds
+operations or a probe to the command, and may have attributes of its own with the same names.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +39,7 @@ DATA = "/data"
 """The working directory of a traced command."""
 
 _LOOPBACK = "127.0.0.1"
-_is_remembering = ContextVar("is_remembering", default=False)
+_is_remembering = ContextVar("is_remembering", default=False)  # see `remembering_trust`
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,7 +67,7 @@ class CommandKeys:
 
     me: NodeId
     members: tuple[NodeId, ...]
-    _kinds: Map[str, tuple[NodeId, ...]] = Map()
+    _kinds: Map[str, tuple[NodeId, ...]] = Map()  # the nodes of each kind, for placeholders
     command: str | tuple[str | int | float, ...]
     directory: str = "."
     env: Map[str, str | int | float] = Map()
@@ -73,7 +77,8 @@ class CommandKeys:
     restart: Literal["never", "on-failure", "always"] = "never"
     restart_delay_us: int = 1 * SECOND
     localhost: Literal["node", "cluster"] = "node"
-    # These keys are aliases, because a driver may have a method or a field such as `setup`.
+    # Scenarios name these by their `__aliases__`. The fields have longer names, because a driver
+    # may have a method or a field such as `setup`.
     command_runtime: Literal["auto", "python", "ptrace"] = "auto"
     command_files: Map[str, str | Map[str, str]] = Map()
     command_setup: str | tuple[str | tuple[str | int | float, ...], ...] = ()
@@ -81,7 +86,7 @@ class CommandKeys:
     command_run_at: Map[str, str | tuple[str | int | float, ...]] = Map()
     ready_pattern: str | None = None
     role_patterns: Map[str, str] = Map()
-    _has_logged_role = False
+    _has_logged_role = False  # whether `roles` has given the class a field `role`
     __aliases__: ClassVar[Mapping[str, str]] = {
         "runtime": "command_runtime",
         "files": "command_files",
@@ -112,16 +117,17 @@ def is_in_process_by_default(keys: object) -> bool:
         return False
     words = keys.command.split() if isinstance(keys.command, str) else keys.command
     first = str(words[0]).strip("'\"")
-    return "{" in first or is_python_program(first, keys.directory)
+    return "{" in first or is_python_program(first, keys.directory)  # "{" starts a placeholder
 
 
 def _files_and_setup(keys: CommandKeys, is_traced: bool) -> tuple[dict[str, Any], tuple[Any, ...]]:
-    """Return both keys as written. Only a traced command takes them from its driver."""
+    """Return ``files`` and ``setup`` unexpanded. A traced command defaults to its driver's."""
     files, setup = keys.command_files, keys.command_setup
     if is_traced:
         files = files or driver_default(keys, "files", Mapping) or files
         setup = setup or driver_default(keys, "setup", str | tuple | list) or setup
-    return dict(sorted(files.items())), (setup,) if setup and isinstance(setup, str) else (*setup,)
+    commands = (setup,) if setup and isinstance(setup, str) else (*setup,)
+    return dict(sorted(files.items())), commands
 
 
 def launch_of(
@@ -200,6 +206,7 @@ def _timed_input(keys: CommandKeys) -> dict[str, str]:
 
 
 def _read(parse: Callable[..., T], value: object, *path: str) -> T:
+    """Return ``parse(value)``, and report a ValueError as an error in the key at ``path``."""
     try:
         return parse(value)
     except ValueError as error:
@@ -229,7 +236,7 @@ class _Cluster:
         match name:
             case "index" | "number":
                 kind = next(group for group in self._groups if node in group)
-                return kind.index(node) + (name == "number")
+                return kind.index(node) + (1 if name == "number" else 0)
             case "ip":
                 return str(self._ip_of(node))
             case "host":
@@ -263,6 +270,7 @@ def listed_nodes(keys: CommandKeys) -> set[str]:
 
 
 def _identity(keys: CommandKeys, launch: Launch, program: str) -> tuple[str, str, str]:
+    """Return what the user trusts. If any of it changes, the command must be trusted anew."""
     # The environment and the input can also decide which code runs.
     rest: list[object] = [
         keys.command,

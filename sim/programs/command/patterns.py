@@ -13,7 +13,7 @@ from splitbrain.sim.programs.command.keys import CommandKeys, driver_default
 from splitbrain.sim.validation import FieldError
 
 _ROLE_NAME = re.compile(r"[a-z][a-z0-9_-]*")
-_OTHER_TARGETS = ("all", "random", "trigger")
+_OTHER_TARGETS = ("all", "random", "trigger")  # a fault can target these words, as it can a role
 
 
 def match_role(patterns: Mapping[str, str], line: str) -> str | None:
@@ -28,7 +28,7 @@ def match_role(patterns: Mapping[str, str], line: str) -> str | None:
 
 @lru_cache(maxsize=64)
 def with_role_field(cls: type, roles: tuple[str, ...]) -> type:
-    """Return a subclass with the field ``role``, which other commands must not have."""
+    """Return a subclass with the field ``role``. Only a command that has ``roles`` gets one."""
     namespace = {
         "__module__": cls.__module__,
         "__qualname__": cls.__qualname__,

@@ -13,6 +13,8 @@ from functools import lru_cache
 from splitbrain.sim.validation import did_you_mean
 
 FIELDS = ("name", "index", "number", "ip", "host", "port", "address")
+# The start of a placeholder, but not of a shell's ${name}. The groups are its name, its offset, and
+# the character that follows: the closing brace, ":" before an item, or "|" before a separator.
 _START = re.compile(r"(?<!\$)\{([A-Za-z_][\w.]*(?:-[A-Za-z_][\w.]*)*)([+-]\d+)?([}:|])")
 
 
@@ -38,7 +40,7 @@ def parse_template(text: str) -> Template:
 def _parse(text: str, at: int, stops: str) -> tuple[Template, int]:
     """Parse up to the first of ``stops`` that is outside all braces, and return its position."""
     parts: list[str | Placeholder] = []
-    depth = 0
+    depth = 0  # of literal braces
     while at < len(text) and (depth or text[at] not in stops):
         if text.startswith(("\\{", "\\}"), at):
             parts.append(text[at + 1])
@@ -47,7 +49,10 @@ def _parse(text: str, at: int, stops: str) -> tuple[Template, int]:
             placeholder, at = _parse_placeholder(text, start)
             parts.append(placeholder)
         else:
-            depth = max(0, depth + (text[at] == "{") - (text[at] == "}"))
+            if text[at] == "{":
+                depth += 1
+            elif text[at] == "}" and depth:
+                depth -= 1
             parts.append(text[at])
             at += 1
     return tuple(parts), at

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import shlex
 
+# An escaped character or a quoted string, in which shell syntax has no meaning.
 _QUOTED = re.compile(r"""\\.|'[^']*'|"(?:\\.|[^"\\])*\"""", re.DOTALL)
 _ONE_COMMAND = "a node runs one command; give another program its own node kind"
 _ADVICE = (
