@@ -351,7 +351,11 @@ class Host:
         """
         user = running.host
         if user is not self and user is not None and user.ctx is not None:
-            packages = dict.fromkeys(line.package for line in library_lines(_program_stack()))
+            packages: list[str] = []
+            for line in library_lines(_program_stack()):
+                # Leave out a package that only calls back, as click does for Celery's command.
+                first = line.package in packages[:1]
+                packages = [line.package] if first else [*dict.fromkeys([*packages, line.package])]
             user.raise_not_simulated(
                 f"using {what} of another node, boot or seed",
                 "a package that all of them share has kept it, so set the parameter "

@@ -24,6 +24,7 @@ from splitbrain.sim.programs.python.patches.guards import make_passthrough_patch
 _FIRST_PID = 1 << 23  # above any real one
 _IGNORED = (  # the functions that do nothing in a host
     (os, "putenv unsetenv"),  # each host has its own os.environ; the real one must not change
+    (os, "register_at_fork"),  # the hook would outlast the run, and be called when the tracer forks
     (gc, "enable freeze unfreeze set_debug set_threshold"),  # the run decides when to collect
     (faulthandler, "enable disable register unregister"),  # our watchdog uses this module
     (faulthandler, "dump_traceback_later cancel_dump_traceback_later"),

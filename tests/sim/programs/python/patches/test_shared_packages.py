@@ -1,6 +1,8 @@
 """What a shared package or a C extension would do outside the simulation is refused."""
 
+import os
 import select
+import subprocess
 import sys
 
 import pytest
@@ -79,6 +81,14 @@ def test_refusal_by_an_object_of_an_earlier_seed_ends_the_current_run(install):
     for _ in range(2):
         with pytest.raises(CannotRun, match="recvmsg"):
             app.run(parameters=IN_PROCESS)
+
+
+@pytest.mark.skipif(not hasattr(os, "fork"), reason="needs fork")
+def test_fork_hook_does_not_outlast_the_run(install):
+    script = "import os, library; os.register_at_fork(before=library.calls.clear)"
+    install("calls = ['kept']", script).run()
+    subprocess.run(["true"], preexec_fn=os.getpid, check=True)  # this calls the hooks
+    assert sys.modules["library"].calls == ["kept"]
 
 
 def test_native_database_is_refused_before_it_opens_a_file(install):
