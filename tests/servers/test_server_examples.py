@@ -13,6 +13,7 @@ STALE_READS = EXAMPLES / "etcd/stale-reads.yaml"
 ISSUE_14370 = EXAMPLES / "etcd/issue-14370.yaml"
 SENTINEL = EXAMPLES / "sentinel/lost-writes.yaml"
 LEASE = EXAMPLES / "redis_lock/lease.yaml"
+DJANGO = EXAMPLES / "django_counter/lost-update.yaml"
 SERF = EXAMPLES / "serf/detection.yaml"
 FIXED_ETCD = {"parameters__server__command": "etcd"}
 FENCING = {"parameters__worker__env__FENCING": 1}
@@ -106,3 +107,11 @@ def test_three_members_stay_linearizable_under_automatic_faults(seeds):
 @pytest.mark.long
 def test_automatic_faults_expose_serializable_reads():
     first_violation(LINEARIZABLE, 20, trace=False, parameters__client__env__SERIALIZABLE=1)
+
+
+@pytest.mark.long
+def test_django_loses_an_update_unless_the_view_is_a_transaction():
+    pytest.importorskip("django", reason="needs examples/programs/requirements.txt")
+    run = first_violation(DJANGO, 10)
+    assert sb.run(DJANGO, run.seed).digest == run.digest
+    assert sb.campaign(DJANGO, 10, parameters__server__env={"ATOMIC": 1}).passed
