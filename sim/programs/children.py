@@ -36,7 +36,7 @@ if sys.platform == "win32":
 
         def add_process(self, process: subprocess.Popen[bytes]) -> None:
             """Add a process that was started with `options`."""
-            handle = ctypes.c_void_p(int(cast(Any, process)._run_handler))
+            handle = ctypes.c_void_p(int(cast(Any, process)._handle))
             if not self._api.AssignProcessToJobObject(self._job, handle) and process.poll() is None:
                 raise ctypes.WinError(ctypes.get_last_error())
 
