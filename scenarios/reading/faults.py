@@ -20,6 +20,7 @@ from splitbrain.sim.faults.faults import Fault, Fire, OneMessage, Restart, Trigg
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec, parse_nemesis
 from splitbrain.sim.faults.plan import Plan, parse_plan
 from splitbrain.sim.faults.targets import PlanScope
+from splitbrain.sim.programs.command.keys import CommandKeys
 from splitbrain.sim.topology.topology import Topology
 from splitbrain.sim.validation import FieldError, thaw_data, unknown_name_error
 
@@ -109,6 +110,9 @@ class FaultContext:
         """Raise FieldError if a fault names an unknown parameter, message, timer or event."""
         if fault.after is not None:
             self._check_trigger(fault.after, ("after",))
+        if isinstance(fault, Restart) and fault.graceful and self._lacks_commands():
+            hint = "only a traced command can get SIGTERM, and no node runs a command"
+            raise FieldError(True, "false", path=("graceful",), hint=hint)
         if isinstance(fault, Restart) and self.make is not None:
             named = [target.name for target in fault.targets if target.kind == "node"]
             try:
@@ -123,6 +127,10 @@ class FaultContext:
             if fault.type not in known:
                 whose = f"{what} of {' or '.join(cls.__name__ for cls in self.kinds.classes)}"
                 raise unknown_name_error(fault.type, known, whose, ("type",))
+
+    def _lacks_commands(self) -> bool:
+        classes = (CommandKeys,) if self.kinds is None else self.kinds.classes
+        return not any(issubclass(cls, CommandKeys) for cls in classes)
 
     def _known(self, kinds: Kinds, messages: bool) -> tuple[list[str], str]:
         """Return the class names of the protocol's messages, or timers if ``messages`` is false.

@@ -43,7 +43,13 @@ from splitbrain.sim.units import format_duration as t
 
 def describe(fault: Fault) -> str:
     """Describe a fault in one line, such as "n1 crashes at 5s and recovers at 8s"."""
-    return reword_drift(describe_for_trace(fault))
+    return reword_for_reader(describe_for_trace(fault))
+
+
+def reword_for_reader(text: str) -> str:
+    """Rewrite a text of `describe_for_trace`. There a node "stops" when a restart crashes it."""
+    pattern = r" stop(s?)(?= at \S+ and restart)"
+    return reword_drift(re.sub(pattern, lambda found: " crashes" if found[1] else " crash", text))
 
 
 def format_drift(ppm: int) -> str:
@@ -183,6 +189,11 @@ def _describe_restart(fault: Restart) -> str:
         f"{name}: {_format_parameter(value)}" for name, value in fault.parameters.items()
     )
     parameters = f"with {changed}" if changed else "with the parameters of the scenario"
+    if fault.graceful:
+        stop = f"{_format_targets_with_verb(fault.targets, 'get')} SIGTERM at {t(fault.at_us)}"
+        again = _format_fault_end(fault, fault.targets, "restart")
+        again = again or f" and then restart{'' if _are_targets_plural(fault.targets) else 's'}"
+        return f"{stop}{again} {parameters}"
     if fault.until_us is None:
         restart = _format_targets_with_verb(fault.targets, "restart")
         return f"{restart} at {t(fault.at_us)} {parameters}"

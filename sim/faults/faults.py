@@ -121,10 +121,14 @@ class Restart(Fault):
     It stays down until the fault ends, or restarts immediately if the fault has no end.
     ``parameters`` use the scenario file's syntax and override the scenario's values from then on.
     Restarting the nodes one by one models a rolling upgrade.
+
+    The node crashes, unless the restart is ``graceful``. Then its command gets SIGTERM, and has
+    until the fault's end to exit. Without an end, it restarts when it has exited.
     """
 
     targets: Targets
     parameters: Map[str, Any]
+    graceful: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

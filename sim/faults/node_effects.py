@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from typing import Any
 
 from splitbrain.protocols.values import NodeId
@@ -11,6 +12,7 @@ from splitbrain.sim.cluster.disk import Disk
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.target_resolver import TargetResolver
 from splitbrain.sim.faults.usage import StartHandler, Undo, Usage
+from splitbrain.sim.programs.lifecycle import CannotRun
 
 RestartFactory = Callable[[NodeId, Mapping[str, Any]], Any]
 """Builds the process for a node that restarts with different parameters."""
@@ -138,6 +140,8 @@ class NodeEffects:
     def _restart_target_nodes(self, usage: Usage, cause: int) -> Undo | None:
         fault = usage.fault_with_actual_times
         hit = self._targets.resolve(fault.targets)
+        if fault.graceful:
+            return self._restart_gracefully(hit, usage, cause)
         _record_affected_nodes(usage, hit)
         assert self._restarted is not None
         for node in hit:
@@ -152,6 +156,39 @@ class NodeEffects:
             return boot_nodes
         boot_nodes(cause)
         return None
+
+    def _restart_gracefully(self, hit: list[NodeId], usage: Usage, cause: int) -> Undo | None:
+        fault = usage.fault_with_actual_times
+        has_end, kills = fault.until_us is not None, []
+        # Without an end, a command that ignores SIGTERM never restarts, and so does not count.
+        _record_affected_nodes(usage, hit, len(hit) if has_end else 0)
+
+        def boot(node: NodeId, cause: int) -> None:
+            assert self._restarted is not None
+            self._remove_active_fault(self._down.get(node, []), node, usage)
+            if node in self.cluster.nodes:
+                usage.touched += not has_end
+                self._crash_and_keep_down(node, usage, cause)
+                self.cluster.nodes[node].replace_process(self._restarted(node, fault.parameters))
+                self._end_crash(node, usage, cause)
+
+        for node in hit:
+            self._down.setdefault(node, []).append(usage)
+            on_end: Callable[[], None] = (lambda: None) if has_end else partial(boot, node, cause)
+            if not self.cluster.nodes[node].up:
+                on_end()
+            elif terminate := getattr(self.cluster.nodes[node].guest, "terminate", None):
+                kills.append(terminate(on_end))
+            else:
+                raise CannotRun(f"a graceful restart needs a traced command, and {node} runs none")
+
+        def boot_nodes(end: int) -> None:
+            for prepare_kill in kills:
+                prepare_kill()
+            for node in hit:
+                boot(node, end)
+
+        return boot_nodes if has_end else None
 
     def _pause_target_nodes(self, usage: Usage, cause: int) -> Undo:
         hit = [

@@ -321,7 +321,7 @@ FAULT_SYNTAX: Mapping[str, FaultSyntax] = {
     "crash": _make_fault_syntax("crash", _ESCAPE),
     "recover": _make_fault_syntax("recover", lasting=False),
     "crash_loop": _make_fault_syntax("crash_loop", *_UP_DOWN),
-    "restart": _make_fault_syntax("restart", _PARAMETERS),
+    "restart": _make_fault_syntax("restart", _PARAMETERS, _flag_option("graceful")),
     "pause": _make_fault_syntax("pause"),
     "resume": _make_fault_syntax("resume", lasting=False),
     "fire": _make_fault_syntax("fire", *_FIRE_OPTIONS, lasting=False),

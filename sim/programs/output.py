@@ -84,9 +84,11 @@ class UntracedDetails:
         reads: For each node that has lost writes, when it last read each file. For a traced
             command, this is the time at which that incarnation began.
         delayed_starts: The times and nodes of the crashes that only implement ``start_delay``.
+        clean_stops: The times and nodes of the crashes that are a command's exit on request.
     """
 
     def __init__(self, _cluster: object = None) -> None:
         self.payloads: dict[tuple[int, str, str, int | None, str], str] = {}
         self.reads: dict[str, dict[str, int]] = {}
         self.delayed_starts: set[tuple[int, str]] = set()
+        self.clean_stops: set[tuple[int, str]] = set()

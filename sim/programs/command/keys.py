@@ -51,6 +51,7 @@ class Launch:
         files: The text of each file that the node starts with, by its absolute path.
         setup: The commands that run once, before the first start.
         is_traced: Whether it runs under ptrace rather than in splitbrain's interpreter.
+        ready_port: The TCP port on which it listens when it is ready, if ``ready`` gives one.
     """
 
     words: tuple[str, ...]
@@ -60,6 +61,7 @@ class Launch:
     files: Mapping[str, str] = field(default_factory=dict)
     setup: tuple[tuple[str, ...], ...] = ()
     is_traced: bool = False
+    ready_port: int | None = None
 
 
 class CommandKeys:
@@ -84,7 +86,7 @@ class CommandKeys:
     command_setup: str | tuple[str | tuple[str | int | float, ...], ...] = ()
     command_bootstrap: str | tuple[str | int | float, ...] = ()
     command_run_at: Map[str, str | tuple[str | int | float, ...]] = Map()
-    ready_pattern: str | None = None
+    ready_pattern: str | Map[str, int | str] | None = None
     role_patterns: Map[str, str] = Map()
     _has_logged_role = False  # whether `roles` has given the class a field `role`
     __aliases__: ClassVar[Mapping[str, str]] = {
@@ -177,7 +179,17 @@ def launch_of(
         for path, template in templates.items()
     }
     setup = tuple(_read(setup_words_of, command, "setup") for command in commands)
-    return Launch(words, directory, env, tuple(stdin), files, setup, is_traced)
+    ready_port = _read(lambda ready: _ready_port(ready, expand), keys.ready_pattern, "ready")
+    return Launch(words, directory, env, tuple(stdin), files, setup, is_traced, ready_port)
+
+
+def _ready_port(ready: object, expand: Callable[[object], str]) -> int | None:
+    if not isinstance(ready, Mapping):
+        return None
+    text = expand(ready["port"]) if list(ready) == ["port"] else ""
+    if not text.isdecimal() or not 0 < int(text) < 1 << 16:
+        raise ValueError("give a regular expression, or a TCP port as in {port: 5432}")
+    return int(text)
 
 
 def _file_path(path: str) -> str:

@@ -42,7 +42,7 @@ def with_role_field(cls: type, roles: tuple[str, ...]) -> type:
 
 def check_patterns(keys: CommandKeys) -> None:
     """Raise FieldError if ``ready`` or ``roles`` is invalid."""
-    if keys.ready_pattern is not None:
+    if isinstance(keys.ready_pattern, str):
         _check_pattern(keys.ready_pattern, "ready")
     for key, kind, field in (("ready", str, "ready_pattern"), ("roles", Mapping, "role_patterns")):
         if driver_default(keys, key, kind) and not getattr(keys, field):

@@ -6,6 +6,7 @@ The command's keys, such as ``ready`` and ``restart``, are fields of the node's 
 from __future__ import annotations
 
 import re
+import signal
 from collections import deque
 from collections.abc import Callable
 from types import TracebackType
@@ -16,6 +17,7 @@ from splitbrain._runtime.text import truncate
 from splitbrain.protocols.api import SECOND
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.cluster.roles import LoggedRoles
+from splitbrain.sim.programs.command.keys import Launch
 from splitbrain.sim.programs.command.patterns import match_role
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.machine import Machine
@@ -62,15 +64,17 @@ class Supervisor:
         self._startup = node.cluster.startup
         self._roles = node.cluster.get_or_create_shared_state(LoggedRoles)
         self._booted_us: int | None = None  # None while no incarnation runs
-        self._has_started = False
+        self._ready_port: int | None = None
+        self._has_started = self._is_stopping = False
         self._failed_start = self._last_exit = ""  # descriptions, for error messages
         node.cluster.cleanup.callback(self._report_failed_start)
 
     @staticmethod
-    def of_host(host: Host) -> Supervisor:
+    def of_host(host: Host, launch: Launch) -> Supervisor:
         """Return the supervisor of a new host's node, and let it see what the host sends."""
         supervisor: Supervisor = host.machine.get_or_create_component(_new_supervisor)
-        send = host.send
+        send, supervisor._ready_port = host.send, launch.ready_port
+        host.net.bound.on_listen = supervisor._record_listener
 
         def send_and_note(dst: str, message: object) -> None:
             if type(message) in (Tcp, Udp):  # data, unlike an attempt to connect
@@ -105,6 +109,7 @@ class Supervisor:
     def record_boot(self) -> None:
         """Begin an incarnation."""
         self._booted_us, self.has_sent, self.is_idle = self._node.cluster.now, False, False
+        self._is_stopping = False
         self._output.clear()
         self._panic.clear()
         node, roles = self._node, self._roles
@@ -135,13 +140,22 @@ class Supervisor:
         if keys._has_logged_role and (role := match_role(keys.role_patterns, line)):
             keys.role = role
             self._roles.record_match(node.id, role)
-        if node.id in self._startup.unready and re.search(keys.ready_pattern, line):
-            self._has_started, self._last_exit, note = True, "", "the command is ready"
-            if self._startup.record_ready(node.id):
-                offset = format_duration(self._startup.offset_us)
-                note += f"; start-up is complete, and the scenario's times count from {offset}"
-            if isinstance(node.guest, Machine) and node.guest.host is not None:
-                node.guest.host.write_trace_line("simulator", note)
+        is_awaited = node.id in self._startup.unready and self._ready_port is None
+        if is_awaited and re.search(keys.ready_pattern, line):
+            self._record_ready()
+
+    def _record_listener(self, port: int) -> None:
+        if port == self._ready_port and self._node.id in self._startup.unready:
+            self._record_ready()
+
+    def _record_ready(self) -> None:
+        node = self._node
+        self._has_started, self._last_exit, note = True, "", "the command is ready"
+        if self._startup.record_ready(node.id):
+            offset = format_duration(self._startup.offset_us)
+            note += f"; start-up is complete, and the scenario's times count from {offset}"
+        if isinstance(node.guest, Machine) and node.guest.host is not None:
+            node.guest.host.write_trace_line("simulator", note)
 
     def _remember(self, line: str) -> None:
         self._output.append(line)
@@ -166,13 +180,21 @@ class Supervisor:
             self._has_started |= self._node.cluster.now - self._booted_us >= _MIN_UPTIME_US
         self._booted_us = None
 
+    def record_stop_request(self, host: Host) -> None:
+        """Note that a fault has asked the incarnation to exit, and keeps it down afterwards."""
+        self._is_stopping = True
+        host.write_trace_line("simulator", "the command gets SIGTERM")
+
     def exit(self, host: Host, status: int, exit_call: TracebackType | None = None) -> NoReturn:
         """End the current step and the incarnation, whose command has exited."""
         host.write_trace_line("simulator", f"the command exited with status {status}")
-        if self.is_unexpected_exit(status):
+        is_clean_stop = self._is_stopping and status in (0, 128 + signal.SIGTERM)
+        if is_clean_stop:
+            host.machine.details.clean_stops.add((self._node.cluster.now, self._node.id))
+        elif self.is_unexpected_exit(status):
             host.fail_run(self.exit_error(status, exit_call))
             raise Halt
-        host.crash_mid_step(self.record_exit(status), exited=True)
+        host.crash_mid_step(None if self._is_stopping else self.record_exit(status), exited=True)
 
     def record_exit(self, status: int) -> int | None:
         """End the incarnation. Return the delay before its restart in µs, or None."""
@@ -223,6 +245,8 @@ class Supervisor:
     def _describe_unready(self) -> str:
         if self._last_exit:
             return self._last_exit
+        if self._ready_port is not None:
+            return f"it did not listen on TCP port {self._ready_port}{self.describe_last_actions()}"
         unmatched = f"no line matched `ready: {self._node.process.ready_pattern}`"
         if not self._output:
             unmatched += "; it printed nothing (is its output buffered, or sent to a file?)"

@@ -10,10 +10,10 @@ from splitbrain.protocols.api import Context, timer
 from splitbrain.protocols.step import Fire
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.programs.host.kernel import Kernel
-from splitbrain.sim.programs.host.machine_host import MachineHost, run_cleanup_in_dead_host
+from splitbrain.sim.programs.host.machine_host import MachineHost, Wake, run_cleanup_in_dead_host
 from splitbrain.sim.programs.host.net.packets import Tcp, Udp, printable_part
 from splitbrain.sim.programs.host.world import World
-from splitbrain.sim.programs.lifecycle import AppUsage
+from splitbrain.sim.programs.lifecycle import AppUsage, CannotRun
 from splitbrain.sim.programs.output import Output, UntracedDetails
 
 T = TypeVar("T")
@@ -47,6 +47,7 @@ class Machine:
         self.kernel = node.kernel = Kernel(self)
         self.on_crash: list[Callable[[bool], None]] = []  # called with `power_loss`
         self.on_twin: list[Callable[[Machine], None]] = []  # called with the twin's machine
+        self.on_terminate: Callable[[], None] | None = None  # set by an incarnation that is traced
         self._parts: dict[object, object] = {}
         self._notes: list[str] = []  # see `add_crash_note`
         self._exited: MachineHost | None = None  # the incarnation that has ended by itself
@@ -56,6 +57,11 @@ class Machine:
         if node.alias and isinstance(original := node.cluster.nodes[node.alias].guest, Machine):
             for callback in original.on_twin:
                 callback(self)
+
+    @property
+    def discards_unsynced(self) -> bool:
+        """Whether a power loss keeps nothing that is unsynced, rather than a random part."""
+        return bool(self.node.process.crash == "power-discard")
 
     def get_or_create_component(self, create: Callable[[Machine], T]) -> T:
         """Return ``create(self)``, which is called only once for each machine."""
@@ -97,11 +103,47 @@ class Machine:
         assert self.host is not None
         self.kernel.continue_process(ctx, self.host)
 
+    def terminate(self, on_end: Callable[[], None]) -> Callable[[], None]:
+        """Send SIGTERM to the running command.
+
+        Args:
+            on_end: Called after the incarnation has ended, for whatever reason.
+
+        Returns:
+            A function to call before a crash that is to kill the command if it still runs.
+
+        Raises:
+            CannotRun: If the program is not traced.
+        """
+        node, host, engine = self.node, self.host, self.node.cluster.engine
+        if host is None or (send_signal := self.on_terminate) is None:
+            what = "a graceful restart needs a traced command; set `runtime: ptrace`"
+            raise node.build_run_error(CannotRun, what, None, "")
+
+        def deliver(_: None) -> None:  # later, because a triggered fault begins within a step
+            if self.host is host:
+                host.loop.call_soon(send_signal)
+                node.deliver_or_queue(Fire(Wake()), -1)
+
+        def report_end(_: bool) -> None:
+            if self.host is host:
+                engine.call_later(0, lambda _: on_end(), None)
+
+        def prepare_kill() -> None:
+            if self.host is host and host.alive:
+                self._exited = host  # the machine keeps its power
+                text = "had not exited after SIGTERM by the end of its restart, so it was killed"
+                node.cluster.warnings.append(f"{node.id} {text}")
+
+        engine.call_later(0, deliver, None)
+        self.on_crash.append(report_end)
+        return prepare_kill
+
     def crash(self) -> None:
         """End the incarnation, in a step of its own so that the trace shows the consequences."""
         exited = self.host is not None and self.host is self._exited
         mode = "kill" if exited else self.node.process.crash
-        power_loss = self.rng.random() < 0.5 if mode == "any" else mode == "power"
+        power_loss = self.rng.random() < 0.5 if mode == "any" else mode != "kill"
         self.kernel.on_crash(power_loss)
         if self.host is not None:
             self.node._run_handler(Fire(Shutdown(power_loss)), -1, 0, None)
@@ -163,6 +205,7 @@ class Machine:
     def close(self) -> None:
         """Free the current incarnation."""
         host, self.host, self._exited = self.host, None, None
+        self.on_terminate = None
         if host is not None:
             host.alive = False
             host.snapshot_fields_at_crash()

@@ -156,7 +156,8 @@ class NodeStorage(Storage):
         self._mark_changes_complete()
         disk = self._node.disk
         tears = disk is not None and disk.torn > 0
-        for loss in self.disk.crash(self._machine.rng, power_loss=power_loss, tears=tears):
+        rng, discards = self._machine.rng, self._machine.discards_unsynced
+        for loss in self.disk.crash(rng, power_loss=power_loss, tears=tears, discards=discards):
             self._machine.add_crash_note(escape_surrogates(loss))
             if disk is not None and power_loss:
                 disk.increment_fault_hit_counts("torn")

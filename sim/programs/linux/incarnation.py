@@ -27,11 +27,12 @@ class Incarnation:
 
     def __init__(self, host: Host, launch: Launch, executable: Executable) -> None:
         self._host, self._launch, self._executable = host, launch, executable
-        self._supervisor = Supervisor.of_host(host)
+        self._supervisor = Supervisor.of_host(host, launch)
         self._console = host.get_or_create_component(Console)
         self._timer: TimerHandle | None = None
         self._wake_ns: int | None = None  # the program's deadline for which `_timer` is set
-        self._has_pending_step = False
+        self._has_pending_step = self._has_started = False
+        host.machine.on_terminate = partial(self._call_outside_host, self._terminate)
 
     async def run(self) -> None:
         """Run the command. The host's crash closes this coroutine, and so kills the processes."""
@@ -61,6 +62,14 @@ class Incarnation:
             if text:
                 host.loop.call_later(delay_us / 1e6, self._write_stdin, text)
         self._console.attach(self._write_stdin_soon)
+        self._has_started = True
+        self._step()
+
+    def _terminate(self) -> None:
+        self._supervisor.record_stop_request(self._host)
+        if not self._has_started:
+            self._host.crash_mid_step(exited=True)
+        self._container.terminate()
         self._step()
 
     def _write_stdin(self, text: str) -> None:

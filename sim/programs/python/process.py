@@ -61,7 +61,7 @@ class AsyncioProcess(_HostSlot):
 
     me: NodeId
     members: tuple[NodeId, ...]
-    crash: Literal["any", "kill", "power"] = "any"
+    crash: Literal["any", "kill", "power", "power-discard"] = "any"
     boot_us: int = 20 * MS
     lateness_us: int = 1 * MS
     log: Literal["debug", "info", "warning", "error", "none"] = "info"

@@ -103,7 +103,8 @@ class Storage:
         if (disk := self._machine.node.disk) is not None and not _may_undo_steps(disk):
             disk.sync(len(disk.unsynced))
         self._mark_changes_complete()
-        for loss in self.volume.crash(self._machine.rng, power_loss=power_loss):
+        rng, discards = self._machine.rng, self._machine.discards_unsynced
+        for loss in self.volume.crash(rng, power_loss=power_loss, discards=discards):
             self._machine.add_crash_note(escape_surrogates(loss))
 
 

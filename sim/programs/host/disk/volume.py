@@ -149,10 +149,13 @@ class Volume:
             for change in reversed(synced):
                 change.persist()
 
-    def crash(self, rng: Random, *, power_loss: bool, tears: bool = False) -> list[str]:
+    def crash(
+        self, rng: Random, *, power_loss: bool, tears: bool = False, discards: bool = False
+    ) -> list[str]:
         """Draw the state after a crash, and describe the losses.
 
-        With ``tears``, a power loss tears one unsynced write of each file.
+        With ``tears``, a power loss tears one unsynced write of each file. With ``discards``, it
+        keeps nothing else that is unsynced.
         """
         losses = []
         if self._journal:
@@ -162,24 +165,24 @@ class Volume:
             if undone:
                 losses.append(f"the crash preceded the last {undone} file operation(s)")
         if power_loss:
-            losses += self._lose_unsynced_entries(rng)
+            losses += self._lose_unsynced_entries(rng, discards)
         self._rebuild_directories()
         for inode in self._walk_inodes():
             if isinstance(inode, File):
                 if (
                     power_loss
                     and inode.unsynced_writes
-                    and (loss := _lose_unsynced_writes(inode, rng, tears))
+                    and (loss := _lose_unsynced_writes(inode, rng, tears, discards))
                 ):
                     losses.append(f"power loss: {inode.label}: {loss}")
                 inode.invalidate_cached_data()
         return losses
 
-    def _lose_unsynced_entries(self, rng: Random) -> Iterator[str]:
+    def _lose_unsynced_entries(self, rng: Random, discards: bool) -> Iterator[str]:
         """Keep a prefix of each directory's unsynced changes."""
         cut: set[Directory] = set()  # those that have lost a change, and so lose all later ones
         # The chance that a change survives: lose all, lose early, lose about one, or lose none.
-        survival = rng.choice((0, 0.5, 1 - 1 / (len(self._unsynced) + 1), 1))
+        survival = 0 if discards else rng.choice((0, 0.5, 1 - 1 / (len(self._unsynced) + 1), 1))
         while self._unsynced:
             change = self._unsynced.popleft()
             if cut.isdisjoint(change.changed_directories()) and rng.random() < survival:
@@ -245,11 +248,11 @@ def _clip(write: Write, start: int, end: int) -> Iterator[Write]:
         yield write._replace(offset=start, data=data[start - write.offset : end - write.offset])
 
 
-def _lose_unsynced_writes(file: File, rng: Random, tears: bool) -> str | None:
+def _lose_unsynced_writes(file: File, rng: Random, tears: bool, discards: bool) -> str | None:
     """Draw which unsynced writes survive a power loss, and describe the loss, if there is one."""
     count = len(file.unsynced_writes)
     outcomes = ("lost", "lost", "prefix", "torn", "reordered", "kept")
-    outcome = "torn" if tears else rng.choice(outcomes)
+    outcome = "torn" if tears else "lost" if discards else rng.choice(outcomes)
     loss = None
     if outcome == "kept":
         _persist_unsynced_writes(file)

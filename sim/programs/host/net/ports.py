@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import errno
 import socket
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, Protocol
 
 from splitbrain.sim.programs.host.net.addresses import ANY, BROADCASTS, Address
@@ -82,6 +82,7 @@ class Ports:
         # instead would keep them open after the program has dropped them.
         self._descriptors: dict[tuple[int, int], list[list[int]]] = {}
         self._cursor = self._host.rng.randrange(len(_EPHEMERAL))  # where free ports are sought
+        self.on_listen: Callable[[int], None] = lambda port: None
 
     def __len__(self) -> int:
         return len(self._descriptors)
@@ -113,6 +114,7 @@ class Ports:
             self._host.loop.call_soon(self._report_unless_ipv4_listens, sock.port)
         sock.listening = True
         self._world.port_history.record_binding(sock)
+        self.on_listen(sock.port)
 
     def _report_unless_ipv4_listens(self, port: int) -> None:
         listeners = [one for one in self.sockets_at(socket.SOCK_STREAM, port) if one.listening]

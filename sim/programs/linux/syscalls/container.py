@@ -94,6 +94,7 @@ class Container:
         self._timers = Timers(self.signals, self.descriptors)
         self._hangs = HangDetector(tracer, SPIN_S, _spin_error)
         self._main: SystemCalls | None = None
+        self._stopping: list[SystemCalls] = []  # the processes that `terminate` has signalled
 
     # -- lifecycle ------------------------------------------------------------------------
 
@@ -223,6 +224,16 @@ class Container:
         """Kill all processes. The kernel then frees their files and shared memory."""
         self._cleanup.close()
 
+    def terminate(self) -> None:
+        """Send SIGTERM to the first process or, if that has left daemons behind, to those."""
+        assert self._main is not None
+        alive = self.tracer.processes.values()
+        children = {child for one in alive for child in one.children.values()}
+        daemons = [one for one in alive if one not in children]
+        self._stopping = [self._main] if self._main.threads else daemons
+        for process in self._stopping:
+            self.signals.send_from_outside(process, signal.SIGTERM)
+
     def _on_exec(self, process: SystemCalls) -> None:
         path = Path(f"/proc/{process.pid}/exe")
         if (name := path.readlink().name) == "java":
@@ -238,9 +249,10 @@ class Container:
         processes.wake_waiting_parents(self.tracer)
         for other in self.tracer.processes.values():  # the kernel has released its robust mutexes
             other.wake_waiters_of_changed_futexes()
+        has_stopped = self._stopping and not any(one.threads for one in self._stopping)
         # A daemon's first process exits with status 0, and leaves the work to its children.
         if self.exit_status is None and (
-            not self.tracer.processes or (code and process is self._main)
+            not self.tracer.processes or has_stopped or (code and process is self._main)
         ):
             self.exit_status = code if code >= 0 else 128 - code
             self.streams.flush_output()

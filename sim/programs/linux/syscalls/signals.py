@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+import os
 import select
 import signal
 from collections.abc import Callable
@@ -45,6 +46,11 @@ class Signals:
     def send(self, process: SystemCalls, number: int, thread: Thread) -> None:
         """Send a signal that the thread's own call has caused, such as SIGPIPE."""
         bindings.libc().syscall(NUMBERS["tgkill"], process.pid, thread.id, number)
+        self._signalled[process] = None
+
+    def send_from_outside(self, process: SystemCalls, number: int) -> None:
+        """Send a signal as a supervisor does. The sender's pid reads as 0."""
+        os.kill(process.pid, number)
         self._signalled[process] = None
 
     def send_timer_signal(

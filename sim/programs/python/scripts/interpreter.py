@@ -84,7 +84,7 @@ class Interpreter:
         self.threads = host.threads
         shared_state = host.cluster.get_or_create_shared_state
         self._counterparts = shared_state(Counterparts)
-        self._supervisor = Supervisor.of_host(host)
+        self._supervisor = Supervisor.of_host(host, launch)
         self._classes: Family = WeakValueDictionary()
         self._instances = Instances()
         # The methods that `adopt_class` has put on each class, as (name, original, our method).

@@ -9,7 +9,7 @@ from typing import Any
 from splitbrain._runtime.text import join_nodes
 from splitbrain.report.number_format import in_seconds
 from splitbrain.report.trace_index import LazyEvents
-from splitbrain.sim.faults.describe import reword_drift
+from splitbrain.sim.faults.describe import reword_for_reader
 from splitbrain.sim.faults.faults import CLOCK_FAULTS, NAMES, Fault
 from splitbrain.sim.faults.plan import describe
 from splitbrain.sim.trace.validate import NODE, Event
@@ -137,7 +137,7 @@ def format_fault(fault: Fault, note: str = "") -> str:
 
 
 def _tidy(text: str) -> str:
-    return re.sub(r"between (.+) and \1:", r"between \1:", in_seconds(reword_drift(text)))
+    return re.sub(r"between (.+) and \1:", r"between \1:", in_seconds(reword_for_reader(text)))
 
 
 def blocked_links(fault: Event) -> str:

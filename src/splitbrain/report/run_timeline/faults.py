@@ -84,10 +84,14 @@ def fault_facts(
         if fault.until_us is not None and fault.until_us < run.end_us:
             yield Fact(fault.until_us, "repair", _describe_repairs, fault.nodes, text, fault)
 
+    clean_stops = run.cluster.get_or_create_shared_state(UntracedDetails).clean_stops
     for key, same in group_by(stops, lambda s: (s.at_us, s.until_us, s.kind)).items():
         (at, until, kind), nodes = key, tuple(stop.node for stop in same)
         stop, restart = _VERBS[kind][len(nodes) > 1 :: 2]
-        text, noun = f"{name(nodes, at)} {stop}", kind.replace("leave", "departure")
+        noun = kind.replace("leave", "departure")
+        if kind == "crash" and all((at, node) in clean_stops for node in nodes):
+            stop, noun = "stop cleanly" if len(nodes) > 1 else "stops cleanly", "clean stop"
+        text = f"{name(nodes, at)} {stop}"
         fact = Fact(at, "fault", _describe_faults, nodes, text, key, until, noun)
         yield from with_repair(fact, f"{format_nodes(nodes)} {restart}")
     for node, (at, command) in run.cluster.admin_nodes.items():

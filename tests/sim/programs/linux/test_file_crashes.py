@@ -296,3 +296,26 @@ def test_disk_that_lies_from_the_beginning_keeps_the_files_of_start_up(traced):
     run = traced.shell(script, {"crash": "power", "ready": "ready"}, faults=faults)
     assert not any("the crash preceded" in one for one in traced.output(run, "simulator"))
     assert traced.output(run) == ["ready old"] * 2
+
+
+@pytest.mark.parametrize("runtime", ["python", "ptrace"])
+def test_power_discard_loses_every_unsynced_write_and_name(traced, runtime):
+    source = """
+        import os, time
+        if os.path.exists("0"):
+            print({open(str(n)).read() for n in range(20)}, os.path.exists("new"))
+        else:
+            files = [open(str(n), "w", buffering=1) for n in range(20)]
+            for file in files:
+                file.write("synced\\n")
+                os.fsync(file.fileno())
+            os.fsync(os.open(".", os.O_RDONLY))
+            for file in (open("new", "w", buffering=1), *files):
+                file.write("unsynced\\n")
+        time.sleep(9)
+    """
+    traced.write({"main.py": source})
+    command = "python -S main.py" if runtime == "ptrace" else "python main.py"
+    faults = [{"at": "1s", "for": "1s", "crash": "n1"}]
+    run = traced.run(command, {"runtime": runtime, "crash": "power-discard"}, faults=faults)
+    assert traced.output(run) == ["{'synced\\n'} False"]

@@ -103,11 +103,11 @@ def test_setup_has_unix_sockets_but_no_network(traced):
     script = """
         import os, socket
         server = socket.socket(socket.AF_UNIX)
-        server.bind("/tmp/db.sock")
+        server.bind("db.sock")
         server.listen()
         if not os.fork():
             client = socket.socket(socket.AF_UNIX)
-            client.connect("/tmp/db.sock")
+            client.connect("db.sock")
             client.sendall(b"schema ")
             os._exit(0)
         with open("db", "wb") as file:
