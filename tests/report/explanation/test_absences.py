@@ -415,3 +415,50 @@ def test_state_shows_the_key_that_an_invariant_names():
         sb.run({"protocol": Crowded, "nodes": 1, "checks": checks, "duration": "1s"})
     )
     assert found.state == (("n1", "many[key-77]=77"),)
+
+
+async def queue(node):
+    waiting, done = asyncio.Queue(), []
+
+    async def serve(reader, writer):
+        while words := (await reader.readline()).decode().split():
+            if words[0] == "done":
+                done.append(words[1])
+                continue
+            if words[0] == "add":
+                waiting.put_nowait(words[1])
+            reply = await waiting.get() if words[0] == "take" else " ".join(done)
+            writer.write(f"{reply}\n".encode())
+        writer.close()
+
+    await (await asyncio.start_server(serve, port=5000)).serve_forever()
+
+
+async def producer(node, broker: str):
+    await asyncio.sleep(0.1)
+    reader, writer = await asyncio.open_connection(broker, 5000)
+
+    async def call(request):
+        writer.write(f"{request}\n".encode())
+        reply = (await reader.readline()).decode().split()
+        return frozenset(reply) if request == "read" else None
+
+    await node.record("add", "s", "job-1", call=call("add job-1"))
+    await asyncio.sleep(1)
+    await node.record("read", "s", call=call("read"))
+    writer.close()
+
+
+def test_worker_is_not_taken_for_a_client_of_the_history():
+    kinds = {"broker": queue, "worker": worker, "producer": producer}
+    scenario = {
+        "protocol": {kind: f"{__name__}:{main.__name__}" for kind, main in kinds.items()},
+        "nodes": dict.fromkeys(kinds, 1),
+        "link": {"latency": "1ms"},
+        "faults": [{"at": "150ms", "for": "100ms", "crash": "n2"}],
+        "checks": [{"linearizable": {"model": "set"}}],
+        "duration": "2s",
+    }
+    found = sb.explain(sb.run(scenario, seed=1))
+    taken, crash = [step for step in found.steps if step.nodes == ("n2",)][:2]
+    assert taken.action == 'receives "job-1" from n1' and crash.kind == "crash"

@@ -162,12 +162,18 @@ class Candidates:
         return next(filter(None, map(self.faults.behind, (event, *fates))), None)
 
     def _client_programs(self, programs: set[str]) -> set[str]:
-        """Return the programs that accept no connections, if the violation is in their history."""
+        """Return the programs that only invoke operations, if the violation is in their history.
+
+        A worker accepts no connections either, but it belongs to the system under test.
+        """
         if not self.witness.operations or not programs:
             return set()
         recent = (self.events[n] for n in self.events.containing("syn-ack", self.end)[-_RECENT:])
         listeners = {one["src"] for one in recent if _is_acceptance(one)}
-        return programs - listeners if listeners else set()
+        calls = (self.events[n] for n in self.events.containing("operation", self.end)[-_RECENT:])
+        callers = {one["node"] for one in calls if one["kind"] == "operation"}
+        callers.update(one.client for one in self.witness.operations)
+        return (programs & callers) - listeners if listeners else set()
 
     def _search(self, anchors: list[int]) -> set[int]:
         events, witness, end = self.events, self.witness, self.end
