@@ -19,7 +19,9 @@ from splitbrain.sim.programs.program_files import file_sha256
 EXECUTABLES = "executables"
 """The key under which a trace header, a run's result and a campaign describe the executables."""
 
-_KEYS = ("command", "directory", "env", "runtime", "files", "setup", "bootstrap", "run_at")
+_LAUNCH_KEYS = ("command", "directory", "env", "runtime", "files", "setup")
+_ADMIN_KEYS = ("bootstrap", "run_at")
+_KEYS = (*_LAUNCH_KEYS, *_ADMIN_KEYS)
 
 
 def has_traced_commands(raw: Raw) -> bool:
@@ -114,8 +116,8 @@ def _traced_launches(raw: Raw) -> Iterator[Launch]:
 def _with_admin_commands(sets: Iterator[dict[str, Any]]) -> Iterator[dict[str, Any]]:
     for keys in sets:
         yield keys
-        timed = keys["run_at"] if isinstance(keys["run_at"], Mapping) else {}
-        for command in (keys["bootstrap"], *(timed[at] for at in sorted(timed, key=str))):
+        timed = keys["run_at"] if isinstance(keys.get("run_at"), Mapping) else {}
+        for command in (keys.get("bootstrap"), *(timed[at] for at in sorted(timed, key=str))):
             yield {**keys, "command": command, "files": None, "setup": None}
 
 
@@ -155,7 +157,9 @@ def _parameter_sets(raw: Raw) -> Iterator[dict[str, Any]]:
             # A driver's own `files` or `setup` may mean something else, and selects no runtime.
             if any(key in keys and key not in params for key in ("files", "setup")):
                 keys = {"runtime": "ptrace", **keys}
-            yield {**{key: getattr(cls, key, None) for key in _KEYS}, **keys}
+            # Its own `bootstrap` is likely to be an address.
+            keys = {k: v for k, v in keys.items() if k not in _ADMIN_KEYS or k not in params}
+            yield {**{key: getattr(cls, key, None) for key in _LAUNCH_KEYS}, **keys}
 
 
 def _keys_in(parameters: Mapping[str, Any]) -> dict[str, Any]:

@@ -3,6 +3,7 @@
 import pytest
 
 import splitbrain as sb
+from splitbrain.scenarios.process.command_executables import has_traced_commands
 from splitbrain.scenarios.runs.code_digest import program_references
 from splitbrain.sim.programs.command.keys import remembering_trust
 from tests.sim.programs.linux.support import why_no_containers
@@ -137,6 +138,19 @@ def test_script_of_a_traced_bootstrap_counts_towards_the_code_digest(project, sc
         project.write({"form.sh": text})
         digests.add(program_references(scenario({"bootstrap": "sh form.sh"})))
     assert len(digests) == 2
+
+
+def test_driver_keeps_its_own_parameter_bootstrap(project, scenario):
+    driver = """
+        import splitbrain as sb
+
+        class Member(sb.Command):
+            bootstrap: str = "n1:7000"
+    """
+    project.write({"driver.py": driver})
+    raw = scenario({"bootstrap": "n2:7000"}, protocol="driver:Member")
+    run = sb.run(raw)
+    assert run.passed and not run.cluster.admin_nodes and not has_traced_commands(raw)
 
 
 @pytest.mark.parametrize(
