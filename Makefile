@@ -45,7 +45,7 @@ test-long: .venv/.examples ## run the longest tests: full-size reproductions, an
 	$(TESTS) --tier long -m "not realtime" --record long -n auto --ignore=tests/release; failed=$$?; \
 	$(TESTS) --tier long -m realtime --record long-realtime --ignore=tests/release && exit $$failed
 
-servers: ## fetch etcd, Redis and the other servers that the slow tests run; needs micromamba and Debian 12
+servers: ## fetch etcd, Redis and the other servers that the slow tests run; needs micromamba, java and Debian 12
 	@examples/servers/fetch.sh
 
 durations: .venv/.ready ## show the most expensive tests of the last test runs

@@ -240,6 +240,9 @@ class Patcher:
         """Return the replacement of a patched function, and any other value unchanged."""
         if wrap := self.wrappers.get(type(value)):
             return self._wrapped.setdefault(id(value), wrap(value))
+        if type(value) is staticmethod:  # as in kazoo: sleep_func = staticmethod(time.sleep)
+            new = self.replacement_for(value.__func__)
+            return value if new is value.__func__ else staticmethod(new)
         if type(value) not in (BuiltinFunctionType, FunctionType, MethodType, type):
             return value
         if type(value) is BuiltinFunctionType and type(value.__self__) in self.wrappers:

@@ -236,8 +236,7 @@ class Container:
 
     def _on_exec(self, process: SystemCalls) -> None:
         path = Path(f"/proc/{process.pid}/exe")
-        if (name := path.readlink().name) == "java":
-            raise Unsupported("starts a JVM, which the tracer does not support")
+        name = path.readlink().name
         with path.open("rb") as file:
             if file.read(5) == b"\x7fELF\x01":
                 raise Unsupported(f"starts {name}, a 32-bit executable; use a build for x86-64")

@@ -143,8 +143,8 @@ def _head(file: str) -> bytes:
 
 def _check_format(file: str) -> None:
     head = _head(file)
-    if os.path.basename(os.path.realpath(file)) == "java" or file.endswith(".jar"):
-        raise ValueError(f"{file} starts a JVM, which the tracer does not support")
+    if file.endswith(".jar"):
+        raise ValueError(f"{file} is a Java archive; write `java -jar {file}`")
     if head.startswith(b"#!"):
         line = head[2:].partition(b"\n")[0]
         if line.endswith(b"\r"):

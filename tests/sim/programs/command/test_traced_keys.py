@@ -84,7 +84,7 @@ def test_files_and_setup_are_expanded(project):
         ("./crlf", {}, "CRLF"),
         ("./lost", {}, "/no/shell"),
         ("./plain", {}, "chmod"),
-        ("./java -jar a.jar", {}, "JVM"),
+        ("./a.jar", {}, "java -jar"),
         ("./server", {"setup": "no-such-tool"}, "parameters.setup"),
         ("./server", {"setup": "true && true"}, "needs a shell"),
         ("./server", {"files": {"../etc/a": ""}}, "under /data or /tmp"),
@@ -98,7 +98,7 @@ def test_files_and_setup_are_expanded(project):
 def test_invalid_traced_command_is_rejected_with_advice(project, command, keys, advice):
     contents = {
         "server": ELF,
-        "java": ELF,
+        "a.jar": b"PK",
         "s.py": b"",
         "text": b"hello",
         "small": ELF.replace(b"F\2", b"F\1"),

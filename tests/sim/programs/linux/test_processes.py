@@ -336,7 +336,6 @@ def test_fatal_signal_is_an_exit_with_the_last_output(traced):
         ("yes retrying", "flooded its output with over 2,000 lines within 5 s, such as 'retrying'"),
         ("cat /dev/zero", "flooded its output with over 1 MiB"),
         ("kill -STOP $$", "sends SIGSTOP"),
-        ("cp /bin/true java; ./java", "starts a JVM"),
     ],
 )
 def test_unsupported_behaviour_gives_no_verdict(traced, monkeypatch, script, reason):

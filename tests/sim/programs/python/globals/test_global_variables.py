@@ -140,8 +140,10 @@ import time, types
 SETTINGS = types.SimpleNamespace(clock=time.time)
 class Lease:
     clock = time.time
+    static_clock = staticmethod(time.time)
     def read(self, first=time.time, *, second=time.time):
-        return [self.clock(), first(), second()]
+        assert self.static_clock == time.time
+        return [self.clock(), self.static_clock(), first(), second()]
 """
 
 
