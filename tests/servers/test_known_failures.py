@@ -33,6 +33,9 @@ FORCE_SYNC = Failure(
 FAILURES = [
     FORCE_SYNC,
     Failure("zookeeper/stale-reads", "zookeeper", "kazoo", "parameters__client__env__SYNC", "1"),
+    Failure(
+        "redis_cluster/lost-writes", "redis-cli", "redis", "parameters__client__env__WAIT", "1"
+    ),
 ]
 each_failure = pytest.mark.parametrize("failure", FAILURES, ids=lambda one: one.scenario)
 
