@@ -36,6 +36,7 @@ FAILURES = [
     Failure(
         "redis_cluster/lost-writes", "redis-cli", "redis", "parameters__client__env__WAIT", "1"
     ),
+    Failure("nats/power-loss", "nats-server", "nats", "parameters__server__crash", "kill"),
 ]
 each_failure = pytest.mark.parametrize("failure", FAILURES, ids=lambda one: one.scenario)
 
