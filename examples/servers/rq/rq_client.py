@@ -22,4 +22,5 @@ def read(queue):
 def pending(queue):
     # Listing the started jobs makes RQ retry or fail those whose worker has been silent for 90 s.
     ids = queue.started_job_registry.get_job_ids() + queue.intermediate_queue.get_job_ids()
-    return [queue.fetch_job(one).args[0] for one in ids + queue.get_job_ids()]
+    ids += queue.get_job_ids() + queue.scheduled_job_registry.get_job_ids()
+    return [queue.fetch_job(one).args[0] for one in ids]

@@ -54,7 +54,14 @@ def check_jobs(
             return found.about(twice[0], roles=(f"has {twice[0]} twice",)).record(evidence)
     finished = {job for read in reads for job in read.result}
     missing = [add for add in adds if add.value not in finished]
-    if lost := [add for add in missing if _is_lost(add, reads, pendings, healed_us, grace_us)]:
+    lost = [add for add in missing if _is_lost(add, reads, pendings, healed_us, grace_us)]
+    added = {one.value for one in operations if one.op == "add"}
+    # The broker's own id of a job, for example, may stand for any of them.
+    strange = [job for one in pendings[-1:] for job in one.result if job not in added]
+    if lost and strange:
+        why = f"`pending` returned {format_elements(strange)}; expected the strings given to `add`"
+        return evidence.undecided(_LOST, why)
+    if lost:
         jobs = format_elements(add.value for add in lost)
         found = build_finding(_LOST, f"{jobs} never ran, and left the broker", lost[0], reads[-1])
         return found.about_lost(lost[0].value).record(evidence)

@@ -29,6 +29,8 @@ def verdict(*rounds, healed=0, once=False, accepted="ok"):
         ([(10, "a", ""), (50, "", "")], "unknown"),  # a worker may just have taken it
         ([(10, "a", ""), (50, "", ""), (70, "", "")], "violated"),
         ([(10, "", "ab")], "violated"),
+        ([(10, "x", ""), (30, "x", "")], "unknown"),  # "x" may be the broker's id of the job
+        ([(10, "x", "a")], "ok"),
         ([], "unknown"),
     ],
 )
