@@ -7,6 +7,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.machines.bank import Balance, Bank, Total, Transfer
+from splitbrain.scenarios.checks.checker_inputs import stable_from
 from splitbrain.scenarios.checks.search_budget import search_budget
 from splitbrain.scenarios.checks.user_models import load_model
 from splitbrain.scenarios.process.machines import fits_bundled_model
@@ -28,6 +29,7 @@ from splitbrain.sim.check.linearizable import (
 )
 from splitbrain.sim.check.linearizable.activity import COMPLETED, OBSERVED, lacks_premise
 from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.workloads.reporting import end_time_or_start
 from splitbrain.sim.history.from_simulation import call_to_op_key_value, history_from_records
 from splitbrain.sim.history.operations import History
 from splitbrain.sim.validation import FieldError
@@ -69,6 +71,8 @@ def consistency_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], R
             try_linearizable = "linearizable" in CONSISTENCIES[name].first
             known = _analysis(run, history, model, budget).result if try_linearizable else None
             within = parameters.get("within_us")
+            if within is not None and run.scenario.kinds.callers:
+                within += _time_from_last_update_to_healing(run, history, model)
             from splitbrain.sim.check.consistency import check_consistency
 
             check = partial(check_consistency, budget=budget, within=within, linearizable=known)
@@ -81,6 +85,13 @@ def consistency_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], R
             return Evidence().undecided(CONSISTENCIES[name].rule, str(error))
 
     return checker
+
+
+def _time_from_last_update_to_healing(run: RunResult, history: History, model: Model) -> int:
+    """Final reads begin as the last fault ends, but replicas may only then begin to catch up."""
+    updates = (one for one in history.operations if one.op not in model.reads)
+    last_us = max(map(end_time_or_start, updates), default=0)
+    return max(0, stable_from(run) - last_us)
 
 
 def consistency_obligations(name: str) -> tuple[Obligation, ...]:

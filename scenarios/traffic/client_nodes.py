@@ -93,17 +93,18 @@ class FinalReads:
         self._cluster.engine.call_later(pause_us, self._read, record.node)
 
     def _report_unread(self) -> None:
-        history = self._cluster.history
-        done = {
-            record.call for record in history if record.id in self.operations and _is_ok(record)
-        }
+        records = [record for record in self._cluster.history if record.id in self.operations]
+        done = {record.call for record in records if _is_ok(record)}
         unread = [read for read in self._reads or () if read not in done]
         if self._reads is None or unread:
             what = f" of {unread[0].key}" if unread and type(unread[0]) is kv.Get else ""
+            errors = [one.outcome.value for one in records if one.outcome and one.call in unread]
+            advice = "end the faults and `traffic` earlier, or raise `duration`"
+            if errors:
+                advice = f"the last attempt gave {errors[-1]}. If a fault caused that, {advice}"
             self._cluster.inconclusive["final-reads"] = (
                 f"no final read{what} succeeded from {format_duration(self._start_us)} on, so a "
-                "lost write would go unnoticed; end the faults and `traffic` earlier, or raise "
-                "`duration`"
+                f"lost write would go unnoticed; {advice}"
             )
 
 

@@ -154,8 +154,9 @@ def schedule_on_nodes(cluster: Cluster, traffic: NodeTraffic, plan: Plan, durati
     def start(offset_us: int) -> None:
         _make_calls(cluster, (*traffic.calls, *traffic.also), offset_us)
         if not traffic.calls:
-            load = postponed_load(replace(traffic, until_us=until_us), offset_us)
-            _loop(cluster, load, cluster.streams["traffic"], traffic.callers)
+            load = replace(traffic, until_us=until_us, clients=len(traffic.callers))
+            rng = cluster.streams["traffic"]
+            _loop(cluster, postponed_load(load, offset_us), rng, traffic.callers)
         final_reads = cluster.get_or_create_shared_state(FinalReads)
         final_reads.schedule(traffic, offset_us + final_us, offset_us + duration_us)
 

@@ -109,7 +109,10 @@ class _Connection:
 
         def perform() -> Any:
             result = self.script.call(lambda: function(self.value, *arguments), self.timeout)
-            if hasattr(result, "kind") and type(result).__name__ == "Outcome":
+            if not has_result and hasattr(type(future := result), "add_done_callback"):
+                wait = (lambda: future) if isawaitable(future) else future.result
+                result = self.script.call(wait, self.timeout)  # only this acknowledges the write
+            if type(result).__name__ == "Outcome" and hasattr(result, "kind"):
                 return result.kind, _plain(result.value)
             if result is False and not has_result:  # how some libraries report a failed write
                 return "info", "returned False"
@@ -134,10 +137,11 @@ class _Connection:
             except Exception as error:
                 self._replies.put(_reply_to_error(name, error))
         # It has been abandoned, so close what `connect` returned.
-        for part in self.value if isinstance(self.value, tuple) else (self.value,):
+        for part in self.value if isinstance(self.value, tuple | list) else (self.value,):
             with suppress(Exception):  # it may be broken, or have nothing to close
-                close = getattr(part, "aclose", None) or part.close
-                self.script.call(close, self.timeout, self.script.is_async)
+                # An RPC proxy has every attribute, and would send the call to the server.
+                name = next(name for name in ("aclose", "close") if name in dir(part))
+                self.script.call(getattr(part, name), self.timeout, self.script.is_async)
 
 
 def _plain(value: Any) -> Any:

@@ -171,6 +171,7 @@ def test_write_fails_only_if_it_was_never_called(scenario):
         ("return False", sb.info("returned False")),
         ("raise RuntimeError('no quorum')", sb.info("RuntimeError")),
         ("import ipaddress; ipaddress.ip_address('')", sb.info("ValueError")),
+        ("from concurrent.futures import Future; return Future()", sb.info("timeout")),
         ("import splitbrain as sb; return sb.fail('refused')", sb.fail("refused")),
     ],
 )
@@ -212,6 +213,55 @@ def test_final_reads_do_not_trust_an_old_connection(scenario):
     traffic = {"workload": "set", "mix": {"add": "100%"}}
     run = sb.run(scenario(client, traffic=traffic), nodes__client=1)
     assert run.verdict.verdict == "violated"
+
+
+def test_unknown_verdict_says_why_the_final_reads_failed(scenario):
+    run = sb.run(scenario(CLIENT.replace("7000", "7001")))
+    assert "ConnectionRefusedError in connect" in run.verdict.why
+
+
+def test_rate_of_an_open_loop_is_shared_by_the_clients(scenario):
+    traffic = {"loop": "open", "rate": "20/s", "arrivals": "even", "mix": {"put": "100%"}}
+    run = sb.run(scenario(traffic={**traffic, "until": "490ms"}))
+    assert len(outcomes(run, "Put")) == 10
+
+
+def test_closing_a_connection_calls_no_remote_method(scenario, project):
+    client = """
+        class Proxy:
+            def __getattr__(self, name):
+                return lambda: print("remote", name)
+
+        class Closable(Proxy):
+            def close(self):
+                print("closed")
+
+        def connect(): return [Proxy(), Closable()]
+        def put(connection, key, value): pass
+        def get(connection, key): pass
+    """
+    assert set(project.output(sb.run(scenario(client)), node="n2")) == {"closed"}
+
+
+@pytest.mark.parametrize(("caught_up_s", "verdict"), [(1.1, "ok"), (1.5, "violated")])
+def test_replicas_may_converge_after_the_last_fault(scenario, caught_up_s, verdict):
+    client = f"""
+        import time
+
+        values, start = [], time.time()
+
+        def connect(): pass
+        def add(connection, value): values.append(value)
+        def read(connection): return values if time.time() - start > {caught_up_s} else []
+    """
+    raw = scenario(
+        client,
+        traffic={"workload": "set", "mix": {"add": "100%"}, "until": "300ms"},
+        faults=[{"at": "100ms", "for": "900ms", "pause": "server"}],
+        checks=[{"eventual": {"within": "200ms"}}],
+        duration="2s",
+    )
+    assert sb.run(raw, nodes__client=1).verdict.verdict == verdict
 
 
 def database_client(node):
