@@ -21,7 +21,9 @@ parameters:
         server.2=n2:2888:3888
         server.3=n3:2888:3888
     ready: "Peer state changed: (leading|following) - broadcast"
-    roles: {leader: "Peer state changed: leading", follower: "Peer state changed: (fo|lo)"}
+    roles:
+      leader: "Peer state changed: leading"
+      follower: "Peer state changed: (following|looking)"
     bootstrap: python zookeeper_client.py {ip}
   client: {command: python zookeeper_client.py, env: {SYNC: 0}}
 
