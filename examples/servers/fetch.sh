@@ -7,7 +7,8 @@
 # Debian 12; another distribution has other versions. ZooKeeper also needs `java` on PATH.
 set -eu
 folder=${XDG_CACHE_HOME:-$HOME/.cache}/splitbrain-servers
-names="etcd redis serf memcached mosquitto zookeeper nats"
+examples=$(cd "$(dirname "$0")" && pwd)
+names="etcd redis serf memcached mosquitto zookeeper postgresql nats"
 
 # Set the packages of a server, and the executables among their files.
 describe() {
@@ -21,6 +22,10 @@ describe() {
     zookeeper)
       debian="libzookeeper-java libcommons-cli-java libcommons-io-java libdropwizard-metrics-java"
       debian="$debian libslf4j-java libsnappy-java libnetty-java"
+      ;;
+    postgresql)
+      conda=postgresql=17
+      programs="conda/bin/postgres conda/bin/initdb conda/bin/pg_basebackup conda/bin/psql"
       ;;
     nats) debian=nats-server programs=usr/sbin/nats-server ;;
     *) echo "fetch.sh: unknown server $1; expected some of: $names" >&2 && exit 2 ;;
@@ -64,6 +69,7 @@ fetch() {
   done
   case $1 in
     etcd) ln -sf ../etcd/conda/bin/etcd "$folder/bin/etcd-3.4.16" ;;
+    postgresql) cp "$examples/postgresql/postgres-standby" "$folder/bin" ;;
     zookeeper) write_zookeeper_script ;;
   esac
   echo "$conda $debian" >packages

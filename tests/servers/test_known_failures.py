@@ -30,11 +30,16 @@ FORCE_SYNC = Failure(
     "parameters__server__env__JAVA_TOOL_OPTIONS",
     "-Dzookeeper.forceSync=yes",
 )
+_SETTINGS = "parameters__primary__files__settings"
 FAILURES = [
     FORCE_SYNC,
     Failure("zookeeper/stale-reads", "zookeeper", "kazoo", "parameters__client__env__SYNC", "1"),
     Failure(
         "redis_cluster/lost-writes", "redis-cli", "redis", "parameters__client__env__WAIT", "1"
+    ),
+    Failure("postgresql/async-commit", "postgres", "pg8000", _SETTINGS, "synchronous_commit=on"),
+    Failure(
+        "postgresql/failover", "postgres", "pg8000", _SETTINGS, "synchronous_standby_names='*'"
     ),
     Failure("nats/power-loss", "nats-server", "nats", "parameters__server__crash", "kill"),
 ]
