@@ -1,4 +1,8 @@
-"""The output and file operations of programs, and what reports know of them besides the trace."""
+"""What a run records about its programs, for reports to show.
+
+Printed lines and file operations are observations, which appear in the trace. `UntracedDetails`
+holds the rest.
+"""
 
 from __future__ import annotations
 
@@ -79,12 +83,14 @@ class UntracedDetails:
     They are kept out of the trace, because a stored run replays only if its trace stays the same.
 
     Attributes:
-        payloads: The printable part of each binary packet of a recorded run, by the time at which
-            it was sent, its sender, its receiver, its sequence number and its text in the trace.
-        reads: For each node that has lost writes, when it last read each file. For a traced
-            command, this is the time at which that incarnation began.
-        delayed_starts: The times and nodes of the crashes that only implement ``start_delay``.
-        clean_stops: The times and nodes of the crashes that are a command's exit on request.
+        payloads: The printable part of each binary packet, if the run has a trace. The key
+            identifies the packet there: (time sent, sender, receiver, sequence number, text).
+        reads: ``reads[node][path]`` is when the node last read that file. Only reads after a crash
+            that lost some of the node's writes are recorded. A traced command's reads are not
+            timed, so they get the time at which the reading incarnation booted.
+        delayed_starts: The (time, node) of each crash that is no fault, but keeps a node down
+            until its ``start_delay`` has passed.
+        clean_stops: The (time, node) of each crash that is a command's exit on request.
     """
 
     def __init__(self, _cluster: object = None) -> None:

@@ -21,7 +21,12 @@ from splitbrain.sim.programs.program import Unsupported
 
 
 class Incarnation:
-    """A traced command from its boot to its crash or exit."""
+    """A traced command from its boot to its crash or exit.
+
+    The program runs when it starts, gets input, reaches a deadline or is asked to stop, and when
+    one of its simulated descriptors changes. Each such *step* of the program lasts until all its
+    threads wait. One step of the node may contain several.
+    """
 
     _container: Container
 
@@ -85,7 +90,8 @@ class Incarnation:
             self._supervisor.record_line(text)
 
     def request_step(self) -> None:
-        """Let the program look at its descriptors, once the host has handled the current event."""
+        """Schedule a step of the program, because one of its simulated descriptors has changed."""
+        # While a thread is running, the container itself passes changes on to the program.
         if not self._has_pending_step and self._container.tracer.running is None:
             self._has_pending_step = True
             self._host.loop.call_soon(self._call_outside_host, self._step_if_changed)
@@ -100,10 +106,11 @@ class Incarnation:
         self._step()
 
     def _step(self) -> None:
+        """Run the program until all its threads wait, and set a timer for its next deadline."""
         host, container = self._host, self._container
         now_us = host.clock.now_us
-        offset_us = EPOCH_US + host.machine.node.local_time() - now_us
-        wake_ns = container.run_until_idle(now_us * 1000, offset_us * 1000)
+        unix_us = EPOCH_US + host.machine.node.local_time()
+        wake_ns = container.run_until_idle(now_us * 1000, (unix_us - now_us) * 1000)
         if container.exit_status is not None:
             self._supervisor.exit(host, container.exit_status)
         if wake_ns != self._wake_ns:
@@ -112,6 +119,7 @@ class Incarnation:
             self._wake_ns = wake_ns
             if wake_ns is not None:
                 step = partial(self._call_outside_host, self._on_deadline)
+                # The loop rounds down to whole µs. Add one, so that the timer is never early.
                 self._timer = host.loop.call_at(wake_ns / 1e9 + 1e-6, step)
 
     def _call_outside_host(self, action: Callable[[], None]) -> None:
@@ -120,7 +128,7 @@ class Incarnation:
         If the tracer refuses the program or fails, the run ends without a verdict.
         """
         host = self._host
-        if host.ctx is None:
+        if host.ctx is None:  # the host has crashed, and must have no more effects
             return
         running.host = None
         try:

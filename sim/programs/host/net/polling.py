@@ -1,4 +1,8 @@
-"""Readiness of simulated sockets: for the event loop, and for programs that poll by themselves."""
+"""Reports which simulated sockets are ready.
+
+`Selector` serves the host's own event loop. The rest replaces ``select.select``, ``select.poll``,
+``select.epoll`` and the classes of ``selectors``, for programs that use them directly.
+"""
 
 from __future__ import annotations
 
@@ -92,14 +96,16 @@ def _wait_for_events(
     fds: Collection[int],
     timeout: float | None,
     what: str,
-    *registrations: Waiters,
+    *woken_by_register: Waiters,
 ) -> list[T]:
-    """Return ``events()`` as soon as there are any, or when the timeout has passed.
+    """Block until ``events()`` returns any, and return them. After the timeout, return none.
 
-    Another thread may add to ``fds`` in the meantime, if it then wakes ``registrations``.
+    The thread waits in the queue of each socket in ``fds``. Another thread may register a further
+    socket meanwhile. It then wakes ``woken_by_register``, and the wait begins again with the new
+    ``fds``. ``what`` names the call in reports of blocked threads.
     """
 
-    def has_changed(watched: list[int]) -> object:
+    def has_events_or_other_fds(watched: list[int]) -> object:
         return events() or list(fds) != watched
 
     end_us = None if timeout is None else host.clock.now_us + timeout * 1e6
@@ -110,8 +116,8 @@ def _wait_for_events(
         watched = list(fds)
         queues = [sock.waiters for fd in watched if (sock := host.net.sockets.get(fd))]
         if not host.threads.wait_until(
-            partial(has_changed, watched),
-            (*queues, *registrations),
+            partial(has_events_or_other_fds, watched),
+            (*queues, *woken_by_register),
             None if end_us is None else (end_us - host.clock.now_us) / 1e6,
             what,
         ):
@@ -237,7 +243,7 @@ class Epoll:
             elif reported is not None and (
                 mask & _ONESHOT or (mask & _EDGE and reported == sock.changes)
             ):
-                continue
+                continue  # a one-shot socket waits for `modify`, an edge-triggered one for a change
             elif flags := _poll_flags(self._host, fd, mask):
                 ready.append((fd, flags))
         return ready
@@ -246,7 +252,7 @@ class Epoll:
 class _RealPoller:
     """Wraps a real poll or epoll object that an installed package created when it was imported.
 
-    That cannot watch simulated sockets, so its use in a host is refused.
+    A real poller cannot watch simulated sockets, so the wrapper ends the run if a host uses it.
     """
 
     def __init__(self, real: Any) -> None:
@@ -268,7 +274,10 @@ class _RealPoller:
 
 
 class _PollerPatch(Patch):
-    """Also wraps the real objects that are created while an installed package is imported."""
+    """A patch of ``poll`` or ``epoll`` that gives a `_RealPoller` to a package being imported.
+
+    A host leaves the simulation to import an installed package, so the real function runs then.
+    """
 
     def make_replacement(self, real: Any) -> Any:
         @wraps(real, updated=())
@@ -304,8 +313,12 @@ def _select_with_selector(
             if (sock := sockets.get(fd)) and (got := key.events & sock.ready_events())
         ]
 
-    timeout = timeout and max(timeout, 0)
+    timeout = None if timeout is None else max(timeout, 0)
     return _wait_for_events(host, events, keys, timeout, "selector.select()", _waiters_of(selector))
+
+
+def _ignoring_host(method: Callable[..., T]) -> Callable[..., T]:
+    return lambda host, *args, **kwargs: method(*args, **kwargs)
 
 
 def patches() -> Iterator[Patch]:
@@ -318,8 +331,9 @@ def patches() -> Iterator[Patch]:
     yield _PollerPatch(select, "poll", Poll)
     yield _PollerPatch(select, "epoll", Epoll)
     for cls in filter(None, (getattr(selectors, name, None) for name in _SELECTORS.split())):
+        # The class's own methods may call the real kernel. Those of the base class only keep the
+        # table of registered files.
         for name in ("__init__", "unregister", "modify", "close"):
-            method = getattr(_BaseSelector, name)
-            yield Patch(cls, name, lambda host, *a, _method=method, **k: _method(*a, **k))
+            yield Patch(cls, name, _ignoring_host(getattr(_BaseSelector, name)))
         yield Patch(cls, "register", _register_with_selector)
         yield Patch(cls, "select", _select_with_selector)

@@ -1,4 +1,9 @@
-"""Answers stat, getdents and statfs with values that do not depend on the run or machine."""
+"""Answers stat, getdents and statfs with values that do not depend on the run or machine.
+
+A file in one of the node's writable directories has a *model*: its inode on the simulated disk,
+which supplies its number and times. Other files, such as the real machine's read-only ones and
+pipes, have none. We number those in the order in which the program first asks about them.
+"""
 
 from __future__ import annotations
 
@@ -30,17 +35,18 @@ class FileStatus:
     """Handles the calls of one container that describe files.
 
     Args:
-        mirror: The models of its writable files.
+        mirror: Finds the model of a real file.
         project: The real folder that it sees as `PROJECT`. It can also reach that by its real name.
     """
 
     def __init__(self, mirror: Mirror, project: str) -> None:
         self._mirror = mirror
         self._project_paths = f"{PROJECT}/", os.path.join(os.path.realpath(project), "")
-        # The numbers that we have given to the inodes without a model, in the order of their use.
+        # The inode numbers of the files without a model, by their real device and inode number.
         self._numbers: dict[tuple[int, int], int] = {}
-        # Every name that has been listed. The offset of a directory's descriptor is an index into
-        # this list: that of the last name which the program has received.
+        # Every name that has been listed, in any directory. A listing continues after the last name
+        # that it returned. A descriptor's offset can hold only a number, so we store that name's
+        # index in this list there. Offset 0 is the empty name, which sorts before all others.
         self._names: list[bytes] = [b""]
         self._name_indexes: dict[bytes, int] = {}
 
@@ -73,17 +79,20 @@ class FileStatus:
             status.dev, status.ino = 2 + WRITABLE.index(found.mount), found.inode.number
             status.mtime = abi.timespec(found.inode.mtime_ns)
         else:
-            # Only regular files of the real machine keep their time, because Python validates its
-            # bytecode files by it.
+            # Hide the real modification time, except that of the machine's own regular files.
+            # Python compares a source file's time with its cached bytecode, and would recompile it.
             is_generated = status.dev in self._mirror.generated_devices
-            if is_generated or not status.nlink or not stat.S_ISREG(status.mode):
+            is_unlinked = not status.nlink
+            if is_generated or is_unlinked or not stat.S_ISREG(status.mode):
                 status.mtime = abi.timespec(EPOCH_NS)
             status.dev, status.ino = 1, self._number(real)
-            status.nlink = 1 if is_directory else status.nlink
+            if is_directory:  # its real count of links depends on the file system
+                status.nlink = 1
         status.atime = status.mtime if found is None else abi.timespec(found.inode.atime_ns)
         status.ctime, status.blksize = status.mtime, _BLOCK_BYTES
         status.size = _BLOCK_BYTES if is_directory else status.size
-        status.blocks = -(-status.size // _BLOCK_BYTES) * (_BLOCK_BYTES // 512)
+        whole_blocks = -(-status.size // _BLOCK_BYTES)  # rounded up
+        status.blocks = whole_blocks * (_BLOCK_BYTES // 512)  # this field counts 512-byte units
         return status
 
     def number_of(self, status: os.stat_result) -> int:
@@ -113,7 +122,8 @@ class FileStatus:
             return -errno.ENOTDIR
         link, is_writable = f"/proc/self/fd/{copy}", self._mirror.find_status(status) is not None
         is_in_project = not is_writable and f"{os.readlink(link)}/".startswith(self._project_paths)
-        # Continue after the last name, not at an index: the program may be deleting entries.
+        # Continue after the last name returned. Skipping a count of entries instead would miss some
+        # if the program deletes files while it lists them.
         position, records = os.lseek(copy, 0, os.SEEK_CUR), bytearray()
         if position >= len(self._names):
             return 0
@@ -123,7 +133,7 @@ class FileStatus:
             for name in names[bisect_right(names, self._names[position]) :]:
                 is_entry = name not in (b".", b"..")
                 if is_in_project and is_entry and is_run_folder(f"{link}/{os.fsdecode(name)}"):
-                    continue
+                    continue  # the output of earlier runs must not affect this one
                 index = self._name_indexes.setdefault(name, len(self._names))
                 if index == len(self._names):
                     self._names.append(name)

@@ -19,8 +19,10 @@ from splitbrain.sim.programs.linux.tracer.core_calls import SystemCalls, Thread
 from splitbrain.sim.programs.linux.tracer.namespaces import OUTSIDE
 
 _REAL_PROCESS = re.compile(rf"{re.escape(OUTSIDE)}/proc/(\d+)")
+# A link such as /proc/self/cwd, /proc/7/task/8/exe or /dev/fd/3. The groups are the process, which
+# is None under /dev, and the link's name within that process's folder.
 _LINK = re.compile(r"/(?:proc/(self|\d+)(?:/task/\d+)?|dev(?=/fd/))/(cwd|exe|fd/\d+)")
-_UNNAMED = re.compile(r"(socket|pipe):\[\d+\]")
+_UNNAMED = re.compile(r"(socket|pipe):\[\d+\]")  # a link's target, with a real inode number
 
 
 class ProcTree:
@@ -40,7 +42,11 @@ class ProcTree:
         self._files, self._number_of = files, number_of
 
     def inner_path(self, path: str) -> str:
-        """Undo the links from the node's ``/proc`` into the real one, which has other pids."""
+        """Translate a path in the real ``/proc`` to the node's, where the process has another pid.
+
+        Such paths arise because the node's ``/proc/PID/cwd`` and the like link to the real ones.
+        Any other path is returned unchanged.
+        """
         if (real := _REAL_PROCESS.match(path)) and (
             process := self._files.tracer.processes.get(int(real[1]))
         ):
@@ -51,11 +57,12 @@ class ProcTree:
         """Write what a thread is about to find at an absolute path, if that is in ``/proc``."""
         names = os.path.normpath(path).lstrip("/").split("/") if "/proc" in path else []
         if names[:1] == ["proc"]:
-            _update_folder(self.writable, self._files.top(caller), names[1:])
+            _update_path(self.writable, self._files.top(caller), names[1:])
 
     def read_link(self, caller: SystemCalls, path: str) -> str | None:
         """Return the target of a process's link, or None if ``path`` is no such link."""
-        if path == "/proc/self":  # really a directory, so that untraced calls can use it too
+        # Ours is a directory, not a link, so that calls which we do not trace can use it too.
+        if path == "/proc/self":
             return str(caller.inner_pid)
         if not (link := _LINK.fullmatch(path)):
             return None
@@ -69,24 +76,37 @@ class ProcTree:
         raise os_error(errno.ENOENT)
 
 
-def _update_folder(folder: Path, entries: dict[str, Entry], names: list[str]) -> None:
-    """Update the entry that ``names`` lead to or, without any, the folder's listing."""
-    for name in names[:1] or sorted({*entries, *os.listdir(folder)}):
-        path, entry = folder / name, entries.get(name)
-        if isinstance(entry, Folder):
-            with suppress(FileExistsError):
-                path.mkdir()
-                path.chmod(0o755)  # whatever our umask is
-            if names:
-                _update_folder(path, entry.entries(), names[1:])
-        elif entry is None:
-            if name.isdecimal():  # a process, thread or descriptor; the other names stay
-                _remove(path)
-        elif isinstance(entry, str):
+def _update_path(folder: Path, entries: dict[str, Entry], names: list[str]) -> None:
+    """Follow ``names`` from a folder, and update the file or the listing at which they end."""
+    if not names:
+        for name in sorted({*entries, *os.listdir(folder)}):
+            _update_listing(folder / name, entries.get(name))
+        return
+    path, entry = folder / names[0], entries.get(names[0])
+    if callable(entry):
+        _replace(path, entry().encode("latin-1"))
+        return
+    _update_listing(path, entry)
+    if isinstance(entry, Folder):
+        _update_path(path, entry.entries(), names[1:])
+
+
+def _update_listing(path: Path, entry: Entry | None) -> None:
+    """Create or remove one name in a folder, without computing the contents behind it."""
+    if isinstance(entry, Folder):
+        with suppress(FileExistsError):
+            path.mkdir()
+            path.chmod(0o755)  # whatever our umask is
+    elif entry is None:
+        # A number names a process, thread or descriptor that is gone. Other names were written at
+        # boot, such as meminfo, and stay.
+        if path.name.isdecimal():
             _remove(path)
-            path.symlink_to(entry)
-        elif names or not path.exists():  # for a listing, an empty file is enough
-            _replace(path, entry().encode("latin-1") if names else b"")
+    elif isinstance(entry, str):
+        _remove(path)
+        path.symlink_to(entry)
+    elif not path.exists():
+        _replace(path, b"")
 
 
 def _replace(path: Path, data: bytes) -> None:

@@ -1,4 +1,9 @@
-"""Unix sockets. They are real, so their calls must neither block nor leave the node."""
+"""Calls on Unix sockets, which the real kernel executes.
+
+Only one thread runs at a time, so a call must not block in the kernel. We execute it in
+non-blocking mode, and make the thread wait in virtual time before each retry. We also check its
+address, so that it cannot reach a socket outside the node.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +30,7 @@ _RETRY_NS = 1_000_000
 
 
 def execute_when_ready(call: Call, root: str, events: int, *replacement: int) -> Steps[int]:
-    """Execute a call on a real socket without blocking, again and again while it would block.
+    """Execute a call in non-blocking mode, and wait and retry for as long as it gives EAGAIN.
 
     Args:
         call: The call.
@@ -34,7 +39,7 @@ def execute_when_ready(call: Call, root: str, events: int, *replacement: int) ->
         replacement: The number and arguments of a call to execute in place of the thread's own.
     """
     process, thread = call.process, call.thread
-    copy = thread.descriptors[0]
+    copy = thread.descriptors[0]  # our duplicate of the socket, which shares its blocking mode
     while True:
         _check_destination(call, root)
         was_blocking = os.get_blocking(copy)
@@ -53,23 +58,27 @@ def execute_when_ready(call: Call, root: str, events: int, *replacement: int) ->
         yield
 
 
-def transfer_all(call: Call, root: str, events: int, *first: int) -> Steps[int]:
-    """Execute a call that sends or receives, given by its number and arguments in ``first``.
+def transfer_all(call: Call, root: str, events: int, *real_call: int) -> Steps[int]:
+    """Send or receive as many bytes as a blocking call would, and return their number.
 
-    It runs without blocking, so it may transfer only a part. A send, or a receive with
-    ``MSG_WAITALL`` on a stream, then continues with further calls, as a blocking one would.
+    The first attempt is ``real_call``: the number of a system call, followed by its arguments. In
+    non-blocking mode, it may transfer only a part of the data. A send, or a receive with
+    ``MSG_WAITALL`` on a stream, then continues with ``sendto`` or ``recvfrom``, buffer by buffer.
     """
-    call.done = yield from execute_when_ready(call, root, events, *first)
+    call.done = yield from execute_when_ready(call, root, events, *real_call)
     if events == POLLIN:
         kind = get_socket_option(call.thread.descriptors[0], socket.SO_TYPE)
-        if call.flags & (WAITALL | PEEK) != WAITALL or kind != INT.pack(socket.SOCK_STREAM):
+        wants_all = call.flags & WAITALL and not call.flags & PEEK
+        if not wants_all or kind != INT.pack(socket.SOCK_STREAM):
             return call.done
-    number, count = NUMBERS["sendto" if events == POLLOUT else "recvfrom"], call.done
+    number = NUMBERS["sendto" if events == POLLOUT else "recvfrom"]
+    descriptor = real_call[1]  # the first argument of every socket call
+    count = call.done  # the bytes of the latest attempt; 0 means that no more will follow
     try:
-        while count and (rest := call.transfer.ranges(call.done, call.transfer.size)):
-            descriptor, (address, size) = first[1], rest[0]
-            more = number, descriptor, address, size, call.flags, 0, 0
-            count = yield from execute_when_ready(call, root, events, *more)
+        while count and (buffers_left := call.transfer.ranges(call.done, call.transfer.size)):
+            buffer, size = buffers_left[0]
+            next_call = number, descriptor, buffer, size, call.flags, 0, 0
+            count = yield from execute_when_ready(call, root, events, *next_call)
             call.done += count
     except OSError as error:
         return call.result_after(error)
@@ -79,20 +88,22 @@ def transfer_all(call: Call, root: str, events: int, *first: int) -> Steps[int]:
 def _check_destination(call: Call, root: str) -> None:
     """Raise ENOENT unless the call's address is abstract, or in one of the node's own directories.
 
-    The network namespace confines abstract names. It does not confine paths, and neither does a
-    read-only mount. The kernel resolves the path here, because it may contain symbolic links.
+    An abstract name is private to the node's network namespace. A path is not: it may lead to a
+    socket of the real machine, which even a read-only mount lets the program connect to.
     """
-    name, process, thread = call.address[2:], call.process, call.thread
-    if name == PROXY_ADDRESS:
+    process, thread = call.process, call.thread
+    name = call.address[2:]  # skips the address family
+    if name == PROXY_ADDRESS:  # the tracer's own listener
         raise os_error(errno.ECONNREFUSED)
     if not name or not name[0]:  # an abstract name starts with a NUL
         return
+    # The path may contain symbolic links, so make the thread open it, and see where that leads.
     with process.memory.borrow(name + b"\0") as path:
-        number = process.tracer.execute(thread, NUMBERS["open"], path, os.O_PATH)
-    if number < 0:
-        raise os_error(-number)
-    device = os.fstat(process.copy_descriptor(thread, number)).st_dev
-    os.close(thread.descriptors.pop())
-    process.tracer.execute(thread, NUMBERS["close"], number)
+        opened = process.tracer.execute(thread, NUMBERS["open"], path, os.O_PATH)
+    if opened < 0:
+        raise os_error(-opened)
+    device = os.fstat(process.copy_descriptor(thread, opened)).st_dev
+    os.close(thread.descriptors.pop())  # the copy that we have just made
+    process.tracer.execute(thread, NUMBERS["close"], opened)
     if all(device != os.stat(root + folder).st_dev for folder in WRITABLE):
         raise os_error(errno.ENOENT)

@@ -1,4 +1,9 @@
-"""Timers that send a signal or make a descriptor readable: alarm, setitimer, POSIX and timerfd."""
+"""Timers that send a signal or make a descriptor readable: alarm, setitimer, POSIX and timerfd.
+
+All four are a `_Timer` with a deadline in virtual time, and differ in what they do when it expires.
+A method that has the name of a system call is its handler. ``new``, ``old`` and ``out`` are
+addresses in the program's memory.
+"""
 
 from __future__ import annotations
 
@@ -19,8 +24,10 @@ from splitbrain.sim.programs.linux.tracer.core_calls import Result, SystemCalls,
 from splitbrain.sim.programs.linux.tracer.memory import WALL_CLOCKS
 
 _NS = 10**9
-# The wall clocks, three kinds of CLOCK_MONOTONIC and CLOCK_BOOTTIME. Timers on others never fire.
-_ELAPSED_CLOCKS = (*WALL_CLOCKS, 1, 4, 6, 7)
+_MONOTONIC, _PROCESS_CPU_TIME, _MONOTONIC_RAW, _MONOTONIC_COARSE, _BOOTTIME = 1, 2, 4, 6, 7
+# Timers on other clocks, such as those of CPU time, never fire.
+_ELAPSED_CLOCKS = (*WALL_CLOCKS, _MONOTONIC, _MONOTONIC_RAW, _MONOTONIC_COARSE, _BOOTTIME)
+_TIMER_ABSTIME = 1
 _SIGEV_NONE, _SIGEV_THREAD_ID = 1, 4
 
 
@@ -52,9 +59,11 @@ class Timers:
             return
         now_ns = now()
         for timer in [one for one in self._armed if one.deadline_ns <= now_ns]:
-            late_ns = int(now_ns - timer.deadline_ns)
-            times = 1 + late_ns // timer.interval_ns if timer.interval_ns else 1
-            self._arm(timer, timer.deadline_ns + (times * timer.interval_ns or inf))
+            times, next_ns = 1, inf
+            if timer.interval_ns:  # count the periods that it has missed, too
+                times += int(now_ns - timer.deadline_ns) // timer.interval_ns
+                next_ns = timer.deadline_ns + times * timer.interval_ns
+            self._arm(timer, next_ns)
             timer.expire(times)
 
     def follow_clock_jump(self, threads: Iterable[Thread], jump_ns: int) -> None:
@@ -62,6 +71,7 @@ class Timers:
         waiting: list[_Timer | Thread] = [*self._armed, *threads]
         for one in waiting:
             if one.has_wall_deadline:
+                # Stay above 0, which would mean that a thread is not waiting at all.
                 one.deadline_ns = max(1, one.deadline_ns - jump_ns)
 
     def forget(self, process: SystemCalls, *, keep_itimers: bool = False) -> None:
@@ -74,6 +84,7 @@ class Timers:
                 self._arm(timer, inf)
 
     def _arm(self, timer: _Timer, deadline_ns: float) -> None:
+        """Set a timer's deadline. A deadline of inf disarms it."""
         timer.deadline_ns = deadline_ns
         self._armed.pop(timer, None)
         if deadline_ns < inf and timer.clock in _ELAPSED_CLOCKS:
@@ -82,28 +93,35 @@ class Timers:
     def _set(
         self, process: SystemCalls, timer: _Timer, flags: int, new: int, old: int, unit_ns: int = 1
     ) -> int:
-        """Write the present setting to ``old`` and read one from ``new``, unless they are null."""
+        """Write the timer's setting to ``old``, and replace it with the one at ``new``.
+
+        Either address may be null. A setting is an interval and the time until the next expiration,
+        or with ``TIMER_ABSTIME`` the time of it. Its fractions of a second count in ``unit_ns``.
+        """
         now_ns = process.now()
-        # An invalid setting must change nothing, and ``old`` may be the same memory.
-        setting = [process.read_duration(at, unit_ns) for at in (new, new + 16)] if new else None
+        # Read first: an invalid setting must change nothing, and ``old`` may be the same memory.
+        addresses = (new, new + Itimerspec.value.offset) if new else ()
+        setting = [process.read_duration(address, unit_ns) for address in addresses]
         if old:
             left_ns = 0 if timer.deadline_ns == inf else max(unit_ns, timer.deadline_ns - now_ns)
             durations = (timespec(int(one), unit_ns) for one in (timer.interval_ns, left_ns))
             process.memory.write(old, Itimerspec(*durations))
         if setting:
             timer.interval_ns, value_ns = int(setting[0]), setting[1]
-            is_absolute = bool(flags & 1)  # TIMER_ABSTIME
+            is_absolute = bool(flags & _TIMER_ABSTIME)
             timer.has_wall_deadline = is_absolute and timer.clock in WALL_CLOCKS
             start_ns = now_ns  # the monotonic time from which the value counts
             if is_absolute:
                 start_ns = -process.memory.wall_offset_ns if timer.has_wall_deadline else 0
-            self._arm(timer, start_ns + (value_ns or inf))  # a value of 0 disarms it
+            self._arm(timer, start_ns + value_ns if value_ns else inf)
         return 0
 
     def _itimer(self, process: SystemCalls, kind: int) -> _Timer:
-        clock = 1 if kind == signal.ITIMER_REAL else 2  # CLOCK_MONOTONIC, or the process's CPU time
-        new = _Timer(clock, lambda _: self._signals.send_timer_signal(process, signal.SIGALRM))
-        return self._of_process.setdefault(process, {}).setdefault(-1 - kind, new)
+        """Return a process's timer of a kind such as ``ITIMER_REAL``, creating it at first use."""
+        clock = _MONOTONIC if kind == signal.ITIMER_REAL else _PROCESS_CPU_TIME
+        timer = _Timer(clock, lambda _: self._signals.send_timer_signal(process, signal.SIGALRM))
+        timer_id = -1 - kind  # the ids from 0 on belong to POSIX timers
+        return self._of_process.setdefault(process, {}).setdefault(timer_id, timer)
 
     def alarm(self, process: SystemCalls, thread: Thread, seconds: int, *_: int) -> int:
         timer, now_ns = self._itimer(process, signal.ITIMER_REAL), process.now()
@@ -111,11 +129,13 @@ class Timers:
             0 if timer.deadline_ns == inf else max(1, round((timer.deadline_ns - now_ns) / _NS))
         )
         timer.interval_ns = 0
-        self._arm(timer, now_ns + ((seconds & 0xFFFFFFFF) * _NS or inf))
+        seconds &= 0xFFFFFFFF  # an unsigned int
+        self._arm(timer, now_ns + seconds * _NS if seconds else inf)
         return left_s
 
     def setitimer(self, process: SystemCalls, thread: Thread, kind: int, *rest: int) -> int:
-        return self._set(process, self._itimer(process, signed(kind)), 0, rest[0], rest[1], 1000)
+        new, old = rest[:2]
+        return self._set(process, self._itimer(process, signed(kind)), 0, new, old, unit_ns=1000)
 
     def getitimer(self, process: SystemCalls, thread: Thread, kind: int, out: int, *_: int) -> int:
         return self.setitimer(process, thread, kind, 0, out)
@@ -150,23 +170,28 @@ class Timers:
         return 0
 
     def timer_settime(self, process: SystemCalls, thread: Thread, timer_id: int, *rest: int) -> int:
-        return self._set(process, self._posix_timer(process, timer_id), *rest[:3])
+        flags, new, old = rest[:3]
+        return self._set(process, self._posix_timer(process, timer_id), flags, new, old)
 
     def timer_gettime(self, process: SystemCalls, thread: Thread, timer_id: int, *rest: int) -> int:
-        return self.timer_settime(process, thread, timer_id, 0, 0, rest[0])
+        out = rest[0]
+        return self.timer_settime(process, thread, timer_id, 0, 0, out)  # sets nothing
 
     def timerfd_gettime(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> int:
-        return self.timerfd_settime(process, thread, fd, 0, 0, rest[0])
+        out = rest[0]
+        return self.timerfd_settime(process, thread, fd, 0, 0, out)  # sets nothing
 
     def timerfd_create(self, process: SystemCalls, thread: Thread, clock: int, *rest: int) -> int:
-        new = _TimerFd(signed(clock), self._descriptors, partial(self._arm, deadline_ns=inf))
-        return self._descriptors.open(process, thread, new, rest[0])
+        flags, disarm = rest[0], partial(self._arm, deadline_ns=inf)
+        timer_fd = _TimerFd(signed(clock), self._descriptors, disarm)
+        return self._descriptors.open(process, thread, timer_fd, flags)
 
     def timerfd_settime(self, process: SystemCalls, thread: Thread, fd: int, *rest: int) -> int:
         if not isinstance(found := self._descriptors.find(process, thread, fd), _TimerFd):
             return -errno.EINVAL
-        self._set(process, found.timer, *rest[:3])
-        if rest[1]:  # a new setting
+        flags, new, old = rest[:3]
+        self._set(process, found.timer, flags, new, old)
+        if new:
             found.expirations = 0
         return 0
 
@@ -193,7 +218,8 @@ class _TimerFd(Emulated):
             times, self.expirations = self.expirations, 0
             return transfer.scatter(ULONG.pack(times))
         if not self._descriptors.is_blocking(transfer.thread):
-            return transfer.process.sleep(transfer.thread, 0) or -errno.EAGAIN
+            transfer.process.sleep(transfer.thread, 0)  # time must pass if it polls in a loop
+            return -errno.EAGAIN
         self._descriptors.wait(transfer.process, transfer.thread, select.POLLIN)
         return partial(self.read, transfer)
 

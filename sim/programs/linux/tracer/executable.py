@@ -1,4 +1,4 @@
-"""Finds the executable of a traced command, and fixes its arguments and environment."""
+"""Finds the executable of a traced command, and builds its arguments and environment."""
 
 from __future__ import annotations
 
@@ -76,20 +76,22 @@ def find_executable(launch: Launch, words: Sequence[str] | None = None) -> Execu
         raise ValueError(f"{name} would run under ptrace, which {why}")
     if _is_python_script(name, launch.directory):
         name, arguments = "python", [os.path.join(launch.directory, name), *arguments]
+    # `outside` is the executable's path on this machine, and `inside` the one that the node sees.
     if name in ("python", "python3"):
-        file = path = name = sys.executable  # it finds its virtual environment by argv[0]
+        outside = inside = name = sys.executable  # Python finds its virtual environment by argv[0]
     else:
-        file = _locate(name, launch)
-        _check_format(file)
-        path = _inside_path(file, launch.directory)
-    folder = os.path.dirname(path)
+        outside = _locate(name, launch)
+        _check_format(outside)
+        inside = _inside_path(outside, launch.directory)
+    folder = os.path.dirname(inside)
     env = {"PATH": ":".join(dict.fromkeys((folder, *_STANDARD_PATH))), **_ENVIRONMENT, **launch.env}
-    if python_path := _python_path(file, arguments, launch):
+    if python_path := _python_path(outside, arguments, launch):
         env["PYTHONPATH"] = python_path
-    # Some programs search PATH for argv[0] to find their own files.
-    first = name if "/" not in name and folder in env["PATH"].split(":") else path
-    argv = (first, *(_argument(word, launch) for word in arguments))
-    return Executable(path, argv, env, launch.directory)
+    # Some programs locate their own files through argv[0], so it may stay a bare name only if a
+    # search of PATH would find it.
+    is_on_path = "/" not in name and folder in env["PATH"].split(":")
+    argv = (name if is_on_path else inside, *(_argument(word, launch) for word in arguments))
+    return Executable(inside, argv, env, launch.directory)
 
 
 def _is_python_script(name: str, directory: str) -> bool:
@@ -163,7 +165,10 @@ def _check_format(file: str) -> None:
 
 
 def _inside_path(file: str, directory: str) -> str:
-    """Name a file by `PROJECT` if possible, so that a run is the same in every checkout."""
+    """Return the path at which the node sees a file of this machine.
+
+    A file in ``directory`` appears under `PROJECT`, so that a run is the same in every checkout.
+    """
     path = Path(file)
     if not path.is_relative_to(directory):
         return file
@@ -177,11 +182,12 @@ def _inside_path(file: str, directory: str) -> str:
 def _argument(word: str, launch: Launch) -> str:
     """Make an argument absolute if it names a file in ``directory``.
 
-    The program would not find that file otherwise, because its working directory is `DATA`.
+    The program would not find that file otherwise, because its working directory is `DATA`. An
+    argument stays as it is if the parameter ``files`` gives the node its own file of that name.
     """
     file = os.path.normpath(os.path.join(launch.directory, word))
-    is_template = os.path.normpath(os.path.join(DATA, word)) in launch.files
-    if ("." in word or "/" in word) and not is_template and os.path.isfile(file):
+    has_own_file = os.path.normpath(os.path.join(DATA, word)) in launch.files
+    if ("." in word or "/" in word) and not has_own_file and os.path.isfile(file):
         return _inside_path(file, launch.directory)
     return word
 

@@ -97,12 +97,15 @@ class ExternalGuest:
         self._read_interval_us = read_interval_us
         self._run = run = node.cluster.get_or_create_shared_state(_RunState)
         self.runtime = choose_runtime(program)
+        # A run is in virtual time until one of its programs needs real time, and then stays there.
         if run.runtime is None or run.runtime.is_replayable:
             run.runtime = self.runtime
             if not self.runtime.is_replayable:
                 _switch_run_to_real_time(self.runtime, node.cluster)
         elif self.runtime.name == "ptrace" and program.runtime == "auto":
-            self.runtime = run.runtime  # the run is in real time already, so follow it
+            # The run is in real time already, perhaps because the tracer gave up on this very
+            # program and the run was restarted. Do not trace it again.
+            self.runtime = run.runtime
         self._instance: Instance | None = None
         self._monotonic = NodeClock(_UPTIME_US)
         self._stdout: deque[str] = deque(maxlen=3)  # the latest lines, for errors
@@ -122,7 +125,8 @@ class ExternalGuest:
         monotonic_us = self._monotonic_us()
         if line:
             self._held_lines.append(line)
-        # Computation is free, so without a busy period no read would ever return two lines.
+        # A real program is busy for a while after a read, so its next read may return several
+        # lines. Computation takes no virtual time, so we imitate that by holding lines back.
         if self._held_lines and monotonic_us < self._busy_until_us:
             return Output([], [], now_us + self._busy_until_us - monotonic_us)
         lines, self._held_lines = self._held_lines, []
@@ -137,6 +141,7 @@ class ExternalGuest:
             stdout, stderr = instance.stdout.take_lines(), instance.stderr.take_lines()
             self._stdout.extend(stdout)
             self._stderr.extend(stderr)
+            # Each line of input entitles the program to more output before it counts as a flood.
             excess_lines = len(stdout) + len(stderr) - _LINES_PER_INPUT * len(lines)
             self._enforce_resource_limits(instance, excess_lines)
         except Misbehaviour as found:
@@ -177,11 +182,11 @@ class ExternalGuest:
             ) from None
         return self._instance
 
-    def _enforce_resource_limits(self, instance: Instance, lines: int) -> None:
+    def _enforce_resource_limits(self, instance: Instance, excess_lines: int) -> None:
         now = self._node.cluster.engine.now
         if now >= self._flood_window_end_us:
             self._flood_window_end_us, self._lines_left = now + _FLOOD_WINDOW_US, _FLOOD_LINES
-        self._lines_left -= lines
+        self._lines_left -= excess_lines
         if self._lines_left < 0:
             rate = f"over {_FLOOD_LINES:,} lines within {_FLOOD_WINDOW_US // SECOND} s"
             raise Misbehaviour("flood", f"flooded its output: {rate}")
@@ -233,9 +238,10 @@ class ExternalGuest:
         when = f"t = {node.cluster.now} µs, seed {node.cluster.streams.seed}"
         text = [f"node {node.id} {what} ({when})"]
         text += _quote_output("stdout", [*self._stdout, *stdout][-3:])
-        # Fill up the quotation with lines from earlier steps.
-        earlier = list(self._stderr)[len(stderr) - _QUOTED_LINES :]
-        text += _quote_output("stderr", earlier + stderr if len(stderr) < _QUOTED_LINES else stderr)
+        # If the failing step printed little, quote the last lines of earlier steps before it.
+        room = _QUOTED_LINES - len(stderr)
+        earlier = list(self._stderr)[-room:] if room > 0 else []
+        text += _quote_output("stderr", earlier + stderr)
         error = ProgramError("\n".join(text))
         error.kind, error.node, error.stderr = kind, node.id, tuple(stderr)
         error.output = tuple(map(str.strip, text[1:]))
