@@ -1,6 +1,10 @@
 """Applies a node's restart policy, and reads its command's readiness and role from its output.
 
 The command's keys, such as ``ready`` and ``restart``, are fields of the node's process.
+
+A run's *start-up* lasts until every command with ``ready`` has been ready once. The cluster's
+`Startup` tracks it: ``awaited`` lists the nodes that have never been ready, ``unready`` those that
+are not ready now, and ``held`` those that boot only after start-up, at the time ``offset_us``.
 """
 
 from __future__ import annotations
@@ -91,7 +95,7 @@ class Supervisor:
 
     @property
     def _first_boot_us(self) -> int:
-        """The time of the first boot. If the node waits for start-up, the delay follows that."""
+        """The time of the first boot. For a held node, ``start_delay`` counts from start-up."""
         is_held = self._node.id in self._startup.held
         return self._start_delay_us + (self._startup.offset_us if is_held else 0)
 
@@ -181,7 +185,7 @@ class Supervisor:
         self._booted_us = None
 
     def record_stop_request(self, host: Host) -> None:
-        """Note that a fault has asked the incarnation to exit, and keeps it down afterwards."""
+        """Note that a fault has sent SIGTERM. The restart policy will not apply to that exit."""
         self._is_stopping = True
         host.write_trace_line("simulator", "the command gets SIGTERM")
 
@@ -270,7 +274,9 @@ class Supervisor:
         self.record_kill()
         if self._start_delay_us and self._first_boot_us >= self._node.cluster.now:
             self._failed_start = f"its `start_delay` is {format_duration(self._start_delay_us)}"
-        if self._failed_start and not self._has_started and not self.has_never_been_ready:
+        if self.has_never_been_ready:
+            return  # `Startup` reports that, with its own description
+        if self._failed_start and not self._has_started:
             why = f"{self._node.id} never started: {self._failed_start}"
             self._node.cluster.inconclusive.setdefault("never-started", why)
 

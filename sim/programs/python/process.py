@@ -70,7 +70,9 @@ class AsyncioProcess(_HostSlot):
     share: tuple[str, ...] = ()
     preemption: float = 0.0
     localhost: Literal["node", "cluster"] = "node"
-    has_files: bool = durable(False)  # these two stand for the files: see host/disk/storage.py
+    # The files are kept outside the process. Counting their changes in a durable field makes a step
+    # that changes one wait for the disk. `has_files` goes missing if a fault erases the disk.
+    has_files: bool = durable(False)
     file_changes: int = durable(0)
 
     async def main(self, node: NodeHandle) -> None:
@@ -128,8 +130,9 @@ class AsyncioProcess(_HostSlot):
     async def _run_main_after_boot_delay(self, host: Host) -> None:
         delay_us = int(host.rng.random() * self.boot_us)
         await asyncio.sleep(delay_us / 1e6)
-        # An invariant passes only if some step followed the boot. After a delay, `main` starts in
-        # a later step, which is still part of the boot and must not count as such activity.
+        # An invariant passes only on evidence, namely the number of steps after the boot. With a
+        # delay, `main` starts in a step of its own, which is no such evidence. The check therefore
+        # subtracts `delayed_boots` from its count.
         if delay_us > 0:
             host.app_usage.delayed_boots += 1
         host.app_usage.booted.add(host.node.id)

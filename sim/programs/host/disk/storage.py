@@ -31,10 +31,13 @@ def draw_sync_latency_us(disk: Disk | None) -> int:
 def _may_undo_steps(disk: Disk) -> bool:
     """Return whether a crash can undo the file changes of a step that still waits for the disk.
 
-    It can, unless the only reason for the wait is ``slow`` faults that have ``undo: false``.
+    Normally it can. The exception is a disk without latency of its own, which is slow only because
+    of faults that have ``undo: false``.
     """
     slow = [usage.fault for kind, usage in disk.usages if kind == "slow"]
-    return disk.sync_us is not None or not slow or any(fault.undo for fault in slow)
+    if disk.sync_us is None and slow:
+        return any(fault.undo for fault in slow)
+    return True
 
 
 class Storage:
@@ -63,8 +66,9 @@ class Storage:
     def volume_for_new_incarnation(self) -> Volume:
         """Return the volume for a new incarnation: an empty one if a disk fault has erased it."""
         disk = self._machine.node.disk
-        # A fault that erases the disk removes both fields. `file_changes` alone would not show it,
-        # because the next write stores that again. `has_files` never changes, so it stays missing.
+        # A fault that erases the disk removes both fields, and a step stores only the fields whose
+        # values it changed. The next write would thus bring `file_changes` back and hide the loss.
+        # `has_files` is already true in memory, so it is not stored again, and stays missing.
         if disk is not None and not ("has_files" in disk.stored and "file_changes" in disk.stored):
             changes, self.volume = self.volume.changes, Volume()
             self.volume.changes = changes
@@ -96,8 +100,8 @@ class Storage:
         self.volume.mark_changes_complete(stored)
 
     def _crash(self, power_loss: bool) -> None:
-        # Draw no random numbers if files were only read. A library may cache a file, so that this
-        # object exists in the interpreter's first run and not in its second; both must be the same.
+        # Draw no random numbers if files were only read. A library may read a file in one run and
+        # use its cache in the next, and that must not shift the seed's later draws.
         if not self.volume.changes:
             return
         if (disk := self._machine.node.disk) is not None and not _may_undo_steps(disk):

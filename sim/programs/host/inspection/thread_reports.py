@@ -13,14 +13,14 @@ from splitbrain.sim.programs.host.threads.scheduler import ThreadHost
 class ThreadStack(NamedTuple):
     """The threads that are suspended in one place. ``lines`` are the user's, outermost first."""
 
-    name: str
-    others: int
+    name: str  # of one of these threads
+    others: int  # how many more there are
     waits_for: str
     lines: tuple[SourceLine, ...]
 
 
 class Overtaking(NamedTuple):
-    """A thread ran the statement before which another one was preempted."""
+    """A possible race: one thread was preempted just before a line, and another then ran it."""
 
     time_us: int
     node: str
@@ -30,7 +30,7 @@ class Overtaking(NamedTuple):
 
 
 class ThreadReports:
-    """The stacks of each node's threads after its last step of interest, and possible races."""
+    """Possible races, and each node's thread stacks after the last step that is explained."""
 
     def __init__(self) -> None:
         self.stacks: dict[str, tuple[int, list[ThreadStack]]] = {}
@@ -52,8 +52,6 @@ class ThreadReports:
         me, node = host.threads.current, host.node
         for fiber, place in host.threads.preempted.items():
             if me is not None and fiber is not me and place == (frame.f_code, frame.f_lasti):
-                line, names = (
-                    SourceLine.of(frame, frame.f_lineno),
-                    (fiber.thread.name, me.thread.name),
-                )
+                line = SourceLine.of(frame, frame.f_lineno)
+                names = fiber.thread.name, me.thread.name
                 self.overtakings.append(Overtaking(node.cluster.now, node.id, line, *names))

@@ -71,7 +71,7 @@ def wake_all(waiters: Waiters) -> None:
 
 
 def _has_not_spun(fiber: Fiber) -> bool:
-    """Return whether a thread has looped too little since it last blocked to be in a busy loop."""
+    """Return whether a thread is still below the number of iterations that marks a busy loop."""
     return fiber.iterations < FREE_ITERATIONS
 
 
@@ -271,12 +271,18 @@ class Scheduler:
 
     def _run_interrupts(self, fiber: Fiber) -> None:
         while self._interrupts and fiber.is_main:
-            state, fiber.wanted = (fiber.timed_out, fiber.wanted), None  # a handler may block too
+            # A signal handler may block too. Set aside the interrupted wait meanwhile: whether it
+            # has timed out, and the lock or thread that it wants, which deadlock detection reads.
+            state = fiber.timed_out, fiber.wanted
+            fiber.wanted = None
             self._interrupts.popleft()()
             fiber.timed_out, fiber.wanted = state
 
     def _main_fiber(self) -> Fiber:
-        """Return `main`, or once it has ended a stand-in, as Python's shutdown runs there too."""
+        """Return the main thread's fiber, or a new one with its identity if it has ended.
+
+        In CPython, the main thread still runs signal handlers while it waits to shut down.
+        """
         if self.main.is_alive:
             return self.main
         fiber = Fiber(self.main.thread, self.main.ident)

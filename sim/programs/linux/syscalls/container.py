@@ -86,7 +86,7 @@ class Container:
         self._cleanup.callback(self.descriptors.close)
         self.streams = Streams(self.descriptors, on_line, self._cleanup)
         self.tracer = tracer = Tracer(seed, self._handlers, preemption)
-        tracer.exchange = self._deliver_pending_events
+        tracer.exchange = self._deliver_pending_events  # called whenever all threads wait
         tracer.on_exec, tracer.on_exit = self._on_exec, self._on_exit
         tracer.after_handler = self.descriptors.after_handler
         tracer.hides_rdrand = True
@@ -135,13 +135,17 @@ class Container:
         self._cleanup.enter_context(MONITOR.poll_in_background(self._check_for_hang))
         mirror.populate(self.root, self.mounted)
 
-    def _take_writable_proc(self, first: Thread) -> Path:
-        """Move the one descriptor that the first process has besides its streams to us."""
-        number = max(map(int, os.listdir(f"/proc/{first.id}/fd")))
-        ours = os.dup(first.process.copy_descriptor(first, number))
+    def _take_writable_proc(self, spawned: Thread) -> Path:
+        """Return a path through which we can write the files of the program's ``/proc``.
+
+        The program sees that directory read-only. The spawned process opened a writable view of
+        it while it set up its namespaces. We take that descriptor, and close it in the process.
+        """
+        number = max(map(int, os.listdir(f"/proc/{spawned.id}/fd")))  # the rest are its streams
+        ours = os.dup(spawned.process.copy_descriptor(spawned, number))
         self._cleanup.callback(os.close, ours)
-        self.tracer.execute(first, NUMBERS["close"], number)
-        first.wake(first.result)
+        self.tracer.execute(spawned, NUMBERS["close"], number)
+        spawned.wake(spawned.result)  # leave it ready to return from the call at which it stopped
         return Path(f"/proc/self/fd/{ours}")
 
     def _connect_handlers(self, mirror: Mirror, net: Net | None) -> ProcTree:
@@ -225,7 +229,7 @@ class Container:
         self._cleanup.close()
 
     def terminate(self) -> None:
-        """Send SIGTERM to the first process or, if that has left daemons behind, to those."""
+        """Send SIGTERM to the main process. If it has exited, signal the daemons that it left."""
         assert self._main is not None
         alive = self.tracer.processes.values()
         children = {child for one in alive for child in one.children.values()}
@@ -249,7 +253,7 @@ class Container:
         for other in self.tracer.processes.values():  # the kernel has released its robust mutexes
             other.wake_waiters_of_changed_futexes()
         has_stopped = self._stopping and not any(one.threads for one in self._stopping)
-        # A daemon's first process exits with status 0, and leaves the work to its children.
+        # The command has not ended if its main process exits with 0 and leaves daemons running.
         if self.exit_status is None and (
             not self.tracer.processes or has_stopped or (code and process is self._main)
         ):
@@ -278,7 +282,10 @@ class Container:
         return None if wake_ns == inf or self.exit_status is not None else int(wake_ns)
 
     def describe_culprit(self) -> tuple[str, str]:
-        """Return the program that was refused, and a line that says which process and thread."""
+        """Say what was running when a step failed, whether by a refused call or by a hang.
+
+        Returns the program's name, and a line for the error that names the process and thread.
+        """
         if (task := self._hangs.culprit) is None:
             return self.executable.argv[0], ""
         line = f"\n  That was thread {task.id} ({task.name}) of process {task.pid}: {task.command}"

@@ -141,13 +141,17 @@ class Copier:
             if not any(map(is_not, items, value)):
                 return value
             return self._copies.get(id(value), items)  # if it is in a cycle, it has a copy by now
+        # A function can hold state in its defaults and its closure, as do the views of an
+        # application factory. Register that state, so that each host gets a copy of it too.
         if cls is FunctionType:
-            variables.scan_functions(self._name, value)  # as in an application factory
+            variables.scan_functions(self._name, value)
         elif cls is MethodType:
             variables.scan_functions(self._name, value.__func__)
         if not variables.values.needs_copy(value):
             return value
-        if variables.values.held_state(value) is not None:  # its identity matters, as an enum's
+        # An object that is compared by identity, such as an enum member, cannot be replaced by a
+        # copy. The hosts share it, and we watch that the state which it holds does not change.
+        if variables.values.held_state(value) is not None:
             self.watch(self._name, value)
             return value
         if is_real_writable_file(value):
@@ -156,6 +160,9 @@ class Copier:
             return _RealFile(self._host, self._name)
         if (substitute := self._substitute(value)) is not None:
             return substitute
+        if issubclass(cls, ThreadPoolExecutor):
+            # It may have started real threads at import. Its copy gets an empty set of threads.
+            self._copies[id(value._threads)] = set()
         if f"{cls.__module__}.".startswith(_UNCOPYABLE) or _is_started_thread(value):
             raise TypeError(cls)
         outer = self._is_in_library
@@ -195,8 +202,6 @@ class Copier:
             local = _thread._local.__new__(cls)
             vars(local).update(self._copy(vars(value)))
             return local
-        if issubclass(cls, ThreadPoolExecutor):  # it may have started real threads at import
-            self._copies[id(value._threads)] = set()  # its copy will then have none
         if cls is weakref.ref:
             return weakref.ref(self._copy(value()))
         if cls in (weakref.WeakKeyDictionary, weakref.WeakValueDictionary, weakref.WeakSet):
@@ -239,9 +244,10 @@ class Copier:
             with suppress(AttributeError):  # an empty slot
                 members.append((slot, self._copy(slot.__get__(value))))
         if self._failures > failures and hasattr(cls, "__del__"):
-            # The copy would free a native resource that the original still uses.
+            # The copy shares a native resource with the original, and its finalizer would free it.
+            # So keep the copy from being collected, and share the original instead.
             self._kept.append(result)
-            if attributes is not None:
+            if attributes is not None:  # other references to the attributes must see the original's
                 self._copies[id(instance_dict(value))] = instance_dict(value)
             return self._share_uncopyable(value)
         if attributes is not None and hides_instance_dict(cls):

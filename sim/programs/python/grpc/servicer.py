@@ -29,7 +29,8 @@ class ServerCall(Stream):
     """The state of one call at the server. ``task`` runs its handler."""
 
     def __init__(self, connection: Connection, options: Options, opening: Frame) -> None:
-        timeout = None if opening.number is None else opening.number / 1e6
+        timeout_us = opening.number  # the frame that opens a call carries its timeout
+        timeout = None if timeout_us is None else timeout_us / 1e6
         super().__init__(asyncio.get_running_loop(), options, opening.method, timeout)
         self.attach(connection, opening.stream)
         self.invocation_metadata = tuple(Metadatum(*pair) for pair in opening.metadata)
@@ -103,7 +104,9 @@ class ServerCall(Stream):
         self.check_not_ended()
         serializer = self.handler.response_serializer
         data = serializer(message) if serializer else message
-        self.check_no_write_pending(slow=self._responses == 1)  # the first one carries the headers
+        # gRPC fails a write that overlaps the previous one. The first response is slow to write,
+        # because it carries the headers, so a second one that does not wait for it always fails.
+        self.check_no_write_pending(slow=self._responses == 1)
         self._responses += 1
         if not self.headers_sent:
             self.send_headers(())
