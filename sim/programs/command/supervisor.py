@@ -51,6 +51,10 @@ class ServerExit(CommandExit):
 class Supervisor:
     """Follows the incarnations of one node, and makes the run inconclusive if none has started.
 
+    An incarnation has *started* if it shows that the command works at all. It does so by becoming
+    ready, by running for a second before a fault or the end of the run kills it, or by sending data
+    and then exiting, either with status 0 or after at least a second.
+
     Attributes:
         has_sent: Whether the current incarnation has sent data.
         is_idle: Whether it waits for input, and has not bound a socket.
@@ -118,6 +122,7 @@ class Supervisor:
         self._panic.clear()
         node, roles = self._node, self._roles
         self._record_unready()
+        # Register the patterns of `roles`, so that the run can report those that never match.
         for role, pattern in sorted(node.process.role_patterns.items()):
             roles.nodes.setdefault(node.id)
             if role not in roles.matched:
@@ -141,7 +146,8 @@ class Supervisor:
             return
         self._remember(truncate(line, _MAX_LINE_LENGTH))
         keys = node.process
-        if keys._has_logged_role and (role := match_role(keys.role_patterns, line)):
+        takes_role_from_log = keys._has_logged_role
+        if takes_role_from_log and (role := match_role(keys.role_patterns, line)):
             keys.role = role
             self._roles.record_match(node.id, role)
         is_awaited = node.id in self._startup.unready and self._ready_port is None

@@ -20,7 +20,10 @@ def neighbours(shape: Shape, nodes: Sequence[NodeId]) -> dict[NodeId, list[NodeI
             return high - low == side or (high - low == 1 and high % side > 0)
         if shape == "line":
             return high - low == 1
-        return shape == "total" or (high - 1) // int(shape.removeprefix("tree") or 2) == low
+        if shape == "total":
+            return True
+        children = int(shape.removeprefix("tree") or 2)
+        return (high - 1) // children == low  # `low` is the parent of `high`, as in a heap
 
     return {
         node: [

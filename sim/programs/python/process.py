@@ -39,7 +39,9 @@ from splitbrain.sim.programs.python.handle import (
 from splitbrain.sim.programs.python.isolation import new_machine
 
 T = TypeVar("T")
-_OVERRIDABLE = ("preemption", "localhost")  # programs of release 0.3 may have such arguments
+# A program's function may not name an argument after a field of `AsyncioProcess`. These fields are
+# exempt, because they were added after release 0.3, whose programs may already use the names.
+_OVERRIDABLE = ("preemption", "localhost")
 
 
 class _HostSlot(AsyncioNode):
@@ -130,9 +132,9 @@ class AsyncioProcess(_HostSlot):
     async def _run_main_after_boot_delay(self, host: Host) -> None:
         delay_us = int(host.rng.random() * self.boot_us)
         await asyncio.sleep(delay_us / 1e6)
-        # An invariant passes only on evidence, namely the number of steps after the boot. With a
-        # delay, `main` starts in a step of its own, which is no such evidence. The check therefore
-        # subtracts `delayed_boots` from its count.
+        # A user's invariant must not pass if the programs did nothing, so its checker requires some
+        # step after the boot. The delay has moved the start of `main` to such a step, although a
+        # server that merely starts has done nothing yet. `delayed_boots` counts steps to ignore.
         if delay_us > 0:
             host.app_usage.delayed_boots += 1
         host.app_usage.booted.add(host.node.id)
@@ -140,7 +142,8 @@ class AsyncioProcess(_HostSlot):
             make_user_code_preemptible(host)
         await call_hook(host, self.main, host.get_or_create_component(NodeHandle), is_main=True)
         has_work = host.net.bound or host.threads.fibers or len(host.loop.tasks) > 1
-        if delay_us > 0 and not has_work:  # `main` was the whole program, so its step does count
+        if delay_us > 0 and not has_work:
+            # It was no server: `main` did all of its work and ended, so do not ignore that step.
             host.app_usage.delayed_boots -= 1
 
     @on(Tcp, TcpControl, Udp)

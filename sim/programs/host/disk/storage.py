@@ -3,6 +3,9 @@
 The files are not fields of the node's process, but the number of changes made to them is one: the
 durable field ``file_changes``. To the cluster, a step that changes a file thus writes to disk like
 any other. Its messages wait for the disk's latency, and disk faults apply to it.
+
+A second durable field, ``has_files``, is a marker. It is stored with the first change to a file,
+and goes missing if a fault erases the disk.
 """
 
 from __future__ import annotations
@@ -66,11 +69,12 @@ class Storage:
     def volume_for_new_incarnation(self) -> Volume:
         """Return the volume for a new incarnation: an empty one if a disk fault has erased it."""
         disk = self._machine.node.disk
-        # A fault that erases the disk removes both fields, and a step stores only the fields whose
-        # values it changed. The next write would thus bring `file_changes` back and hide the loss.
-        # `has_files` is already true in memory, so it is not stored again, and stays missing.
+        # `file_changes` cannot serve as the marker: if the program writes after an erasure, that
+        # field is stored again. `has_files` is not, because only changed fields are stored.
         if disk is not None and not ("has_files" in disk.stored and "file_changes" in disk.stored):
-            changes, self.volume = self.volume.changes, Volume()
+            # Keep counting from the same number, so that the next change alters `file_changes`.
+            changes = self.volume.changes
+            self.volume = Volume()
             self.volume.changes = changes
         return self.volume
 

@@ -33,7 +33,7 @@ T = TypeVar("T")
 PREEMPTED = "preempted"
 _UNLIMITED = 1 << 29
 _MAX_STALL_S = 0.005  # CPython's switch interval
-_BATCH = 8  # threads to run before the loop may decide that time must pass
+_BATCH = 8  # how many threads run in one callback, before the event loop gets a turn
 _MAX_KILLS = 50  # how often `Killed` is raised in one thread before the thread is abandoned
 _abandoned: list[Fiber] = []  # threads that caught every `Killed`; freeing one would resume it
 
@@ -99,7 +99,8 @@ class Scheduler:
         preempted: The threads that are stalled, with their places in the code.
         is_observing: Whether a probe or an invariant is reading the program's state.
         interruptions: How many calls of `interrupt_main` have begun.
-        shared_locks: This host's copies of the locks that another host used first.
+        shared_locks: This host's copies of locks that several hosts can reach, such as a library's
+            global lock. With one lock for all, a node could block another.
     """
 
     def __init__(self, host: ThreadHost) -> None:

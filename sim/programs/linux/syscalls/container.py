@@ -62,7 +62,8 @@ class Container:
 
     Attributes:
         root: The path under which we see its root directory, once it has started.
-        mounted: The real, read-only entries in its writable directories.
+        mounted: Real paths that the command needs, but that the node's own directories would hide,
+            such as an executable under ``/run``. They are mounted back in, read-only.
         exit_status: None while it runs. As in a shell, a fatal signal gives 128 plus its number.
     """
 
@@ -305,7 +306,8 @@ class Container:
 
     def _check_for_hang(self) -> None:
         if self.tracer.running is not None:
-            # The watchdog counts wall-clock time, which a loaded machine would exceed.
+            # The watchdog limits a step's wall-clock time, and could fire because the machine is
+            # busy. Report progress to it, and detect a hang by the program's CPU time instead.
             progress.has_stepped = True
             self._hangs.check()
 

@@ -141,8 +141,8 @@ class Copier:
             if not any(map(is_not, items, value)):
                 return value
             return self._copies.get(id(value), items)  # if it is in a cycle, it has a copy by now
-        # A function can hold state in its defaults and its closure, as do the views of an
-        # application factory. Register that state, so that each host gets a copy of it too.
+        # A function can hold state in its defaults and its closure, such as a dict that
+        # it captured. Register that state, so that each host gets a copy of it too.
         if cls is FunctionType:
             variables.scan_functions(self._name, value)
         elif cls is MethodType:
@@ -247,7 +247,7 @@ class Copier:
             # The copy shares a native resource with the original, and its finalizer would free it.
             # So keep the copy from being collected, and share the original instead.
             self._kept.append(result)
-            if attributes is not None:  # other references to the attributes must see the original's
+            if attributes is not None:  # its `__dict__` stays shared too, so forget that copy
                 self._copies[id(instance_dict(value))] = instance_dict(value)
             return self._share_uncopyable(value)
         if attributes is not None and hides_instance_dict(cls):

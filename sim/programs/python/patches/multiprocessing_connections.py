@@ -25,7 +25,8 @@ def _init_connection(host: Host, connection: Any, handle: int, *args: Any, **kwa
     _INIT.original_function(connection, handle, *args, **kwargs)
     sock = cast(socket.socket, host.net.sockets[handle].new_object_for(handle))
     sock.setblocking(True)
-    # On the instance, so that a finalizer closes this socket in whichever host it runs.
+    # Bind the methods to the instance, so that its finalizer closes this very socket even if it
+    # runs while another host is active.
     connection._close, connection._send = sock.close, sock.sendall
     connection._recv = partial(_receive_exactly, sock)
 
