@@ -202,7 +202,7 @@ def _answer(script: _Script, connections: dict[str, _Connection], request: dict[
 
 def main() -> None:
     """Serve requests. The arguments are the operations' names, the script and its own arguments."""
-    names, sys.argv = sys.argv[1].split(","), sys.argv[2:]
+    names, sys.argv[:] = sys.argv[1].split(","), sys.argv[2:]
     requests, replies = sys.stdin, sys.stdout  # the script may replace them
     folder, file = os.path.split(sys.argv[0])
     sys.path.insert(0, folder)

@@ -28,12 +28,13 @@ from splitbrain.sim.programs.host.machine import Machine
 from splitbrain.sim.programs.host.net.packets import Tcp, Udp
 from splitbrain.sim.programs.host.running import Halt
 from splitbrain.sim.programs.lifecycle import CommandExit, StartupFailed
-from splitbrain.sim.programs.output import strip_ansi_colours
+from splitbrain.sim.programs.output import reports_error, strip_ansi_colours
 from splitbrain.sim.units import format_duration
 
 _MIN_UPTIME_US = 1 * SECOND  # as in supervisord, a process that exits sooner has failed to start
 READY_TIMEOUT_US = 30 * SECOND
 _LAST_LINES = 12
+_ERROR_LINES = 3
 _MAX_LINE_LENGTH = 1000  # a server may put an error and its remedy on one long line
 _PANIC = re.compile(r"panic: |fatal error: |thread '.*' .*panicked at |=== \w+ BUG REPORT START")
 """The first line of a crash report of Go, Rust or Redis, which pages of stack traces follow."""
@@ -67,6 +68,7 @@ class Supervisor:
         self.has_sent = self.is_idle = False
         self.describe_failed_opens: Callable[[], str] = str
         self._output: deque[str] = deque(maxlen=_LAST_LINES)
+        self._errors: deque[str] = deque(maxlen=_ERROR_LINES)  # those that precede `_output`
         self._panic: list[str] = []  # the first lines of the last crash report
         self._lines_since_panic = 0
         self._startup = node.cluster.startup
@@ -119,6 +121,7 @@ class Supervisor:
         self._booted_us, self.has_sent, self.is_idle = self._node.cluster.now, False, False
         self._is_stopping = False
         self._output.clear()
+        self._errors.clear()
         self._panic.clear()
         node, roles = self._node, self._roles
         self._record_unready()
@@ -168,6 +171,8 @@ class Supervisor:
             node.guest.host.write_trace_line("simulator", note)
 
     def _remember(self, line: str) -> None:
+        if len(self._output) == _LAST_LINES and reports_error(self._output[0]):
+            self._errors.append(self._output[0])
         self._output.append(line)
         if _PANIC.match(line):
             self._panic, self._lines_since_panic = [], 0
@@ -270,6 +275,9 @@ class Supervisor:
         lines = tuple(self._output)
         if self._panic and self._lines_since_panic > _LAST_LINES:
             return (*self._panic, "…", *lines[_PANIC_LINES - _LAST_LINES :])
+        # A usage text follows its error, and may itself mention errors.
+        if self._errors and not (self.has_sent and any(map(reports_error, lines))):
+            return (*self._errors, "…", *lines)
         return lines
 
     def _last_output(self) -> str:

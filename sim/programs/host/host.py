@@ -11,7 +11,7 @@ from itertools import count
 from types import TracebackType
 from typing import Any, NoReturn, TypeVar, cast
 
-from splitbrain._runtime.error_attribution import error_location, library_lines
+from splitbrain._runtime.error_attribution import error_location, library_lines, mark_unhandled
 from splitbrain._runtime.watchdog import progress
 from splitbrain.protocols.api import Context
 from splitbrain.sim.programs.host.clock import Clock
@@ -41,6 +41,8 @@ MAX_LINE = 2000  # characters of a line of output that the trace keeps
 
 _WAKE = Wake()
 running = cast("Running[Host]", _running)
+
+_TO_CONTINUE = "To continue, set the parameter `unhandled: log`."
 
 
 def describe_exception(error: BaseException) -> str:
@@ -303,7 +305,7 @@ class Host:
     def report_unhandled_error(self, error: BaseException, *, fatal: bool) -> None:
         """Report an exception that no task or callback has handled."""
         if fatal and self.process.unhandled == "fail":
-            error.add_note("No task handled this. To continue, set the parameter `unhandled: log`.")
+            mark_unhandled(error, f"No task handled this. {_TO_CONTINUE}")
             self.fail_run(error)
         else:
             self.write_trace_line("log", f"ERROR asyncio: unhandled {describe_exception(error)}")
@@ -311,7 +313,7 @@ class Host:
     def report_thread_error(self, thread: str, error: BaseException) -> None:
         """Report the exception that has ended a thread. Faults make I/O errors routine."""
         if self.process.unhandled == "fail" and is_programming_error(error):
-            error.add_note(f"This ended {thread}. To continue, set the parameter `unhandled: log`.")
+            mark_unhandled(error, f"This ended {thread}. {_TO_CONTINUE}")
             self.fail_run(error)
         elif self.alive:
             self.write_trace_line("log", f"ERROR {thread}: unhandled {describe_exception(error)}")

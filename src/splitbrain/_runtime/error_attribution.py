@@ -43,6 +43,7 @@ _OURS = (
     *(_ROOT / "protocols" / f"{name}.py" for name in _CONTRACT),
     Path(sysconfig.get_path("stdlib")),
 )
+_ADVICE = "_splitbrain_advice"
 
 
 class RunError(Exception):
@@ -97,6 +98,24 @@ def is_external_stop(error: BaseException) -> bool:
     # The type is not enough: a handler can raise SystemExit or call pytest.fail itself.
     frames = traceback.walk_tb(error.__traceback__)
     return any(frame.f_globals.get("__name__") in ("bdb", "pytest_timeout") for frame, _ in frames)
+
+
+def mark_unhandled(error: BaseException, advice: str) -> None:
+    """Record that a program let ``error`` escape, and which setting would continue the run."""
+    error.add_note(advice)
+    vars(error)[_ADVICE] = advice
+
+
+def unhandled_advice(error: BaseException | None) -> str:
+    """Return the advice of `mark_unhandled`, or "" if the simulator may have caused ``error``."""
+    if error is None:
+        return ""
+    modules = [
+        frame.f_globals.get("__name__") for frame, _ in traceback.walk_tb(error.__traceback__)
+    ]
+    is_ours = bool(modules) and str(modules[-1]).startswith("splitbrain.")
+    # The simulated network and disk raise OSError on purpose.
+    return "" if is_ours and not isinstance(error, OSError) else vars(error).get(_ADVICE, "")
 
 
 def is_user_frame(frame: FrameType, *processes: object) -> bool:

@@ -262,7 +262,7 @@ def _last_program_line(error: BaseException) -> object:
 
 
 def _report_run_error(error: RunStopped, *, show: bool) -> int:
-    from splitbrain._runtime.error_attribution import error_location, innermost
+    from splitbrain._runtime.error_attribution import error_location, innermost, unhandled_advice
     from splitbrain.protocols.api import ProtocolError
     from splitbrain.sim.programs.lifecycle import CommandExit
 
@@ -276,12 +276,17 @@ def _report_run_error(error: RunStopped, *, show: bool) -> int:
     if place:
         echo(f"  at {place}", err=True)
     has_exited = isinstance(cause.__cause__, CommandExit) and not place  # so it has no traceback
+    advice = unhandled_advice(cause.__cause__)
     if place or isinstance(innermost(cause), ProtocolError):
         echo("  This is a bug in the protocol or in a check.", err=True)
     elif line := _last_program_line(cause):  # asyncio reports a transport's error without it
         echo(f"  Check the call at {line}. If it is right, this is a bug in splitbrain.", err=True)
+    elif advice:
+        echo("  The program did not handle this exception.", err=True)
     elif not has_exited:
         echo(_REPORT, err=True)
+    if advice:
+        echo(f"  {advice}", err=True)
     for note in getattr(cause, "__notes__", ()):
         if note.strip() and note != f"at {place}" and not note.startswith("Traceback ("):
             echo(note, err=True)

@@ -20,7 +20,7 @@ from types import FrameType, FunctionType, ModuleType, TracebackType
 from typing import Any, NoReturn
 from weakref import WeakValueDictionary
 
-from splitbrain._runtime.error_attribution import is_external_stop
+from splitbrain._runtime.error_attribution import is_external_stop, mark_unhandled
 from splitbrain._runtime.watchdog import Overrun
 from splitbrain.sim.programs.command.keys import Launch
 from splitbrain.sim.programs.command.python_entry import Entry, install_advice
@@ -112,7 +112,7 @@ class Interpreter:
         given = filter(None, self._launch.env.get("PYTHONPATH", "").split(os.pathsep))
         folders = [os.path.normpath(os.path.join(directory, folder)) for folder in given]
         values: dict[str, object] = {
-            "argv": list(entry.argv),
+            "argv": sys.argv,
             "path": [*first.get(entry.kind, ()), *folders, *filter(None, sys.path)],
             "meta_path": list(sys.meta_path),
             "excepthook": sys.__excepthook__,
@@ -125,6 +125,8 @@ class Interpreter:
             values[name] = values[f"__{name}__"] = text_stream(buffer)
         for name, value in values.items():
             self.overlay.set(sys, name, value)
+        # A shared package may have kept the list itself, as in `def main(argv=sys.argv)`.
+        self.overlay.set_items(sys.argv, entry.argv)
         self.importer.optimize = entry.optimize
         # If the command is an installed program, each incarnation imports its package afresh.
         package = entry.target.partition(":")[0].partition(".")[0]
@@ -199,7 +201,8 @@ class Interpreter:
             text += f"`directory` or set PYTHONPATH in `env`; otherwise {advice}"
             host.fail_run(NotSimulatedError(text).with_traceback(error.__traceback__))
         elif host.process.unhandled == "fail" and not self._supervisor.has_never_been_ready:
-            error.add_note("The main thread raised this. To continue, set `unhandled: log`.")
+            advice = "The main thread raised this. To continue, set `unhandled: log`."
+            mark_unhandled(error, f"{advice} The command then exits, and `restart` applies.")
             host.fail_run(error)
         elif sys.excepthook is sys.__excepthook__:
             print(describe_exception(error), file=sys.stderr)

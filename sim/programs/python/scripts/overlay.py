@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import logging
 import sys
+from collections.abc import Iterable
 from types import ModuleType
 from typing import Any
 
@@ -29,8 +30,10 @@ class Overlay:
         self.hidden: dict[str, None] = {}
         # Each entry is [owner, name, the incarnation's value], by (id of owner, name).
         self._attributes: dict[tuple[int, str], list[Any]] = {}
-        # What `enter` has displaced. The values are in the order of `_attributes`.
+        self._lists: list[tuple[list[Any], list[Any]]] = []  # (shared list, its own items)
+        # What `enter` has displaced, in the order of `_attributes` and of `_lists`.
         self._real_values: list[Any] = []
+        self._real_items: list[list[Any]] = []
         self._real_modules: dict[str, Any] = {}
         self._is_entered = False
 
@@ -41,6 +44,10 @@ class Overlay:
         self._attributes[id(owner), name] = [owner, name, value]
         if was_entered:
             self.enter()
+
+    def set_items(self, shared: list[Any], items: Iterable[Any]) -> None:
+        """Give the incarnation its own contents of a list. Call this before `enter`."""
+        self._lists.append((shared, list(items)))
 
     def claim(self, owner: object, name: str) -> None:
         """Make an attribute the incarnation's own, starting from its current value."""
@@ -89,6 +96,9 @@ class Overlay:
         for owner, name, value in self._attributes.values():
             self._real_values.append(_own(owner, name))
             _assign(owner, name, value)
+        for shared, items in self._lists:
+            self._real_items.append(shared[:])
+            shared[:] = items
         for name in (*self.hidden, *self.modules):
             if name in sys.modules:
                 self._real_modules[name] = sys.modules.pop(name)
@@ -103,6 +113,9 @@ class Overlay:
             entry[2] = _own(owner, name)  # the program may have assigned it
             _assign(owner, name, real)
         self._real_values.clear()
+        for (shared, items), real in zip(self._lists, self._real_items, strict=False):
+            items[:], shared[:] = shared, real
+        self._real_items.clear()
         if "__main__" in self._real_modules:  # otherwise, `enter` did not get to swap the modules
             self._collect_modules()
             for name in self.modules:

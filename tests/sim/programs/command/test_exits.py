@@ -5,6 +5,7 @@ import sys
 import pytest
 
 import splitbrain as sb
+from splitbrain.cli.error_handling import RunStopped, _explain
 from splitbrain.sim.programs.lifecycle import CannotRun
 
 SEND = """
@@ -54,6 +55,33 @@ def test_exception_in_the_main_thread_names_its_line(project):
         run_script(project, f"{SEND}1 / 0")
     assert raised.value.place.endswith("server.py:4, in <module>")
     assert "up" in str(raised.value.explanation)
+
+
+@pytest.mark.parametrize(
+    ("statement", "is_ours"),
+    [
+        ("raise ConnectionError", False),
+        ("socket.create_connection(('n1', 1))", False),
+        ("splitbrain.sim.units.format_duration(None)", True),
+    ],
+)
+def test_exception_without_a_frame_of_the_user_is_attributed(project, capsys, statement, is_ours):
+    library = f"import socket, splitbrain.sim.units\n{statement}"
+    project.write({"site-packages/failing_worker.py": library})
+    sys.path.append(str(project.folder / "site-packages"))
+    with pytest.raises(sb.RunError) as raised:
+        project.run("python -m failing_worker", {"restart": "always"})
+    stopped = RunStopped("the run", "splitbrain run")
+    stopped.__cause__ = raised.value
+    _explain(stopped, show=False)
+    message = capsys.readouterr().err
+    assert ("bug in splitbrain" in message) == is_ours
+    assert ("program did not handle" in message and "`unhandled: log`" in message) != is_ours
+
+
+def test_quoted_output_begins_with_an_error_that_a_long_usage_text_follows(project):
+    usage = "print('Error: no port', *range(99), '--quiet hides each error', sep='\\n')"
+    assert "was:\n    Error: no port\n    …\n    88\n" in run_script(project, usage).verdict.why
 
 
 @pytest.mark.parametrize("unhandled", ["fail", "log"])

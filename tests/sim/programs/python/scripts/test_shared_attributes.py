@@ -127,3 +127,19 @@ def test_an_invariant_sees_stores_to_the_programs_own_classes_and_modules(projec
     project.write({"server.py": script, "settings.py": "term = 0", "properties.py": properties})
     run = project.run(checks=[{"always": {"that": "properties:holds"}}])
     assert run.passed, run.verdict.why
+
+
+def test_shared_package_that_kept_argv_sees_the_arguments_of_each_command(project):
+    library = "import sys\ndef arguments(argv=sys.argv):\n    return argv[1:]"
+    script = """
+        import sys, time, keeps_argv
+        sys.argv.append("added")
+        time.sleep(1)
+        print(*keeps_argv.arguments())
+    """
+    project.write({"site-packages/keeps_argv.py": library, "server.py": script})
+    sys.path.append(str(project.folder / "site-packages"))
+    before = sys.argv[:]
+    run = project.run("python server.py {name}", nodes=2)
+    assert [project.output(run, node=n) for n in ("n1", "n2")] == [["n1 added"], ["n2 added"]]
+    assert sys.argv == before
