@@ -213,6 +213,7 @@ def begin(
         [describe_for_trace(x) for x in plan.faults],
         subjects=scenario.nodes,
         restarted=scenario.restarted,
+        clients=scenario.kinds.callers,
     )
     start_admin_commands(cluster)
     attached = attach(cluster, scenario)

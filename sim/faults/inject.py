@@ -28,7 +28,8 @@ from splitbrain.sim.time_buckets import Entry
 class Injector:
     """Schedules a fault plan on a cluster. Create it before calling :meth:`Cluster.start`.
 
-    The plan's times count from the end of the cluster's start-up.
+    The plan's times count from the end of the cluster's start-up. ``clients`` are those of the
+    ``subjects`` that a partition puts on no side unless it names them.
     Raises ValueError if the plan contains a `Restart` and no ``restarted`` factory is given.
     """
 
@@ -40,6 +41,7 @@ class Injector:
         *,
         subjects: Sequence[NodeId] | None = None,
         restarted: RestartFactory | None = None,
+        clients: Sequence[NodeId] = (),
     ) -> None:
         self.cluster = cluster
         self.rng = cluster.streams["nemesis"]
@@ -51,7 +53,7 @@ class Injector:
                 "a function that builds the new process"
             )
         self._targets = TargetResolver(cluster, subjects)
-        self._network = NetworkEffects(cluster, self._targets, self._record_fault_event)
+        self._network = NetworkEffects(cluster, self._targets, self._record_fault_event, clients)
         node_effects = NodeEffects(cluster, self._targets, restarted)
         self._handlers = (
             node_effects.fault_starters_by_type() | self._network.fault_starters_by_type()

@@ -26,9 +26,14 @@ class NetworkEffects:
     """Applies faults to the network. ``record(usage, kind, **fields)`` writes a trace event."""
 
     def __init__(
-        self, cluster: Cluster, targets: TargetResolver, record: Callable[..., int]
+        self,
+        cluster: Cluster,
+        targets: TargetResolver,
+        record: Callable[..., int],
+        clients: Sequence[NodeId] = (),
     ) -> None:
         self.cluster, self._targets, self._record = cluster, targets, record
+        self._clients = clients
         self.rng = cluster.streams["nemesis"]
         self.rules: dict[int, Sequence[Rule]] = {}  # by the index of their fault
 
@@ -77,9 +82,8 @@ class NetworkEffects:
         fault = usage.fault_with_actual_times
         groups = [self._targets.resolve_endpoints(targets) for targets in fault.groups]
         usage.targets = tuple(n for group in groups for n in group)
-        cut = PartitionRule.from_shape(
-            fault.shape, groups, self._targets.targetable_nodes, self.rng
-        )
+        servers = [node for node in self._targets.targetable_nodes if node not in self._clients]
+        cut = PartitionRule.from_shape(fault.shape, groups, servers, self.rng)
         cut.reason = f"partition ({usage.index})"
         cut.keep_in_flight = fault.keep_in_flight
         there = list(dict.fromkeys((*self.cluster.nodes, *usage.targets)))
