@@ -42,6 +42,7 @@ class Obligation(NamedTuple):
         liveness: Whether the rule demands that something happen, by a deadline or by the end of the
             run. Even a correct protocol violates such a rule if it gets no input or too little
             time.
+        anomaly: Whether ``kind`` names what went wrong, such as ``"lost jobs"``, and not the rule.
     """
 
     id: str
@@ -51,6 +52,7 @@ class Obligation(NamedTuple):
     kind: str = ""
     text: str = ""
     liveness: bool = False
+    anomaly: bool = False
 
     @property
     def required(self) -> bool:

@@ -80,7 +80,7 @@ def isolation_obligations(isolation: str) -> tuple[Obligation, ...]:
 
 def _anomaly_rule(isolation: str, anomaly: str) -> Obligation:
     title = f"not {MODELS[isolation].title}"
-    return Obligation(anomaly, title=title, kind=title)
+    return Obligation(anomaly, title=title, kind=title, anomaly=True)
 
 
 class HistoryUnderCheck(Protocol):

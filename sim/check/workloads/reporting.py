@@ -61,7 +61,8 @@ class Finding(NamedTuple):
 
     def under(self, title: str, kind: str = "") -> Finding:
         """Present this violation as the reason for a broader one, which has the given title."""
-        return self._replace(rule=self.rule._replace(title=title, kind=kind), detail=self.message)
+        rule = self.rule._replace(title=title, kind=kind, anomaly=bool(kind))
+        return self._replace(rule=rule, detail=self.message)
 
     def record(self, evidence: Evidence) -> Result:
         """Add the violation to ``evidence``, and return the verdict."""
@@ -82,7 +83,7 @@ class Finding(NamedTuple):
 def define_anomaly(title: str, text: str = "", *, liveness: bool = False) -> Obligation:
     """Define a rule whose violations have ``title`` as their prefix and their failure kind."""
     name = title.replace(" ", "-")
-    return Obligation(name, title=title, kind=title, text=text, liveness=liveness)
+    return Obligation(name, title=title, kind=title, text=text, liveness=liveness, anomaly=True)
 
 
 def build_finding(rule: Obligation, detail: str, *operations: Operation) -> Finding:

@@ -25,6 +25,7 @@ from splitbrain.sim.check.stream import NodeEvent
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.check.result import Violated
 
 _RANKS = {"repair": 0, "fault": 1}
 
@@ -37,7 +38,9 @@ def timeline(run: RunResult, max_lines: int = MAX_LINES) -> Timeline:
         for kind, found in failures(run)[:1]:
             at, nodes = found.counterexample.time_us, found.counterexample.nodes
             facts = [fact for fact in facts if fact.at_us <= at]
-            text = f"the run stops with {kind}" if run.error else f"{kind} is violated"
+            text = (
+                f"the run stops with {kind}" if run.error else _describe_violation(run, kind, found)
+            )
             last = [Entry(at, at, "violation", text, nodes)]
         entries = [
             Entry(one[0].at_us, one[-1].at_us, one[0].kind, one[0].describe(one), nodes_of(one))
@@ -46,6 +49,13 @@ def timeline(run: RunResult, max_lines: int = MAX_LINES) -> Timeline:
         run.known[Timeline, max_lines] = Timeline((*entries, *last))
     result: Timeline = run.known[Timeline, max_lines]
     return result
+
+
+def _describe_violation(run: RunResult, kind: str, found: Violated) -> str:
+    if found.obligation is None or not (found.obligation.anomaly and found.obligation.kind):
+        return f"{kind} is violated"
+    check = next(name for name, result in run.checks if result is found)
+    return f"{check.partition('[')[0]} is violated: {found.obligation.kind}"
 
 
 def read_facts(run: RunResult) -> list[Fact]:

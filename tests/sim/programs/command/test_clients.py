@@ -5,6 +5,7 @@ import sqlite3
 import pytest
 
 import splitbrain as sb
+from splitbrain.report.run_timeline import timeline
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runs.code_digest import program_references
@@ -144,6 +145,12 @@ def test_final_reads_find_the_writes_that_a_crash_lost(scenario, workload):
     assert sb.run(scenario(traffic=traffic, faults=CRASH)).verdict.verdict == "violated"
 
 
+def test_timeline_names_the_check_and_then_the_anomaly(scenario):
+    traffic = {"workload": "set", "mix": {"add": "100%"}, "until": "400ms"}
+    run = sb.run(scenario(traffic=traffic, faults=CRASH, checks=[{"eventual": {"within": "1ms"}}]))
+    assert timeline(run).entries[-1].text == "eventual is violated: the last reads are wrong"
+
+
 @pytest.mark.parametrize("client", [CLIENT, ASYNC_CLIENT], ids=["plain", "async"])
 def test_write_that_times_out_is_indeterminate_and_its_reply_is_not_reused(scenario, client):
     calls = [{"at": "100ms", "client": "n2", "put": ["x", "late"]}]
@@ -178,6 +185,17 @@ def test_write_fails_only_if_it_was_never_called(scenario):
 def test_unacknowledged_write_is_not_ok(scenario, body, outcome):
     run = sb.run(scenario(f"{CLIENT}\ndef put(file, key, value):\n    {body}\n"))
     assert set(outcomes(run, "Put")) == {outcome} and run.verdict.verdict == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("partition", "cut_off"),
+    [([["n1"], ["n2"]], set()), ("halves", set()), ([["n1", "n3"]], {"n3"})],
+)
+def test_partition_cuts_off_only_the_clients_that_it_names(scenario, partition, cut_off):
+    faults = [{"at": "0s", "partition": partition}]
+    traffic = {"think": "20ms", "client": {"timeout": "50ms"}}
+    run = sb.run(scenario(servers=2, faults=faults, traffic=traffic, duration="300ms"))
+    assert {op.node for op in run.history if op.outcome and op.outcome.kind != "ok"} == cut_off
 
 
 def test_run_without_a_final_read_is_unknown(scenario):
