@@ -32,6 +32,7 @@ _IGNORED_BY_DEFAULT = sum(
     1 << (one - 1) for one in (signal.SIGCHLD, signal.SIGURG, signal.SIGWINCH, signal.SIGCONT)
 )
 _SI_TIMER = -2
+_RETRY_NS = 1_000_000
 _STOPPING = (signal.SIGSTOP, signal.SIGTSTP, signal.SIGTTIN, signal.SIGTTOU)
 
 
@@ -252,7 +253,10 @@ class _SignalFd(Emulated):
             return transfer.scatter(bytes(record))
         if not self._descriptors.is_blocking(thread):
             return process.sleep(thread, 0) or -errno.EAGAIN
-        self._descriptors.wait(process, thread, select.POLLIN, inf)
+        if self.poll_events():  # the signal is for another of the `readers`, which needs time
+            process.sleep(thread, _RETRY_NS)
+        else:
+            self._descriptors.wait(process, thread, select.POLLIN, inf)
         return partial(self.read, transfer)
 
     def close(self) -> None:

@@ -24,6 +24,7 @@ from splitbrain.sim.programs.program import CLOCK_TICK_NS, Unsupported
 
 WALL_CLOCKS = (0, 5, 11)  # CLOCK_REALTIME, CLOCK_REALTIME_COARSE and CLOCK_TAI
 _AT_RANDOM, _AT_EXECFN, _AT_SYSINFO_EHDR = 25, 31, 33  # entries of the auxiliary vector
+_YIELD_NS = 1 << 20  # a loop that reads the clock lets others run at each multiple of this
 _SLOT = 128  # bytes for each replacement function
 _PAGE, _BORROWED = 4096, 256
 
@@ -88,8 +89,11 @@ class Memory:
         """Release the file descriptor."""
         os.close(self._file)
 
-    def patch_vdso_and_entropy(self, entropy: bytes) -> None:
-        """Replace the vDSO's functions and the 16 random bytes that the kernel passes."""
+    def patch_vdso_and_entropy(self, entropy: bytes, *, yields: bool) -> None:
+        """Replace the vDSO's functions and the 16 random bytes that the kernel passes.
+
+        With ``yields``, a loop that reads the clock calls ``sched_yield`` every millisecond.
+        """
         self.write(self._auxv[_AT_RANDOM], entropy)
         # The stack ends with the executable's name and one unused word (fs/exec.c). That word
         # becomes the monotonic clock, because the child can write to it, unlike to the vDSO.
@@ -102,7 +106,7 @@ class Memory:
         base = self._auxv[_AT_SYSINFO_EHDR]
         header = self.load(ElfHeader, base)
         self._offset = base + header.shoff
-        functions = _vdso_replacements(self._counter, self._offset)
+        functions = _vdso_replacements(self._counter, self._offset, yields)
         if header.shentsize * header.shnum < 8 + _SLOT * (len(functions) + 1):
             raise Unsupported("has a vDSO with no space for a virtual clock")
         self.write(self._offset, bytes(8))
@@ -132,10 +136,18 @@ class Memory:
             self.write(self._offset, LONG.pack(wall_offset_ns))
 
 
-def _vdso_replacements(counter: int, offset: int) -> dict[str, bytes]:
+def _vdso_replacements(counter: int, offset: int, yields: bool) -> dict[str, bytes]:
     """Return each function's code, given the addresses of the clock and of the wall offset."""
     wall_mask = sum(1 << clock for clock in WALL_CLOCKS)
+    # The clock counts the rounds of such a loop, so it yields at the same point in every run.
+    yield_if_due = (
+        b"\xa1" + pack("Q", counter),  # mov eax, [counter]
+        b"\x25" + pack("I", _YIELD_NS - 1),  # and eax, _YIELD_NS - 1
+        b"\x83\xf8" + pack("b", CLOCK_TICK_NS) + b"\x73\x07",  # cmp eax, …; jae over the call
+        b"\xb8" + pack("I", NUMBERS["sched_yield"]) + b"\x0f\x05",  # mov eax, …; syscall
+    )
     tick = (
+        *(yield_if_due if yields else ()),
         b"\x48\xb9" + pack("Q", counter),  # mov rcx, counter
         b"\x48\x83\x01" + pack("b", CLOCK_TICK_NS),  # add qword [rcx], CLOCK_TICK_NS
         b"\x48\x8b\x01",  # mov rax, [rcx]

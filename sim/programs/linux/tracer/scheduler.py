@@ -53,6 +53,8 @@ _FIVE_ARGUMENTS = itemgetter(*bindings.ARGUMENTS[:5])
 _SLICE_CALLS = 200
 _STEP_STOPS = 2000
 _MAX_SLICE_MS = 5
+_MAX_TRAPS = 1000  # a thread yields after this many emulated instructions without a call
+_YIELDED = -1  # in place of a ptrace event
 _MAX_STALL_NS = 5_000_000  # of a random preemption
 
 
@@ -185,7 +187,8 @@ class Tracer:
         try:
             self.on_exec(process)
             process.memory = Memory(process.pid)
-            process.memory.patch_vdso_and_entropy(random_bytes(process.entropy, 16))
+            entropy = random_bytes(process.entropy, 16)
+            process.memory.patch_vdso_and_entropy(entropy, yields=self._preemption is not None)
             process.memory.set_clock(process.now_ns, self.wall_offset_ns)
             if self.hides_rdrand:
                 trap_cpuid(process)
@@ -367,7 +370,7 @@ class Tracer:
             r[RAX] = result
             ptrace(bindings.SETREGS, thread.id, r)
         thread.has_executed = False
-        return self._resume(thread, bindings.CONT) != bindings.EVENT_VFORK
+        return self._resume(thread, bindings.CONT) not in (bindings.EVENT_VFORK, _YIELDED)
 
     def execute(self, thread: Thread, number: int = -1, *arguments: int) -> int:
         """Make a stopped thread execute a system call, and return the result.
@@ -402,8 +405,8 @@ class Tracer:
         ptrace(bindings.SETSIGMASK, thread.id, ctypes.byref(mask), 8)
 
     def _resume(self, thread: Thread, request: int) -> int:
-        """Run a thread until it stops at a system call or has called vfork. Return the event."""
-        pending_signal = 0
+        """Run a thread until it stops at a call, has called vfork or yields. Return the event."""
+        pending_signal = traps = 0
         while True:
             ptrace(request, thread.id, pending_signal)
             while not (status := self._wait_for_any(thread)):
@@ -417,8 +420,14 @@ class Tracer:
                 self._add_child(thread, event)
                 if event == bindings.EVENT_VFORK:
                     return event
-            if event or (pending_signal == signal.SIGSEGV and emulate_trapped_instruction(thread)):
+            if event:
                 pending_signal = 0
+            elif pending_signal == signal.SIGSEGV and emulate_trapped_instruction(thread):
+                pending_signal, traps = 0, traps + 1
+                may_yield = request == bindings.CONT and self._preemption is not None
+                if traps == _MAX_TRAPS and may_yield:
+                    thread.process.sched_yield(thread)  # it may be a loop that polls with rdtsc
+                    return _YIELDED
 
     def _wait_for_any(self, thread: Thread | None) -> int:
         """Wait for any thread to stop or die. Return the status if ``thread`` stopped, else 0."""
