@@ -29,7 +29,7 @@ class Injector:
     """Schedules a fault plan on a cluster. Create it before calling :meth:`Cluster.start`.
 
     The plan's times count from the end of the cluster's start-up. ``clients`` are those of the
-    ``subjects`` that a partition puts on no side unless it names them.
+    ``subjects`` that stay connected in a partition whose groups list all the others.
     Raises ValueError if the plan contains a `Restart` and no ``restarted`` factory is given.
     """
 

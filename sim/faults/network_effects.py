@@ -82,8 +82,13 @@ class NetworkEffects:
         fault = usage.fault_with_actual_times
         groups = [self._targets.resolve_endpoints(targets) for targets in fault.groups]
         usage.targets = tuple(n for group in groups for n in group)
-        servers = [node for node in self._targets.targetable_nodes if node not in self._clients]
-        cut = PartitionRule.from_shape(fault.shape, groups, servers, self.rng)
+        nodes = self._targets.targetable_nodes
+        servers = [node for node in nodes if node not in self._clients]
+        # Groups that divide exactly the servers would leave the clients in a group of their own,
+        # from which they could observe nothing.
+        if len(groups) > 1 and fault.shape == "groups" and {*usage.targets} == {*servers}:
+            nodes = servers
+        cut = PartitionRule.from_shape(fault.shape, groups, nodes, self.rng)
         cut.reason = f"partition ({usage.index})"
         cut.keep_in_flight = fault.keep_in_flight
         there = list(dict.fromkeys((*self.cluster.nodes, *usage.targets)))

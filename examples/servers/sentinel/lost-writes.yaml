@@ -26,7 +26,6 @@ parameters:
 traffic: {workload: set, think: 100ms..400ms, until: 5s, client: {timeout: 1s}}
 link: {latency: 1ms..5ms}
 faults:
-  # The primary, a Sentinel and a client are cut off from the others.
-  - {at: 1s, until: 6s, partition: [[n1, n4, n7], [n2, n3, n5, n6, n8]]}
+  - {at: 1s, until: 6s, partition: [[n1, n4, n7]]}  # the primary, a Sentinel and a client
 checks: [{eventual: {within: 5s}}]  # a read right after the partition may merely be stale
 duration: 12s

@@ -189,9 +189,9 @@ def test_unacknowledged_write_is_not_ok(scenario, body, outcome):
 
 @pytest.mark.parametrize(
     ("partition", "cut_off"),
-    [([["n1"], ["n2"]], set()), ("halves", set()), ([["n1", "n3"]], {"n3"})],
+    [([["n1"], ["n2"]], set()), ({"isolate": "n1"}, {"n3", "n4"}), ([["n1", "n3"]], {"n3", "n4"})],
 )
-def test_partition_cuts_off_only_the_clients_that_it_names(scenario, partition, cut_off):
+def test_clients_meet_a_partition_unless_it_lists_only_the_servers(scenario, partition, cut_off):
     faults = [{"at": "0s", "partition": partition}]
     traffic = {"think": "20ms", "client": {"timeout": "50ms"}}
     run = sb.run(scenario(servers=2, faults=faults, traffic=traffic, duration="300ms"))
