@@ -2,9 +2,12 @@
 
 The command's keys, such as ``ready`` and ``restart``, are fields of the node's process.
 
-A run's *start-up* lasts until every command with ``ready`` has been ready once. The cluster's
-`Startup` tracks it: ``awaited`` lists the nodes that have never been ready, ``unready`` those that
-are not ready now, and ``held`` those that boot only after start-up, at the time ``offset_us``.
+The key ``ready`` gives a line of output, or a port, by which a server shows that it serves. A run's
+*start-up* lasts until every such server has been ready once. The cluster's `Startup` tracks it:
+
+* ``awaited`` lists the nodes that have never been ready, and ``unready`` those that are not now.
+* ``held`` lists the nodes, such as clients, that boot only when start-up has ended.
+* ``offset_us`` is the time of that end.
 """
 
 from __future__ import annotations
@@ -96,12 +99,12 @@ class Supervisor:
 
     @property
     def has_never_been_ready(self) -> bool:
-        """Whether the command has ``ready``, and no incarnation has printed such a line."""
+        """Whether the command has ``ready``, and no incarnation has become ready."""
         return self._node.id in self._startup.awaited
 
     @property
     def _first_boot_us(self) -> int:
-        """The time of the first boot. For a held node, ``start_delay`` counts from start-up."""
+        """The time of the first boot. A held node's ``start_delay`` begins when start-up ends."""
         is_held = self._node.id in self._startup.held
         return self._start_delay_us + (self._startup.offset_us if is_held else 0)
 

@@ -108,5 +108,5 @@ class World:
         if text := next(self.port_history.describe_misdirected_traffic(self._ips), None):
             if self.cluster.get_or_create_shared_state(AppUsage).commands:
                 self.cluster.inconclusive.setdefault("isolated-nodes", text)
-            else:  # only warn, so that a run without commands that passed in release 0.3 still does
+            else:  # release 0.3 let such runs of functions pass, so for compatibility only warn
                 self.cluster.warnings.append(text)

@@ -132,9 +132,8 @@ class AsyncioProcess(_HostSlot):
     async def _run_main_after_boot_delay(self, host: Host) -> None:
         delay_us = int(host.rng.random() * self.boot_us)
         await asyncio.sleep(delay_us / 1e6)
-        # A user's invariant must not pass if the programs did nothing, so its checker requires some
-        # step after the boot. The delay has moved the start of `main` to such a step, although a
-        # server that merely starts has done nothing yet. `delayed_boots` counts steps to ignore.
+        # An invariant passes only if the run had activity, which is measured as steps after the
+        # boot. This step follows the boot only because of the delay, so mark it as no activity.
         if delay_us > 0:
             host.app_usage.delayed_boots += 1
         host.app_usage.booted.add(host.node.id)
@@ -143,7 +142,7 @@ class AsyncioProcess(_HostSlot):
         await call_hook(host, self.main, host.get_or_create_component(NodeHandle), is_main=True)
         has_work = host.net.bound or host.threads.fibers or len(host.loop.tasks) > 1
         if delay_us > 0 and not has_work:
-            # It was no server: `main` did all of its work and ended, so do not ignore that step.
+            # `main` was the whole program, and it has run. That is activity, so remove the mark.
             host.app_usage.delayed_boots -= 1
 
     @on(Tcp, TcpControl, Udp)

@@ -34,8 +34,8 @@ def draw_sync_latency_us(disk: Disk | None) -> int:
 def _may_undo_steps(disk: Disk) -> bool:
     """Return whether a crash can undo the file changes of a step that still waits for the disk.
 
-    Normally it can. The exception is a disk without latency of its own, which is slow only because
-    of faults that have ``undo: false``.
+    Normally it can. A ``slow`` fault with ``undo: false`` is meant only to delay fsyncs, however.
+    If the scenario sets no ``disk.sync``, such faults are the only reason why a step waits.
     """
     slow = [usage.fault for kind, usage in disk.usages if kind == "slow"]
     if disk.sync_us is None and slow:
@@ -69,8 +69,8 @@ class Storage:
     def volume_for_new_incarnation(self) -> Volume:
         """Return the volume for a new incarnation: an empty one if a disk fault has erased it."""
         disk = self._machine.node.disk
-        # `file_changes` cannot serve as the marker: if the program writes after an erasure, that
-        # field is stored again. `has_files` is not, because only changed fields are stored.
+        # An erasure removes both durable fields. A later write brings `file_changes` back, but not
+        # `has_files`: its value in memory is still true, and a step stores only what it changed.
         if disk is not None and not ("has_files" in disk.stored and "file_changes" in disk.stored):
             # Keep counting from the same number, so that the next change alters `file_changes`.
             changes = self.volume.changes

@@ -146,7 +146,7 @@ class Container:
         ours = os.dup(spawned.process.copy_descriptor(spawned, number))
         self._cleanup.callback(os.close, ours)
         self.tracer.execute(spawned, NUMBERS["close"], number)
-        spawned.wake(spawned.result)  # leave it ready to return from the call at which it stopped
+        spawned.wake(spawned.result)
         return Path(f"/proc/self/fd/{ours}")
 
     def _connect_handlers(self, mirror: Mirror, net: Net | None) -> ProcTree:
@@ -206,7 +206,7 @@ class Container:
                 stdin=stdin,
                 stdout=stdout,
                 stderr=stderr,
-                close_fds=False,  # its way of closing them may need calls that the filter refuses
+                close_fds=False,  # `subprocess` may close them by calls that the filter refuses
                 preexec_fn=setup.preexec_fn(),
             )
         except (subprocess.SubprocessError, OSError) as error:
@@ -254,13 +254,14 @@ class Container:
         for other in self.tracer.processes.values():  # the kernel has released its robust mutexes
             other.wake_waiters_of_changed_futexes()
         has_stopped = self._stopping and not any(one.threads for one in self._stopping)
-        # The command has not ended if its main process exits with 0 and leaves daemons running.
+        # The command ends when no process is left, when those that got SIGTERM have exited, or when
+        # its main process fails. A main process that exits with 0 may have left daemons running.
         if self.exit_status is None and (
             not self.tracer.processes or has_stopped or (code and process is self._main)
         ):
             self.exit_status = code if code >= 0 else 128 - code
             self.streams.flush_output()
-            self.tracer.threads.clear()
+            self.tracer.threads.clear()  # any remaining processes must not run again
 
     # -- running --------------------------------------------------------------------------
 

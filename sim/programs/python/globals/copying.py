@@ -230,7 +230,10 @@ class Copier:
         return result
 
     def _copy_instance(self, value: Any, slots: tuple[MemberDescriptorType, ...]) -> Any:
-        """Copy an instance of a class that is written in Python, without running its code."""
+        """Copy an instance of a class that is written in Python, without calling ``__init__``.
+
+        If the class is the user's and defines ``__deepcopy__``, that method has the last word.
+        """
         cls: Any = type(value)
         failures = self._failures
         try:
