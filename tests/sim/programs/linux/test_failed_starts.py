@@ -27,6 +27,7 @@ THREAD = """
 """
 
 
+@pytest.mark.slow
 def test_refusal_names_the_child_and_its_thread(traced, monkeypatch):
     traced.compile(THREAD, "queue")
     with pytest.raises(CannotRun, match=r"^queue uses system call 68") as raised:
@@ -65,6 +66,7 @@ def test_server_that_is_never_ready_lists_them_too(traced):
     assert _failed_opens(run.verdict.why)[0].startswith("/etc/server.conf: No such file")
 
 
+@pytest.mark.slow
 def test_refused_run_is_stored_with_its_logs_and_without_a_verdict(traced, tmp_path, capsys):
     traced.write({"main.sh": "echo one; sleep 1; echo two; kill -STOP $$"})
     scenario = traced.scenario("sh main.sh")
