@@ -157,6 +157,8 @@ class FileCalls:
 
     def _explain(self, error: int, path: str) -> int:
         """Report a failure if its cause is that the path is outside the writable mounts."""
+        if path.startswith("/proc/") and path.endswith("/comm"):
+            return error  # naming another thread is optional, and no setting could move this file
         if error == -errno.EROFS or (error == -errno.EACCES and self._locate(path)[0] is None):
             self._storage.report_read_only(os.path.normpath(path))
         return error
