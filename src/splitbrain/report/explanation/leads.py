@@ -151,7 +151,7 @@ def context(found: Candidates, answers: list[int]) -> Iterator[int]:
         n for n, one in found.pool.items() if one.errors and one.event["node"] in found.suspects
     )
     yield from [*errors][-1:]
-    yield from _missed_chances(found)
+    yield from missed_chances(found)
     yield from _new_leaders(found)
     yield from _inputs_of_programs(found, answers)
 
@@ -165,7 +165,7 @@ def _new_leaders(found: Candidates) -> list[int]:
     return [event["id"] for event in later if event.get("delta", {}).get("role") == "leader"][-2:]
 
 
-def _missed_chances(found: Candidates) -> Iterator[int]:
+def missed_chances(found: Candidates) -> Iterator[int]:
     """Yield the first message of each type that could have ended a stall, or else the last."""
     firsts: dict[Hashable, int] = {}
     for number, one in found.pool.items():

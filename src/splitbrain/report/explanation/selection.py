@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter
+from itertools import islice
 from typing import Any
 
 from splitbrain.report.explanation.candidates import DISRUPTIONS, Candidates
@@ -15,6 +16,7 @@ from splitbrain.report.explanation.leads import (
     fault_effects,
     last_changes,
     last_sightings,
+    missed_chances,
 )
 from splitbrain.report.explanation.model import MAX_STEPS
 from splitbrain.report.explanation.relevance import STRONG, WEAK, is_relay, score_events
@@ -86,7 +88,8 @@ def _required(found: Candidates, answers: list[int], last: int) -> list[int]:
     witnesses = [*dict.fromkeys((*found.named, *answers))]
     witnesses = witnesses[:1] + witnesses[1:][1 - MAX_STEPS :]
     changes = last_changes(found, answers, last)
-    leads = (*last_sightings(found, last, changes), *changes, *found.attempts, *direct_cause(found))
+    leads = [*islice(missed_chances(found), 1), *last_sightings(found, last, changes), *changes]
+    leads += [*found.attempts, *direct_cause(found)]
     return [*(number for number in dict.fromkeys(leads) if number not in witnesses), *witnesses]
 
 
