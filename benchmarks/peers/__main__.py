@@ -118,8 +118,13 @@ def sample(job: Job, seeds: int) -> Sample:
     gc.freeze()
     cpu, wall = time.process_time(), time.perf_counter()
     results = [job(seed) for seed in range(1, seeds + 1)]
-    gc.collect()
     cpu, wall = time.process_time() - cpu, time.perf_counter() - wall
+    # A run with programs ends by collecting its garbage and unfreezing the whole heap. Another
+    # collection would only charge it for scanning the benchmark's own objects.
+    if gc.get_freeze_count():
+        start_cpu, start_wall = time.process_time(), time.perf_counter()
+        gc.collect()
+        cpu, wall = cpu + time.process_time() - start_cpu, wall + time.perf_counter() - start_wall
     gc.unfreeze()
     work: Counter[str] = Counter()
     for result in results:
