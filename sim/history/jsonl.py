@@ -1,4 +1,4 @@
-"""The native JSON Lines history format, described in ``docs/linearizability.md``.
+"""The native JSON Lines history format, described in ``docs/histories.md``.
 
 The first line is the header, every other line an operation:
 

@@ -113,7 +113,7 @@ def test_every_command_has_a_smoke_test() -> None:
 @pytest.mark.parametrize("line", SIMULATED, ids=lambda line: line.split()[0])
 def test_command_runs(line: str, splitbrain, tiny: Path, folder: Path, monkeypatch) -> None:
     monkeypatch.setenv("XDG_CACHE_HOME", str(folder / "cache"))
-    save_files("linearizability", folder)
+    save_files("histories", folder)
     for script in (ROOT / "examples" / "maelstrom").glob("*.py"):
         shutil.copyfile(script, folder / script.name)
     reply = "64 bytes from 192.0.2.1: icmp_seq={} ttl=64 time=1.{} ms\n"

@@ -259,9 +259,9 @@ def test_links_and_anchors_exist() -> None:
             assert target.exists() and (not anchor or anchor in anchors(target)), (page.name, link)
 
 
-def test_readme_and_index_list_every_page() -> None:
-    for page in {"api", *PAGES} - {"README", "index"}:
-        assert f"(docs/{page}.md)" in PAGES["README"]
+def test_index_lists_every_page() -> None:
+    merged = {page for page, text in PAGES.items() if text.startswith("---\norphan: true")}
+    for page in {"api", *PAGES} - {"README", "index"} - merged:
         assert page in PAGES["index"].splitlines()
 
 

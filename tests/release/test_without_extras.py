@@ -110,7 +110,7 @@ def splitbrain(tmp_path_factory: pytest.TempPathFactory) -> Path:
 @pytest.fixture(scope="module")
 def inputs(splitbrain: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("inputs")
-    save_files("linearizability", folder)
+    save_files("histories", folder)
     shutil.copytree(ROOT / "examples/maelstrom", folder / "nodes")
     shutil.copytree(ROOT / "tests/compat/4b29ed2/stored/runs/real", folder / "real")
     (folder / "empty.wasm").write_bytes(b"\0asm\1\0\0\0")

@@ -4,7 +4,7 @@
     result = check(read_history("history.jsonl"), "kv")
 
 The definition is that of Herlihy and Wing ("Linearizability: a correctness condition for
-concurrent objects", ACM TOPLAS 12(3), 1990). See ``docs/linearizability.md``.
+concurrent objects", ACM TOPLAS 12(3), 1990). See ``docs/histories.md``.
 """
 
 from __future__ import annotations
