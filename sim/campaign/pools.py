@@ -158,6 +158,11 @@ class ProcessPool:
         if self._executor is None:
             spawn = multiprocessing.get_context("spawn")
             self._executor = ProcessPoolExecutor(self._workers, spawn, initializer=_init_worker)
+            if sys.version_info < (3, 12, 1):
+                # These executors start workers on demand, unsynchronized with the thread that
+                # cleans up after a dead one. If the two coincide, that thread fails, and the new
+                # worker is left running. Starting all workers before the thread avoids the race.
+                self._executor._safe_to_dynamically_spawn_children = False  # type: ignore[attr-defined]
         return self._executor
 
     def _discard_executor(self) -> None:
