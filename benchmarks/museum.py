@@ -141,7 +141,8 @@ def write_pages() -> None:
     """Write the tables between the markers of their documentation pages."""
     from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
-    for name, tables in (("seeded-bugs.md", list_tables()), ("benchmarks.md", results_table())):
+    pages = {"seeded-bugs.md": list_tables(), "../benchmarks/README.md": results_table()}
+    for name, tables in pages.items():
         before, rest = (DOCS / name).read_text(encoding="utf-8").split(BEGIN)
         new = f"{before}{BEGIN}\n\n{tables}\n\n{END}{rest.split(END)[1]}"
         write_bytes_atomically(DOCS / name, new.encode())

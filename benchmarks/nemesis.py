@@ -2,7 +2,7 @@
 
 `naive` adds `nemesis: {kinds: [crash, partition]}` to the bug's fault-free base scenario, `auto`
 adds `nemesis: auto`, and `hand` is the bundled scenario for the bug. `none`, the base alone, is a
-control. docs/benchmarks.md describes the method.
+control. README.md describes the method.
 """
 
 from __future__ import annotations

@@ -184,7 +184,7 @@ def lesson_gallery() -> str:
 
 
 BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
-    "benchmarks.md": {"measured": results_table},
+    "../benchmarks/README.md": {"measured": results_table},
     "checkers.md": {
         "generated checks": check_table,
         "generated metrics": metric_table,
@@ -227,7 +227,7 @@ BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
         "excerpt replication": partial(excerpt, "raft.py", "Server", "handle_append_entries"),
         "excerpt commitment": partial(excerpt, "raft.py", "Server", "maybe_commit"),
     },
-    "reproduce.md": {"generated targets": target_table},
+    "../benchmarks/reproduce.md": {"generated targets": target_table},
     "seeded-bugs.md": {"measured": list_tables},
     "servers-reference.md": {"generated system calls": system_call_table},
 }

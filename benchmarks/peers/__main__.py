@@ -148,7 +148,7 @@ def _measure(row: Row, rounds: int) -> Comparison:
 def main(groups: tuple[str, ...], rounds: int, as_json: bool) -> None:
     """Compare splitbrain with other simulators on equal work, and measure the cost of recording.
 
-    Below 1×, the baseline wins. docs/benchmarks.md gives the method. simloop's package lacks its
+    Below 1×, the baseline wins. benchmarks/README.md has the method. simloop's package lacks its
     Raft, so those rows need SIMLOOP_RAFT: the folder examples/raft in a checkout of simloop.
     """
     rows: list[Row] = []

@@ -251,7 +251,8 @@ def anchors(page: Path) -> list[str]:
 
 
 def test_links_and_anchors_exist() -> None:
-    for page in (*pages(), ROOT / "CONTRIBUTING.md", ROOT / "CHANGELOG.md"):
+    others = [*ROOT.glob("C*.md"), *ROOT.glob("benchmarks/*.md"), ROOT / "tests/README.md"]
+    for page in (*pages(), *others):
         for link in re.findall(r"\]\(([^):]*)\)", FENCE.sub("", page.read_text("utf-8"))):
             assert link, page.name
             path, _, anchor = link.partition("#")

@@ -11,7 +11,7 @@ from splitbrain.reproduce.bug_depths import PUBLISHED, search_rows
 from splitbrain.search.mutants.raft_models import RAFT_MODELS
 from tests.reproduce.mismatches import wrong
 
-PAGE = Path(__file__).parents[2] / "docs" / "reproduce.md"
+PAGE = Path(__file__).parents[2] / "benchmarks" / "reproduce.md"
 AT_ONCE = ("votes-for-others-too", "stale-grant-counted", "commit-goes-back", "next-below-match")
 
 

@@ -31,7 +31,7 @@ def test_every_check_has_caught_a_seeded_bug() -> None:
 
 
 def test_documented_results_are_current() -> None:
-    page = (DOCS / "benchmarks.md").read_text(encoding="utf-8")
+    page = (DOCS.parent / "benchmarks" / "README.md").read_text(encoding="utf-8")
     assert [m.name for m in SHOWN if results_row(m) not in page] == []
 
 

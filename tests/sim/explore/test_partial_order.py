@@ -157,7 +157,7 @@ def test_reduction_skips_interleavings_of_independent_nodes() -> None:
 
 @pytest.mark.slow
 def test_reduced_state_counts_of_two_phase_commit() -> None:
-    """The counts of docs/benchmarks.md."""
+    """The counts of benchmarks/README.md."""
     plain, reduced = explore(two_phase(5)), explore(two_phase(5), reduction=True)
     assert (plain.unique, plain.generated) == (8_832, 37_345)
     assert (reduced.unique, reduced.generated) == (4_060, 5_464)
