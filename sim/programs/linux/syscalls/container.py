@@ -12,6 +12,7 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping
 from contextlib import ExitStack, suppress
 from math import inf
+from functools import partial
 from pathlib import Path
 
 from splitbrain._runtime.watchdog import progress
@@ -169,6 +170,8 @@ class Container:
             streams=self.streams,
             timers=self._timers,
         )
+        for name in table.ASYNCHRONOUS_IO:
+            self._handlers[NUMBERS[name]] = partial(self.failed_opens.fail_absent, name)
         return proc
 
     def _stop_before_exec_and_exit(self, init: Thread) -> None:

@@ -39,6 +39,11 @@ class FailedOpens:
             if len(self._failures) > _MAX_REMEMBERED:
                 del self._failures[next(iter(self._failures))]
 
+    def fail_absent(self, name: str, *_: object) -> int:
+        """Fail a call that the table marks absent, and list it with the files."""
+        self._failures[name] = f"the system call {name}, which is not simulated", errno.ENOSYS
+        return -errno.ENOSYS
+
     def describe(self) -> str:
         """Return indented lines to append to an error, with the latest failure last."""
         latest = [*self._failures.values()][-_MAX_LISTED:]

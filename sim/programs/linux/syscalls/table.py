@@ -52,6 +52,8 @@ def _both(calls: str, treatment: Action | str) -> Row:
     return Row(calls, treatment, treatment)
 
 
+ASYNCHRONOUS_IO = ("io_setup", "io_uring_setup")
+"""Absent calls that some servers cannot do without. An error names those that a command tried."""
 _WAITING_LOCKS = (abi.F_SETLKW, abi.F_OFD_SETLKW)
 _SOCKET_IOCTLS = (abi.FIONREAD, abi.SIOCOUTQ, *abi.INTERFACE_IOCTLS)
 

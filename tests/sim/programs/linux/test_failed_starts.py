@@ -61,6 +61,14 @@ def test_error_lists_the_files_that_were_never_found(traced, script, keys):
     assert _failed_opens(str(raised.value)) == ["/etc/server.conf: No such file or directory"]
 
 
+@pytest.mark.slow
+def test_error_names_the_asynchronous_io_that_the_server_tried(traced):
+    source = "#include <sys/syscall.h>\n#include <unistd.h>\n#include <errno.h>\n"
+    traced.compile(source + "int main() { syscall(SYS_io_setup, 1, 0); return errno; }", "aio")
+    with pytest.raises(CannotRun, match=r"(?s)status 38.*io_setup, which is not simulated"):
+        traced.shell("/project/aio", {"ready": "serving"})
+
+
 def test_server_that_is_never_ready_lists_them_too(traced):
     run = traced.shell(f"{OPENS}; sleep 99", {"ready": "serving"})
     assert _failed_opens(run.verdict.why)[0].startswith("/etc/server.conf: No such file")
