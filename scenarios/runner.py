@@ -46,7 +46,7 @@ from splitbrain.sim.faults.nemesis import ENDINGS, draw_future_faults, draw_plan
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.faults.usage import postponed
-from splitbrain.sim.programs.lifecycle import AppUsage, CannotRun, RestartRun
+from splitbrain.sim.programs.lifecycle import ADMIN_FAILED, AppUsage, CannotRun, RestartRun
 from splitbrain.sim.programs.output import TRACE_ONLY
 
 SLICES = 200
@@ -215,7 +215,7 @@ def begin(
         restarted=scenario.restarted,
         clients=scenario.kinds.callers,
     )
-    start_admin_commands(cluster)
+    start_admin_commands(cluster, scenario)
     attached = attach(cluster, scenario)
     if scenario.sometimes:
         attached[KEY] = monitor_coverage_conditions(cluster, scenario)
@@ -334,6 +334,11 @@ def _complete(
             note_app_readers(run, error)
             run.cluster.inconclusive["cannot-run"] = str(error)
             error.run = run.result()
+        elif ADMIN_FAILED in run.cluster.inconclusive:  # the error may be a consequence of that
+            run.cluster.warnings.append(f"the run ended early: {error}")
+            result = run.result()
+            result.checks = evaluate_checks(result)
+            return result
         if raises or isinstance(error, CannotRun):
             raise
         result = run.result(error)

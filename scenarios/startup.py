@@ -38,13 +38,13 @@ def await_startup(cluster: Cluster, scenario: Scenario, plan: Plan) -> None:
     ]
 
 
-def start_admin_commands(cluster: Cluster) -> None:
+def start_admin_commands(cluster: Cluster, scenario: Scenario) -> None:
     """Schedule the commands of ``bootstrap`` and ``run_at``. Call this after `await_startup`."""
     if any(isinstance(node.process, CommandKeys) for node in cluster.nodes.values()):
         # The browser can import this module, but not the host.
         from splitbrain.scenarios.process.admin_schedule import schedule_admin_commands
 
-        schedule_admin_commands(cluster)
+        schedule_admin_commands(cluster, scenario.node_parameters)
 
 
 def _allowance_us(scenario: Scenario, plan: Plan) -> int:

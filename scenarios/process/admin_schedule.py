@@ -6,24 +6,30 @@ that node is not one of the scenario's, so no fault can crash it and no invarian
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from functools import partial
 from itertools import count
 
+from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.process.command_program import AdminCommand, Command
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.programs.command.supervisor import READY_TIMEOUT_US
 from splitbrain.sim.units import format_duration
 
 
-def schedule_admin_commands(cluster: Cluster) -> None:
-    """Schedule the commands. One that several nodes of a kind have runs only for the first."""
+def schedule_admin_commands(
+    cluster: Cluster, node_parameters: Mapping[NodeId, Mapping[str, object]]
+) -> None:
+    """Schedule each kind's commands once, and those of ``node_parameters`` for each such node."""
     taken = {*cluster.nodes}
     names = (name for number in count(1) if (name := f"admin{number}") not in taken)
     seen = set()
     for node in cluster.nodes.values():
         owner = node.process
+        own_keys = {key.removeprefix("command_") for key in node_parameters.get(node.id, ())}
         for at_us, command in owner._admin_commands() if isinstance(owner, Command) else ():
-            if (key := (owner.members[0], at_us, command)) in seen:
+            is_own = ("bootstrap" if at_us is None else "run_at") in own_keys
+            if (key := (node.id if is_own else owner.members, at_us, command)) in seen:
                 continue
             seen.add(key)
             process = owner._admin_process(next(names), command)

@@ -25,6 +25,15 @@ from splitbrain.sim.topology.topology import Topology
 from splitbrain.sim.validation import FieldError, thaw_data, unknown_name_error
 
 
+def _reject_admin_commands(process: object, fault: Restart) -> None:
+    """Raise FieldError for commands that would never run: a run schedules them when it begins."""
+    for key in ("bootstrap", "run_at") if isinstance(process, CommandKeys) else ():
+        # A driver may have a parameter of its own with this name.
+        if fault.parameters.get(key) and key not in spec_of(type(process)).params:
+            hint = "a restart runs no such command; add it to `run_at` in the scenario's parameters"
+            raise FieldError(fault.parameters[key], "nothing", path=(key,), hint=hint)
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FaultContext:
     """The parts of a scenario that its faults are validated against.
@@ -117,7 +126,8 @@ class FaultContext:
             named = [target.name for target in fault.targets if target.kind == "node"]
             try:
                 for node in named or self.nodes[:1]:
-                    self.make.restarted(node, thaw_data(fault.parameters))
+                    process = self.make.restarted(node, thaw_data(fault.parameters))
+                    _reject_admin_commands(process, fault)
             except FieldError as error:
                 raise error.with_path_prefix("parameters") from None
         if isinstance(fault, OneMessage) and self._any_message_type:

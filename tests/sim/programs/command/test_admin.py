@@ -45,6 +45,7 @@ FILES = {
 SERVERS = [{"always": {"that": "properties:sees_two_servers"}}]
 NEVER_TOLD = [{"always": {"that": "properties:never_told"}}]
 FORM = "python tell.py form {members| }"
+TELL_OWNER = "python tell.py late {name}"
 
 
 @pytest.fixture
@@ -106,6 +107,25 @@ def test_failed_bootstrap_ends_the_run(scenario):
 def test_violation_after_a_failed_command_is_no_finding(scenario):
     timed = {"0s": "python fail.py", "1s": "python tell.py late n1"}
     assert sb.run(scenario({"run_at": timed}, checks=NEVER_TOLD)).verdict.verdict == "unknown"
+
+
+def test_exit_of_a_server_after_a_failed_command_is_no_finding(project, scenario):
+    project.write({"server.py": "import time; print('serving'); time.sleep(2); exit(3)"})
+    with pytest.warns(UserWarning, match="exited with status 3"):
+        verdict = sb.run(scenario({"run_at": {"0s": "python fail.py"}})).verdict
+    assert verdict.verdict == "unknown" and "node is not empty" in verdict.why
+
+
+@pytest.mark.parametrize("keys", [{"bootstrap": TELL_OWNER}, {"run_at": {"1s": TELL_OWNER}}])
+def test_command_in_node_parameters_runs_for_each_node(project, scenario, keys):
+    run = sb.run(scenario({}, node_parameters={"n1": keys, "n2": keys}))
+    assert [project.output(run, node=node).count("got late") for node in ("n1", "n2")] == [1, 1]
+
+
+@pytest.mark.parametrize("keys", [{"bootstrap": FORM}, {"run_at": {"2s": FORM}}])
+def test_restart_cannot_add_a_command(scenario, keys):
+    with pytest.raises(sb.ScenarioError, match=rf"faults\[0\]\.parameters\.{next(iter(keys))}"):
+        sb.load(scenario({}, faults=[{"at": "1s", "restart": "n1", "parameters": keys}]))
 
 
 @pytest.mark.slow
