@@ -93,7 +93,10 @@ class FinalReads:
         self._cluster.engine.call_later(pause_us, self._read, record.node)
 
     def _report_unread(self) -> None:
-        records = [record for record in self._cluster.history if record.id in self.operations]
+        # A command of `run_at`, such as a forced failover, can lose writes as a fault can.
+        start_us = max(self._start_us, self._cluster.last_admin_exit_us)
+        late = (record for record in self._cluster.history if record.invoked_us >= start_us)
+        records = [record for record in late if record.id in self.operations]
         done = {record.call for record in records if _is_ok(record)}
         unread = [read for read in self._reads or () if read not in done]
         if self._reads is None or unread:
@@ -103,7 +106,7 @@ class FinalReads:
             if errors:
                 advice = f"the last attempt gave {errors[-1]}. If a fault caused that, {advice}"
             self._cluster.inconclusive["final-reads"] = (
-                f"no final read{what} succeeded from {format_duration(self._start_us)} on, so a "
+                f"no final read{what} succeeded from {format_duration(start_us)} on, so a "
                 f"lost write would go unnoticed; {advice}"
             )
 

@@ -94,6 +94,7 @@ class Cluster:
         self.lifecycle: list[tuple[int, NodeId, str]] = []
         # When each node of `bootstrap` or `run_at` joined, and its command. Its exit is no crash.
         self.admin_nodes: dict[NodeId, tuple[int, str]] = {}
+        self.last_admin_exit_us = 0
         self.lifecycle_observers: list[LifecycleObserver] = []
         self.cleanup = ExitStack()  # unwound by `close`
         self.inconclusive: dict[str, str] = {}  # why the run cannot pass, by the id of a rule

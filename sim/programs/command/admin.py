@@ -17,7 +17,7 @@ class AdminSupervisor(Supervisor):
     def record_exit(self, status: int) -> None:
         """End the command, which never restarts."""
         node, cluster = self._node, self._node.cluster
-        self._booted_us = None
+        self._booted_us, cluster.last_admin_exit_us = None, cluster.now
         cluster.inconclusive.pop(f"{node.id}-unfinished", None)
         if status == 0:
             self._startup.record_ready(node.id)

@@ -203,6 +203,15 @@ def test_run_without_a_final_read_is_unknown(scenario):
     assert run.verdict.verdict == "unknown" and "no final read" in run.verdict.why
 
 
+@pytest.mark.parametrize(("at", "verdict"), [("100ms", "ok"), ("900ms", "unknown")])
+def test_final_read_must_follow_the_last_administrative_command(project, scenario, at, verdict):
+    project.write({"admin.py": "import time; time.sleep(0.08)"})
+    own = {"n1": {"run_at": {at: "python admin.py"}}}
+    run = sb.run(scenario(node_parameters=own, traffic={"until": "100ms"}, duration="1s"))
+    assert run.verdict.verdict == verdict
+    assert ("no final read" in run.verdict.why) == (verdict == "unknown")
+
+
 @pytest.mark.parametrize(
     ("code", "message"),
     [
