@@ -159,7 +159,7 @@ class NodeEffects:
 
     def _restart_gracefully(self, hit: list[NodeId], usage: Usage, cause: int) -> Undo | None:
         fault = usage.fault_with_actual_times
-        has_end, kills = fault.until_us is not None, []
+        has_end = fault.until_us is not None
         # Without an end, a command that ignores SIGTERM never restarts, and so does not count.
         _record_affected_nodes(usage, hit, len(hit) if has_end else 0)
 
@@ -178,14 +178,15 @@ class NodeEffects:
             if not self.cluster.nodes[node].up:
                 on_end()
             elif terminate := getattr(self.cluster.nodes[node].guest, "terminate", None):
-                kills.append(terminate(on_end))
+                terminate(on_end)
             else:
                 raise CannotRun(f"a graceful restart needs a traced command, and {node} runs none")
 
         def boot_nodes(end: int) -> None:
-            for prepare_kill in kills:
-                prepare_kill()
-            for node in hit:
+            for node in (n for n in hit if n in self.cluster.nodes):
+                # It has ignored SIGTERM, or its restart policy or a `recover` has brought it back.
+                if prepare_kill := getattr(self.cluster.nodes[node].guest, "prepare_kill", None):
+                    prepare_kill()
                 boot(node, end)
 
         return boot_nodes if has_end else None

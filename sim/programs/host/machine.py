@@ -103,14 +103,11 @@ class Machine:
         assert self.host is not None
         self.kernel.continue_process(ctx, self.host)
 
-    def terminate(self, on_end: Callable[[], None]) -> Callable[[], None]:
+    def terminate(self, on_end: Callable[[], None]) -> None:
         """Send SIGTERM to the running command.
 
         Args:
             on_end: Called after the incarnation has ended, for whatever reason.
-
-        Returns:
-            A function to call before a crash that is to kill the command if it still runs.
 
         Raises:
             CannotRun: If the program is not traced.
@@ -129,15 +126,15 @@ class Machine:
             if self.host is host:
                 engine.call_later(0, lambda _: on_end(), None)
 
-        def prepare_kill() -> None:
-            if self.host is host and host.alive:
-                self._exited = host  # the machine keeps its power
-                text = "had not exited after SIGTERM by the end of its restart, so it was killed"
-                node.cluster.warnings.append(f"{node.id} {text}")
-
         engine.call_later(0, deliver, None)
         self.on_crash.append(report_end)
-        return prepare_kill
+
+    def prepare_kill(self) -> None:
+        """Make the crash that ends a graceful restart a kill, if the command is running."""
+        if self.host is not None and self.host.alive:
+            self._exited = self.host  # the machine keeps its power
+            text = "was running at the end of its graceful restart, so it was killed"
+            self.node.cluster.warnings.append(f"{self.node.id} {text}")
 
     def crash(self) -> None:
         """End the incarnation, in a step of its own so that the trace shows the consequences."""

@@ -207,6 +207,9 @@ class StepWriter:
 
     def _outage(self, event: Event) -> str:
         verb, ending = _OUTAGES[event["kind"]]
+        clean_stops = self._found.witness.details.clean_stops
+        if event["kind"] == "crash" and (event["t"], event["node"]) in clean_stops:
+            verb = "stops cleanly"
         ends = self._found.events.of_kinds((ending,), self._found.end)
         back = [e["t"] for e in ends if e["node"] == event["node"] and e["id"] > event["id"]]
         if back and back[0] == event["t"]:

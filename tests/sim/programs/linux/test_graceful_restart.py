@@ -44,6 +44,16 @@ def test_command_finishes_its_shutdown_and_keeps_its_unsynced_files(
     assert read_trace(trace).digest == run.digest  # this validates its events
 
 
+def test_explanation_does_not_call_a_clean_stop_a_crash(traced):
+    traced.write({"main.sh": SERVER})
+    fault = {"at": "1s", "restart": "n1", "graceful": True, "parameters": {"command": "false"}}
+    scenario = traced.scenario(["sh", "main.sh", "v1", SAVE], faults=[fault])
+    steps = sb.explain(sb.run(scenario, raises=False)).steps
+    assert [step.action for step in steps if step.kind == "crash"] == [
+        "stops cleanly and recovers at once"
+    ]
+
+
 def test_restart_is_a_crash_by_default(traced):
     run = upgrade(traced, SAVE, graceful=False)
     assert traced.output(run) == ["v1 finds nothing", "v2 finds nothing"]
@@ -51,11 +61,17 @@ def test_restart_is_a_crash_by_default(traced):
 
 
 def test_command_that_does_not_exit_is_killed_at_the_end(traced):
-    with pytest.warns(UserWarning, match="n1 had not exited after SIGTERM"):
+    with pytest.warns(UserWarning, match="n1 was running at the end"):
         run = upgrade(traced, ": >clean")
     assert times_ms(run) == [(2000, "crash"), (2000, "recover")]
     assert traced.output(run)[1] == "v2 finds a clean stop"  # so it was no power loss
     assert upgrade(traced, ": >clean", window={}).unused
+
+
+def test_node_that_came_back_during_the_restart_keeps_its_power(traced):
+    with pytest.warns(UserWarning, match="n1 was running at the end"):
+        run = upgrade(traced, SAVE, others=[{"at": "1500ms", "recover": "n1"}])
+    assert traced.output(run)[-1] == "v2 finds a clean stop"
 
 
 def test_only_a_failed_shutdown_is_a_violation(traced):
