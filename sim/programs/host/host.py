@@ -21,6 +21,7 @@ from splitbrain.sim.programs.host.isolation import HostGlobals
 from splitbrain.sim.programs.host.loop import Loop, is_programming_error
 from splitbrain.sim.programs.host.machine import Machine
 from splitbrain.sim.programs.host.machine_host import Wake
+from splitbrain.sim.programs.host.net.deadlines import NEVER
 from splitbrain.sim.programs.host.net.polling import SOCKET_FDS
 from splitbrain.sim.programs.host.net.stack import Net
 from splitbrain.sim.programs.host.running import (
@@ -67,7 +68,7 @@ class Host:
         alive: False once it has crashed or exited. Only cleanup code runs in a dead host.
         app: The object that the program has exposed as ``node.app``, for probes and invariants.
         ctx: The context of the current step. While it is None, the host has no effects.
-        wake_us: The monotonic time for which the node's `Wake` timer is set, if it is.
+        wake_us: The monotonic time for which the node's `Wake` timer is set, or `NEVER`.
     """
 
     def __init__(self, machine: Machine) -> None:
@@ -88,7 +89,7 @@ class Host:
         self.loop = Loop(self)
         self.threads = Scheduler(self)
         self.globals: HostGlobals = self.world.isolation.new_globals(self)
-        self.wake_us: int | None = None
+        self.wake_us = NEVER
         self._hooks = self.loop._asyncgen_firstiter_hook, self.loop._asyncgen_finalizer_hook
         self._acting: ActingLines = node.cluster.get_or_create_shared_state(ActingLines)
         self._snapshots: AppSnapshots = node.cluster.get_or_create_shared_state(AppSnapshots)
@@ -149,7 +150,7 @@ class Host:
             return
         self.ctx = ctx
         progress.has_stepped = True  # for the watchdog
-        due_us = None
+        due_us = NEVER
         step = self.node.step_cause
         is_traced = step in self._acting.wanted
         try:
@@ -178,7 +179,9 @@ class Host:
             # Using what is not simulated is no bug of the program, so it must not be a violation.
             place = error_location(error)
             raise self.node.build_run_error(CannotRun, str(error), None, place) from error
-        if due_us is not None and (self.wake_us is None or due_us < self.wake_us):
+        if self.alive:
+            due_us = self.net.deadlines.earliest_us(min(due_us, self.wake_us))
+        if due_us < self.wake_us:
             self.wake_us = due_us
             late_us = 1 + int(self.rng.random() * self.process.lateness_us)
             ctx.set_timer(_WAKE, after=max(0, due_us - self.clock.now_us) + late_us)
@@ -197,13 +200,11 @@ class Host:
         finally:
             running.host = outer
 
-    def _run_event_and_drain_loop(
-        self, event: Callable[..., object], args: tuple[Any, ...]
-    ) -> int | None:
+    def _run_event_and_drain_loop(self, event: Callable[..., object], args: tuple[Any, ...]) -> int:
         event(*args)
         return self._drain_loop()
 
-    def _drain_loop(self) -> int | None:
+    def _drain_loop(self) -> int:
         due_us = self.loop.run_until_idle()
         # The probe copies state from `app` into the process's fields. Skip it while a thread is
         # preempted, because that thread may be halfway through an update.
@@ -230,8 +231,9 @@ class Host:
         return self.loop.has_jobs()
 
     def mark_wake_timer_unset(self) -> None:
-        """Note that the `Wake` timer is no longer set."""
-        self.wake_us = None
+        """Note that the `Wake` timer is no longer set, and run TCP's expired timers."""
+        self.wake_us = NEVER
+        self.net.deadlines.run_expired()
 
     def spawn_supervised_task(self, coroutine: Coroutine[Any, Any, object]) -> None:
         """Start a task whose exception ends the run."""
@@ -253,6 +255,7 @@ class Host:
         self.app = self._failure = None
         self.net.connections.clear()
         self.net.accepted.clear()
+        self.net.deadlines.clear()
         self._parts.clear()
         self.globals.discard_host_values()
 

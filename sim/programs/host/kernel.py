@@ -1,8 +1,7 @@
 """What a machine does on the network while its process is paused or has been killed.
 
-While the process runs, packets and TCP's timers are handled in its own steps, on the host's loop.
-Otherwise the cluster passes them to the `Kernel`, which runs the same network stack but none of the
-program's code.
+While the process runs, packets and TCP's timers are handled in its own steps. Otherwise the cluster
+passes them to the `Kernel`, which runs the same network stack but none of the program's code.
 """
 
 from __future__ import annotations
@@ -13,6 +12,7 @@ from splitbrain.protocols.api import Context, timer
 from splitbrain.protocols.step import Event, Fire, Receive
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.programs.host.machine_host import MachineHost, Wake
+from splitbrain.sim.programs.host.net.deadlines import NEVER
 from splitbrain.sim.programs.host.net.packets import Packet
 from splitbrain.sim.programs.host.net.tcp_sockets import TcpSocket
 
@@ -118,7 +118,7 @@ class Kernel:
             for connection in remote:
                 connection.move_to(idle.net)
                 connection.abandon(unsent, reset=connection.id in aborted)
-            idle.wake_us = None
+            idle.wake_us = NEVER
             _set_wake_timer(ctx, idle)
 
     def on_crash(self, power_loss: bool) -> None:
@@ -142,13 +142,9 @@ def _run_network_stack(host: MachineHost, event: Event) -> None:
         host.net.receive_packet(event.src, event.message)
     else:
         host.mark_wake_timer_unset()
-        for connection in list(host.net.connections.values()):
-            connection.run_due_timers()
 
 
 def _set_wake_timer(ctx: Context, host: MachineHost) -> None:
-    deadlines = (due for one in host.net.connections.values() for due in one.deadlines_us())
-    due_us = min(deadlines, default=None)
-    if due_us is not None and (host.wake_us is None or due_us < host.wake_us):
+    if (due_us := host.net.deadlines.earliest_us(host.wake_us)) < host.wake_us:
         host.wake_us = due_us
         ctx.set_timer(Wake(), after=max(0, due_us - host.clock.now_us) + 1)

@@ -14,6 +14,7 @@ from typing import Any, Protocol
 
 from splitbrain._runtime.watchdog import Overrun, TimeUp
 from splitbrain.sim.programs.host.executors import Executors
+from splitbrain.sim.programs.host.net.deadlines import NEVER
 from splitbrain.sim.programs.host.net.polling import Selector
 from splitbrain.sim.programs.host.net.stack import NetHost
 
@@ -99,8 +100,8 @@ class Loop(_Base):  # type: ignore[misc]
     _make_self_pipe = _write_to_self = __del__ = set_debug = _do_nothing
     add_signal_handler = remove_signal_handler = _do_nothing
 
-    def run_until_idle(self) -> int | None:
-        """Run all ready callbacks. Return the monotonic time in µs of the next one, if any.
+    def run_until_idle(self) -> int:
+        """Run all ready callbacks. Return the monotonic time in µs of the next one, or `NEVER`.
 
         A turn runs the same callbacks as CPython's ``_run_once``, which takes several times as
         long when there is only one.
@@ -136,10 +137,10 @@ class Loop(_Base):  # type: ignore[misc]
             self._pop_cancelled_timers()
         return self.begin_waiting()
 
-    def begin_waiting(self) -> int | None:
-        """End an idle loop's step. Return the monotonic time in µs of its next timer, if any."""
+    def begin_waiting(self) -> int:
+        """End an idle loop's step. Return the monotonic time in µs of its next timer, or `NEVER`."""
         timers, self._tie_s = self._scheduled, 0.0
-        return int(timers[0]._when * 1e6) if timers and timers[0]._when < _FOREVER_S else None
+        return int(timers[0]._when * 1e6) if timers and timers[0]._when < _FOREVER_S else NEVER
 
     def has_work(self) -> bool:
         """Return whether a turn would run or free anything.

@@ -15,13 +15,13 @@ T = TypeVar("T")
 
 @timer
 class Wake:
-    """The event loop's earliest timer is due."""
+    """The earliest timer of the event loop or of TCP is due."""
 
 
 class MachineHost(LoopHost, Protocol):
     """A host, as its machine sees it. `Host` describes the members."""
 
-    wake_us: int | None
+    wake_us: int
 
     def call_in_context(self, function: Callable[..., T], *args: Any) -> T: ...
     def run_event_step(self, ctx: Context, event: Callable[..., object]) -> None: ...

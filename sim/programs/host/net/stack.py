@@ -4,19 +4,20 @@ from __future__ import annotations
 
 import errno
 import socket
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any, Protocol
 from weakref import WeakValueDictionary
 
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.programs.host.net.addresses import ANY, LOOPBACK, Address, is_loopback
+from splitbrain.sim.programs.host.net.deadlines import Deadlines
 from splitbrain.sim.programs.host.net.packets import Packet, TcpControl, Udp, attach_body
 from splitbrain.sim.programs.host.net.ports import Network, Ports, select_receivers
 from splitbrain.sim.programs.host.net.resolver import getaddrinfo, resolve_hostname
 from splitbrain.sim.programs.host.net.socket_pairs import create_socket_pair
 from splitbrain.sim.programs.host.net.socket_subclasses import new_subclass_instance
 from splitbrain.sim.programs.host.net.sockets import Socket, SocketHost, parse_timeout
-from splitbrain.sim.programs.host.net.tcp import UNNUMBERED, Connection, Timer
+from splitbrain.sim.programs.host.net.tcp import UNNUMBERED, Connection
 from splitbrain.sim.programs.host.net.tcp_sockets import TcpSocket
 from splitbrain.sim.programs.host.net.udp_sockets import UdpSocket
 from splitbrain.sim.programs.host.patching import Patch
@@ -99,6 +100,7 @@ class Net:
         self.bound = Ports(self)
         self.connections: dict[int, Connection] = {}
         self.accepted: dict[int, Connection] = {}  # by the peer's id, to ignore a duplicate SYN
+        self.deadlines = Deadlines(self.clock)
         self.withheld: frozenset[int] = frozenset()  # see `TcpStack`; only the `Kernel` sets it
         self._collected: dict[int, Socket] = {}  # see `close_in_next_step`
         with outside_simulation():  # a module may have set it when it was imported
@@ -183,10 +185,6 @@ class Net:
     def new_connection_id(self) -> int:
         """Return a number that no other connection of the run has."""
         return next(self.world.connection_ids)
-
-    def call_later(self, delay_s: float, callback: Callable[[str], None], name: str) -> Timer:
-        """Start the timer of this name on the host's loop."""
-        return self.host.loop.call_later(delay_s, callback, name)
 
     def is_frozen(self) -> bool:
         """Return whether the host is outside a step, where it has no effects."""

@@ -2,7 +2,6 @@
 
 Timeouts are Linux's defaults. There is no congestion control, and sequence numbers count segments.
 
-
 Real TCP may merge two writes into one read. Here each write stays a segment of its own, so that the
 trace shows it. To merge two, the sender changes the first one's kind to "more", and the receiver
 then does not wake its reader until the second has arrived too.
@@ -17,29 +16,18 @@ from dataclasses import replace
 from functools import partial
 from typing import Protocol
 
+from splitbrain.protocols.api import MS, SECOND
+from splitbrain.sim.programs.host.net.deadlines import Deadlines, MonotonicClock, Timers
 from splitbrain.sim.programs.host.net.packets import Packet, Tcp, TcpControl, attach_body
 
 BUFFER_BYTES = 256 * 1024
 _FIRST_BYTES, _SEGMENT_BYTES = 1460, 16 * 1024  # the first segment of a write, and the later ones
-_RTO_S, _SYN_RTO_S, _MAX_RTO_S = 0.2, 1.0, 120.0  # retransmission timeouts
-_ACK_DELAY_S = 0.04
-_ORPHAN_S = 60.0  # how long a closed endpoint waits for the peer's FIN
+_RTO_US, _SYN_RTO_US, _MAX_RTO_US = 200 * MS, SECOND, 120 * SECOND  # retransmission timeouts
+_ACK_DELAY_US = 40 * MS
+_ORPHAN_US = 60 * SECOND  # how long a closed endpoint waits for the peer's FIN
 _RETRIES, _SYN_RETRIES = 15, 6
 UNNUMBERED = -1  # the `seq` of a segment that is never retransmitted, such as an ack
 TCP_USER_TIMEOUT = 18  # Linux's number for the option, which the socket module lacks elsewhere
-
-
-class Timer(Protocol):
-    """A pending call, such as asyncio's ``TimerHandle``."""
-
-    def when(self) -> float: ...
-    def cancel(self) -> None: ...
-
-
-class MonotonicClock(Protocol):
-    """The clock of a `Timer`."""
-
-    now_us: int
 
 
 class TcpStack(Protocol):
@@ -48,18 +36,19 @@ class TcpStack(Protocol):
     Attributes:
         connections: The endpoints that have not ended, by their ids.
         accepted: Those that a SYN has created, by the peer's id.
+        deadlines: The endpoints' timers. The stack must run them when they expire.
         withheld: The ids of the segments that wait for an fsync, and so must not be sent again.
     """
 
     connections: dict[int, Connection]
     accepted: dict[int, Connection]
+    deadlines: Deadlines
     withheld: frozenset[int]
 
     @property
     def clock(self) -> MonotonicClock: ...
     def new_connection_id(self) -> int: ...
     def send(self, node: str, packet: Packet) -> None: ...
-    def call_later(self, delay_s: float, callback: Callable[[str], None], name: str) -> Timer: ...
 
     def is_frozen(self) -> bool:
         """Return whether the caller is a ``finally`` block of a process that has crashed."""
@@ -115,7 +104,7 @@ class Connection:
         self._probes = 0  # unanswered keepalives
         self._unacked: deque[tuple[int, int, Packet]] = deque()  # seq, size, segment
         self._early: dict[int, tuple[str, bytes]] = {}  # by seq: out of order, or without room
-        self._timers: dict[str, tuple[Timer, Callable[[], None]]] = {}
+        self._timers = Timers(net.deadlines)
         self.has_received_tls = False  # from a host's `ssl`, whose records differ between replays
         self._heard_us = self._written_us = 0  # the times of the last arrival and the last write
         self._wakeup_deferred = False  # the last segment was of the kind "more"
@@ -190,7 +179,7 @@ class Connection:
             self.unacked_bytes -= size
             self.shut = False  # a FIN is the last segment, so if there was one, it is gone now
         self.changed = None
-        self._start_timer("close", 0, self.reset if reset else self.close)
+        self._timers.start("close", 0, self.reset if reset else self.close)
 
     def move_to(self, net: TcpStack) -> None:
         """Move to the network stack of another host of this machine, with the running timers."""
@@ -200,26 +189,29 @@ class Connection:
             net.accepted[self.peer_id] = self
         self.net, net.connections[self.id] = net, self
         self._heard_us += shift_us
-        for timer, (handle, callback) in list(self._timers.items()):
-            left_us = int(handle.when() * 1e6) + shift_us - net.clock.now_us
-            self._start_timer(timer, max(0, left_us) / 1e6, callback)
+        before, self._timers = self._timers, Timers(net.deadlines)
+        while before:
+            due_us, name, callback = before.popitem()[1]
+            self._timers.start(name, due_us + shift_us - net.clock.now_us, callback)
 
     def start_keepalive(self, idle_s: int, interval_s: int, count: int) -> None:
         """Probe the peer after ``idle_s`` of silence, and give up after ``count`` probes."""
-        now_us = self.net.clock.now_us
-        wait_s = idle_s - (now_us - (self._heard_us or now_us)) / 1e6
         if self.ended:
             return
-        if wait_s <= 0:
-            silent_s, limit_s = idle_s - wait_s, self.user_timeout_s
+        now_us = self.net.clock.now_us
+        silent_us = now_us - (self._heard_us or now_us)
+        wait_us = idle_s * SECOND - silent_us
+        if wait_us <= 0:
+            silent_s, limit_s = silent_us / SECOND, self.user_timeout_s
             # As on Linux, TCP_USER_TIMEOUT overrides the number of probes.
             gives_up = (self._probes and silent_s >= limit_s) if limit_s else self._probes >= count
             if gives_up:
                 self._terminate(errno.ETIMEDOUT)
                 return
-            self._probes, wait_s = self._probes + 1, interval_s
+            self._probes, wait_us = self._probes + 1, interval_s * SECOND
             self._send_segment("keepalive")
-        self._start_timer("keepalive", wait_s, self.start_keepalive, idle_s, interval_s, count)
+        again = partial(self.start_keepalive, idle_s, interval_s, count)
+        self._timers.start("keepalive", wait_us, again)
 
     def receive_segment(self, kind: str, seq: int, ack: int, data: bytes) -> None:
         """Process a segment from the peer."""
@@ -232,7 +224,8 @@ class Connection:
         self.established = True
         self._probes = 0
         self._heard_us = self.net.clock.now_us
-        self._on_ack(ack)
+        if self._unacked and self._unacked[0][0] < ack:
+            self._on_new_ack(ack)
         is_next = seq == self._expected
         if seq != UNNUMBERED:
             self._buffer_and_ack_segment(kind, seq, data)
@@ -243,39 +236,15 @@ class Connection:
         self._wakeup_deferred = kind == "more" and is_next and self._expected == seq + 1
         if self._wakeup_deferred:
             if "ack" not in self._timers:  # this timer wakes the reader if the next segment is lost
-                self._start_timer("ack", _ACK_DELAY_S, self._send_delayed_ack)
+                self._timers.start("ack", _ACK_DELAY_US, self._send_delayed_ack)
         elif self.changed is not None:
             self.changed()
         elif self.orphan:
             self._finish_close_when_acked()
 
-    def deadlines_us(self) -> list[int]:
-        """Return the monotonic times at which the running timers expire."""
-        return [int(handle.when() * 1e6) for handle, _ in self._timers.values()]
-
-    def run_due_timers(self) -> None:
-        """Run the expired timers, in place of a loop that is paused or has no process."""
-        for timer in list(self._timers):
-            entry = self._timers.get(timer)  # an earlier callback may have stopped it
-            if entry and int(entry[0].when() * 1e6) <= self.net.clock.now_us:
-                self._on_timer(timer)
-
     def stop_timer(self, timer: str) -> None:
         """Cancel the timer of this name, if it is running."""
-        if entry := self._timers.pop(timer, None):
-            entry[0].cancel()
-
-    def _start_timer(
-        self, timer: str, delay_s: float, callback: Callable[..., None], *args: int
-    ) -> None:
-        self.stop_timer(timer)
-        handle = self.net.call_later(delay_s, self._on_timer, timer)
-        self._timers[timer] = handle, partial(callback, *args)
-
-    def _on_timer(self, timer: str) -> None:
-        callback = self._timers[timer][1]
-        self.stop_timer(timer)
-        callback()
+        self._timers.pop(timer, None)
 
     def _buffer_and_ack_segment(self, kind: str, seq: int, data: bytes) -> None:
         duplicate = seq < self._expected
@@ -293,7 +262,7 @@ class Connection:
         elif duplicate or not data or is_large or self._expected > self._acked + 16:
             self._send_segment("ack")
         elif "ack" not in self._timers:
-            self._start_timer("ack", _ACK_DELAY_S, self._send_delayed_ack)
+            self._timers.start("ack", _ACK_DELAY_US, self._send_delayed_ack)
 
     def _deliver_in_order_segments(self) -> bool:
         """Accept segments in order. Those that do not fit stay unacknowledged: back-pressure."""
@@ -307,18 +276,17 @@ class Connection:
         self.received += data
         self.eof = kind == "fin"
 
-    def _on_ack(self, ack: int) -> None:
+    def _on_new_ack(self, ack: int) -> None:
         unacked = self._unacked
-        if unacked and unacked[0][0] < ack:
-            # The running timer is a long one after a backoff or a SYN, and must then be restarted.
-            # An ordinary one keeps running, and `_retransmit` notices the progress.
-            slow_timer = self._backoff or unacked[0][0] == 0
-            while unacked and unacked[0][0] < ack:
-                self.unacked_bytes -= unacked.popleft()[1]
-            if slow_timer:
-                self._backoff = self._silences = 0
-                self.stop_timer("user")
-                self._start_retransmit_timer()
+        while unacked and unacked[0][0] < ack:
+            self.unacked_bytes -= unacked.popleft()[1]
+        if self._backoff:
+            self._backoff = self._silences = 0
+            self.stop_timer("user")
+        if unacked:  # RFC 6298, §5.2 and §5.3
+            self._start_retransmit_timer()
+        else:
+            self._timers.pop("rto", None)
 
     def _send_delayed_ack(self) -> None:
         if self._acked != self._expected:
@@ -331,6 +299,8 @@ class Connection:
         self, kind: str, seq: int = UNNUMBERED, data: bytes = b"", text: str = ""
     ) -> Packet:
         self._acked = self._expected
+        if not self._wakeup_deferred:
+            self._timers.pop("ack", None)
         segment = Tcp(self.peer_port, seq, text) if data else TcpControl(self.peer_port, kind)
         body = kind, self.id, self.peer_id, self.port, seq, self._acked, data, self.ips
         attach_body(segment, body)
@@ -347,24 +317,19 @@ class Connection:
             self._start_retransmit_timer()
 
     def _start_retransmit_timer(self) -> None:
-        if self._unacked:
-            delay_s = (_RTO_S if self.established else _SYN_RTO_S) * 2 ** min(self._backoff, 10)
-            self._start_timer(
-                "rto", min(delay_s, _MAX_RTO_S), self._retransmit, self._unacked[0][0]
-            )
-        else:
-            self.stop_timer("rto")
+        delay_us = _RTO_US if self.established else _SYN_RTO_US
+        if self._backoff:
+            delay_us = min(delay_us << min(self._backoff, 10), _MAX_RTO_US)
+        self._timers.start("rto", delay_us, self._retransmit)
 
-    def _retransmit(self, oldest: int) -> None:
-        """Resend the unacknowledged segments, unless seq ``oldest`` has been acknowledged since."""
+    def _retransmit(self) -> None:
         withheld = self.net.withheld
-        segments = [segment for _, _, segment in self._unacked if id(segment) not in withheld]
-        if segments and self._unacked[0][0] == oldest:
+        if segments := [segment for _, _, segment in self._unacked if id(segment) not in withheld]:
             self._backoff += 1
             self._silences += 1
             if self._backoff == 1 and self.established and self.user_timeout_s:
-                left_s = self.user_timeout_s - _RTO_S
-                self._start_timer("user", left_s, self._terminate, errno.ETIMEDOUT)
+                left_us = round(self.user_timeout_s * SECOND) - _RTO_US
+                self._timers.start("user", left_us, partial(self._terminate, errno.ETIMEDOUT))
             if self._silences > (_RETRIES if self.established else _SYN_RETRIES):
                 self._terminate(errno.ETIMEDOUT)
                 return
@@ -374,13 +339,14 @@ class Connection:
                 again: Packet = replace(segment)  # type: ignore[type-var]
                 attach_body(again, segment.body)
                 self.net.send(self.peer, again)
-        self._start_retransmit_timer()
+        if self._unacked:  # `abandon` may have removed them all
+            self._start_retransmit_timer()
 
     def _finish_close_when_acked(self) -> None:
         if self.eof and not self._unacked:
             self._terminate(0)
         elif not self._unacked:
-            self._start_timer("orphan", _ORPHAN_S, self._terminate, 0)
+            self._timers.start("orphan", _ORPHAN_US, partial(self._terminate, 0))
 
     def _terminate(self, error: int) -> None:
         self.ended = True
@@ -389,7 +355,6 @@ class Connection:
         self._early.clear()
         del self.net.connections[self.id]
         self.net.accepted.pop(self.peer_id, None)
-        for timer in list(self._timers):
-            self.stop_timer(timer)
+        self._timers.clear()
         if self.changed is not None:
             self.changed()

@@ -41,7 +41,7 @@ def test_timers_with_equal_deadlines_run_in_cpythons_order(cancelled):
     assert order == simulate(lambda: asyncio.run(main()), blocking=True)
 
 
-def test_finalizer_that_a_control_segment_triggers_sees_its_hosts_globals():
+def test_a_tcp_timer_does_not_keep_the_programs_context_variables_alive():
     class Request:
         def __del__(self):
             FINALIZED.append("request")
@@ -54,7 +54,7 @@ def test_finalizer_that_a_control_segment_triggers_sees_its_hosts_globals():
         with socket.socket() as sock:
             sock.setblocking(False)
             token = REQUEST.set(Request())
-            sock.connect_ex(("n1", 80))  # the SYN's timer keeps the request until the SYN-ACK
+            sock.connect_ex(("n1", 80))  # starts the SYN's timer
             REQUEST.reset(token)
             del token
             before = list(FINALIZED)
@@ -63,7 +63,7 @@ def test_finalizer_that_a_control_segment_triggers_sees_its_hosts_globals():
 
     with cluster_of(n1=server, n2=client) as cluster:
         cluster.run_until(3 * SECOND)
-        assert cluster.nodes["n2"].process.app == ([], ["request"])
+        assert cluster.nodes["n2"].process.app == (["request"], ["request"])
     assert FINALIZED == []
 
 

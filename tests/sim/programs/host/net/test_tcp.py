@@ -3,28 +3,15 @@
 from __future__ import annotations
 
 import errno
-from collections.abc import Callable
-from dataclasses import dataclass
 from itertools import count
 
 import pytest
 
+from splitbrain.sim.programs.host.net.deadlines import Deadlines
 from splitbrain.sim.programs.host.net.packets import Packet
 from splitbrain.sim.programs.host.net.tcp import BUFFER_BYTES, Connection
 
 IPS = "10.0.0.1", "10.0.0.2"
-
-
-@dataclass
-class Timer:
-    due_us: int
-    call: Callable[[], None] | None
-
-    def when(self) -> float:
-        return self.due_us / 1e6
-
-    def cancel(self) -> None:
-        self.call = None
 
 
 class FakeStack:
@@ -38,14 +25,10 @@ class FakeStack:
         self.wire: list[Packet] = []
         self.frozen = self.coalesces = False
         self.new_connection_id = count(1).__next__
-        self._timers: list[Timer] = []
+        self.deadlines = Deadlines(self)
 
     def send(self, node: str, packet: Packet) -> None:
         self.wire.append(packet)
-
-    def call_later(self, delay_s: float, callback: Callable[[str], None], name: str) -> Timer:
-        self._timers.append(Timer(self.now_us + round(delay_s * 1e6), lambda: callback(name)))
-        return self._timers[-1]
 
     def is_frozen(self) -> bool:
         return self.frozen
@@ -74,13 +57,11 @@ class FakeStack:
         end_us = start_us + round(seconds * 1e6)
         while True:
             self.wire.clear() if lossy else self.flush()
-            due = [one for one in self._timers if one.call and one.due_us <= end_us]
-            if not due:
+            if (due_us := self.deadlines.earliest_us()) > end_us:
                 self.now_us = end_us
                 return sent
-            timer = min(due, key=Timer.when)
-            self.now_us, call, timer.call = timer.due_us, timer.call, None
-            call()
+            self.now_us = due_us
+            self.deadlines.run_expired()
             if self.wire:
                 sent.append((self.now_us - start_us) / 1e6)
 
