@@ -138,7 +138,7 @@ class Loop(_Base):  # type: ignore[misc]
         return self.begin_waiting()
 
     def begin_waiting(self) -> int:
-        """End an idle loop's step. Return the monotonic time in µs of its next timer, or `NEVER`."""
+        """End an idle step. Return the monotonic time in µs of the next timer, or `NEVER`."""
         timers, self._tie_s = self._scheduled, 0.0
         return int(timers[0]._when * 1e6) if timers and timers[0]._when < _FOREVER_S else NEVER
 

@@ -5,6 +5,11 @@ Timeouts are Linux's defaults. There is no congestion control, and sequence numb
 Real TCP may merge two writes into one read. Here each write stays a segment of its own, so that the
 trace shows it. To merge two, the sender changes the first one's kind to "more", and the receiver
 then does not wake its reader until the second has arrived too.
+
+The FIN of a closed socket has the kind "close", whereas that of a half-close is "fin". Once an
+endpoint has both sent and received a "close", no program can notice what becomes of the connection.
+It then ends at once, which saves the final ACKs. If its own FIN is lost, the peer is reset when it
+retransmits, or times out.
 """
 
 from __future__ import annotations
@@ -108,6 +113,7 @@ class Connection:
         self.has_received_tls = False  # from a host's `ssl`, whose records differ between replays
         self._heard_us = self._written_us = 0  # the times of the last arrival and the last write
         self._wakeup_deferred = False  # the last segment was of the kind "more"
+        self._sent_close = self._received_close = False
         self.user_timeout_s = 0.0
         net.connections[self.id] = self
         self._send_reliably("syn-ack" if peer_id else "syn")
@@ -158,7 +164,9 @@ class Connection:
         if self.received or not self.established:
             self.reset()
         elif not self.ended:
-            self.shutdown()
+            if not self.shut:
+                self.shut = self._sent_close = True
+                self._send_reliably("close")
             self._finish_close_when_acked()
 
     def reset(self) -> None:
@@ -177,7 +185,8 @@ class Connection:
         while self._unacked and id(self._unacked[-1][2]) in unsent:
             self._next, size, _ = self._unacked.pop()
             self.unacked_bytes -= size
-            self.shut = False  # a FIN is the last segment, so if there was one, it is gone now
+            # A FIN is the last segment, so if there was one, it is gone now.
+            self.shut = self._sent_close = False
         self.changed = None
         self._timers.start("close", 0, self.reset if reset else self.close)
 
@@ -257,9 +266,13 @@ class Connection:
         elif not duplicate:
             self._early[seq] = kind, data
             self._deliver_in_order_segments()
+        if self._sent_close and self._received_close:
+            return
+        # As on Linux, the ACK of a FIN waits for our own FIN, unless that has been sent.
+        is_urgent = duplicate or is_large or kind == "syn-ack" or (self.eof and self.shut)
         if self._expected in self._early:  # the next segment is here, but the buffer is full
             self._send_segment("zero-window")
-        elif duplicate or not data or is_large or self._expected > self._acked + 16:
+        elif is_urgent or self._expected > self._acked + 16:
             self._send_segment("ack")
         elif "ack" not in self._timers:
             self._timers.start("ack", _ACK_DELAY_US, self._send_delayed_ack)
@@ -274,7 +287,8 @@ class Connection:
     def _deliver(self, kind: str, data: bytes) -> None:
         self._expected += 1
         self.received += data
-        self.eof = kind == "fin"
+        if not data:
+            self.eof, self._received_close = kind in ("fin", "close"), kind == "close"
 
     def _on_new_ack(self, ack: int) -> None:
         unacked = self._unacked
@@ -301,7 +315,8 @@ class Connection:
         self._acked = self._expected
         if not self._wakeup_deferred:
             self._timers.pop("ack", None)
-        segment = Tcp(self.peer_port, seq, text) if data else TcpControl(self.peer_port, kind)
+        port, shown = self.peer_port, "fin" if kind == "close" else kind
+        segment = Tcp(port, seq, text) if data else TcpControl(port, shown)
         body = kind, self.id, self.peer_id, self.port, seq, self._acked, data, self.ips
         attach_body(segment, body)
         self.net.send(self.peer, segment)
@@ -343,7 +358,7 @@ class Connection:
             self._start_retransmit_timer()
 
     def _finish_close_when_acked(self) -> None:
-        if self.eof and not self._unacked:
+        if (self.eof and not self._unacked) or (self._sent_close and self._received_close):
             self._terminate(0)
         elif not self._unacked:
             self._timers.start("orphan", _ORPHAN_US, partial(self._terminate, 0))

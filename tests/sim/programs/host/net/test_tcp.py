@@ -7,7 +7,7 @@ from itertools import count
 
 import pytest
 
-from splitbrain.sim.programs.host.net.deadlines import Deadlines
+from splitbrain.sim.programs.host.net.deadlines import NEVER, Deadlines
 from splitbrain.sim.programs.host.net.packets import Packet
 from splitbrain.sim.programs.host.net.tcp import BUFFER_BYTES, Connection
 
@@ -198,6 +198,58 @@ def test_a_half_closed_endpoint_still_receives(pair: Pair) -> None:
     client.close()
     stack.advance(1)
     assert (client.error, server.error, stack.connections) == (0, 0, {})
+
+
+@pytest.mark.parametrize("at_once", [False, True])
+def test_two_closed_sockets_exchange_only_their_fins(pair: Pair, at_once: bool) -> None:
+    stack, client, server = pair
+    client.close()
+    sent = stack.take()
+    if not at_once:
+        stack.deliver(*sent)
+        assert server.eof
+    server.close()
+    answers = stack.take()
+    stack.deliver(*(sent if at_once else ()), *answers)
+    assert [packet.kind for packet in sent + answers] == ["fin", "fin"]
+    assert (stack.wire, stack.connections, client.error, server.error) == ([], {}, 0, 0)
+
+
+def test_a_closed_socket_repeats_its_data_and_fin_for_a_half_closed_peer(pair: Pair) -> None:
+    stack, client, server = pair
+    client.shutdown()
+    stack.flush()
+    write(server, b"reply")
+    server.close()
+    stack.take()
+    stack.advance(1)
+    assert (client.read(100), client.eof, client.error) == (b"reply", True, 0)
+    assert list(stack.connections.values()) == [client]
+
+
+def test_a_fin_that_is_not_answered_by_another_gets_a_delayed_ack(pair: Pair) -> None:
+    stack, client, _ = pair
+    client.close()
+    assert stack.advance(59) == [0.04]
+
+
+def test_the_retransmission_timer_restarts_at_a_new_ack(pair: Pair) -> None:
+    """RFC 6298, §5.3."""
+    stack, client, _ = pair
+    write(client, b"arrives", b"is lost")
+    stack.deliver(stack.take()[0])
+    assert stack.advance(0.25) == [0.04, 0.24]
+
+
+def test_an_exchange_leaves_no_timer_but_that_of_its_last_segment(pair: Pair) -> None:
+    stack, client, server = pair
+    write(client, b"request")
+    stack.advance(0.01)
+    write(server, b"reply")
+    stack.flush()
+    assert stack.deadlines.earliest_us() == stack.now_us + 40_000
+    stack.advance(0.04)
+    assert stack.deadlines.earliest_us() == NEVER
 
 
 def test_closing_with_unread_data_resets_the_connection(pair: Pair) -> None:
