@@ -176,13 +176,6 @@ def lesson_table() -> str:
     return table(("lesson", "title"), ((f"`{lesson.name}`", lesson.title) for lesson in lessons()))
 
 
-def lesson_gallery() -> str:
-    return "\n\n".join(
-        f"**`{lesson.name}`**\n\n![{lesson.title}](pictures/lesson-{lesson.name}.png)"
-        for lesson in lessons()
-    )
-
-
 BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
     "../benchmarks/README.md": {"measured": results_table},
     "checkers.md": {
@@ -190,6 +183,7 @@ BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
         "generated metrics": metric_table,
         "generated invariants": invariant_table,
     },
+    "classroom.md": {"generated lessons": lesson_table},
     "cli.md": {"generated commands": command_table},
     "commit.md": {
         "excerpt coordinator": partial(
@@ -214,7 +208,6 @@ BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
             excerpt, "gossip.py", "Site", "anti_entropy", "resolve_difference"
         ),
     },
-    "lessons.md": {"generated lessons": lesson_table, "generated gallery": lesson_gallery},
     "library.md": {"generated scenarios": scenario_tables},
     "protocols.md": {
         "generated assumptions": assumption_table,

@@ -101,6 +101,7 @@ def quantize(path: Path) -> Any:
 def screens(names: Sequence[str]) -> None:
     """Take the named browser screenshots, or all of them if ``names`` is empty."""
     from docs.screens import (
+        KEY_CHAPTERS,
         browser,
         classroom,
         comparison,
@@ -110,9 +111,8 @@ def screens(names: Sequence[str]) -> None:
         playground,
         views,
     )
-    from splitbrain.classroom.lessons.catalogue import NAMES
 
-    lessons = [name for name in NAMES if wanted(names, f"lesson-{name}.png")]
+    lessons = [name for name in KEY_CHAPTERS if wanted(names, f"lesson-{name}.png")]
     compared, live = (wanted(names, name) for name in ("view-compare.png", "classroom.png"))
     panels = not names or any(name.startswith("view") for name in names if name != "view-compare")
     site, join = wanted(names, "site.png"), wanted(names, "classroom-join.png")

@@ -36,8 +36,8 @@ LINE_PATH = [("n1", -80, 50), ("n2", 80, 48)]
 """Mouse paths that draw partitions in the classroom: a ring around two servers, then a line."""
 STUDENT_URL = "http://192.0.2.7:45123/k7m2pq9xw4"
 """A fixed documentation address (RFC 5737), so that the QR code is the same in every capture."""
-KEY_CHAPTERS = {"raft-figure-8": "What followers do", "stale-reads": "The answer"}
-"""The chapter to capture, for lessons where it is not the one with the last question."""
+KEY_CHAPTERS = {"raft-figure-8": "What followers do"}
+"""The lessons that the manual shows, and the chapter to capture in each."""
 
 
 @contextmanager
@@ -243,7 +243,7 @@ def wait_until(page: Any, condition: str) -> None:
 
 
 def lesson(browser: Any, name: str, folder: Path) -> Path:
-    """Capture a lesson's key chapter: by default its last question, answered."""
+    """Capture a lesson's key chapter, with its question answered."""
     from splitbrain.classroom.lessons.catalogue import lesson as load_lesson
     from splitbrain.classroom.lessons.runner import guide, play
     from splitbrain.views.viewer.page import write_page
@@ -252,8 +252,7 @@ def lesson(browser: Any, name: str, folder: Path) -> Path:
     scene = play(definition)
     lesson_guide = guide(definition, scene)
     titles = [chapter.title for chapter in lesson_guide.chapters]
-    asked = [chapter.title for chapter in lesson_guide.chapters if chapter.question]
-    number = titles.index(KEY_CHAPTERS.get(name, asked[-1])) + 1
+    number = titles.index(KEY_CHAPTERS[name]) + 1
     file = folder / f"{name}.html"
     write_page(scene.run, file, guide=lesson_guide)
     page = open_page(browser, file, f"#chapter={number}")

@@ -12,8 +12,9 @@ services/, interceptors/         gRPC services and server interceptors
 protos/, generate                protobuf definitions and code generation
 examples/                        runnable examples of gRPC features
 
-Stable: the gRPC services, the wire and disk formats, and the names that the manual documents.
-Everything else is internal.
+Stable: the gRPC services, the wire and disk formats, and the names that the manual or an earlier
+manual documents, such as `Node`, `Host`, `Codec`, `Store`, `Peers`, `WireRule`, `Gateway`,
+`Authority`, `KvClient`, `SessionStream`, `ReadClient` and `LocalCluster`. The rest is internal.
 """
 
 if __name__ == "grpc_demo":  # imported under its 0.1 name from the root of a checkout

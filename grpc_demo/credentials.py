@@ -3,6 +3,12 @@
 Each certificate carries one identity as a SPIFFE-style URI, ``spiffe://CLUSTER/ROLE/NAME``. A
 node's certificate also has the host name ``NAME.CLUSTER``, which callers verify, so authentication
 is mutual and independent of the node's address.
+
+A client may use the key-value store and its own sessions. An administrator may also use the Admin
+and Process services, and so inject faults. A node may use the Transport service, but only under its
+own name and while it is a known peer; ``splitbrain cluster remove`` revokes that with Admin's
+``SetPeer``. If a TLS handshake fails, the caller sees only UNAVAILABLE, and the reason is in the
+node's output.
 """
 
 from __future__ import annotations

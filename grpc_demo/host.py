@@ -5,6 +5,10 @@ durable fields are fsynced before the step's messages and replies are sent, in o
 
 Only output waits for the disk. Events handled during an fsync are batched into the next one (group
 commit; Gray, Reuter, "Transaction Processing", 1993, §9.4).
+
+A Raft leader thus persists entries before it sends them, so a write waits for two fsyncs in
+sequence: the leader's, and then a follower's. After an I/O error the node stops, and never retries
+the fsync.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 Nodes are started with ``subprocess`` (never forked), awaited through health checks and always
 terminated on exit. Their output goes to log files in the cluster directory.
+
+With ``tls=True``, pass ``credentials=cluster.credentials`` to `KvClient`. For any other call,
+``async with cluster.channel("n1")`` opens a channel as an administrator.
 """
 
 from __future__ import annotations

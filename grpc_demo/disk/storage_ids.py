@@ -8,6 +8,10 @@ A server that forgets a vote or an acknowledgement can undo a majority decision 
 dissertation, §3.8). Each node therefore persists a peer's storage id before accepting its first
 message, and its record count every second. A peer that returns with a different id or fewer records
 is rejected permanently and must rejoin under an unused name.
+
+A node that was restored from an old copy is noticed only if a peer remembers hearing from it after
+that copy was made. A peer forgets this if it loses its own directory, and may forget the last
+second before it was killed.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Runnable examples of gRPC features on a three-node cluster.
 
 Run one with, for example, ``python -m splitbrain.grpc_demo.examples.deadlines``. Each starts its
-own cluster, prints its results and cleans up. See docs/grpc.md.
+own cluster, prints its results and cleans up.
 """
 
 from __future__ import annotations

@@ -1,4 +1,10 @@
-"""Load balancing: three policies, and what each does when one of the nodes is slow."""
+"""Load balancing: three policies, and what each does when one of the nodes is slow.
+
+With ``follower_reads``, every node serves linearizable reads. With ``round_robin``, the slow node
+gets a third of the reads, and every reader ends up waiting for it. Least-request balancing prefers
+the node with the fewest calls in flight, and sends the slow one only about a tenth. The nodes share
+your CPU, so compare their shares of the reads rather than their rates.
+"""
 
 from __future__ import annotations
 

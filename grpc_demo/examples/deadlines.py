@@ -1,4 +1,10 @@
-"""Example: deadlines and cancellation propagate from the caller to every node involved."""
+"""Example: deadlines and cancellation propagate from the caller to every node involved.
+
+Give every call a ``timeout``; the server's default is 30 s. When a follower forwards a call to the
+leader, it passes on the remaining deadline and any cancellation. Neither a deadline nor a
+cancellation undoes a write: the example's put times out, and commits later. Clients must handle
+this indeterminate outcome (``Outcome.kind == "info"``).
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Example: health checks and draining let a node shut down without failing any call."""
+"""Example: health checks and draining let a node shut down without failing any call.
+
+On SIGTERM a node reports NOT_SERVING, rejects new calls as safe to retry, transfers leadership and
+finishes in-flight calls. A client with ``healthCheckConfig`` and retries sees no failure.
+"""
 
 from __future__ import annotations
 

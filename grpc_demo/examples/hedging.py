@@ -1,4 +1,10 @@
-"""Hedging: when one server is slow to answer a read, ask another one as well."""
+"""Hedging: when one server is slow to answer a read, ask another one as well.
+
+A paused server neither answers nor returns an error, so a third of the plain reads time out. A
+hedged read does not wait for that: `ReadClient` also asks a second server after 50 ms, takes the
+first response and cancels the rest. It implements gRPC's ``hedgingPolicy`` itself, because gRPC for
+Python lacks it.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,10 @@
-"""Example: a client interceptor adds trace metadata, and server interceptors log it."""
+"""Example: a client interceptor adds trace metadata, and server interceptors log it.
+
+The client's interceptor adds the header ``traceparent`` to each call, and the server's interceptors
+log it and pass it on. To write your own server interceptor, subclass
+`interceptors.base.Interceptor` and wrap ``await behaviour(request, context)`` in its ``around``
+method.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,13 @@
-"""Example: a retry budget bounds the extra load on an unavailable cluster."""
+"""Example: a retry budget bounds the extra load on an unavailable cluster.
+
+Retries amplify an outage: while the cluster has no quorum, 100 calls make about 800 attempts. A
+`RetryBudget` that limits retries to 10 % of the calls reduces that to 110. A plain gRPC client gets
+such a budget from ``retryThrottling`` in its service config; `clients.service_config.CONFIG` is a
+complete one. An overloaded node tells clients how long to wait, in ``grpc-retry-pushback-ms``.
+
+Retry a write only if it is idempotent or deduplicated. `KvClient` sends the session metadata that
+kv.proto describes, so servers answer a duplicate with the cached response.
+"""
 
 from __future__ import annotations
 

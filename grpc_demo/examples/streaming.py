@@ -1,4 +1,10 @@
-"""Example: pipelining commands on a stream, and flow control with a slow reader."""
+"""Example: pipelining commands on a stream, and flow control with a slow reader.
+
+On a stream, a client can send commands without waiting for the responses. They then share fsyncs,
+which raises throughput. If the client reads its responses too slowly, flow control could block the
+server's ``await context.write(…)`` indefinitely. A node therefore closes such a stream after 10 s,
+with RESOURCE_EXHAUSTED.
+"""
 
 from __future__ import annotations
 

@@ -9,6 +9,8 @@
 
 Nodes always start with the initial voters, so that all agree on the initial configuration. Later
 membership changes come from the Raft log.
+
+A copy of the directory can run as a separate cluster beside the original.
 """
 
 from __future__ import annotations

@@ -3,6 +3,10 @@
 A process that handles :mod:`splitbrain.protocols.clients.messages` receives Requests. A call
 without a session borrows a *lane*: a gateway-owned session that carries one call at a time. A
 process without session support receives the command as an operation.
+
+To raise throughput, writes are collected while the disk is busy with the previous batch, and for up
+to `MAX_BATCH_DELAY_S` afterwards. With Raft's parameter ``batch: 1us``, the leader also replicates
+together all commands that arrive in one iteration of the event loop.
 """
 
 from __future__ import annotations

@@ -1,4 +1,10 @@
-"""The key-value gRPC service: converts calls to commands, and outcomes to responses."""
+"""The key-value gRPC service: converts calls to commands, and outcomes to responses.
+
+A follower rejects a call and names the leader. If the call has the metadata ``splitbrain-forward``,
+the follower forwards it instead, unless an injected partition separates them. Raft's parameter
+``forward`` is no substitute: the response to a command that Raft itself forwards cannot reach a
+gRPC client.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,10 @@
 
 Raft answers the second with the cached response of the first, and does not execute it. The session
 table holds no commands, so the comparison uses the log, which every node has.
+
+The second command fails with INVALID_ARGUMENT as long as the first is in the log, which by default
+keeps at least the last 1,000 entries. After compaction it is taken for a retry and gets the cached
+result, or INTERNAL if that result has the wrong type.
 """
 
 from __future__ import annotations

@@ -29,11 +29,13 @@ PAGES = {page.stem: page.read_text(encoding="utf-8") for page in pages() if page
 """The text of each page. tests/api runs the examples of the API reference."""
 FENCE = re.compile(r"^```([^\n]*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 COMMAND = re.compile(r"^(?:\$ )?splitbrain (.+)\n((?:(?!\$ |splitbrain ).*\n)*)", re.MULTILINE)
-PLACEHOLDER = re.compile(r"RUN|NAME|my-scenario|bug-report|jepsen|store/|\| source|--on grpc")
+PLACEHOLDER = re.compile(
+    r"RUN|NAME|LINK|mine\.lab|my-scenario|bug-report|jepsen|store/|\| source|--on grpc"
+)
 """Matches commands that need the reader's files or shell, or that tests/grpc_runner covers."""
 TOO_LONG = re.compile(r"--num-seeds 10000|explore paxos-commit|--symmetry")
 NOT_RUN = (
-    *("benchmarks", "classroom", "cluster", "plots", "reproduce", "tune"),
+    *("benchmarks", "cluster", "plots", "reproduce", "tune"),
     *("ci", "servers"),
 )
 """Pages whose commands serve, download or take minutes; only their options are checked here.
@@ -41,8 +43,8 @@ NOT_RUN = (
 tests/cli/test_tune.py runs the commands of "tune", which need a recording, and tests/servers those
 that need real servers. test_ci_page.py runs those of "ci".
 """
-README_NOT_RUN = ("serve ", "site ", "cluster ")
-"""The README's commands that serve, download or leave processes running."""
+SERVES = re.compile(r"^(serve|site|cluster) |--bind")
+"""Matches commands that serve, download or leave processes running."""
 
 
 def blocks(page: str, *languages: str) -> list[str]:
@@ -159,7 +161,7 @@ def own_commands(page: str) -> list[tuple[str, str]]:
         (line, output)
         for line, output in commands(page)
         if not (page in NOT_RUN or PLACEHOLDER.search(line) or TOO_LONG.search(line))
-        and not (line.startswith(README_NOT_RUN) if page == "README" else library_run(line, output))
+        and not (SERVES.search(line) or (page != "README" and library_run(line, output)))
     ]
 
 
@@ -240,7 +242,7 @@ def test_documented_python_names_exist() -> None:
 
 
 def test_examples_import_only_public_modules() -> None:
-    for page in PAGES.keys() - {"classroom", "grpc", "lessons"}:
+    for page in PAGES.keys() - {"cluster"}:
         packages = re.findall(r"^(?:from|import) splitbrain\.(\w+)", PAGES[page], re.MULTILINE)
         assert set(packages) <= {"protocols", "testing"}, page
 

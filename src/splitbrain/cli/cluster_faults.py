@@ -1,4 +1,9 @@
-"""The fault subcommands of ``splitbrain cluster``: crash, partition, pause and heal."""
+"""The fault subcommands of ``splitbrain cluster``: crash, partition, pause and heal.
+
+A node keeps its faults only in memory, so a restarted or new node has none, and ``down`` ends them
+all. Partitions need the administrator's certificate, ``certificates/admin-operator.pem``, whose key
+only the folder's owner can read. ``pause`` and ``crash`` need permission to signal the process.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""The key-value subcommands of ``splitbrain cluster``: put, get, cas, delete, watch and proto."""
+"""The key-value subcommands of ``splitbrain cluster``: put, get, cas, delete, watch and proto.
+
+After ``watch`` has switched to another node, it may print a change twice, or only the last of
+several changes to one key. At an isolated node it is silent until the partition heals. With
+``--json``, a value of type bytes is printed as ``{"base64": "…"}``.
+"""
 
 from __future__ import annotations
 

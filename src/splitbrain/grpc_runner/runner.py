@@ -1,4 +1,9 @@
-"""Runs a scenario on real processes and checks the recordings."""
+"""Runs a scenario on real processes and checks the recordings.
+
+Besides the usual files, the run's folder has the nodes' recordings in ``recorded/`` and the client
+history in ``history.jsonl``. ``splitbrain replay`` checks the recordings again without starting the
+nodes. The nodes do not use uvloop, because its timers have a resolution of only 1 ms.
+"""
 
 from __future__ import annotations
 

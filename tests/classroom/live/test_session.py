@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import re
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -377,8 +375,9 @@ def test_nemesis_is_expanded_into_explicit_faults() -> None:
     assert headless(live) == live.course.digest
 
 
-def test_manual_example_works(capsys: pytest.CaptureFixture[str]) -> None:
-    page = Path(__file__).parents[3] / "docs" / "classroom.md"
-    (example,) = re.findall(r"^```python\n(.*?)^```", page.read_text(), re.MULTILINE | re.DOTALL)
-    exec(example, {})
-    assert "- {at: 3s, crash: leader}" in capsys.readouterr().out
+def test_scripted_action_becomes_a_fault_of_the_scenario() -> None:
+    live = Session(load_scenario("raft-split-brain"))
+    live.run_to(3_000_000)
+    live.act({"crash": "leader"})
+    live.run_to(4_000_000)
+    assert "- {at: 3s, crash: leader}" in live.text()

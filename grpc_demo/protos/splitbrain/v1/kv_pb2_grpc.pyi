@@ -8,6 +8,10 @@ request in a session, so that it can be retried on any node, without taking effe
 them a call is tried once. "splitbrain-acked" (default 0) is the sequence number up to which the
 client will not retry; nodes then discard those cached responses.
 
+The client's name must be one that no earlier client with this certificate has used. Session and
+sequence numbers start at 1. Increase the session number after the refusal "session-expired".
+A command may have up to 1 MiB.
+
 "traceparent" (W3C Trace Context) names the trace that a call belongs to. With
 "splitbrain-forward" a follower forwards the call to the leader.
 
@@ -22,6 +26,9 @@ Errors carry a Refusal among their details, in the trailing metadata "grpc-statu
                        retried a write without a session
   INTERNAL             outcome unknown: the result does not fit the command
   DEADLINE_EXCEEDED    outcome unknown: the deadline has passed
+
+To read the Refusal, parse that metadata as a StatusDetails and unpack its details[0]. A follower
+sets leader_address if it knows the leader. Errors that gRPC itself raises have no details.
 """
 
 import abc

@@ -3,6 +3,9 @@
 An attempt is a fragment of a scenario file, such as just its ``faults``. A complete scenario, as
 produced by *Copy as scenario* in the viewer, is accepted if it differs from the exercise only in
 the permitted keys.
+
+An attempt always runs with the exercise's own settings and seed, whatever ``--set`` and ``--seed``
+say, so grading is deterministic.
 """
 
 from __future__ import annotations

@@ -2,6 +2,8 @@
 
 The teacher's token grants control of the session. It is therefore stored in a private per-user
 file, separately from the branch files that are handed out to students.
+
+On Linux, that file is under ``~/.config/splitbrain/classes``. Delete it to get new URLs.
 """
 
 from __future__ import annotations

@@ -1,4 +1,9 @@
-"""Runs one branch of a live session incrementally and gives access to its trace so far."""
+"""Runs one branch of a live session incrementally and gives access to its trace so far.
+
+A rerun after an action normally reuses the trace up to that action. It cannot do so, and is slower,
+if the action is a disk fault or a crash in the middle of a step (``escape``), or if the branch is
+not among the last three that were used.
+"""
 
 from __future__ import annotations
 

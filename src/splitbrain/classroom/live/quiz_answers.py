@@ -2,6 +2,9 @@
 
 Each browser submits all its answers every time, under a random id. Submissions are therefore
 idempotent, and a restarted server rebuilds the tally as the browsers resubmit.
+
+To ask the questions afresh, close the pages and restart the server. Students are not sent a tally
+or a solution until the teacher shows it.
 """
 
 from __future__ import annotations

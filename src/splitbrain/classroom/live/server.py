@@ -1,4 +1,4 @@
-"""The classroom's HTTP server: the viewer page, JSON commands and server-sent events.
+r"""The classroom's HTTP server: the viewer page, JSON commands and server-sent events.
 
 | request | role | response |
 |---|---|---|
@@ -12,6 +12,17 @@
 The teacher's token permits commands and is accepted only from the server's own machine. The
 students' token permits viewing. The Host and Origin headers must match this server, which prevents
 DNS rebinding and cross-site requests. Errors are JSON, or HTML if the client asks for it.
+
+A script can act as the teacher by posting a fault, written as in a scenario but without ``at``:
+
+    curl -H @token -H "Content-Type: application/json" http://127.0.0.1:45123/do -d \
+        '{"do": "act", "act": {"slow": "n2", "factor": 20, "for": "1s"}, "after": 812, "run": 0}'
+
+``after`` is the id of the event after which to act. ``run`` must be the current run number, which
+``/events`` reports, so that nobody acts on a run that has been replaced. The file ``token``
+contains ``Authorization: Bearer TOKEN``, where TOKEN is the last segment of the teacher's URL; a
+file keeps it out of the process list. An invalid request changes nothing. Concurrent actions apply
+in the order in which they arrive.
 """
 
 from __future__ import annotations

@@ -10,6 +10,9 @@ fault:
 
 `apply_action` returns the edited scenario. A running simulation is never modified directly: the
 edited scenario is run again, which keeps every session replayable.
+
+An action's time is a round number between the time of the event at which the user acted and that of
+the next event. A fault is added to ``faults``, and a client operation to ``traffic.also``.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Provides the source of bundled protocols to the lab: to read, and as an editable copy."""
+"""Provides the source of bundled protocols to the lab: to read, and as an editable copy.
+
+The copy has only the process classes. It imports their messages, helper functions and components
+from splitbrain, so those are not in the editor.
+"""
 
 from __future__ import annotations
 

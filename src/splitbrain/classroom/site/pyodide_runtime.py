@@ -1,4 +1,8 @@
-"""Obtains Pyodide and the code editor, verifies their SHA-256 checksums and caches them."""
+"""Obtains Pyodide and the code editor, verifies their SHA-256 checksums and caches them.
+
+The cache is ``~/.cache/splitbrain``, or under ``XDG_CACHE_HOME``. To build without a network, give
+a copy of another machine's cache to ``--runtime``.
+"""
 
 from __future__ import annotations
 

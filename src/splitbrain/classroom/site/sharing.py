@@ -3,6 +3,10 @@
 The JSON has ``scenario`` (YAML source), ``protocol`` (optional module source), ``seed`` and an
 optional trace ``digest``. A link carries the same JSON in its fragment, gzipped and
 base64url-encoded.
+
+A browser never sends the fragment to the server, and the command line does not fetch the URL. Given
+the same scenario, seed and version, the lab and ``splitbrain run`` produce the same trace, unless
+the protocol computes with floats.
 """
 
 from __future__ import annotations

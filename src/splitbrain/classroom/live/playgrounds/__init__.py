@@ -1,4 +1,9 @@
-"""The playgrounds: a quiet scenario for each core protocol, and the parameters that it offers."""
+"""The playgrounds: a quiet scenario for each core protocol, and the parameters that it offers.
+
+A playground's run ends after an hour at the default speed. ``serve`` offers one playground per
+server, and the lab all five, as ``lab.html#play=NAME``. A saved run is an ordinary scenario, so it
+opens in the viewer; to continue in the playground, serve it again with the same ``--out``.
+"""
 
 from __future__ import annotations
 
