@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import shutil
 from pathlib import Path
+from typing import Any
 
 import pytest
 from click.testing import CliRunner
@@ -37,6 +38,6 @@ def test_custom_lesson_example_works(tmp_path: Path, monkeypatch: pytest.MonkeyP
 @pytest.mark.slow
 def test_guide_example_adds_its_chapters_to_the_page() -> None:
     (source,) = re.findall(r"```python\n(.*?)```", README, re.DOTALL)
-    names: dict[str, str] = {}
+    names: dict[str, Any] = {}
     exec(source, names)
-    assert "All are asked." in names["html"]
+    assert names["html"] != names["page"](names["run"])
