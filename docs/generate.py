@@ -5,7 +5,7 @@ Each replaces the text between ``<!-- NAME: begin -->`` and ``<!-- NAME: end -->
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable
 from dataclasses import asdict, is_dataclass
 from enum import Enum
 from functools import partial
@@ -13,8 +13,10 @@ from inspect import getdoc
 from pathlib import Path
 
 from benchmarks.museum import list_tables, results_table
+from docs import scenario_reference
 from docs.api_reference import api_page, inline
 from docs.excerpts import excerpt
+from docs.markup import table
 from splitbrain._runtime.parameters import key_aliases
 from splitbrain.classroom.lessons.catalogue import lessons
 from splitbrain.cli.command_group import ALIASES, SECTIONS
@@ -29,19 +31,10 @@ from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.process.system_model import describe_crashes, describe_network
 from splitbrain.scenarios.traffic.workload import operations_of
 from splitbrain.sim.check.replicated_log import RULES
-from splitbrain.sim.faults.nemesis_spec import EXCLUDED_FROM_LIVENESS
 from splitbrain.sim.programs.linux.syscalls import table as system_calls
 from splitbrain.sim.units import format_duration
 
 DOCS = Path(__file__).resolve().parent
-
-
-def table(header: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
-    lines = [
-        "| " + " | ".join(cell.replace("|", r"\|") for cell in row) + " |"
-        for row in (header, *rows)
-    ]
-    return "\n".join([lines[0], "|" + "---|" * len(header), *lines[1:]])
 
 
 def with_default(name: str, default: object) -> str:
@@ -151,11 +144,6 @@ def target_table() -> str:
     return table(("target", "experiment", "time"), rows)
 
 
-def liveness_table() -> str:
-    rows = ((f"`{kind}`", reason) for kind, reason in EXCLUDED_FROM_LIVENESS.items())
-    return table(("left out", "because"), rows)
-
-
 def system_call_table() -> str:
     def describe(treatment: system_calls.Action | str) -> str:
         return "simulated" if isinstance(treatment, str) else treatment.value
@@ -199,7 +187,7 @@ BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
         ),
         "excerpt phi": partial(excerpt, "phi_accrual.py", "Detector", "estimate", "p_later", "phi"),
     },
-    "faults.md": {"generated liveness": liveness_table},
+    "faults.md": scenario_reference.BLOCKS,
     "gossip.md": {
         "excerpt rumor mongering": partial(
             excerpt, "gossip.py", "Site", "spread_rumor", "handle_rumor", "handle_already_known"

@@ -4,7 +4,11 @@
 parameters to classes that declare them. A class, or its module, may define these hooks:
 
 * ``scenario_parameters(raw) -> mapping`` replaces the parser.
-* ``check_parameters(process)`` rejects invalid parameters by raising ValueError.
+* ``check_parameters(process)`` rejects invalid parameters by raising a ValueError whose text
+  starts with ``name=``. It reports a doubtful parameter with ``warnings.warn``.
+* ``shared_parameters()`` names the parameters that all nodes must share, which neither
+  ``node_parameters`` nor a ``restart`` fault may change.
+* ``reconfigurable_parameters()`` names the shared parameters that a restart may change after all.
 * ``scenario_start(raw, nodes)`` returns each node's initial durable fields. Its keyword-only
   arguments become additional scenario parameters.
 """

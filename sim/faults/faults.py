@@ -3,6 +3,9 @@
 A plan is a tuple of faults. :mod:`splitbrain.sim.faults.plan` parses and serializes plans, and
 :mod:`splitbrain.sim.faults.inject` applies them. A fault whose ``until_us`` is None lasts until the
 run ends or a ``Recover``, ``Resume`` or ``Release`` undoes it.
+
+The JSON Schema and the manual show each fault's docstring, with the keys of scenario files in place
+of its field names.
 """
 
 from __future__ import annotations
@@ -89,9 +92,14 @@ class Fault:
 class Crash(Fault):
     """The node crashes and loses its volatile state. It recovers when the fault ends.
 
-    If ``escape`` is None, the crash happens between steps. If it is k, the crash interrupts the
-    node's first step at or after ``at_us``, once the step's durable changes are persisted and its
-    first k messages are sent.
+    A plain crash falls between two steps. With ``escape: k``, the node instead crashes in the
+    middle of its next step: the step's durable changes reach the disk, but only its first k
+    messages are sent. Use this to cut a broadcast short.
+
+    Examples:
+        {at: 5s, for: 3s, crash: n1}
+        {at: 5s, for: 5s, crash: {rack: r1}}
+        {at: 5s, crash: n1, escape: 1}
     """
 
     targets: Targets
@@ -100,14 +108,22 @@ class Crash(Fault):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Recover(Fault):
-    """A crashed node restarts from its durable state."""
+    """A crashed node restarts from its durable state.
+
+    Examples:
+        {at: 9s, recover: n1}
+    """
 
     targets: Targets
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CrashLoop(Fault):
-    """The node crashes repeatedly: down for ``down_us``, then up for ``up_us``."""
+    """The node crashes repeatedly. It is down for the time ``down_us``, then up for ``up_us``.
+
+    Examples:
+        {at: 5s, for: 30s, crash_loop: n1, up: 2s, down: 1s}
+    """
 
     targets: Targets
     up_us: int
@@ -118,12 +134,21 @@ class CrashLoop(Fault):
 class Restart(Fault):
     """The node restarts from its durable state with different parameters.
 
-    It stays down until the fault ends, or restarts immediately if the fault has no end.
-    ``parameters`` use the scenario file's syntax and override the scenario's values from then on.
-    Restarting the nodes one by one models a rolling upgrade.
+    It stays down until the fault ends, or restarts at once if the fault has no end. Restarting the
+    nodes one by one models a rolling upgrade, as in the scenario ``raft-rolling-upgrade``.
 
-    The node crashes, unless the restart is ``graceful``. Then its command gets SIGTERM, and has
-    until the fault's end to exit. Without an end, it restarts when it has exited.
+    A parameter that ``parameters`` omits gets the scenario's value, even if an earlier restart
+    changed it. A restart cannot change ``machine`` or the parameters that define the initial
+    cluster, because the node's durable state depends on them.
+
+    The node crashes, unless the restart is ``graceful``, which needs a traced command. The command
+    then gets SIGTERM, and has until the fault's end to exit. Without an end, it restarts when it
+    has exited.
+
+    Examples:
+        {at: 5s, for: 1s, restart: n1, parameters: {heartbeat: 20ms}}
+        {at: 8s, restart: n2, parameters: {}}
+        {at: 10s, for: 5s, restart: n3, graceful: true, parameters: {}}
     """
 
     targets: Targets
@@ -133,24 +158,36 @@ class Restart(Fault):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Pause(Fault):
-    """The node pauses, as in a GC pause or SIGSTOP. It keeps its state and events queue up."""
+    """The node pauses, as in a GC pause or SIGSTOP. It keeps its state and events queue up.
+
+    Examples:
+        {at: 5s, for: 3s, pause: n1}
+    """
 
     targets: Targets
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Resume(Fault):
-    """A paused node resumes and handles its queued events in order."""
+    """A paused node resumes and handles its queued events in order.
+
+    Examples:
+        {at: 8s, resume: n1}
+    """
 
     targets: Targets
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Fire(Fault):
-    """One of the node's pending timers fires early.
+    """One of the node's pending timers fires at once.
 
-    Timers are ordered by deadline and, if ``type`` is given, filtered by class name. The timer at
-    the 0-based index ``skip`` fires.
+    A protocol for an asynchronous system must stay safe whenever its timers fire. ``type`` selects
+    the timer's class, and ``skip: n`` passes over the n matching timers that are due first.
+
+    Examples:
+        {at: 5s, fire: n3, type: ElectionTimeout}
+        {at: 5s, fire: n3, skip: 1}
     """
 
     targets: Targets
@@ -160,9 +197,13 @@ class Fire(Fault):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Slow(Fault):
-    """A fault that multiplies the time a node takes to process each event by ``factor``.
+    """The node takes ``factor`` times as long for each step, as in a gray failure.
 
-    If the node has no processing time configured, 1 ms is used as the base.
+    If the scenario gives steps no duration, the factor applies to 1 ms. A step in progress
+    continues at the new speed.
+
+    Examples:
+        {at: 5s, for: 5s, slow: n2, factor: 20}
     """
 
     targets: Targets
@@ -171,7 +212,14 @@ class Slow(Fault):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClockOffset(Fault):
-    """Clock skew: the local clock is ``by_us`` ahead (behind if negative) during the fault."""
+    """The node's clock is ahead by the time ``by_us``, or behind if that is negative.
+
+    This has no effect on a process that is declared without ``clock=True``, because such a process
+    cannot read its clock.
+
+    Examples:
+        {at: 5s, until: 10s, clock_offset: n1, by: -100ms}
+    """
 
     targets: Targets
     by_us: int
@@ -179,7 +227,11 @@ class ClockOffset(Fault):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClockDrift(Fault):
-    """The local clock, timers included, gains ``ppm`` µs per second while the fault lasts."""
+    """The local clock, timers included, gains ``ppm`` µs per second while the fault lasts.
+
+    Examples:
+        {at: 5s, clock_drift: {random: 1}, ppm: 200}
+    """
 
     targets: Targets
     ppm: int
@@ -187,7 +239,13 @@ class ClockDrift(Fault):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClockStep(Fault):
-    """The local clock jumps permanently by ``by_us``."""
+    """The node's clock jumps permanently by the time ``by_us``.
+
+    Like an offset, this affects only a process that is declared with ``clock=True``.
+
+    Examples:
+        {at: 5s, clock_step: n1, by: 1s}
+    """
 
     targets: Targets
     by_us: int
@@ -196,22 +254,29 @@ class ClockStep(Fault):
 CLOCK_FAULTS = (ClockOffset, ClockDrift, ClockStep)
 
 Shape = Literal["groups", "one_way", "isolate", "majority", "minority", "ring", "bridge", "halves"]
+"""The shape of a partition. ``one_way`` cuts ``groups[0]`` off from ``groups[1]``; ``isolate``,
+``majority``, ``minority`` and ``bridge`` have their nodes in ``groups[0]``."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Partition(Fault):
-    """A network partition: messages that cross it are dropped, including those in flight.
+    """The network is split, and messages that cross the split are dropped.
 
-    Shapes:
+    If you list groups of nodes, the nodes that are in none of them form one more group. ``from``
+    and ``to`` cut only one direction. Messages that are already in flight are dropped too, unless
+    ``keep_in_flight`` is set.
 
-    * ``groups``: nodes reach only their own group; unlisted nodes form an extra group.
-    * ``one_way``: asymmetric; drops messages from ``groups[0]`` to ``groups[1]`` only.
-    * ``isolate``: each node of ``groups[0]`` is isolated from all others.
-    * ``majority``, ``minority``: the node in ``groups[0]`` is placed in a random majority or
-      minority.
-    * ``ring``: each node reaches only its two neighbours in node order.
-    * ``bridge``: two random halves, both reachable only by ``groups[0]`` (or a random node).
-    * ``halves``: two random halves.
+    Examples:
+        {at: 5s, until: 15s, partition: [[n1, n2], [n3, n4, n5]]}
+        {at: 5s, for: 10s, partition: [[n1, n2]]}
+        {at: 5s, for: 10s, partition: {from: n1, to: [n2, n3]}}
+        {at: 5s, for: 10s, partition: {isolate: leader}}
+        {at: 5s, for: 10s, partition: {majority: n1}}
+        {at: 5s, for: 10s, partition: {minority: leader}}
+        {at: 5s, for: 10s, partition: {bridge: n3}}
+        {at: 5s, for: 10s, partition: bridge}
+        {at: 5s, for: 10s, partition: ring}
+        {at: 5s, for: 10s, partition: halves, keep_in_flight: true}
     """
 
     shape: Shape = "groups"
@@ -221,13 +286,24 @@ class Partition(Fault):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Link(Fault):
-    """Degrades the links from ``src`` to ``dst``, in both directions if ``both`` is set.
+    """Messages on some links are lost, delayed, duplicated, corrupted or reordered.
 
-    Probabilities are per message, in [0, 1]. Every message is delayed by ``delay_us`` plus a
-    uniform draw up to ``jitter_us``. With probability ``reorder`` it is delayed by up to
-    ``reorder_us`` more, so that later messages overtake it. A duplicate arrives up to
-    ``duplicate_us`` (if 0, ``reorder_us``) after the original. Depending on ``corrupt_mode``, a
-    corrupted message is dropped or delivered with one field changed.
+    * ``loss``, ``duplicate``, ``corrupt`` and ``reorder`` are probabilities per message.
+    * Every message is delayed by ``delay_us``, plus a uniform draw of up to ``jitter_us``.
+    * A reordered message is delayed by up to ``reorder_us`` more (by default 10 ms), so that later
+      messages overtake it.
+    * A duplicate arrives up to ``duplicate_us`` (by default ``reorder_us``) after the original. For
+      liveness checks, the fault ends only when that delay has passed too.
+    * A corrupted message is dropped, as a checksum would have it. With ``corrupt_mode: deliver``,
+      it arrives with one field changed.
+    * Both directions are affected, unless ``both`` is false.
+
+    Examples:
+        {at: 5s, for: 5s, link: {from: n1, to: n2}, loss: 10%}
+        {at: 5s, for: 5s, link: {from: n1, to: n2}, delay: 50ms, jitter: 5ms, both: false}
+        {at: 5s, link: n1, duplicate: 5%}
+        {at: 5s, for: 5s, link: all, corrupt: 1%, corrupt_mode: deliver}
+        {at: 5s, for: 5s, link: all, reorder: 10%, reorder_by: 20ms}
     """
 
     src: Targets
@@ -246,9 +322,13 @@ class Link(Fault):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Hold(Fault):
-    """Buffers messages from ``src`` to ``dst`` and delivers them in order when the fault ends.
+    """Messages on some links are held back, and delivered in order when the fault ends.
 
-    If ``both`` is set, messages in the reverse direction are buffered too.
+    Both directions are affected, unless ``both`` is false.
+
+    Examples:
+        {at: 5s, for: 5s, hold: {from: n1, to: n2}}
+        {at: 5s, hold: n1, both: false}
     """
 
     src: Targets
@@ -258,20 +338,32 @@ class Hold(Fault):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Release(Fault):
-    """Ends all ``Hold`` faults and delivers their buffered messages in order."""
+    """Every hold ends, and the messages that were held back are delivered in order.
+
+    Examples:
+        {at: 8s, release: all}
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OneMessage(Fault):
-    """Drops, delays, duplicates or delivers individual messages from ``src`` to ``dst``.
+    """Individual messages are dropped, delayed, duplicated or delivered, as ``does`` says.
 
-    Messages sent during the fault are counted, filtered by class name if ``type`` is given. The
-    first ``skip`` messages are left alone, and the next ``times`` messages are affected. ``by_us``
-    is the delay of the message or of its duplicate.
+    ``type`` selects the messages' class. The fault lets the first ``skip`` matching messages pass,
+    affects the next ``times`` (by default 1), and then ends. ``by_us`` is the delay of the message
+    or of its duplicate.
 
-    If ``in_flight`` is true, only messages already in flight when the fault starts are counted: in
-    send order, followed by those buffered by a ``Hold``. Only these support ``deliver``, which
-    delivers them immediately regardless of other faults.
+    With ``in_flight: true``, the fault matches messages that have already been sent instead of
+    future ones. It counts those in transit first, in the order in which they were sent, and then
+    those that a hold keeps back. ``does: deliver`` works only with ``in_flight``, and delivers the
+    message despite any hold or partition.
+
+    Examples:
+        {at: 5s, message: {from: n1, to: n2}, does: drop, type: RequestVote}
+        {at: 5s, until: 6s, message: {from: n2, to: n1}, does: delay, by: 200ms, skip: 3}
+        {at: 5s, message: {from: n3, to: all}, does: duplicate, by: 50ms, times: 2}
+        {at: 5s, message: {from: n2, to: n1}, does: drop, type: Vote, in_flight: true}
+        {at: 5s, message: {from: n2, to: n1}, does: deliver, skip: 2, in_flight: true}
     """
 
     src: Targets
@@ -286,11 +378,21 @@ class OneMessage(Fault):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Twin(Fault):
-    """Byzantine fault: a second copy of the node runs under the same identity and equivocates.
+    """The node becomes Byzantine: a second copy of it runs under the same identity.
 
-    Nodes in ``talks_to`` communicate with the second copy only, those in ``both_talk_to`` with
-    both, and the rest with the first. If twin faults overlap on a node, the latest to start
-    applies, and the second copy is removed when they have all ended.
+    Two correct copies together equivocate, vote twice and forget (Bano et al., "Twins", OPODIS
+    2021). Nodes and clients in ``talks_to`` communicate with the twin, those in ``both_talk_to``
+    with both copies, and the rest with the original.
+
+    * The twin starts from the node's current disk, has its own state, timers, clock, disk and
+      random numbers, and disappears when the fault ends. Traces call it ``n1.twin``.
+    * If two such faults on one node overlap, the one that started later applies. The twins of
+      different nodes communicate with each other by default.
+    * Network faults affect both copies. Other faults and the workload affect the original.
+
+    Examples:
+        {at: 0s, twin: n1, talks_to: [n3, n4]}
+        {at: 5s, for: 4s, twin: n1, talks_to: n4, both_talk_to: [n2, n3]}
     """
 
     targets: Targets
@@ -303,17 +405,27 @@ DiskKind = Literal["lose-unsynced", "torn", "corrupt", "full", "slow", "wipe"]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Disk(Fault):
-    """A storage fault, such as a lost fsync, a torn write or a full disk.
+    """The node's disk fails, in the way that ``kind`` names.
 
-    * ``lose-unsynced``: fsync reports success without persisting; a crash during the fault loses
-      those writes.
-    * ``torn``: a crash persists only a prefix of the fields in the last write.
-    * ``corrupt``: damages one stored field, chosen with the nemesis RNG stream. If ``detected``,
-      the node cannot recover until the fault ends; otherwise it silently reads the default.
-    * ``full``: a step that writes to disk crashes the node.
-    * ``slow``: each fsync takes ``delay_us`` longer. With ``undo``, a crash in that time can
-      undo the file operations of a program's waiting steps.
-    * ``wipe``: erases everything stored so far.
+    * ``lose-unsynced``: fsync succeeds without persisting anything, so a crash during the fault
+      loses those writes.
+    * ``torn``: a crash persists only the first few fields of the last write.
+    * ``corrupt``: a random durable field is damaged. The node notices when it tries to recover from
+      a crash, and cannot recover until the fault ends. With ``detected: false``, the field is
+      silently and permanently reset to its default instead.
+    * ``full``: a step that writes to the disk crashes the node.
+    * ``slow``: each fsync takes longer by the time ``delay_us``. A crash in that time can undo the
+      file operations of a program's waiting steps, unless ``undo`` is false.
+    * ``wipe``: everything stored so far is lost for good.
+
+    Examples:
+        {at: 5s, for: 10s, disk: n1, fault: lose-unsynced}
+        {at: 5s, for: 10s, disk: n1, fault: torn}
+        {at: 5s, for: 10s, disk: n1, fault: full}
+        {at: 5s, for: 10s, disk: n1, fault: slow, delay: 20ms}
+        {at: 5s, for: 10s, disk: n1, fault: corrupt}
+        {at: 5s, disk: n1, fault: corrupt, detected: false}
+        {at: 5s, disk: n1, fault: wipe}
     """
 
     targets: Targets

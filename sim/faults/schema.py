@@ -6,6 +6,9 @@ by `splitbrain.sim.faults.plan.parse_plan`.
 
 from __future__ import annotations
 
+import re
+from collections.abc import Mapping
+from inspect import getdoc
 from typing import Any
 
 from splitbrain.protocols.durations import NUMBER, PATTERN
@@ -17,6 +20,42 @@ Schema = dict[str, Any]
 
 _ZERO = {"const": 0}
 _COUNT: Schema = {"type": "integer", "minimum": 0}
+TRIGGER_DESCRIPTIONS = {
+    "sends": "The class name of a message that a node sends.",
+    "receives": "The class name of a message that a node receives.",
+    "observes": "The class name of an observation that a node emits.",
+    "node": "The nodes or roles whose events count. Default: all, but never clients or twins.",
+    "skip": "How many matching events to ignore first. A broadcast counts once per recipient.",
+    "delay": "The time from the event to the fault.",
+    "within": "How long the fault waits for the event.",
+    "max_down": "An event is ignored if the fault, together with the other faults, could take "
+    "more than this many nodes down at once.",
+}
+"""The keys of a fault's ``after``."""
+KIND_DESCRIPTIONS = {
+    "kind": "The name of a fault or of a variant.",
+    "targets": "The nodes, node kinds, roles or `all` to draw from. With `after`, the default is "
+    "`trigger`.",
+    "after": "The event that triggers the fault, with an optional `node`, or a list to draw from.",
+    "for": "The fault's duration, or a range.",
+    "by": "The maximum delay of late duplicates. Default: `1s..5s`, but in liveness mode at most "
+    "half the time to `heal_at`.",
+    "delay": "The time from the event to the fault, or a range.",
+    "escape": "If true, the node crashes inside the step in which the event occurs.",
+}
+"""The keys of an entry of ``nemesis.kinds``."""
+
+
+def described(keys: Mapping[str, Schema], descriptions: Mapping[str, str]) -> dict[str, Schema]:
+    """Add to the schema of each key its description, which editors and the manual show."""
+    return {key: {"description": descriptions[key], **one} for key, one in keys.items()}
+
+
+def fault_documentation(form: FaultSyntax) -> str:
+    """Return the fault class's docstring, with each field under its name in scenario files."""
+    keys = {"src": "from", "dst": "to"} | {option.field: option.key for option in form.options}
+    text = getdoc(form.fault) or ""
+    return re.sub(r"``([^`]+)``", lambda name: f"`{keys.get(name[1], name[1])}`", text)
 
 
 def plan_entry_schema() -> Schema:
@@ -42,7 +81,7 @@ def _fault_schema(word: str, form: FaultSyntax) -> Schema:
     needed = [option.key for option in form.options if option.needed]
     branch: Schema = {
         "title": word,
-        "description": _docstring_summary(form),
+        "description": " ".join(fault_documentation(form).partition("\n\n")[0].split()),
         "properties": properties,
         "required": ["at", word, *needed],
         "additionalProperties": False,
@@ -50,12 +89,6 @@ def _fault_schema(word: str, form: FaultSyntax) -> Schema:
     if ends:
         branch["not"] = {"required": list(ends), "properties": {"after": False}}
     return branch | (form.rules or {})
-
-
-def _docstring_summary(form: FaultSyntax) -> str:
-    """Return the first paragraph of the fault class's docstring as one line."""
-    paragraph = (form.fault.__doc__ or "").split("\n\n")[0]
-    return " ".join(paragraph.replace("``", "").split())
 
 
 def _schema_ref(name: str) -> Schema:
@@ -98,10 +131,12 @@ def _shared_schema_definitions() -> Schema:
 
 def _trigger_schema(**timing: Schema) -> Schema:
     name = {"type": "string", "pattern": "^[A-Za-z_][A-Za-z0-9_]*$"}
+    keys: dict[str, Schema] = {event: name for event in EVENTS}
+    keys |= {"node": _schema_ref("targets"), **timing}
     return {
         "description": "The protocol event that starts the fault.",
         "type": "object",
-        "properties": {**dict.fromkeys(EVENTS, name), "node": _schema_ref("targets"), **timing},
+        "properties": described(keys, TRIGGER_DESCRIPTIONS),
         "oneOf": [{"required": [event]} for event in EVENTS],
         "additionalProperties": False,
     }
@@ -115,20 +150,17 @@ def nemesis_kind_schema() -> Schema:
     span = {
         "anyOf": [_schema_ref("duration"), _string_schema(rf"(0|{PATTERN})\s*\.\.\s*{PATTERN}")]
     }
+    triggers = {"type": "array", "items": _trigger_schema(), "minItems": 1}
+    keys: dict[str, Schema] = {
+        "kind": {"type": "string"},
+        "targets": _schema_ref("targets"),
+        "after": {"anyOf": [_trigger_schema(), triggers]},
+        **dict.fromkeys(("for", "by", "delay"), span),
+        "escape": {"type": "boolean"},
+    }
     return {
         "type": ["string", "object"],
-        "properties": {
-            "kind": {"type": "string"},
-            "targets": _schema_ref("targets"),
-            "after": {
-                "anyOf": [
-                    _trigger_schema(),
-                    {"type": "array", "items": _trigger_schema(), "minItems": 1},
-                ]
-            },
-            **dict.fromkeys(("for", "by", "delay"), span),
-            "escape": {"type": "boolean"},
-        },
+        "properties": described(keys, KIND_DESCRIPTIONS),
         "required": ["kind"],
         "dependentRequired": {"delay": ["after"], "escape": ["after"]},
         "additionalProperties": False,

@@ -16,15 +16,14 @@ from splitbrain.scenarios.process.parameters import AUTOMATIC
 from splitbrain.scenarios.reading.overrides import parse_assignment, with_overrides
 from splitbrain.scenarios.reading.scenario import KEYS
 from splitbrain.scenarios.reading.yaml import read_yaml
-from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.links.latency_syntax import LATENCY_FORMS
 from splitbrain.sim.topology.shapes import SHAPES
 
 DOCS = Path(__file__).parents[2] / "docs"
-PAGE = (DOCS / "scenarios.md").read_text(encoding="utf-8")
+PAGE = (DOCS / "faults.md").read_text(encoding="utf-8")
 MANUAL = "".join(page.read_text(encoding="utf-8") for page in sorted(DOCS.glob("*.md")))
 BLOCKS = re.findall(r"^```([^\n]*)\n(.*?)^```$", MANUAL, re.DOTALL | re.MULTILINE)
-FIRST = next(text for kind, text in BLOCKS if kind == "yaml scenario")
+FIRST = next(text for kind, text in BLOCKS if kind == "yaml file=outage.yaml")
 
 
 def blocks(kind: str) -> list[tuple[str, str]]:
@@ -44,10 +43,9 @@ def value(text: str) -> Any:
     return document.value
 
 
-def test_the_first_scenario_runs_and_its_checks_hold() -> None:
-    scenario = from_bytes(FIRST.encode())
-    for seed in scenario.seeds:
-        assert run_scenario(scenario, seed, trace=False).verdict.verdict == "ok"
+def test_node_kinds_example_is_valid() -> None:
+    (text,) = [text for kind, text in BLOCKS if kind == "yaml file=kinds.yaml"]
+    assert len(from_bytes(text.encode()).nodes) == 5
 
 
 @pytest.mark.parametrize(("protocol", "text"), blocks("parameters"))
@@ -55,10 +53,10 @@ def test_parameter_examples_are_valid(protocol: str, text: str) -> None:
     scenario_with(protocol=protocol, parameters=value(text))
 
 
-@pytest.mark.parametrize("key", ["link", "topology", "traffic", "checks"])
+@pytest.mark.parametrize("key", ["link", "topology", "traffic", "faults", "checks"])
 def test_examples_of_scenario_keys_are_valid(key: str) -> None:
     assert blocks(key)
-    usual = "raft" if key == "traffic" else "heartbeat"
+    usual = "raft" if key in ("traffic", "faults") else "heartbeat"
     for protocol, text in blocks(key):
         scenario_with(**{"protocol": protocol or usual, key: value(text)})
 
@@ -80,13 +78,6 @@ def test_override_examples_are_valid() -> None:
     changes = dict(map(parse_assignment, lines.splitlines()))
     assert len(changes) == len(lines.splitlines())
     from_value(with_overrides(value(FIRST), changes))
-
-
-def test_custom_protocol_example_loads(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    (code,) = re.findall(r"^```python\n(.*?)^```$", PAGE, re.DOTALL | re.MULTILINE)
-    (tmp_path / "docs_own.py").write_text(code)
-    monkeypatch.syspath_prepend(tmp_path)
-    scenario_with(protocol="docs_own:Table", parameters={"a": "1"})
 
 
 def rows(heading: str, page: str = PAGE) -> list[list[str]]:

@@ -46,7 +46,7 @@ def test_wrong_settings_are_refused(more: Any, why: str, tmp_path: Path) -> None
 
 @process
 class Named:
-    """Reads its parameters itself, as ``docs/scenarios.md`` allows."""
+    """Reads its parameters itself, with the hook ``scenario_parameters``."""
 
     name: str
 

@@ -4,6 +4,9 @@ Values are parsed according to the parameter's annotation. A parameter ``x_us`` 
 and takes a duration. The fields of an ``options`` dataclass are written at the top level, and
 ``machine`` selects the ``initial`` state machine by name. A parameter with an alias may be written
 under either name.
+
+An annotation may be ``int``, ``float``, ``bool``, ``str``, ``NodeId``, an ``Enum`` (written by
+member name), ``Literal``, ``tuple``, ``frozenset``, ``Map``, or an optional form of these.
 """
 
 from __future__ import annotations

@@ -542,10 +542,8 @@ def test_every_line_of_every_example_has_its_description() -> None:
 
 
 def test_the_page_has_a_row_a_section_and_an_example_for_every_fault() -> None:
-    rows = re.findall(
-        r"^\| `(\w+)` \| .* \| (?:.* )?\| (?:yes|no|see below) \|$", PAGE, re.MULTILINE
-    )
-    sections = re.findall(r"^### (\w+)$", PAGE, re.MULTILINE)
+    rows = re.findall(r"^\| \[`(\w+)`\].* \| (?:yes|no) \|$", PAGE, re.MULTILINE)
+    sections = re.findall(r"^### ([a-z_]+)$", PAGE, re.MULTILINE)
     assert rows == sections == list(FAULTS)
     assert {NAMES[type(read(line))] for line, _ in EXAMPLES} == set(FAULTS)
 

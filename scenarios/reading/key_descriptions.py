@@ -1,0 +1,167 @@
+"""What each key of a scenario file means, for the JSON Schema and the manual's reference."""
+
+from __future__ import annotations
+
+SCENARIO = {
+    "name": "Lowercase words and digits joined by hyphens. Default: the file's name.",
+    "title": "A one-line summary.",
+    "text": "A longer description of the scenario and its expected outcome.",
+    "protocol": "A bundled protocol, `module:Class` or a program, or one of these per node kind.",
+    "parameters": "The protocol's parameters, which may be nested by node kind.",
+    "node_parameters": "Parameters of single nodes: `{n3: {heartbeat: 20ms}}`.",
+    "nodes": "A number of nodes, named n1, n2, …, or a list of ids, or one of these per node kind. "
+    "It may be omitted if `topology` is a graph.",
+    "topology": "Which nodes are linked. Default: a full mesh.",
+    "link": "The properties of every network link. Default: 1 ms and no loss.",
+    "service": "The time that a node takes for each step. Default: 0.",
+    "inbox": "How many messages may wait for a busy node: a number, or `{limit: 100, shed: "
+    "oldest}` to drop the oldest instead of the newest. Default: `unbounded`.",
+    "disk": "The latency of fsync: `{sync: 2ms}`. Default: 0.",
+    "clocks": "Skew and drift by node: `{n1: {offset: 10ms, ppm: 50}}`. Default: exact clocks.",
+    "workload": "Operations that are invoked directly at nodes, at fixed times.",
+    "traffic": "Simulated clients, which send requests over the network.",
+    "faults": "The faults to inject in every run.",
+    "nemesis": "Random faults drawn from the seed: `auto`, or your own settings.",
+    "checks": "The properties that must hold.",
+    "metrics": "The measurements to report.",
+    "duration": "The simulated time of a run, after the start-up of any servers.",
+    "seeds": "The seeds to use by default: `[1, 2, 3]` or `1..20`. Default: `[1]`.",
+    "unavailable_after": "A longer gap between successful operations counts as an outage. "
+    "Default: ten times the median latency of the slowest type of operation.",
+    "random_ties": "Whether to randomize the order of simultaneous events. Default: false.",
+    "mistake": "A seeded bug to enable in the protocol.",
+    "sometimes": "Named coverage conditions, which some run of a campaign must reach.",
+    "draw": "Settings that each seed draws: a list of choices or a range, by path.",
+    "drawn": "In a stored run, the `draw` that its settings came from. splitbrain writes this key.",
+    "assumptions": "The system model that `nemesis: auto` stays within. Default: the protocol's.",
+    "time_scale": "The unit of time of `nemesis: auto`. Default: an estimate.",
+    "simpy": "Generator functions that run as SimPy processes beside the cluster.",
+}
+
+LINK = {
+    "latency": "A duration (`5ms`), a range (`5ms..20ms`) or a distribution.",
+    "loss": "The probability that a message is lost.",
+    "burst": "Loss in bursts: `{loss: 1%, length: 4}`, or the Gilbert-Elliott parameters "
+    "`p_good_to_bad`, `p_bad_to_good`, `loss_good` and `loss_bad`.",
+    "duplicate": "The probability that a message arrives twice.",
+    "reorder": "The probability that a message is delayed by a second sample of `latency`, so that "
+    "others overtake it. `{probability: 5%, extra: 20ms}` sets that delay. Not with `fifo`.",
+    "corrupt": "The probability that a message is corrupted.",
+    "corrupt_mode": "Whether to `drop` a corrupted message, as a checksum would, or `deliver` it.",
+    "bandwidth": "The link's capacity, such as `10Mbit/s`.",
+    "queue": "How much data may wait for the bandwidth, such as `64KiB`.",
+    "fifo": "If true, messages never overtake each other.",
+    "recording": "A file of ping output or CSV, which is played in order instead of `latency`.",
+}
+
+LATENCY = {
+    "constant": "A duration.",
+    "uniform": "A range.",
+    "normal": "`{mean: 20ms, sd: 5ms}`. Samples below an optional `min` are redrawn.",
+    "exponential": "`{mean: 20ms}`. An optional `min` is added to each sample.",
+    "lognormal": "`{median: 20ms, sigma: 0.5}`. An optional `min` is added to each sample.",
+    "pareto": "`{scale: 5ms, alpha: 2}`. An optional `cap` is the maximum.",
+    "empirical": "A list to draw from: `[4ms, 5ms, 90ms]`.",
+    "shifted": "Another latency plus a constant: `{base: 1ms..5ms, offset: 10ms}`.",
+}
+
+SHAPES = {
+    "full": "Every node is linked to every other. Other shapes may have up to 1,000,000 edges.",
+    "ring": "Each node is linked to the next, and the last to the first.",
+    "line": "Each node is linked to the next.",
+    "star": "The first node is linked to all others.",
+    "grid": "A grid, with an optional `width`.",
+    "tree": "A tree, with an optional `branching`.",
+    "random_regular": "A random graph with the parameter `degree` and an optional `seed`.",
+    "erdos_renyi": "A random graph with the parameter `p` and an optional `seed`.",
+    "watts_strogatz": "A random graph with the parameters `k` and `p` and an optional `seed`.",
+    "barabasi_albert": "A random graph with the parameter `m` and an optional `seed`.",
+    "edges": "Pairs of nodes, each with an optional link: `[[n1, n2], [n2, n3, {latency: 50ms}]]`.",
+    "regions": "A full mesh whose latencies come from the round-trip times between regions.",
+    "graph": "A networkx graph, or the name of a graph's file.",
+}
+
+TOPOLOGY_OPTIONS = {
+    "link": "Overrides the scenario's `link`.",
+    "zones": "Groups of nodes that faults can target: `{z1: [n1, n2], z2: [n3]}`.",
+    "racks": "Further such groups.",
+    "mode": "With `links`, only neighbours communicate. With `hops`, messages are routed.",
+    "weight": "With `mode: hops`, `weight: latency` routes each message along the fastest path.",
+    "directed": "If true, each edge goes only from its first node to its second.",
+    "labels": "The nodes' original labels, if `edges` came from a graph.",
+    "latency_unit": "The unit of the plain numbers in a graph's latencies: `us`, `ms` or `s`.",
+}
+
+REGIONS = {
+    "place": "The region of each node, optionally with a zone: `{n1: Dallas/z1, n2: Tokyo}`. It "
+    "can also name clients. A fault that targets a region affects its nodes, but not its clients.",
+    "matrix": "The round-trip times: the preset `ibm-cloud-2024`, your own `{names: [east, west], "
+    "rtt: [[1ms, 60ms], [60ms, 1ms]]}`, or a CSV file next to the scenario. The file has a header "
+    "such as `from,east,west` and rows such as `east,1,60`, in milliseconds. Cells that no link "
+    "needs may be empty, `-`, `?` or `n/a`, and a time given in one direction serves for both.",
+    "clients": "Regions among which the clients are distributed round-robin. A client without a "
+    "region is 1 ms from every node.",
+    "jitter": "Variation as a share of the latency: `5%` or `{lognormal: {median: 5%, sigma: 1}}`.",
+}
+
+WORKLOAD = {
+    "at": "The time of the first invocation.",
+    "node": "A node's id, `{random: 1}` or a role such as `leader`, resolved anew for each "
+    "invocation. If no node has the role at that moment, the operation goes to a random node.",
+    "invoke": "The operation's class name.",
+    "every": "The time between repetitions.",
+    "times": "The number of invocations, with `every`.",
+    "with": "The operation's fields. In a string, also one that is a mapping's key, `{i}` stands "
+    "for the number of the invocation, from 1. A list is passed as a tuple.",
+    "optional": "If every call of an administrative operation such as `ChangeMembership` fails, "
+    "the run is `unknown`, unless all its entries are optional. A campaign is still `unknown` if "
+    "the operation succeeded in none of its runs.",
+}
+
+TRAFFIC = {
+    "clients": "The number of clients, up to 9,999. Default: 1.",
+    "loop": "A `closed` loop waits for each response; an `open` one does not. Default: `closed`.",
+    "think": "In a closed loop, the pause between operations. After an operation that took no "
+    "time, it is at least 10 ms, so that the clock advances. Default: 0.",
+    "rate": "In an open loop, the operations of all clients together, such as `50/s`.",
+    "arrivals": "In an open loop, `poisson` or `even`. Default: `poisson`.",
+    "operations": "The maximum per client. With 0, clients send only what SimPy processes invoke.",
+    "machine": "The state machine: `kv`, `bank`, `lock`, `counter` or your own. Default: that of "
+    "the servers, or else `kv`.",
+    "workload": "Another source of commands: `set` (unique adds, and reads of all elements), "
+    "`jobs` or your own generator.",
+    "keys": "The number of keys. Default: 10.",
+    "distribution": "How keys are chosen: `uniform` (the default), `zipf` or `{zipf: 1.2}`.",
+    "mix": "The proportions of the commands: `{get: 75%, put: 25%}`.",
+    "unique": "For `kv`, whether every write has a unique value. Default: true.",
+    "balance": "For `bank`, the initial balance. Default: 100.",
+    "amount": "For `bank`, the largest transfer. Default: 5.",
+    "from": "When the clients start. Default: 0.",
+    "until": "When they stop invoking operations. Default: the end of the run.",
+    "client": "The clients' timeouts and retries: `{timeout: 100ms, deadline: 2s}`.",
+    "pinned": "If true, c1 uses only the first server, c2 the second, and so on, as in Jepsen.",
+    "calls": "Operations at fixed times, instead of generated ones: "
+    "`[{at: 1s, client: c1, put: [k1, v1]}]`.",
+    "also": "Like `calls`, but in addition to the generated operations.",
+    "maelstrom": "A Maelstrom workload, which has keys of its own.",
+}
+
+NEMESIS = {
+    "intensity": "Scales the faults' number, duration and severity, up to 100%. Default: 50%.",
+    "budget": "The maximum number of faults, up to 10,000. Default: 10.",
+    "mode": "In `safety` mode (the default), faults are unrestricted. In `liveness` mode, they all "
+    "heal, except `crash:permanent`.",
+    "kinds": "Names of faults, or of variants such as `partition:ring`, `link:loss` and "
+    "`disk:slow`. Default: all that the mode allows, except `twin` and a few special variants.",
+    "start": "The earliest time at which a fault starts. Default: 0.",
+    "stop": "The time before which all faults start. Default: the end of the run.",
+    "heal_at": "In liveness mode, the time by which all faults have ended. Default: `stop`.",
+    "interval": "Switches each type of fault on and off repeatedly, as Jepsen does, in phases of "
+    "this mean length. `budget` then does not apply.",
+    "max_down": "The most nodes that are down, paused or Byzantine at once. Default: a minority in "
+    "liveness mode, and no limit in safety mode.",
+    "max_permanent": "With `crash:permanent`, the most nodes that never recover. Default: "
+    "`max_down` if it is given, or else a minority.",
+    "sole_roles": "Roles that at most one node holds at a time. With `max_down`, only these roles "
+    "are crashed or paused, since another role could select too many nodes.",
+}
