@@ -11,8 +11,8 @@ import sys
 from collections import defaultdict
 from collections.abc import Callable, Mapping
 from contextlib import ExitStack, suppress
-from math import inf
 from functools import partial
+from math import inf
 from pathlib import Path
 
 from splitbrain._runtime.watchdog import progress
