@@ -19,7 +19,7 @@ from splitbrain._runtime.watchdog import progress
 from splitbrain.sim.programs.host.net.stack import Net
 from splitbrain.sim.programs.linux.disk.file_mirror import Mirror
 from splitbrain.sim.programs.linux.disk.file_storage import Storage
-from splitbrain.sim.programs.linux.syscalls import calls, processes, table
+from splitbrain.sim.programs.linux.syscalls import calls, go_runtime, processes, table
 from splitbrain.sim.programs.linux.syscalls.descriptors import Descriptors
 from splitbrain.sim.programs.linux.syscalls.file_calls import FileCalls
 from splitbrain.sim.programs.linux.syscalls.file_status import FileStatus
@@ -35,7 +35,7 @@ from splitbrain.sim.programs.linux.tracer.abi import Sigaction, SockFprog, Utsna
 from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.linux.tracer.child import ChildSetup
 from splitbrain.sim.programs.linux.tracer.core_calls import Handler, SystemCalls, Thread
-from splitbrain.sim.programs.linux.tracer.executable import Executable
+from splitbrain.sim.programs.linux.tracer.executable import Executable, is_built_by_go
 from splitbrain.sim.programs.linux.tracer.monitor import MONITOR, HangDetector
 from splitbrain.sim.programs.linux.tracer.scheduler import LAST_CALLS, Tracer
 from splitbrain.sim.programs.program import Unsupported
@@ -92,6 +92,8 @@ class Container:
         tracer.on_exec, tracer.on_exit = self._on_exec, self._on_exit
         tracer.after_handler = self.descriptors.after_handler
         tracer.hides_rdrand = True
+        self._go = go_runtime.GoRuntime()
+        tracer.on_wait = self._go.on_wait
         self.signals = Signals(tracer, self.descriptors)
         self._timers = Timers(self.signals, self.descriptors)
         self._hangs = HangDetector(tracer, SPIN_S, _spin_error)
@@ -163,6 +165,7 @@ class Container:
             core_calls=SystemCalls,
             file_calls=file_calls,
             file_status=status,
+            go_runtime=self._go,
             lookups=Lookups(file_calls, status, proc, self.failed_opens),
             processes=processes,
             signals=self.signals,
@@ -198,8 +201,11 @@ class Container:
         traced = [number for number in self._handlers if number not in LAST_CALLS]
         absent = policy.calls(table.ABSENT)
         allowed = policy.calls(table.KERNEL) + LAST_CALLS
+        conditions = policy.conditions
+        if is_built_by_go(executable.outside_path(executable.path)):
+            conditions = {**conditions, **go_runtime.CONDITIONS}
         setup = ChildSetup(
-            executable, files, self.mounted, traced, absent, allowed, policy.conditions, write_end
+            executable, files, self.mounted, traced, absent, allowed, conditions, write_end
         )
         try:
             return self.tracer.start(
@@ -249,9 +255,11 @@ class Container:
             if file.read(5) == b"\x7fELF\x01":
                 raise Unsupported(f"starts {name}, a 32-bit executable; use a build for x86-64")
         self._timers.forget(process, keep_itimers=True)
+        self._go.forget(process)
 
     def _on_exit(self, process: SystemCalls, code: int) -> None:
         self._timers.forget(process)
+        self._go.forget(process)
         self.signals.note_possible_signals()
         processes.wake_waiting_parents(self.tracer)
         for other in self.tracer.processes.values():  # the kernel has released its robust mutexes

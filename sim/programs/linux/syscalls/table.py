@@ -16,7 +16,7 @@ from enum import Enum
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.sim.programs.linux.tracer import abi
-from splitbrain.sim.programs.linux.tracer.bindings import When
+from splitbrain.sim.programs.linux.tracer.bindings import Conditions, When
 from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 
 if TYPE_CHECKING:  # the manual is generated from this module on any platform
@@ -83,7 +83,7 @@ SECTIONS = {
         _both("time",                                       "core_calls.time"),
         _both("times",                                      "core_calls.times"),
         _both("getrusage",                                  "core_calls.getrusage"),
-        _both("nanosleep",                                  "core_calls.nanosleep"),
+        Row("nanosleep",            "core_calls.nanosleep", "go_runtime.nanosleep"),
         _both("clock_nanosleep",                            "core_calls.clock_nanosleep"),
         Row("alarm",                "core_calls.alarm",     "timers.alarm"),
         Row("setitimer",            "core_calls.setitimer", "timers.setitimer"),
@@ -223,7 +223,7 @@ class Policy(NamedTuple):
     """One column of the table, by call number."""
 
     treatments: Mapping[int, Action | str]
-    conditions: Mapping[int, When]
+    conditions: Conditions
 
     def calls(self, action: Action) -> list[int]:
         """List the calls that have this treatment."""
@@ -254,5 +254,5 @@ _ROWS = index_rows(row for section in SECTIONS.values() for row in section)
 MAELSTROM = Policy({number: row.maelstrom for number, row in _ROWS.items()}, {})
 COMMAND = Policy(
     {number: row.command for number, row in _ROWS.items()},
-    {number: row.when for number, row in _ROWS.items() if row.when},
+    {number: (row.when,) for number, row in _ROWS.items() if row.when},
 )

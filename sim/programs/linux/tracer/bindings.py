@@ -6,7 +6,7 @@ import ctypes
 import errno
 import os
 import signal
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import cache
 from socket import SOL_SOCKET
 from typing import NamedTuple
@@ -102,11 +102,15 @@ class When(NamedTuple):
     values: tuple[int, ...] = ()
 
 
+Conditions = Mapping[int, Sequence[When]]
+"""The calls that stop only if they meet one of their conditions, by number."""
+
+
 def _filter_rules(
     traced: Collection[int],
     absent: Collection[int],
     allowed: Collection[int] | None,
-    conditions: Mapping[int, When],
+    conditions: Conditions,
 ) -> list[tuple[int, int, int, int]]:
     """Return BPF instructions as (opcode, how many to skip if true, and if false, operand).
 
@@ -118,11 +122,14 @@ def _filter_rules(
     )
     # A 32-bit call has other numbers, so it would escape the rules.
     rules = [(_BPF_LOAD, 0, 0, 4), (_BPF_JEQ, 1, 0, _ARCH_X86_64), enosys, (_BPF_LOAD, 0, 0, 0)]
-    for number, when in conditions.items():
-        tests = [(_BPF_JSET, when.any_bits), *((_BPF_JEQ, value) for value in when.values)]
-        rules += [(_BPF_JEQ, 0, len(tests) + 3, number), (_BPF_LOAD, 0, 0, 16 + 8 * when.argument)]
-        rules += [(test, len(tests) - at, 0, value) for at, (test, value) in enumerate(tests)]
-        rules += [allow, trace]
+    for number, alternatives in conditions.items():
+        tests = []
+        for when in alternatives:
+            tests += [(_BPF_LOAD, 0, 0, 16 + 8 * when.argument)]
+            tests += [(_BPF_JSET, 0, 1, when.any_bits), trace]
+            for value in when.values:
+                tests += [(_BPF_JEQ, 0, 1, value), trace]
+        rules += [(_BPF_JEQ, 0, len(tests) + 1, number), *tests, allow]
     for numbers, action in ((traced, trace), (absent, enosys), (allowed or (), allow)):
         for number in numbers:
             rules += [(_BPF_JEQ, 0, 1, number), action]
@@ -133,7 +140,7 @@ def build_filter(
     traced: Collection[int],
     absent: Collection[int] = (),
     allowed: Collection[int] | None = None,
-    conditions: Mapping[int, When] | None = None,
+    conditions: Conditions | None = None,
 ) -> bytes:
     """Build the code of a seccomp filter. The arguments are those of `child_setup`."""
     rules = _filter_rules(traced, absent, allowed, conditions or {})
@@ -144,12 +151,11 @@ def child_setup(
     traced: Collection[int],
     absent: Collection[int],
     allowed: Collection[int] | None = None,
-    conditions: Mapping[int, When] | None = None,
+    conditions: Conditions | None = None,
 ) -> Callable[[], None]:
     """Build a ``preexec_fn`` after which ``traced`` calls stop and ``absent`` ones give ENOSYS.
 
-    If ``allowed`` is given, all calls that are in no list stop too. A call with a condition stops
-    only if that holds.
+    If ``allowed`` is given, all calls that are in no list stop too.
     """
     code = ctypes.create_string_buffer(build_filter(traced, absent, allowed, conditions))
     # Look the functions up before the fork: that takes a lock, which another thread may hold then.

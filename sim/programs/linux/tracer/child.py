@@ -41,7 +41,7 @@ class ChildSetup:
     traced: Collection[int]
     absent: Collection[int]
     allowed: Collection[int]
-    conditions: Mapping[int, bindings.When]
+    conditions: bindings.Conditions
     report: int
 
     def preexec_fn(self) -> Callable[[], None]:

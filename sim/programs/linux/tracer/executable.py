@@ -7,6 +7,7 @@ import re
 import shutil
 import sys
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -14,6 +15,7 @@ from splitbrain._runtime import hash_seed
 from splitbrain.sim.programs.command.keys import DATA, Launch
 from splitbrain.sim.programs.command.python_entry import install_advice
 from splitbrain.sim.programs.lifecycle import why_no_tracer
+from splitbrain.sim.programs.linux.tracer.abi import ElfHeader, ElfSection
 
 PROJECT = "/project"
 """Where a traced program sees the scenario's ``directory``."""
@@ -42,6 +44,7 @@ _PACKAGES = {
     },
 }
 _ELF_X86_64 = b"\x3e\0"  # e_machine
+_MAX_SECTION_NAMES = 1 << 16  # bytes
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,6 +95,19 @@ def find_executable(launch: Launch, words: Sequence[str] | None = None) -> Execu
     is_on_path = "/" not in name and folder in env["PATH"].split(":")
     argv = (name if is_on_path else inside, *(_argument(word, launch) for word in arguments))
     return Executable(inside, argv, env, launch.directory)
+
+
+def is_built_by_go(path: str | Path) -> bool:
+    """Return whether a file is a 64-bit executable that Go's linker has marked as its own."""
+    header, names = ElfHeader(), ElfSection()
+    with suppress(OSError, ValueError), open(path, "rb") as file:  # its offsets may be invalid
+        file.readinto(header)
+        if bytes(header).startswith(b"\x7fELF\2"):
+            file.seek(header.shoff + header.shentsize * header.shstrndx)
+            file.readinto(names)
+            file.seek(names.offset)
+            return b".go.buildinfo" in file.read(min(names.size, _MAX_SECTION_NAMES))
+    return False
 
 
 def _is_python_script(name: str, directory: str) -> bool:

@@ -79,6 +79,7 @@ class Tracer:
         stops: How often a thread has been resumed.
         exchange: Called when all threads wait. Returns whether one may have become ready.
         after_handler: Called with each thread and the result of its handler, which it may replace.
+        on_wait: Called with a thread that has begun to wait or stall.
         on_exec: Called when a process has loaded a program.
         on_exit: Called with a process that has ended, and its exit code as in `subprocess`.
         hides_rdrand: Whether ``cpuid`` denies the processor's random numbers, where it can.
@@ -86,6 +87,7 @@ class Tracer:
 
     exchange: Callable[[], bool]
     after_handler: Callable[[Thread, Result], Result] | None = None
+    on_wait: Callable[[Thread], None] | None = None
     on_exec: Callable[[SystemCalls], None]
     on_exit: Callable[[SystemCalls, int], None]
     hides_rdrand = False
@@ -332,6 +334,8 @@ class Tracer:
                 self._call_handler(thread, handler, process, thread, *_FIVE_ARGUMENTS(r))
             if self._preemption is not None:
                 self._preempt_if_due(thread, self._preemption)
+            if thread.deadline_ns and self.on_wait:
+                self.on_wait(thread)
         except _ThreadEnded:
             if process.threads:
                 self.threads.remove(thread)

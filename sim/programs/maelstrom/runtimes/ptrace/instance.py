@@ -13,8 +13,8 @@ from splitbrain._runtime.watchdog import Overrun
 from splitbrain.sim.programs.children import CHUNK, process_cpu_s
 from splitbrain.sim.programs.linux.syscalls.table import ABSENT, MAELSTROM
 from splitbrain.sim.programs.linux.tracer import bindings
-from splitbrain.sim.programs.linux.tracer.abi import ElfHeader, ElfSection
 from splitbrain.sim.programs.linux.tracer.core_calls import SystemCalls
+from splitbrain.sim.programs.linux.tracer.executable import is_built_by_go
 from splitbrain.sim.programs.linux.tracer.monitor import HangDetector
 from splitbrain.sim.programs.linux.tracer.scheduler import Tracer
 from splitbrain.sim.programs.program import (
@@ -131,7 +131,10 @@ def _check_program(process: SystemCalls) -> None:
     executable = Path(f"/proc/{process.pid}/exe")
     if executable.readlink().name == "java":
         raise Unsupported("runs on a JVM")
-    is_go = b".go.buildinfo" in _read_elf_section_names(executable)
+    with executable.open("rb") as file:
+        if file.read(5) == b"\x7fELF\x01":
+            raise Unsupported("is a 32-bit executable")
+    is_go = is_built_by_go(executable)
     if is_go and (stdin := bindings.duplicate_child_fd(process.pidfd, 0)) is not None:
         os.set_blocking(stdin, False)  # during a blocking read, Go's sysmon polls every 20 µs
         os.close(stdin)
@@ -144,15 +147,3 @@ def _child_environment() -> dict[str, str]:
     variables["GODEBUG"] = f"{variables.get('GODEBUG', '')},asyncpreemptoff=1".lstrip(",")
     variables["PYTHONDONTWRITEBYTECODE"] = "1"
     return variables
-
-
-def _read_elf_section_names(executable: Path) -> bytes:
-    with executable.open("rb") as file:
-        header, section = ElfHeader(), ElfSection()
-        file.readinto(header)
-        if header.word_size != 2:  # ELFCLASS64
-            raise Unsupported("is a 32-bit executable")
-        file.seek(header.shoff + header.shentsize * header.shstrndx)
-        file.readinto(section)
-        file.seek(section.offset)
-        return file.read(min(section.size, CHUNK))
