@@ -8,18 +8,21 @@ import weakref
 from asyncio.selector_events import BaseSelectorEventLoop
 from collections.abc import Callable
 from contextlib import suppress
+from contextvars import copy_context
 from heapq import heapify, heappop, heappush
 from itertools import count
 from typing import Any, Protocol
 
 from splitbrain._runtime.watchdog import Overrun, TimeUp
 from splitbrain.sim.programs.host.executors import Executors
+from splitbrain.sim.programs.host.handles import Handle, TimerHandle
 from splitbrain.sim.programs.host.net.deadlines import NEVER
 from splitbrain.sim.programs.host.net.polling import Selector
 from splitbrain.sim.programs.host.net.stack import NetHost
 
 # If the loop is not idle after `BUSY_TURNS` turns, its step ends, and it continues `BUSY_US` later.
 BUSY_TURNS, BUSY_US = 200, 1000
+_TURNS = range(BUSY_TURNS)  # created once, not in every step
 _GRACE_S = 1.0  # how long the program has to await a failed task before that is reported
 _FOREVER_S = 1e9  # a later deadline is treated as none
 _RESOLUTION_S = 5e-7  # half a tick of the clock, to absorb rounding errors
@@ -106,28 +109,26 @@ class Loop(_Base):  # type: ignore[misc]
         A turn runs the same callbacks as CPython's ``_run_once``, which takes several times as
         long when there is only one.
         """
-        ready, active, select = self._ready, self.host.net.active, self._selector.select
-        timers, read_clock_us = self._scheduled, self._clock.monotonic_us
-        for _ in range(BUSY_TURNS):
+        ready, active, timers = self._ready, self.host.net.active, self._scheduled
+        for _ in _TURNS:
+            if active:
+                self._process_events(self._selector.select())
             if timers:
                 if 2 * self._timer_cancelled_count > len(timers) > _MAX_UNPRUNED_TIMERS:
                     self._prune_timers()
                 elif timers[0]._cancelled:
                     self._pop_cancelled_timers()
-                if timers and not ready:
-                    # CPython reads the clock here, and reads advance it during a busy wait.
-                    read_clock_us()
-            if active:
-                self._process_events(select())
-            limit_s = read_clock_us() / 1e6 + _RESOLUTION_S
-            while timers and timers[0]._when < limit_s:
-                timers[0]._scheduled = False
-                ready.append(heappop(timers))
-            for _ in range(len(ready)):
+                limit_s = self._clock.now_us / 1e6 + _RESOLUTION_S
+                while timers and timers[0]._when < limit_s:
+                    timers[0]._scheduled = False
+                    ready.append(heappop(timers))
+            left = len(ready)
+            while left:  # faster than creating a range
+                left -= 1
                 if not (handle := ready.popleft())._cancelled:
                     handle._run()
             handle = None  # it may be the last reference to a socket
-            if idle := not ready and not (active and select()):
+            if idle := not ready and not (active and self._selector.select()):
                 break
         if self.failed:
             self.watch_failed_tasks(idle=idle)
@@ -173,21 +174,35 @@ class Loop(_Base):  # type: ignore[misc]
     def time(self) -> float:
         return self._clock.monotonic_us() / 1e6
 
-    # These two skip the base class's layers of checks for debug mode, which is never on.
+    # These three skip the base class's layers of checks for debug mode, which is never on.
 
     def call_soon(self, callback: Any, *args: Any, context: Any = None) -> Any:
         if self._closed:
             self._check_closed()
-        self._ready.append(handle := asyncio.Handle(callback, args, self, context))
+        handle = Handle()
+        handle._callback, handle._args, handle._loop = callback, args, self
+        handle._context = copy_context() if context is None else context
+        handle._cancelled = False
+        self._ready.append(handle)
         return handle
 
     def call_later(self, delay: float, callback: Any, *args: Any, context: Any = None) -> Any:
-        if self._closed:
-            self._check_closed()
         self._tie_s += 1e-10  # a real clock advances, so equal delays expire in order
         when = self._clock.now_us / 1e6 + delay + self._tie_s
-        timer: Any = asyncio.TimerHandle(when, callback, args, self, context)
-        timer._scheduled = True
+        return self._schedule_timer(when, callback, args, context)
+
+    def call_at(self, when: float, callback: Any, *args: Any, context: Any = None) -> Any:
+        if when is None:
+            raise TypeError("when cannot be None")
+        return self._schedule_timer(when, callback, args, context)
+
+    def _schedule_timer(self, when: float, callback: Any, args: Any, context: Any) -> Any:
+        if self._closed:
+            self._check_closed()
+        timer = TimerHandle()
+        timer._callback, timer._args, timer._loop = callback, args, self
+        timer._context = copy_context() if context is None else context
+        timer._when, timer._scheduled, timer._cancelled = when, True, False
         heappush(self._scheduled, timer)
         return timer
 
