@@ -15,6 +15,7 @@ from splitbrain._runtime.error_attribution import error_location, library_lines,
 from splitbrain._runtime.watchdog import progress
 from splitbrain.protocols.api import Context
 from splitbrain.sim.programs.host.clock import Clock
+from splitbrain.sim.programs.host.generator_hooks import HOOKS
 from splitbrain.sim.programs.host.inspection.acting_lines import ActingLines
 from splitbrain.sim.programs.host.inspection.app_snapshots import ADDRESS, AppSnapshots
 from splitbrain.sim.programs.host.isolation import HostGlobals
@@ -90,7 +91,6 @@ class Host:
         self.threads = Scheduler(self)
         self.globals: HostGlobals = self.world.isolation.new_globals(self)
         self.wake_us = NEVER
-        self._hooks = self.loop._asyncgen_firstiter_hook, self.loop._asyncgen_finalizer_hook
         self._acting: ActingLines = node.cluster.get_or_create_shared_state(ActingLines)
         self._snapshots: AppSnapshots = node.cluster.get_or_create_shared_state(AppSnapshots)
         self.thread_reports = self._acting.threads if self._acting.wanted else None
@@ -120,7 +120,8 @@ class Host:
                 _leave_task(loop, task)
             running.host = self
             _set_running_loop(self.loop)
-            sys.set_asyncgen_hooks(*self._hooks)
+            if hooks != HOOKS:
+                sys.set_asyncgen_hooks(*HOOKS)
             return function(*args)
         finally:
             running.host = outer
@@ -134,7 +135,8 @@ class Host:
         if not nested:
             self.globals.restore_originals()
         _set_running_loop(loop)
-        sys.set_asyncgen_hooks(*hooks)
+        if sys.get_asyncgen_hooks() != hooks:
+            sys.set_asyncgen_hooks(*hooks)
         if task is not None and current_task(loop) is None:
             _enter_task(loop, task)
 
@@ -156,9 +158,9 @@ class Host:
         try:
             if is_traced:
                 with self._acting.tracing(step, self.process, lambda: self.app):
-                    due_us = self.call_in_context(self._run_event_and_drain_loop, event, args)
+                    due_us = self.call_in_context(self._drain_loop, event, args)
             elif not may_be_idle or (self._has_probe and self.app is not None):
-                due_us = self.call_in_context(self._run_event_and_drain_loop, event, args)
+                due_us = self.call_in_context(self._drain_loop, event, args)
             elif self._run_event_outside_program(event, args):
                 due_us = self.call_in_context(self._drain_loop)
             else:
@@ -200,11 +202,12 @@ class Host:
         finally:
             running.host = outer
 
-    def _run_event_and_drain_loop(self, event: Callable[..., object], args: tuple[Any, ...]) -> int:
-        event(*args)
-        return self._drain_loop()
-
-    def _drain_loop(self) -> int:
+    def _drain_loop(
+        self, event: Callable[..., object] | None = None, args: tuple[Any, ...] = ()
+    ) -> int:
+        """Call ``event``, if any, and run the loop. Return the time of the loop's next timer."""
+        if event is not None:
+            event(*args)
         due_us = self.loop.run_until_idle()
         # The probe copies state from `app` into the process's fields. Skip it while a thread is
         # preempted, because that thread may be halfway through an update.

@@ -10,6 +10,7 @@ from typing import Any
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.programs.host.captured_functions import why_not_redirectable
+from splitbrain.sim.programs.host.generator_hooks import keep_generator_hooks
 from splitbrain.sim.programs.host.isolation import Isolation
 from splitbrain.sim.programs.host.machine_host import MachineHost, run_cleanup_in_dead_host
 from splitbrain.sim.programs.host.net.packets import Udp
@@ -51,6 +52,7 @@ class World:
                 f"default_factory=time.time, may stay real on this interpreter, because {why}; "
                 "use a standard build of CPython"
             )
+        cluster.cleanup.enter_context(keep_generator_hooks())
         cluster.cleanup.callback(self._close)
         self.isolation.begin_run()
 

@@ -43,30 +43,29 @@ class ModuleState:
         self._values: list[Any] = []  # the host's values; empty while they are in place
         self.originals: list[Any] = []  # empty unless the host's values are in place
 
-    # A program may have hundreds of variables, of which few differ from the originals. For speed,
-    # the next two methods read and compare them without a loop in Python:
-    # compress(count(), map(is_not, a, b)) yields the indexes at which the lists a and b differ.
-
     def install_host_values(self) -> None:
         """Put the host's values in place."""
-        values, originals, found = self._values, self.originals, self._variables.found
-        if len(self._getters) < len(found) or self._watched_enums < len(self._variables.enums):
+        variables = self._variables
+        if len(self._getters) < len(variables.found) or self._watched_enums < len(variables.enums):
             self._copy_new_variables()
-        if not originals:
-            originals[:] = map(call, self._getters)
-            for index in compress(count(), map(is_not, values, originals)):
-                found[index].set(values[index])
-            # Keep no reference: if the program drops a value, its finalizer must run in the host.
-            values.clear()
+        if not self.originals:
+            self._exchange(self._values, self.originals)
 
     def restore_originals(self) -> None:
         """Put the originals back, also if this call or `install_host_values` was interrupted."""
-        values, originals, found = self._values, self.originals, self._variables.found
-        if originals:
-            values[:] = map(call, self._getters)
-            for index in compress(count(), map(is_not, values, originals)):
-                found[index].set(originals[index])
-            originals.clear()
+        if self.originals:
+            self._exchange(self.originals, self._values)
+
+    def _exchange(self, new: list[Any], old: list[Any]) -> None:
+        """Save the variables in ``old``, and move the values out of ``new`` into them."""
+        old[:] = map(call, self._getters)
+        index = 0
+        for value in new:  # this runs twice in each step, and is faster than zip or enumerate
+            if value is not old[index]:
+                self._variables.found[index].set(value)
+            index += 1  # noqa: SIM113
+        # Keep no reference: if the program drops a value, its finalizer must run in the host.
+        new.clear()
 
     def _copy_new_variables(self) -> None:
         self.restore_originals()

@@ -2,11 +2,13 @@
 
 import asyncio
 import socket
+import sys
 from contextvars import ContextVar
 from random import Random
 
 import pytest
 
+from splitbrain._runtime.error_attribution import RunError, unhandled_advice
 from splitbrain.protocols.api import SECOND
 from tests.sim.programs.host.harness import cluster_of, simulate
 
@@ -82,3 +84,87 @@ def test_finalizer_of_a_replaced_global_assigns_only_its_hosts_variables():
 
     assert simulate(main) == 2
     assert (count, current) == (0, None)
+
+
+def test_handles_behave_like_cpythons():
+    async def main():
+        loop, calls, errors = asyncio.get_running_loop(), [], []
+        loop.set_exception_handler(lambda _, context: errors.append(context))
+
+        def note(*args):
+            calls.append((args, REQUEST.get(None)))
+
+        REQUEST.set("first")
+        handles = [loop.call_soon(note, *range(size)) for size in range(4)]
+        REQUEST.set("second")
+        handles += loop.call_later(0.001, note, "later"), loop.call_at(0, note, "past")
+        handles += loop.call_soon(note, "cancelled"), loop.call_at(0, note, "cancelled")
+        for handle in handles[-2:] * 2:
+            handle.cancel()
+        failing = loop.call_soon(divmod, 1, 0)
+        await asyncio.sleep(0.002)
+        [error] = errors
+        return (
+            calls,
+            [(isinstance(one, asyncio.TimerHandle), one.cancelled()) for one in handles],
+            (repr(failing), repr(handles[-1]), handles[5].when(), loop._timer_cancelled_count),
+            (error["message"], type(error["exception"]), error["handle"] is failing),
+        )
+
+    assert simulate(main) == asyncio.run(main(), debug=False)
+
+
+def test_a_callback_with_the_wrong_arguments_is_the_programs_error():
+    async def main():
+        asyncio.get_running_loop().call_soon(lambda: None, "unexpected")
+        await asyncio.sleep(1)
+
+    with pytest.raises(RunError, match="TypeError") as raised:
+        simulate(main)
+    assert "unhandled: log" in unhandled_advice(raised.value.__cause__)
+
+
+@pytest.mark.parametrize("outer", [(None, None), (print, print)])
+def test_an_abandoned_async_generator_is_closed_by_its_hosts_loop(outer):
+    async def main(node):
+        async def numbers():
+            try:
+                yield 1
+            finally:
+                await asyncio.sleep(0.1)
+                node.app = asyncio.get_running_loop() is loop
+
+        loop, generator = asyncio.get_running_loop(), numbers()
+        await anext(generator)
+        await asyncio.sleep(0.1)
+        del generator
+        sys.set_asyncgen_hooks(repr, repr)  # must not reach another host, or the caller
+
+    before = sys.get_asyncgen_hooks()
+    sys.set_asyncgen_hooks(*outer)
+    try:
+        with cluster_of(n1=main, n2=main) as cluster:
+            cluster.run_until(SECOND)
+            assert [node.process.app for node in cluster.nodes.values()] == [True, True]
+        assert sys.get_asyncgen_hooks() == outer
+    finally:
+        sys.set_asyncgen_hooks(*before)
+
+
+def test_an_async_generator_outside_the_hosts_is_closed_during_a_run():
+    closed = []
+
+    async def numbers():
+        try:
+            yield 1
+        finally:
+            closed.append(True)
+
+    async def main():
+        await asyncio.sleep(1)
+
+    with cluster_of(n1=main) as cluster:
+        cluster.run_until(SECOND)
+        with pytest.raises(StopIteration):
+            anext(numbers()).send(None)
+        assert closed == [True]
