@@ -17,6 +17,7 @@ from splitbrain.sim.programs.lifecycle import AppUsage, CannotRun
 from splitbrain.sim.programs.output import Output, UntracedDetails
 
 T = TypeVar("T")
+_WITH_PAYLOAD = Tcp, Udp  # `Tcp | Udp` would build a union for each packet
 _CRASH_WORK = 200  # a crash leaves as much garbage as this many steps
 
 
@@ -92,10 +93,11 @@ class Machine:
     def record_payload(self, dst: str, packet: object) -> None:
         """Remember the printable part of a binary packet, if the run has a trace."""
         cluster = self.node.cluster
-        if cluster.recorder is not None and isinstance(packet, Tcp | Udp):
+        if cluster.recorder is None or not isinstance(packet, _WITH_PAYLOAD):
+            return
+        if (text := printable_part(packet)) is not None:
             key = cluster.now, self.node.id, dst, getattr(packet, "seq", None), packet.text
-            text = printable_part(packet)
-            if text is not None and self.details.payloads.setdefault(key, text) != text:
+            if self.details.payloads.setdefault(key, text) != text:
                 self.details.payloads[key] = ""  # the trace cannot tell the two packets apart
 
     def continue_after_pause(self, ctx: Context) -> None:

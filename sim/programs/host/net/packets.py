@@ -8,7 +8,7 @@ from typing import Any
 from splitbrain.protocols.api import message
 
 _HTTP = re.compile(rb"(?:[A-Z]{3,9} [!-~]+ HTTP/1\.[01]|HTTP/1\.[01] \d{3}[ -~]*)(?=\r\n)")
-_TEXT = re.compile(rb"[ -~\t\r\n]*")
+_TEXT = bytes(range(32, 127)) + b"\t\r\n"
 _PREVIEW = 120  # characters of a payload that are shown
 _SIZE_ONLY = re.compile(r"\d+ bytes\b")
 # Shorter runs of printable bytes are mostly numbers and checksums, unless they end the payload.
@@ -60,7 +60,7 @@ class TcpControl(Packet):
 
 def summarize_payload(data: bytes) -> str:
     """Describe a payload by its HTTP start line, its first characters or its size."""
-    if line := _HTTP.match(data):
+    if data and 65 <= data[0] <= 90 and (line := _HTTP.match(data)):  # it starts with A to Z
         body = data.partition(b"\r\n\r\n")[2]
         start = _text_prefix_or_size(line[0])
         return f"{start} {_text_prefix_or_size(body)}" if body else start
@@ -82,6 +82,6 @@ def printable_part(packet: Tcp | Udp) -> str | None:
 
 
 def _text_prefix_or_size(data: bytes) -> str:
-    if not _TEXT.fullmatch(data, 0, _PREVIEW):
+    if (start := data[:_PREVIEW]).translate(None, _TEXT):  # what remains is not text
         return f"{len(data)} bytes"
-    return data[:_PREVIEW].decode().rstrip() + ("…" if len(data) > _PREVIEW else "")
+    return start.decode().rstrip() + ("…" if len(data) > _PREVIEW else "")

@@ -83,6 +83,15 @@ class Connection:
         ended: Whether the endpoint is gone: fully closed, reset or timed out.
     """
 
+    # With more than 30 attributes in a ``__dict__``, CPython accesses all of them more slowly.
+    __slots__ = (
+        *("_acked", "_backoff", "_early", "_expected", "_heard_us", "_next", "_probes"),
+        *("_received_close", "_sent_close", "_silences", "_timers", "_unacked"),
+        *("_wakeup_deferred", "_written_us", "changed", "ended", "eof", "error", "established"),
+        *("has_received_tls", "id", "ips", "net", "orphan", "peer", "peer_id", "peer_port"),
+        *("port", "received", "shut", "unacked_bytes", "user_timeout_s"),
+    )
+
     def __init__(
         self,
         net: TcpStack,
