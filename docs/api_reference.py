@@ -18,7 +18,15 @@ from typing import NamedTuple
 
 import splitbrain
 import splitbrain.testing
+from docs.markup import code_list
 
+ESSENTIALS = {
+    "Write a protocol": """sb.process sb.message sb.timer sb.operation sb.observation sb.durable
+        sb.volatile sb.on sb.on_timer sb.on_operation sb.Context sb.ok sb.fail sb.info""",
+    "Run it": "sb.run sb.RunResult sb.campaign sb.shrink sb.explore sb.check_history",
+    "Test it": "sb.step testing.scenarios testing.check",
+}
+"""The names that most users need, which get their whole docstrings. The others get summaries."""
 SECTIONS = {
     "Writing a protocol": """process message timer operation observation contract assumes durable
         volatile on on_timer on_operation on_observation Context ok fail info Outcome Map Log
@@ -43,7 +51,23 @@ SECTIONS = {
         NoFailureError NondeterminismWarning NotReproducibleError PlotError PoolError ProtocolError
         RunError ScenarioError TraceError""",
 }
-"""The names of ``splitbrain``, in the order of the page."""
+"""All names of ``splitbrain``, by subject."""
+MODULES = {"sb": "splitbrain", "testing": "splitbrain.testing"}
+OTHER_STABLE_NAMES = {
+    "classroom.lessons.lesson": "Lesson Step",
+    "classroom.lessons.scene": "Scene happens observes",
+    "classroom.live.session": "Session",
+    "grpc_demo.client": "KvClient",
+    "grpc_demo.clients.service_config": "CONFIG",
+    "grpc_demo.interceptors.base": "Interceptor",
+    "grpc_demo.local": "LocalCluster",
+    "sim.cluster.state_diff": "apply_delta",
+    "sim.trace.read": "read_trace",
+    "sim.trace.replay": "StateReplay trace_operations",
+    "views.viewer.guide": "Chapter Guide Question",
+    "views.viewer.page": "page",
+}
+"""Names in submodules of ``splitbrain`` that a release's manual has documented."""
 ALIASES = ("Decided", "Picture", "Runs", "Shrunk")
 """Former names, which the reference omits."""
 INTERNAL_BASES = ("Component", "SessionClient")
@@ -71,8 +95,16 @@ INTRODUCTION = """\
 <!-- fmt:off -->
 
 `sb` stands for `import splitbrain as sb`, and `testing` for `splitbrain.testing`.
-Scenario dicts have the keys of [scenario files](scenarios.md), including [faults](faults.md) and
-[checks](checkers.md). Functions print nothing, and store results only if given `out`."""
+Scenario dicts have the keys of [scenario files](faults.md). Functions print nothing, and store
+results only if given `out`.
+
+Most programs need only the [essentials](#essentials), which are documented in full.
+[All other names](#all-other-names) have a summary here, and `help(sb.NAME)` prints the rest of
+their documentation. Both groups are [stable](compatibility.md)."""
+OTHERS_INTRODUCTION = """\
+Whatever this or an earlier manual has documented [keeps working](compatibility.md). That includes
+the classes of the [bundled protocols](protocols.md) with their messages and observations, the
+generated gRPC modules, and these names:"""
 
 
 Function = ast.FunctionDef | ast.AsyncFunctionDef
@@ -203,7 +235,17 @@ def field_default(call: re.Match[str]) -> str:
     return " = ..." if "default" in call[1] else ""
 
 
-def class_entry(name: str, definition: Definition) -> Iterator[str]:
+def summary(docstring: str) -> str:
+    return " ".join(inline(docstring.partition("\n\n")[0]).split())
+
+
+def one_line_signature(name: str, node: Function) -> str:
+    """Format a method's signature on one line."""
+    text = " ".join(signature(name, node, method=True).split())
+    return text.replace("( ", "(").replace(", )", ")")
+
+
+def class_entry(name: str, definition: Definition, *, brief: bool) -> Iterator[str]:
     """Yield a class's fields, docstring, properties and documented methods."""
     fields, properties, methods = [], [], []
     for member, (_, node, docstring) in members(definition).items():
@@ -221,29 +263,33 @@ def class_entry(name: str, definition: Definition) -> Iterator[str]:
         elif any(ast.unparse(d).endswith("property") for d in node.decorator_list):
             annotation = f" (`{ast.unparse(node.returns)}`)" if node.returns else ""
             properties.append((f"`{member}`{annotation}", docstring))
+        elif docstring and brief:
+            properties.append((f"`{one_line_signature(member, node)}`", docstring))
         elif docstring:
-            methods += [f"#### `{name}.{member}`", code(signature(member, node, method=True))]
+            methods += [f"##### `{name}.{member}`", code(signature(member, node, method=True))]
             methods.append(markdown(docstring))
     if fields:
         yield code("\n".join([f"class {name}:", *fields]))
-    yield markdown(definition.docstring)
+    yield (summary if brief else markdown)(definition.docstring)
     if properties:
-        yield "**Properties:**"
+        yield "" if brief else "**Properties:**"
         yield "\n".join(
-            f"- {label}: {' '.join(inline(text).split())}".removesuffix(": ")
+            f"- {label}: {summary(text) if brief else ' '.join(inline(text).split())}".removesuffix(
+                ": "
+            )
             for label, text in properties
         )
     yield from methods
 
 
-def entry(module: str, prefix: str, name: str) -> Iterator[str]:
+def entry(module: str, prefix: str, name: str, *, brief: bool = False) -> Iterator[str]:
     definition = resolve(module, name)
     if definition is None:
         raise LookupError(f"cannot find the definition of {module}.{name}")
-    yield f"### `{prefix}.{name}`"
+    yield f"#### `{prefix}.{name}`"
     match definition.node:
         case ast.ClassDef():
-            yield from class_entry(name, definition)
+            yield from class_entry(name, definition, brief=brief)
             return
         case ast.FunctionDef() as function:
             yield code(signature(name, function))
@@ -253,19 +299,45 @@ def entry(module: str, prefix: str, name: str) -> Iterator[str]:
                 yield f"`{actual!r}`"
             elif not isinstance(value, ast.Call):
                 yield f"`{ast.unparse(value)}`"
-    yield markdown(definition.docstring)
+    yield (summary if brief else markdown)(definition.docstring)
+
+
+def tier(title: str, sections: dict[str, list[str]], *, brief: bool) -> Iterator[str]:
+    """Yield one part of the page: a list of its sections, and then their entries."""
+    yield f"## {title}"
+    yield "\n".join(
+        f"- [{heading}](#{heading.lower().replace(' ', '-')}): "
+        + code_list(name.removeprefix("sb.") for name in names)
+        for heading, names in sections.items()
+    )
+    for heading, names in sections.items():
+        yield f"### {heading}"
+        for prefix, name in (one.split(".") for one in names):
+            yield from entry(MODULES[prefix], prefix, name, brief=brief)
 
 
 def api_page(*, testing: bool = True) -> str:
-    """Return ``api.md``, optionally without the ``testing`` section, which needs Hypothesis."""
-    sections = [(title, "splitbrain", "sb", names.split()) for title, names in SECTIONS.items()]
+    """Return ``api.md``, optionally without the names of ``testing``, which needs Hypothesis."""
+    essential = " ".join(ESSENTIALS.values()).split()
+    first = {
+        title: [name for name in names.split() if testing or name.startswith("sb.")]
+        for title, names in ESSENTIALS.items()
+    }
+    everything = {title: [f"sb.{n}" for n in names.split()] for title, names in SECTIONS.items()}
     if testing:
         names = sorted(splitbrain.testing.__all__, key=str.swapcase)
-        sections.append(("Property-based testing", "splitbrain.testing", "testing", names))
-    contents, parts = [], []
-    for title, module, prefix, names in sections:
-        links = ", ".join(f"`{name}`" for name in names)
-        contents.append(f"- [{title}](#{title.lower().replace(' ', '-')}): {links}")
-        parts.append(f"## {title}")
-        parts += [part for name in names for part in entry(module, prefix, name) if part]
-    return "\n\n".join([INTRODUCTION, "\n".join(contents), *parts]) + "\n"
+        everything["Property-based testing"] = [f"testing.{name}" for name in names]
+    second = {title: [n for n in all_ if n not in essential] for title, all_ in everything.items()}
+    others = (
+        f"- `splitbrain.{module}`: {code_list(names.split())}"
+        for module, names in OTHER_STABLE_NAMES.items()
+    )
+    parts = (
+        INTRODUCTION,
+        *tier("Essentials", first, brief=False),
+        *tier("All other names", second, brief=True),
+        "## Names in other modules",
+        OTHERS_INTRODUCTION,
+        "\n".join(others),
+    )
+    return "\n\n".join(filter(None, parts)) + "\n"

@@ -13,13 +13,12 @@ from inspect import getdoc
 from pathlib import Path
 
 from benchmarks.museum import list_tables, results_table
-from docs import scenario_reference
+from docs import check_reference, command_reference, scenario_reference
 from docs.api_reference import api_page, inline
 from docs.excerpts import excerpt
 from docs.markup import table
 from splitbrain._runtime.parameters import key_aliases
 from splitbrain.classroom.lessons.catalogue import lessons
-from splitbrain.cli.command_group import ALIASES, SECTIONS
 from splitbrain.protocols.assumptions import Assumptions, assumptions_of
 from splitbrain.protocols.spec import _MISSING, spec_of
 from splitbrain.reproduce.registry import TARGETS
@@ -130,15 +129,6 @@ def invariant_table() -> str:
     return table(("invariant", "source"), rows)
 
 
-def command_table() -> str:
-    rows = []
-    for task, commands in SECTIONS.items():
-        for index, (name, summary) in enumerate(commands.items()):
-            names = [name, *(alias for alias in ALIASES if ALIASES[alias] == name)]
-            rows.append(("" if index else task, ", ".join(f"`{n}`" for n in names), summary))
-    return table(("task", "command", "purpose"), rows)
-
-
 def target_table() -> str:
     rows = ((f"`{name}`", part.title, part.cost) for name in TARGETS for part in TARGETS[name])
     return table(("target", "experiment", "time"), rows)
@@ -168,11 +158,19 @@ BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
     "../benchmarks/README.md": {"measured": results_table},
     "checkers.md": {
         "generated checks": check_table,
+        "generated activity": check_reference.activity_table,
         "generated metrics": metric_table,
+        "generated metric details": check_reference.metric_details,
         "generated invariants": invariant_table,
     },
     "classroom.md": {"generated lessons": lesson_table},
-    "cli.md": {"generated commands": command_table},
+    "cli.md": {
+        "generated commands": command_reference.command_table,
+        "generated global options": command_reference.global_options,
+        "generated shared options": command_reference.shared_options,
+        "generated command sections": command_reference.command_sections,
+    },
+    "contracts.md": {"generated contracts": check_reference.contract_sections},
     "commit.md": {
         "excerpt coordinator": partial(
             excerpt, "two_phase_commit.py", "Coordinator", "handle_vote", "decide", "on_timeout"
@@ -196,6 +194,7 @@ BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
             excerpt, "gossip.py", "Site", "anti_entropy", "resolve_difference"
         ),
     },
+    "histories.md": {"generated anomalies": check_reference.anomaly_table},
     "library.md": {"generated scenarios": scenario_tables},
     "protocols.md": {
         "generated assumptions": assumption_table,

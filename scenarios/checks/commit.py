@@ -121,8 +121,13 @@ def check_atomic_transactions(run: RunResult, parameters: Mapping[str, Any]) -> 
 def in_doubt(run: RunResult) -> dict[str, Any]:
     """Measure transaction outcomes, time spent in doubt (µs) and log writes.
 
-    ``still`` counts the participants in doubt at the end of the run; ``forced`` and ``lazy`` count
-    log records by kind. Returns {} if no transaction began.
+    A participant is in doubt from its yes vote until its decision or the end of the run, even while
+    it is down. The metric is empty if no transaction began.
+
+    * ``transactions``, ``committed`` and ``aborted`` count the transactions and their outcomes.
+    * ``doubts`` counts the periods of doubt, and ``still`` those that are open at the end.
+      ``longest_us`` and ``mean_us`` give their length.
+    * ``forced`` and ``lazy`` count the log records by kind.
     """
     started = collect_transactions(run.settled, run.cluster.byzantine)
     if not started:

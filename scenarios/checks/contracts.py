@@ -3,6 +3,8 @@
 Observations are matched by kind, so a user's class may have any fields. They are validated here,
 once, and the checkers can rely on them. A mismatch gives Unknown, never a verdict. So does a
 finding that rests on the absence of an observation that the protocol is not known to emit.
+
+The manual shows the docstring of each contract, so these address the author of a protocol.
 """
 
 from __future__ import annotations
@@ -142,7 +144,35 @@ DETECTOR = Contract(
     {name: {"detector": _TEXT.optional(), "peer": _NODE} for name in ("Suspect", "Trust")},
     absences={"strong-completeness": "Suspect", "eventual-strong-accuracy": "Trust"},
 )
+"""Emit ``Suspect(detector, peer)`` and ``Trust(detector, peer)`` when the detector's output
+changes. Every peer is trusted at the start, and after the monitor restarts. Give your process a
+parameter ``detector`` with the detector's name, or a tuple ``detectors`` if it runs several, so
+that the checks know of it even in a run without suspicions.
+
+* The checks need to know which nodes a detector monitors. They use the first of these parameters or
+  properties that the process has: ``monitors``, ``peers``, ``neighbours``, ``members``, ``nodes``.
+  Without any, they assume all nodes. A node that the detector names in an observation always counts
+  as monitored.
+* A ``durable`` or ``volatile`` field is not used for this. So a node that removes a crashed peer
+  from such a field ``members`` must still emit ``Suspect``. If the monitored nodes really change,
+  declare their field with ``monitors=``, and the checks use its final value.
+* The checks ignore a repeated ``Suspect`` or ``Trust``, but the metric ``false-suspicions`` counts
+  every ``Suspect``.
+* If a run has no ``Suspect`` but has undocumented observations, one of those may be a suspicion
+  under another name. The verdict is then ``unknown``, unless you declare ``emits="Suspect"``.
+* Two likely slips also give ``unknown``: an observation with a detector name that the process does
+  not declare, and suspicions that all have the emitting node as their ``peer``.
+* The detector may be an inner process. If the outer process handles its ``Suspect`` and ``Trust``,
+  the checks no longer see them. The outer process must then emit them again, and have its own
+  parameter ``detector``.
+* For plots and the viewer, an accrual detector may also emit ``SuspicionLevel(detector, peer,
+  milli)``, with its level in thousandths.
+"""
 GOSSIP = Contract({"Learned": {"rumor": _ANY}}, ("Learned",))
+"""Every node emits ``Learned`` when it first holds a rumor, and so does the rumor's source.
+``rumor`` is a string or number that identifies it. The metric reports the messages per node only if
+the run has a single rumor.
+"""
 BROADCAST = Contract(
     {
         "Sent": {"number": _ANY, "content": _ANY},
@@ -151,6 +181,14 @@ BROADCAST = Contract(
     ("Sent", "Delivered"),
     {"no-creation": "Sent", "all-deliver": "Delivered"},
 )
+"""The sender emits ``Sent``. After that every node, the sender included, emits ``Delivered`` on
+delivery, with the same number and content. A sender that reuses a number makes every broadcast
+check ``unknown``, so keep the counter durable.
+
+``fifo-order`` and ``causal-order`` are ``unknown`` if a delivery matches no ``Sent``.
+``total-order`` does not need ``Sent``, but it uses ``number`` to recognize a message at different
+nodes. So report the sender's number, and not the receiver's own count of deliveries.
+"""
 COMMIT = Contract(
     {
         "Began": {"tx": _TX, "participants": _NODES},
@@ -162,12 +200,60 @@ COMMIT = Contract(
     ("Began", "Voted", "Decided"),
     {"AC3": "Voted", "AC5": "Decided"},
 )
+"""The coordinator emits ``Began`` when it asks for votes, and ``Counted`` for each vote that it
+receives. A participant emits ``Voted`` when it votes; an abort before voting is a no. Every node
+emits ``Decided`` when it makes or learns the decision, and may repeat it. ``tx`` is any value that
+is unique in the run, even across coordinators and restarts.
+
+* Three observations are optional. ``InDoubt`` says that a participant has recovered with a yes vote
+  and no decision. ``Forced(record)`` and ``Wrote(record)`` report log writes, for the metric.
+* A transaction must not commit if any node voted no before the decision (AC3), even a node that
+  ``Began`` does not list. A no vote stops counting if the node crashes and then votes yes, because
+  a protocol such as presumed abort need not make it durable.
+* A transaction must commit if everyone votes yes (AC4). This is evaluated only in runs without
+  faults or message loss, and even then a vote may arrive after the coordinator's timeout. The check
+  needs ``Counted`` to tell such an abort from a wrong one, and is ``unknown`` without it.
+* Termination (AC5) is checked only if you set ``bound``. If a node stays down, also set
+  ``may_block``, which says whether the others may wait for it.
+* If a node crashes before a step's changes have reached its disk, the check treats that step as
+  never having happened.
+"""
 CONSENSUS = Contract(
     {name: {"value": _ANY} for name in ("Proposed", "Chosen", "Decided")},
     ("Chosen|Decided",),
 )
+"""Each proposer emits ``Proposed``, and each learner ``Chosen`` or ``Decided``. Learners that
+disagree are always a violation. The metric also reports a learner's integer field ``round``.
+
+The check can also verify the acceptors. Give each acceptor, and no other node, two fields:
+``promised`` (or ``ballot``), and ``accepted``, which is None at first and then a pair (ballot,
+value). The check then requires two more things:
+
+* A majority has accepted a value durably before anyone learns it. The model checker compares the
+  values, but does not check this order.
+* An acceptor's promise never decreases, and it does not forget what it accepted. An acceptor no
+  longer needs that state once it has emitted the chosen value, so it may then reset either field to
+  None, though not lose it in a crash. The rule is also waived while its field ``is_decided`` is
+  true.
+
+With several servers, a pass needs two values to compare: those of two learners, or those of one
+learner and the acceptors. A step whose changes a crash kept from the disk counts as never having
+happened.
+"""
 MUTEX = Contract({"Entered": {}, "Left": {}}, ("Entered",), {"mutual-exclusion": "Left"})
+"""A node emits ``Entered`` and ``Left`` around its critical section, and the pairs may be nested.
+If the process has a bool field ``inside``, the check reads that too. The model checker reads only
+``inside``.
+
+A crash counts as leaving, so a node that resumes its critical section after a crash must emit
+``Entered`` again. If it emits only ``Left``, and another node was inside meanwhile, the verdict is
+``unknown``.
+"""
 CLOCKS = Contract({"Stamped": _STAMP}, ("Stamped",))
+"""Emit one ``Stamped`` per event. ``event`` is the event's local number, and ``heard`` identifies
+the event that sent the received message, which must have a ``Stamped`` of its own. Add at least one
+clock: ``lamport``, ``vector``, or ``hybrid`` together with ``physical_us``.
+"""
 _VALUES = _Field(
     "a non-empty tuple of finite numbers",
     lambda v, _: (
@@ -184,6 +270,13 @@ ALL_REDUCE = Contract(
     ("Contributed", "Reduced"),
     {"contributions": "Contributed", "deadline": "Reduced"},
 )
+"""A rank emits ``Contributed`` when it enters a collective, and ``Reduced`` when it leaves with the
+element-wise sum. ``collective`` is any id that is unique in the run. The sum must be exact for
+integers, and within 10⁻⁹ of the inputs' magnitude for floats.
+
+With a ``bound``, every rank that does not crash must finish each collective within that time. Omit
+it if your ranks may abandon a collective.
+"""
 _SCHEDULE = _Field(
     "None or (training time, save time) in µs",
     lambda v, _: (
@@ -203,9 +296,22 @@ TRAINING = Contract(
     },
     ("JobPhase",),
 )
+"""Exactly one node emits ``JobPhase`` when the job enters a phase; leaving ``training`` discards
+the unsaved work. ``Checkpointed`` says that a checkpoint is complete, and how long it blocked
+training. If you give ``schedule_us``, checkpoints are assumed to follow it instead.
+
+With ``ranks``, the metric recognizes a job that reports ``training`` but is hung. The job counts as
+hung from the moment when a rank crashes. The time from the last ``Reduced`` to the end of the phase
+counts as hung too, if it is more than twice as long as the longest training step.
+"""
 SNAPSHOTS = Contract(
     {"Recorded": {"snapshot": _ANY, "balance": _AMOUNT, "arrived": _AMOUNT}}, ("Recorded",)
 )
+"""Each node emits ``Recorded`` once per snapshot, with its recorded balance and the sum that it
+recorded on its incoming channels. A snapshot must add up to the initial amount of money, which is
+the sum of the defaults of the nodes' field ``balance``. If that sum is 0, the verdict is
+``unknown``.
+"""
 
 METRIC_CONTRACTS: Mapping[str, Contract] = {
     **dict.fromkeys(("qos", "qos-pairs", "qos-over-seeds", "false-suspicions"), DETECTOR),

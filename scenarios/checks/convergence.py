@@ -1,4 +1,9 @@
-"""The ``converged`` check, which requires all live nodes to hold equal data when a run ends."""
+"""The ``converged`` check, which requires all live nodes to hold equal data when a run ends.
+
+A map's tombstones are ignored. An entry is a tombstone if its field ``death`` is set and its
+``value`` is None. If its class declares which field plays the role of ``death``, it is one whenever
+that field is set.
+"""
 
 from __future__ import annotations
 

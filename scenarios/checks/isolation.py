@@ -1,4 +1,8 @@
-"""Check the transactions of an atomic-commit run against an isolation level."""
+"""Check the transactions of an atomic-commit run against an isolation level.
+
+The operation ``Transact`` overwrites values rather than appending to lists, so the only anomaly
+that ``read-uncommitted`` can find in a run is ``unwritten-read``.
+"""
 
 from __future__ import annotations
 

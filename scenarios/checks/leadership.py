@@ -2,6 +2,9 @@
 
 A leader is a process whose ``role`` is the string ``leader`` or an enum member of that name, in any
 case. Nodes may stay down; the scenario must leave as many up as the protocol needs.
+
+If no node is ever ``leader`` but some have an unfamiliar role such as ``primary``, that may be the
+protocol's name for the leader, so the verdict is Unknown.
 """
 
 from __future__ import annotations

@@ -83,7 +83,21 @@ def further_seeds(scenario: Scenario, seed: int) -> list[int]:
 def _qos(run: RunResult) -> dict[str, Any]:
     """Measure each failure detector's quality of service (Chen et al.), pooling all node pairs.
 
-    Confidence intervals treat each monitored node as one sample. Times are in µs.
+    A *mistake* is a false suspicion. A paused or partitioned node is live, so suspecting it is a
+    mistake. ``run.metrics["qos"][detector]["t_d"]["value"]`` is the mean of T_D, in µs.
+
+    * T_D, the detection time, lasts from a crash to permanent suspicion. It leaves out the crashes
+      that were never detected (``undetected``), and is then printed with "if detected".
+    * T_MR, the mistake recurrence time, is the observed time of all pairs divided by the number of
+      mistakes.
+    * T_M is the mean duration of a mistake. One that has not ended (``unfinished``) counts with its
+      time so far, so T_M is then a lower bound and is printed with "≥".
+    * P_A, the query accuracy, is the fraction of time that a live target is trusted. A node that is
+      still suspected after it recovers (``inherited_us``) lowers P_A, but is no mistake.
+
+    A confidence interval needs ten independent samples. All monitors of one target see the same
+    crash, so each target counts as one sample. ``splitbrain.sim.check.qos`` describes the
+    statistics.
     """
     rng = random.Random(f"bootstrap/{run.seed}")
     return {
@@ -159,7 +173,18 @@ def _gossip(run: RunResult) -> dict[str, Any]:
 def _operations(run: RunResult) -> dict[str, Any]:
     """Measure client operations: counts by outcome and type, latency and unavailability.
 
-    Administrative operations are counted but do not affect availability.
+    * ``ok``, ``fail``, ``info`` and ``open`` count the outcomes; an open operation never completed.
+      ``reasons`` divides ``fail`` and ``info`` by reason, and ``by_operation`` gives the same per
+      type.
+    * ``latency_us`` has ``p50``, ``p90``, ``p99``, ``p999`` and ``max`` of the successful
+      operations. ``p90`` to ``p999`` need at least 10, 100 and 1,000 samples.
+    * ``unavailable`` has ``windows`` (``from_us``, ``to_us``, ``waiting``), ``total_us``,
+      ``share``, ``longest_gap_us`` and ``threshold_us``.
+
+    Percentiles hide outages, because a blocked client sends no further requests. So the metric also
+    reports when the service was unavailable: operations were pending, and none succeeded for longer
+    than the scenario's ``unavailable_after``. Administrative operations do not count as successes
+    here. The default threshold depends on the run's latencies, so set it if you compare runs.
     """
     lifecycle = run.cluster.lifecycle
     served = to_client_operations(operations_of(run), lifecycle)
@@ -183,7 +208,15 @@ def _freshness(run: RunResult) -> dict[str, Any]:
 def _elections(run: RunResult) -> dict[str, Any]:
     """Measure each leader's tenure, and the time (µs) spent with no leader or several leaders.
 
-    Return {} if no node ever became leader.
+    The metric follows each server's own belief, so a partitioned leader can overlap with its
+    successor. It is empty if no node ever became leader.
+
+    * ``leaderships`` lists each ``term``, ``node``, ``from_us``, ``to_us``, ``ended`` and
+      ``leaderless_before_us``.
+    * ``leaderless`` has ``total_us``, ``longest_us`` and ``spans``, and ``several_leaders`` has
+      ``total_us`` and ``spans``.
+    * ``elected`` counts the leaders, ``highest_term`` is the last term, and ``unled_terms`` gives
+      the terms without a winner.
     """
     held = summarize_elections(leadership_changes(run), (), run.end_us)
     return {} if held is None else held.to_json()

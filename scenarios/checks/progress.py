@@ -1,4 +1,9 @@
-"""The ``progress`` check: selects the operations of a run that its time bound applies to."""
+"""The ``progress`` check: selects the operations of a run that its time bound applies to.
+
+These are the operations invoked after the last fault, except at a node that has crashed for good.
+Under ``nemesis: auto`` the bound also covers an earlier operation that its client is still retrying
+when the last fault ends, and counts from the client's next retry.
+"""
 
 from __future__ import annotations
 

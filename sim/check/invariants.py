@@ -8,6 +8,9 @@ the run. For example:
         return len(holders) <= 1 or f"{' and '.join(holders)} hold the lock"
 
 The same function works as an invariant in the model checker, which checks every reachable state.
+
+A predicate is first evaluated when all nodes have booted. If it raises an exception right after a
+crash, for example because it expects every node to be up, that state is skipped with a warning.
 """
 
 from __future__ import annotations

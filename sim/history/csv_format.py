@@ -3,6 +3,9 @@
 The columns are those of the native format (``client, start, end, kind, op, key, value, result``) or
 of Jepsen's events (``process, type, f, value``). Semicolons and tabs also work as separators, and
 title rows above the header are skipped. Cells are parsed with :func:`parse_literal`.
+
+A cell is a number, boolean, list, empty (null) or a string. A cell whose text is itself in quotes
+is always a string.
 """
 
 from __future__ import annotations

@@ -3,6 +3,10 @@
 A process has one operation at a time. Jepsen never reuses a process after an *info*, because its
 operation may still be in progress. A history of transactions may omit what Elle does not need:
 ``f``, every ``process``, every invocation, and the nil of ``[:r key nil]``.
+
+Without invocations there is no real-time order, so such a history cannot pass
+``strict-serializable``. Without processes, invocations and completions must alternate, and the
+strong-session levels pass only if ``strict-serializable`` does.
 """
 
 from __future__ import annotations

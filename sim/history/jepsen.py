@@ -6,6 +6,9 @@ In EDN a map may also have a ``:key``, as in the key-value histories that Porcup
 ``history.txt`` has an event per line, ``PROCESS :TYPE :OPERATION VALUE ERROR`` with tabs between
 them. A Jepsen log has the same fields after the logger's name, mixed with unrelated lines such as
 the test configuration and stack traces.
+
+In Porcupine's histories, a key without a value reads as the empty string. Fields that the check
+does not use, such as ``:error``, may contain forms that the parser cannot interpret.
 """
 
 from __future__ import annotations

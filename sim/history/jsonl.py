@@ -7,6 +7,14 @@ The first line is the header, every other line an operation:
 
 The header is optional, and the operations may also form one JSON array. A file without a header may
 instead hold Jepsen-style events: ``{"process": 0, "type": "invoke", …}``.
+
+Besides ``splitbrain_history``, ``unit``, ``model`` and ``initial``, the header may have:
+
+* ``unclear``: what the file leaves ambiguous, out of ``keyed``, ``nil``, ``initial``, ``untyped``
+  and ``padded``. The default is ``keyed``, ``untyped`` and, unless the header gives it,
+  ``initial``. Nothing is ambiguous if the header has ``unit`` and every operation has an ``id``, as
+  in the output of `write_history`.
+* ``missing``: ``invocations`` or ``processes``, if the original history did not record them.
 """
 
 from __future__ import annotations

@@ -2,6 +2,8 @@
 
 This can happen if a file uses unexpected field names. Every value would then be null, and the
 history would pass any check vacuously.
+
+A field whose name marks it as metadata, such as ``node`` or ``latency``, never causes a rejection.
 """
 
 from __future__ import annotations

@@ -1,6 +1,11 @@
 """Decides whether a CSV cell such as ``007`` is a number or text.
 
 It is text by default, because identifiers such as ``007`` and ``7`` may be distinct.
+
+It is a number in the columns where only a number makes sense: times, a counter's amounts and
+fencing tokens. Inside a list such as ``[007 008]`` it is always a number, and then so is the same
+value in a cell of its own. If the verdict depends on the choice, it is unknown until ``--typed``
+(text) or ``--untyped`` (numbers) settles it.
 """
 
 from __future__ import annotations

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 import shlex
 from pathlib import Path
 
@@ -11,7 +10,6 @@ import pytest
 
 from splitbrain.sim.check.consistency_models import models_for_history_kind
 from tests.cli.conftest import Splitbrain
-from tests.interpreters import ROOT
 
 HEAD = '{"splitbrain_history":1,"model":"register"}\n'
 WRITE = '{"client":"a","start":0,"end":10,"kind":"ok","op":"write","value":1}\n'
@@ -152,22 +150,21 @@ def test_an_inconclusive_model_is_ignored_if_a_stronger_one_holds(
 
 
 @pytest.mark.usefixtures("without_matplotlib")
-def test_the_guide_shows_what_is_printed(splitbrain: Splitbrain, folder: Path) -> None:
-    page = (ROOT / "docs" / "consistency.md").read_text(encoding="utf-8")
-    text = page.partition("\n## Transaction isolation\n")[0]
-    ((name, content),) = re.findall(r"```json file=(\S+)\n(.*?)```", text, re.DOTALL)
-    (folder / name).write_text(content, encoding="utf-8")
-    blocks = "".join(re.findall(r"```console\n(.*?)```", text, re.DOTALL))
-    shown = re.findall(
-        r"^\$ splitbrain (.*?)(?:  # exit (\d))?\n(.*?)(?=^\$|\Z)", blocks, re.M | re.S
-    )
-    assert len(shown) == blocks.count("$ ") == 3
-    for command, code, lines in shown:
-        done = splitbrain(*shlex.split(command))
-        assert done.exit_code == int(code or 0), command
-        assert set(lines.splitlines()) <= set(done.stdout.splitlines()), command
-    (code,) = re.findall(r"```python\n(.*?)```", text, re.DOTALL)
-    exec(code, {})
+@pytest.mark.parametrize(
+    ("arguments", "verdicts"),
+    [
+        # A partitioned leader serves stale reads, in an order that its clients cannot fault.
+        ("stale-reads", {"linearizable": "violated", "sequential": "ok", "causal": "ok"}),
+        # Three servers never replicate.
+        ("single-copy-register --seed 7 --set nodes=3", {"sequential": "violated", "causal": "ok"}),
+    ],
+)
+def test_run_can_violate_a_model_and_satisfy_a_weaker_one(
+    splitbrain: Splitbrain, arguments: str, verdicts: dict[str, str]
+) -> None:
+    checks = f"checks=[{', '.join(verdicts)}]"
+    done = splitbrain("run", *arguments.split(), "--set", checks, "--no-trace", "--json")
+    assert {one["check"]: one["verdict"] for one in json.loads(done.stdout)["checks"]} == verdicts
 
 
 MIXED = """\

@@ -3,46 +3,19 @@
 from __future__ import annotations
 
 import json
-import re
-import shlex
 from pathlib import Path
 
 import pytest
 
 from splitbrain.sim.check.consistency_models import models_for_history_kind
-from splitbrain.sim.check.transactions.anomalies import ISOLATIONS, RULED_OUT_BY
 from tests.cli.conftest import Splitbrain
-from tests.interpreters import ROOT
 
-PAGE = (ROOT / "docs" / "consistency.md").read_text(encoding="utf-8")
-GUIDE = PAGE.partition("\n## Transaction isolation\n")[2]
 JSON = """\
 {"process": 0, "type": "invoke", "f": "txn", "value": [["append", 3, 1]]}
 {"process": 0, "type": "ok", "f": "txn", "value": [["append", 3, 1]]}
 {"process": 1, "type": "invoke", "f": "txn", "value": [["r", 3, null], ["append", 4, 2]]}
 {"process": 1, "type": "ok", "f": "txn", "value": [["r", 3, ANSWER], ["append", 4, 2]]}
 """
-
-
-def test_the_guide_shows_what_is_printed(splitbrain: Splitbrain, folder: Path) -> None:
-    ((name, content),) = re.findall(r"```clojure file=(\S+)\n(.*?)```", GUIDE, re.DOTALL)
-    (folder / name).write_text(content, encoding="utf-8")
-    (block,) = re.findall(r"```console\n(.*?)```", GUIDE, re.DOTALL)
-    shown = re.findall(
-        r"^\$ splitbrain (.*?)(?:  # exit (\d))?\n(.*?)(?=^\$|\Z)", block, re.M | re.S
-    )
-    assert len(shown) == 2
-    for command, code, lines in shown:
-        done = splitbrain(*shlex.split(command))
-        assert (done.exit_code, done.stdout) == (int(code or 0), lines)
-
-
-def test_the_guide_names_every_anomaly_at_its_level() -> None:
-    rows = dict(re.findall(r"^\| `([\w-]+)` \| (.*) \|$", GUIDE, re.MULTILINE))
-    assert tuple(name for name in rows if name in ISOLATIONS) == ISOLATIONS
-    for anomaly, isolation in RULED_OUT_BY.items():
-        if not anomaly.endswith("-realtime"):
-            assert f"`{anomaly}`" in rows[isolation]
 
 
 def test_json_has_a_verdict_per_isolation_level(splitbrain: Splitbrain, folder: Path) -> None:

@@ -262,6 +262,23 @@ def test_links_and_anchors_exist() -> None:
             assert target.exists() and (not anchor or anchor in anchors(target)), (page.name, link)
 
 
+def test_pages_that_the_code_names_exist() -> None:
+    named = re.compile(r"(?<![\w/])docs/([\w-]+\.md)(?:#([\w-]+))?")
+    suffixes = (".py", ".js", ".html", ".yaml", ".yml", ".md", ".txt", ".proto", ".sh", ".sql")
+    folders = ("src/splitbrain", "protocols", "sim", "scenarios", "grpc_demo", "examples")
+    broken = []
+    for folder in (*folders, "benchmarks"):
+        for parent, children, files in os.walk(ROOT / folder):
+            children[:] = [name for name in children if name[0] != "." and name != "_old_names"]
+            for path in (Path(parent, name) for name in files if name.endswith(suffixes)):
+                text = path.read_text("utf-8", errors="replace")
+                for page, anchor in named.findall(text) if "docs/" in text else ():
+                    target = DOCS / page
+                    if not target.exists() or (anchor and anchor not in anchors(target)):
+                        broken.append((str(path.relative_to(ROOT)), page, anchor))
+    assert broken == []
+
+
 def test_index_lists_every_page() -> None:
     merged = {page for page, text in PAGES.items() if text.startswith("---\norphan: true")}
     for page in {"api", *PAGES} - {"README", "index"} - merged:

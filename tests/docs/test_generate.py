@@ -4,13 +4,17 @@ from __future__ import annotations
 
 import subprocess
 from pathlib import Path
+from pkgutil import resolve_name
 
 import pytest
 
 import splitbrain as sb
-from docs.api_reference import ALIASES, SECTIONS, api_page, entry, markdown
+from docs.api_reference import ALIASES, OTHER_STABLE_NAMES, SECTIONS, api_page, entry, markdown
+from docs.check_reference import CONTRACT_TITLES
 from docs.excerpts import excerpt
 from docs.generate import DOCS, GENERATED_PAGES, render
+from docs.words import count_words
+from splitbrain.scenarios.checks import contracts
 
 API = (DOCS / "api.md").read_text(encoding="utf-8")
 
@@ -31,6 +35,26 @@ def test_excerpt_is_the_named_method_of_the_named_class_with_its_decorator() -> 
 
 def test_reference_lists_each_public_name_once() -> None:
     assert sorted([*" ".join(SECTIONS.values()).split(), *ALIASES]) == sorted(sb.__all__)
+    assert [n for n in sb.__all__ if API.count(f"### `sb.{n}`\n") != (n not in ALIASES)] == []
+
+
+def test_other_stable_names_exist() -> None:
+    for module, names in OTHER_STABLE_NAMES.items():
+        if module.startswith("grpc_demo"):
+            pytest.importorskip("grpc")
+        for name in names.split():
+            assert resolve_name(f"splitbrain.{module}:{name}") is not None
+
+
+def test_every_contract_has_a_section() -> None:
+    defined = {name for name, one in vars(contracts).items() if isinstance(one, contracts.Contract)}
+    assert defined == set(CONTRACT_TITLES)
+
+
+def test_generated_text_does_not_count_as_written(tmp_path: Path) -> None:
+    for name, written in (("guide.md", 3), ("api.md", 0)):
+        (tmp_path / name).write_text("One two\n<!-- a: begin -->\nx y\n<!-- a: end -->\nthree\n")
+        assert count_words(tmp_path / name) == (written, 13)
 
 
 def test_reference_covers_context_methods_and_result_attributes() -> None:

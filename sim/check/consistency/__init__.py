@@ -4,7 +4,7 @@
     verdicts = check_consistency(read_history("history.jsonl"), "kv")
     # {"linearizable": Violated(...), ...}
 
-See ``docs/consistency.md``.
+See ``docs/histories.md``.
 """
 
 from __future__ import annotations

@@ -7,6 +7,15 @@ legal serialization that respects causal order (program order plus reads-from).
 The checker looks for the bad patterns of Bouajjani, Enea, Guerraoui and Hamza ("On verifying causal
 consistency", POPL 2017, table 2). A history with unique written values is causal (their CM) if and
 only if it has none. The first four patterns alone define their weaker model CC.
+
+In each pattern, a client read:
+
+* ``ThinAirRead``: a value that was never written. Its rule is ``thin-air-read``, because the other
+  models report it too; the other patterns are the names of their rules.
+* ``WriteCOInitRead``: the initial value, despite a causally preceding write.
+* ``WriteCORead``: a value that a causally preceding write had replaced.
+* ``CyclicCO``: a value that depends on its own later operation.
+* ``WriteHBInitRead``, ``CyclicHB``: values that no single order explains.
 """
 
 from __future__ import annotations

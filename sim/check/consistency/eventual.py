@@ -5,6 +5,8 @@ eventually all accesses will return the last updated value. A finite history nee
 place of "eventually": all reads that start more than ``within`` after the last update must agree.
 For a register, the value they return must also have been written. A counter, set or list must
 reflect every acknowledged update, and no update that was never attempted.
+
+Jepsen's ``:time`` is read as nanoseconds. If a history has no times, ``within`` counts events.
 """
 
 from __future__ import annotations

@@ -15,6 +15,11 @@ that the client read before the value it wrote next.
 
 Each guarantee alone is weaker than PRAM (the first three) or causal memory (all four), which need a
 single order for everything.
+
+A guarantee is Unknown if the history has no read that it constrains. That requirement is waived if
+a stronger model is checked too and reaches a verdict. It is also waived if such reads cannot be
+counted: if written values are not unique, or if the number of clients times the number of
+operations exceeds the search budget.
 """
 
 from __future__ import annotations

@@ -2,6 +2,10 @@
 
 The explanation shows the longest linearizable prefix, and the first operation that cannot be added
 to that prefix.
+
+The budget may run out while the explanation is built. In JSON, ``certain`` is then false if the
+history may first fail at a later operation, and ``complete`` is false if the list of possible
+results may be missing some.
 """
 
 from __future__ import annotations

@@ -3,6 +3,10 @@
 Only rules of the paper apply to such a process. The others encode choices of the bundled server
 that a correct Raft may make differently, such as counting the leader in ``match_index``.
 docs/contracts.md lists the accepted representations.
+
+Entries are compared by ``term`` and ``command``. If two agree in both but differ in a further
+field, it is not known whether that matters, so a simulated run is ``unknown``. The model checker
+ignores further fields, and stops with an error at a field that it cannot interpret.
 """
 
 from __future__ import annotations

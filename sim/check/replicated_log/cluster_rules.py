@@ -3,6 +3,10 @@
 Log matching is checked by induction, as in its proof: across all logs, each (index, term) has a
 single entry and a single preceding term, so logs that agree there agree on all earlier entries.
 This costs one lookup per entry that a node appends.
+
+The terms of snapshots are compared too, because compaction may leave no entry to compare. A server
+that lost its disk still counts as holding the entries that it acknowledged, so the loss itself is
+not a violation, although its consequences may be.
 """
 
 from __future__ import annotations

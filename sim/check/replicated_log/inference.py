@@ -3,6 +3,18 @@
 The rules assume that every server votes, and that a position in ``log`` is an index. When one
 fails, the values of the fields, never their names, show whether the assumption was wrong. Such
 evidence only ever withholds a verdict.
+
+Unless its class declares ``membership``, a missing majority is ``unknown`` rather than violated if
+there is any of three signs that not every server votes:
+
+* A parameter, field or property holds the ids of only some servers, and there would be a majority
+  if just those voted, or just the others. Tallies of votes and records of past leaders do not
+  count.
+* A log entry names a server other than the leader that wrote it, as a configuration change would.
+* A log entry names the leader that wrote it, as when a leader removes itself, and there would be a
+  majority if that leader were not a member.
+
+A configuration of another form, such as a number, cannot be recognized.
 """
 
 from __future__ import annotations

@@ -1,4 +1,13 @@
-"""Compares the state machines of servers that have applied the same prefix of a log."""
+"""Compares the state machines of servers that have applied the same prefix of a log.
+
+States are compared at the first 16 indexes, at every 16th after that, at those of snapshots, and at
+the end of the run. Servers that discard every command would agree too. So if a write was
+acknowledged or a ``machine`` changed, a pass needs a comparison in a state other than the initial
+one.
+
+Without a field ``last_applied``, two servers are compared at the last commit index that both have
+reached. One of them may not have applied that entry yet, so a difference gives only ``unknown``.
+"""
 
 from __future__ import annotations
 

@@ -6,6 +6,10 @@ chosen per slot, a server never learns a value that was not chosen, and all appl
 A process is recognized by its field ``chosen``: a Log of the prefix that it knows to be chosen, a
 tuple with None for undecided slots, or a Map by slot. State machines are compared if it also has
 ``machine``.
+
+A field ``sessions`` is compared at every 16th slot. In a cluster that has Raft servers, a node with
+a Map or tuple ``chosen`` may be a client, so it counts as a server only if it also has ``machine``
+and ``last_applied``.
 """
 
 from __future__ import annotations

@@ -8,5 +8,5 @@ They look for dependency cycles, as Elle does (Kingsbury, Alvaro, "Elle: Inferri
 Anomalies from Experimental Observations", PVLDB 14(3), 2020). `read_write_sets` and `versions` map
 reads to writes; `version_chains`, `version_order_search` and `sat_solver` infer the version order;
 `dependencies` builds the `dependency_graph`; `explain` describes its shortest cycle.
-See ``docs/consistency.md``.
+See ``docs/histories.md``.
 """

@@ -1,4 +1,9 @@
-"""Checkers that track individual elements: grow-only sets, queues and unique ids."""
+"""Checkers that track individual elements: grow-only sets, queues and unique ids.
+
+Unlike in Jepsen, it is a violation to see an element whose add or enqueue failed. A missing element
+gives Unknown if it was added after the last read or drain began, or if an indeterminate dequeue may
+have taken it.
+"""
 
 from __future__ import annotations
 

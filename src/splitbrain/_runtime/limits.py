@@ -38,6 +38,11 @@ def events_at_once() -> int:
 def set_limits(*, handler_s: float | None = None, events_at_once: int | None = None) -> None:
     """Set the limits that detect a hung run, in this Python process and its future children.
 
+    The limit per handler also applies to nodes that run as real processes, and does not count time
+    spent in a debugger. Importing your module has a limit six times as long, because it may load
+    large libraries. Native code that holds the GIL cannot be interrupted: if it is still running a
+    minute after the limit, the whole process is killed with SIGPROF.
+
     Args:
         handler_s: The maximum wall-clock seconds per handler call; 0 for no limit.
         events_at_once: The maximum number of events that one node may handle without simulated time

@@ -55,6 +55,13 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
     Exits with 0 if the new trace is byte-identical. Otherwise exits with 1, and reports the first
     differing event and whether the code has changed. For a run shared from the browser lab
     (splitbrain site), only the digest is compared.
+
+    In JSON, the outcome is identical, same-events (the code changed, but the events did not),
+    different-code (both changed) or different (the code is the same, so the trace was edited or
+    the protocol is nondeterministic).
+
+    A custom protocol is imported from the original scenario's folder, the current folder or
+    PYTHONPATH.
     """
     if (shared := unpack_shared(str(run), trust=trust)) is not None:
         ctx.exit(_replay_shared(*shared, as_json=as_json, quiet=quiet))

@@ -80,6 +80,11 @@ def command(
     Shows the events that match all KEY=VALUE terms. The keys are node, src, kind, type, field, t,
     id and text; != negates a term. On a terminal, the default limit is 200 events. --why collapses
     repeated steps unless --limit 0 is given.
+
+    node selects the events at a node and the dropped messages addressed to it, and src the messages
+    from a node. type is the class of a message, timer or operation, and field selects the steps
+    that changed a field. t and id take ranges such as 1s..2s, 5s.. or 10..20, and text matches part
+    of the printed line.
     """
     from splitbrain.scenarios.runs.run_directory import read_run
 

@@ -20,8 +20,8 @@ from splitbrain.views.viewer.run_loading import Source, source_of
 from splitbrain.views.viewer.trace_lines import TraceLines
 
 QUESTIONS = re.findall(
-    r"^\| (.+\?) \| `(.+)` \|$",
-    (Path(__file__).parents[3] / "docs" / "trace.md").read_text(encoding="utf-8"),
+    r"^-- (.+\?)\n([^;]+);$",
+    (Path(__file__).parents[3] / "examples" / "queries.sql").read_text(encoding="utf-8"),
     re.MULTILINE,
 )
 FAULTS = "[{at: 2s, for: 2s, partition: {minority: leader}}, {at: 3s, for: 1s, crash: n3}]"
@@ -46,7 +46,7 @@ def rows(tables: Path, question: str) -> list[tuple[object, ...]]:
     return [row for answer in ask(tables, question) for row in answer.rows]
 
 
-def test_manual_has_twenty_five_example_queries() -> None:
+def test_there_are_twenty_five_example_queries() -> None:
     assert len(QUESTIONS) == 25
 
 

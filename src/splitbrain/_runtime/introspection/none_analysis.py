@@ -3,6 +3,12 @@
 None is a documented pass: a predicate may return a message on failure, or use ``assert``. But it is
 also what Python returns for a forgotten ``return``, and for ``leader and leader.term == 3`` while
 there is no leader. The value cannot tell these apart, so the source has to.
+
+None is an error if the function discards a comparison, returns an ``and`` chain that does not end
+in a message, or cannot fail because it returns only True or None, asserts nothing and calls only
+built-ins. It is accepted with a warning if the source is suspicious but may be intended: a function
+that only calls code which might assert, or a search that returns a node's id or None. A function
+without source, such as one made by ``exec``, is not inspected.
 """
 
 from __future__ import annotations

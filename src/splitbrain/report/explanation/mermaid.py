@@ -1,4 +1,8 @@
-"""Renders an explanation as a Mermaid sequence diagram, for an issue or a pull request."""
+"""Renders an explanation as a Mermaid sequence diagram, for an issue or a pull request.
+
+Each node has a lane. A delivered message is an arrow, and a dropped one a crossed arrow. Faults,
+crashes, effects and client operations are notes.
+"""
 
 from __future__ import annotations
 

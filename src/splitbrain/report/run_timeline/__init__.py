@@ -2,6 +2,13 @@
 
 Facts are read from the documented observations and roles, never from a protocol's name. Faults and
 repairs divide the run into periods, and the similar facts of one period share a line.
+
+A timeline has at most 12 lines, and ends at the first violation. If more happens than fits, similar
+events are counted instead of listed, and neighbouring faults share a line. A doubt or an outage
+appears only if it lasts more than 1 % of the run, and operations are listed only if there are at
+most eight. T1 is the first transaction to begin, whatever its id. Leaders come from
+``BecameLeader`` and ``SteppedDown`` or, in a traced run, from the field ``role``. Undocumented
+observations appear with their class names and scalar fields.
 """
 
 from __future__ import annotations

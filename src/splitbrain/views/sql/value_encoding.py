@@ -1,4 +1,9 @@
-"""Converts trace values to SQLite values."""
+"""Converts trace values to SQLite values.
+
+Integers beyond 64 bits are stored as text, to keep every digit; so are ``inf``, ``-inf`` and
+``nan``. SQLite orders all text after all numbers, so ``value > 5`` is true even for ``-inf``. To
+compare only numbers, write ``typeof(value) != 'text' AND value > 5``.
+"""
 
 from __future__ import annotations
 
