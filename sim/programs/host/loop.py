@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import threading
 import weakref
-from asyncio.selector_events import BaseSelectorEventLoop
 from collections.abc import Callable
 from contextlib import suppress
 from contextvars import copy_context
@@ -19,6 +18,7 @@ from splitbrain.sim.programs.host.handles import Handle, TimerHandle
 from splitbrain.sim.programs.host.net.deadlines import NEVER
 from splitbrain.sim.programs.host.net.polling import Selector
 from splitbrain.sim.programs.host.net.stack import NetHost
+from splitbrain.sim.programs.host.net.tcp_shortcuts import TcpShortcuts
 
 # If the loop is not idle after `BUSY_TURNS` turns, its step ends, and it continues `BUSY_US` later.
 BUSY_TURNS, BUSY_US = 200, 1000
@@ -27,7 +27,6 @@ _GRACE_S = 1.0  # how long the program has to await a failed task before that is
 _FOREVER_S = 1e9  # a later deadline is treated as none
 _RESOLUTION_S = 5e-7  # half a tick of the clock, to absorb rounding errors
 _MAX_UNPRUNED_TIMERS = 100  # as in CPython; pruning affects the order of equal deadlines
-_Base: Any = BaseSelectorEventLoop  # its private members have no type stubs
 
 
 class LoopHost(NetHost, Protocol):
@@ -79,9 +78,10 @@ def _remove_from_weak_containers(key: object) -> None:
             reference.__callback__(reference)
 
 
-class Loop(_Base):  # type: ignore[misc]
+class Loop(TcpShortcuts):
     """An event loop that is always running and never waits."""
 
+    host: LoopHost
     _debug = False
     get_debug = bool  # every `Handle` calls this, and bool() returns False faster than a method
 

@@ -1,7 +1,7 @@
 """Runs the same cases on the real implementation and in a simulated node.
 
 ``python -m tests.sim.programs.differential KIND`` compares all cases of a kind without pytest. The
-kinds are ``files``, ``rpc``, and ``KIND`` for each module ``threads/KIND_cases.py``.
+kinds are ``files``, ``rpc``, ``transport``, and ``KIND`` for each module ``threads/KIND_cases.py``.
 
 With ``--traced``, the node is a traced Python process. The kinds are then those in ``threads``,
 ``aio`` and ``syscall``.
@@ -70,6 +70,11 @@ def rpc_outcomes(case):
     return asyncio.run(real()), simulated
 
 
+def transport_outcomes(case):
+    """Return the result of a coroutine function on loopback, and on a simulated host."""
+    return asyncio.run(case()), simulate(case)
+
+
 def traced_outcomes(kind):
     """Return the real and the traced results of all cases of a kind, as text by name."""
     here = Path(__file__).parent
@@ -104,12 +109,15 @@ if __name__ == "__main__":
     kind = sys.argv[1]
     if "--traced" in sys.argv:
         sys.exit(compare_traced(kind))
-    outcomes = {"files": file_outcomes, "rpc": rpc_outcomes}.get(kind, blocking_outcomes)
     if kind in BLOCKING_KINDS:
-        cases = blocking_cases(kind)
+        outcomes, cases = blocking_outcomes, blocking_cases(kind)
     else:
-        package = "grpc" if kind == "rpc" else kind
-        cases = import_module(f"tests.sim.programs.python.{package}.cases").CASES
+        outcomes, module = {
+            "files": (file_outcomes, "python.files.cases"),
+            "rpc": (rpc_outcomes, "python.grpc.cases"),
+            "transport": (transport_outcomes, "host.net.transport_cases"),
+        }[kind]
+        cases = import_module(f"tests.sim.programs.{module}").CASES
     for name, case in cases.items():
         real, simulated = outcomes(case)
         assert simulated == real, f"{name}:\nreal:      {real}\nsimulated: {simulated}"

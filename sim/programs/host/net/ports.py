@@ -81,11 +81,12 @@ class Ports:
         # By (socket type, port), the `descriptors` list of each socket. Holding the socket objects
         # instead would keep them open after the program has dropped them.
         self._descriptors: dict[tuple[int, int], list[list[int]]] = {}
+        self.reserved: dict[int, str] = {}  # the TCP ports of lazy sockets, with their addresses
         self._cursor = self._host.rng.randrange(len(_EPHEMERAL))  # where free ports are sought
         self.on_listen: Callable[[int], None] = lambda port: None
 
     def __len__(self) -> int:
-        return len(self._descriptors)
+        return len(self._descriptors) + len(self.reserved)
 
     def sockets_at(self, kind: int, port: int) -> list[Socket]:
         """Return this host's sockets on a port, in the order in which they were bound."""
@@ -106,6 +107,18 @@ class Ports:
         self._descriptors.setdefault((sock.type, sock.port), []).append(sock.descriptors)
         if sock.type == socket.SOCK_DGRAM:
             self._world.port_history.record_binding(sock)
+
+    def reserve(self, ip: str) -> Address:
+        """Take a free TCP port for a `LazySocket`. Hosts that share ``localhost`` do not see it."""
+        self._cursor += 1
+        port = self._find_free_port(socket.SOCK_STREAM)
+        self.reserved[port] = ip
+        return ip, port
+
+    def claim_reservation(self, sock: Socket) -> None:
+        """Bind a socket to the port that was reserved for it."""
+        del self.reserved[sock.port]
+        self._descriptors.setdefault((sock.type, sock.port), []).append(sock.descriptors)
 
     def start_listening(self, sock: Socket) -> None:
         """Let a bound socket listen. Of those that share a port by SO_REUSEADDR, only one may."""
@@ -130,14 +143,19 @@ class Ports:
             self._descriptors.pop(key, None)
 
     def _check_available(self, sock: Socket, ip: str, port: int) -> None:
+        if self._is_reserved(sock.type, port) and ip in (ANY, self.reserved[port]):
+            raise os_error(errno.EADDRINUSE)
         for other in self.sockets_on_machine_at(sock.type, port):
             if other.descriptors is not sock.descriptors and _conflicts(sock, ip, other):
                 raise os_error(errno.EADDRINUSE)
 
+    def _is_reserved(self, kind: int, port: int) -> bool:
+        return port in self.reserved and kind == socket.SOCK_STREAM
+
     def _find_free_port(self, kind: int) -> int:
         for _ in _EPHEMERAL:
             port = _EPHEMERAL[self._cursor % len(_EPHEMERAL)]
-            if not self.sockets_on_machine_at(kind, port):
+            if not self._is_reserved(kind, port) and not self.sockets_on_machine_at(kind, port):
                 return port
             self._cursor += 1
         raise os_error(errno.EADDRINUSE)

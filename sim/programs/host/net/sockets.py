@@ -51,12 +51,18 @@ class PortTable(Protocol):
     def remove(self, sock: Socket) -> None: ...
 
 
+class Pollable(Protocol):
+    """A socket, as the loop's selector sees it."""
+
+    def ready_events(self) -> int: ...
+
+
 class SocketStack(TcpStack, Protocol):
     """`Net`, as its sockets see it."""
 
     sockets: WeakValueDictionary[int, Socket]
     detached: dict[int, Socket]
-    active: dict[int, Socket]
+    active: dict[int, Pollable]
     default_timeout: float | None
 
     @property
@@ -112,7 +118,7 @@ class Socket(ABC):
     _blocked_calls = 0  # the threads that are waiting in one of its methods
     _fd_of_blocked_calls: int | None = None  # a duplicate that keeps it open for those threads
 
-    def __init__(self, net: SocketStack, proto: int = 0) -> None:
+    def __init__(self, net: SocketStack, proto: int = 0, fd: int | None = None) -> None:
         self.net, self.proto = net, proto
         self.ip, self.port = ANY, 0
         self.peer: Address | None = None
@@ -120,7 +126,7 @@ class Socket(ABC):
         self.waiters: Waiters = {}  # the threads to wake when its readiness may have changed
         self.label = ""  # describes the next write in the trace
         self.descriptors: list[int] = []  # all that are open; the network identifies it by these
-        self._take_descriptor(net.host.next_fd())
+        self._take_descriptor(fd or net.host.next_fd())
 
     def __hash__(self) -> int:
         return self._number

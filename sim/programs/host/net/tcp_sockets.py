@@ -51,8 +51,8 @@ class TcpSocket(Socket):
     encrypted = False  # whether it sends TLS records, whose bytes and sizes differ between replays
     _connecting = False
 
-    def __init__(self, net: SocketStack, proto: int = 0) -> None:
-        super().__init__(net, proto)
+    def __init__(self, net: SocketStack, proto: int = 0, fd: int | None = None) -> None:
+        super().__init__(net, proto, fd)
         self._backlog: deque[Connection] = deque()
 
     # -- listening ------------------------------------------------------------------------
