@@ -17,6 +17,7 @@ from docs import check_reference, command_reference, scenario_reference
 from docs.api_reference import api_page, inline
 from docs.excerpts import excerpt
 from docs.markup import table
+from docs.program_reference import BLOCKS as PROGRAM_BLOCKS
 from splitbrain._runtime.parameters import key_aliases
 from splitbrain.classroom.lessons.catalogue import lessons
 from splitbrain.protocols.assumptions import Assumptions, assumptions_of
@@ -196,6 +197,7 @@ BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
     },
     "histories.md": {"generated anomalies": check_reference.anomaly_table},
     "library.md": {"generated scenarios": scenario_tables},
+    "programs-host.md": PROGRAM_BLOCKS,
     "protocols.md": {
         "generated assumptions": assumption_table,
         "generated protocols": protocol_sections,

@@ -2,6 +2,12 @@
 
 A *trial* runs the scenario's first seed. The choice is a set of ordinary overrides, so whatever
 stores or repeats the scenario afterwards uses it without another trial.
+
+The trial leaves out ``nemesis: auto``. A campaign, a sweep or a run of several seeds begins with
+it, whereas a single run needs it only if it is refused. Setting ``runtime`` saves the trial, and
+makes a single run match the campaign's even if its seed never uses the refused feature. The refusal
+stands if the checks read the command's ``app``, if the platform has no tracer, or if the traced
+form of the command is not trusted.
 """
 
 from __future__ import annotations

@@ -1,4 +1,16 @@
-"""Decides which nodes a scenario waits for, and reports what their output never showed."""
+"""Decides which nodes a scenario waits for, and reports what their output never showed.
+
+A node must get ready within 30 s plus its ``start_delay``, or within ``duration`` if that is
+longer. Node kinds without ``ready`` stay down until then, so a kind that the servers need in order
+to get ready must have ``ready`` too. No fault is injected during start-up, not even one at 0s; the
+scenario's ``link``, ``disk`` and ``clocks`` apply from the first boot. An invariant is checked
+during start-up too, unless it has ``from``.
+
+The run waits for readiness only at its beginning, and not when a node restarts later. However, you
+get a warning if a node is not ready at the end of the run although it had enough time to recover.
+Enough time means a period without faults of at least 5 s, and of at least twice the length of
+start-up. This warning also catches a server that has exited, or that exits at every restart.
+"""
 
 from __future__ import annotations
 

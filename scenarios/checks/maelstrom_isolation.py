@@ -1,4 +1,11 @@
-"""Check a transactional Maelstrom workload against consistency models with Elle's names."""
+"""Check a transactional Maelstrom workload against consistency models with Elle's names.
+
+In ``txn-rw-register``, a version that a transaction writes is assumed to follow any that it has
+read. Maelstrom assumes this only for a transaction's first access to a key, and so finds fewer
+cycles. For example, if two transactions each read the other's last write to a key and then
+overwrite it, we report a write cycle (G0). Even so, interleaved writes are found only if the
+transactions' final writes form a cycle, and not if all transactions write a single key on one node.
+"""
 
 from __future__ import annotations
 

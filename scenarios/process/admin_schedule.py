@@ -2,6 +2,13 @@
 
 Each runs on a node that joins the cluster when the command is due. Like a client of `traffic`,
 that node is not one of the scenario's, so no fault can crash it and no invariant sees it.
+
+Each command runs on a new node, named ``admin1``, ``admin2`` and so on. It has the ``directory``
+and ``env`` of the nodes that declare it, but not their files, and its placeholders describe the
+first of them. It is traced if it is no Python command, or if they have ``runtime: ptrace``. No
+fault crashes or pauses these nodes, they reach both sides of a partition, and invariants do not see
+them. The ``bootstrap`` commands of several kinds run in order. Each command needs trust, and
+shrinking keeps them all.
 """
 
 from __future__ import annotations

@@ -46,7 +46,7 @@ class Program(AsyncioProcess):
 
     Override `main` to start the program, `call` to serve the scenario's ``traffic``, and `probe` to
     expose its state in fields. A program that needs only `main` can be a plain ``async def``
-    instead of a class. docs/programs.md describes the parameters.
+    instead of a class. docs/programs-host.md describes the parameters.
     """
 
     async def call(self, node: NodeHandle, command: Any) -> Any:

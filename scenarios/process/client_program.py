@@ -102,7 +102,53 @@ def _describe_wrong_result(command: object, value: Any) -> str:
 
 @process
 class Client(Command):
-    """Runs a script that defines ``connect`` and operations; see docs/programs-clients.md."""
+    """Runs a script that defines ``connect`` and operations.
+
+    The script is imported, so a block under ``if __name__ == "__main__"`` does not run. Pass
+    settings through ``env``, or as arguments, which the script finds in ``sys.argv``.
+
+    If ``traffic.mix`` names them, the workload ``kv`` calls three more functions:
+
+    * ``cas(connection, key, expected, new)`` returns whether the value was ``expected``, where None
+      stands for no value.
+    * ``delete(connection, key)`` returns whether there was a value.
+    * ``append(connection, key, value)`` returns the whole new value.
+
+    An operation has one of these outcomes:
+
+    * ``ok`` if the function returns. If ``put`` or ``add`` returns a future, that must succeed too.
+    * ``info`` if it raises or exceeds the timeout, or if ``put`` or ``add`` returns False. The
+      operation may then take effect at any later time, or never.
+    * ``fail`` if ``connect`` has failed, or if the function returns ``sb.fail(reason)``. Return
+      that only if the operation certainly has no effect.
+
+    The run ends without a verdict if a function is missing, returns the wrong type, or has a bug. A
+    bug is a built-in exception that your own code raises, other than ``OSError``, ``EOFError`` and
+    ``RuntimeError``.
+
+    After any outcome other than ``ok``, splitbrain calls the connection's ``aclose`` or ``close``,
+    and connects again for the next operation. A timeout cancels a coroutine. A plain function
+    cannot be cancelled, so it continues in its own thread, and its result is ignored.
+
+    The scenario's ``traffic`` is optional. These keys have other defaults than usual:
+
+    * ``keys`` is 2, because few keys make operations conflict.
+    * ``mix`` is half ``get`` and half ``put``.
+    * ``think``, the pause between a client's operations, is ``1ms..200ms``.
+    * ``client`` has only a ``timeout``, of 500 ms for an operation and again for ``connect``.
+    * ``until``, the end of the load, is three quarters of ``duration``, or the end of the last
+      fault if that is later.
+
+    Each operation goes to a random server. With ``pinned: true``, the first client uses only the
+    first server, and so on. Set that for checks such as ``monotonic-reads``, which take a client
+    for one session. The check ``progress`` does not suit these clients, because the first operation
+    on a connection that a fault has broken fails even after the fault has ended.
+
+    When both the load and the faults have ended, each client reads everything that was written. It
+    does so in up to eight rounds, each on new connections, because a failover may discard writes
+    some time after a partition has healed. If some key has no successful final read, the run cannot
+    pass.
+    """
 
     def on_start(self, ctx: Context) -> None:
         """Boot, and tell the load generator that earlier operations will never complete."""

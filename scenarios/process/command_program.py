@@ -82,8 +82,13 @@ class Command(CommandKeys, Program):
     """Runs a command line, such as ``python server.py {index}`` or ``redis-server``, as a node.
 
     A subclass for one particular server is called a *driver*. A driver may set defaults for the
-    parameters, and define `call` and `probe` as any `Program` does. docs/programs-commands.md
-    describes the parameters and ``app``.
+    parameters, and define `call` and `probe` as any `Program` does. docs/programs-host.md lists
+    the parameters, and docs/programs.md describes ``app``.
+
+    A driver's attributes ``ready_pattern`` and ``role_patterns`` are the defaults of ``ready`` and
+    ``roles``. If it uses the name ``runtime``, ``files`` or ``setup`` for something else, it sets
+    that default as ``command_runtime``, ``command_files`` or ``command_setup``. The `call` of a
+    traced command runs on the server's node, and reaches the server as ``localhost``.
     """
 
     preemption: float = 0.01

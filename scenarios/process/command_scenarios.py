@@ -1,4 +1,19 @@
-"""Finds the commands in a scenario that is still plain data."""
+"""Finds the commands in a scenario that is still plain data.
+
+A stored run records the absolute path of the program's folder (the parameter ``directory``), so
+``replay`` and ``shrink`` work from anywhere. If the run comes from another machine, such as a CI
+runner, that path may not exist. splitbrain then looks for the last components of the path in the
+current folder and its parent: for the runner's ``/home/runner/myapp/sim``, it finds your
+``myapp/sim``. If that fails for a campaign, ``shrink`` uses your copy of the folder in which the
+campaign was started.
+
+The files that ``shrink`` writes refer to ``directory`` by a relative path, so you can commit them.
+A campaign does not send the program to workers on other machines, so they need their own copy.
+
+Shrinking tries smaller clusters only if the command gets its peers from a placeholder such as
+``{peers}``. A program that reads its peers from a file would still expect the removed node, and
+might then fail merely because it lacks a quorum.
+"""
 
 from __future__ import annotations
 

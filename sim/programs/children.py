@@ -1,4 +1,7 @@
-"""Child processes with non-blocking streams, which die with this process even if it is killed."""
+"""Child processes with non-blocking streams, which die with this process even if it is killed.
+
+A child's descendants die with it, except for a daemon that leaves its process group.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,10 @@
 
 A scenario may come from anybody, and so may the run or campaign folder around it. A command
 therefore starts only if this user has given it on the command line before, or asks to trust it.
+
+The digest of a script also covers its likely imports: the files in or below its directory that have
+the same extension, and whose names appear in the script. It misses changes in symlinked
+directories, in other libraries, and in a binary that a wrapper script starts.
 """
 
 from __future__ import annotations

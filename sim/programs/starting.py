@@ -3,6 +3,10 @@
 A script defines its variables one by one, so a *reader* (an invariant or a probe) may raise merely
 because it has come too early. The start counts as finished once the reader has run without an
 exception. Nothing is checked until then, so a start that takes too long makes the run inconclusive.
+
+While one node restarts, the invariant is evaluated as if that node were down, so that the others
+are still checked. The run is inconclusive if the invariant raises until the end or for half of the
+run, or for more than a second with an error such as a missing key or index.
 """
 
 from __future__ import annotations

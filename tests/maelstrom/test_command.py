@@ -123,6 +123,12 @@ def test_nemesis_interval_gives_a_warning_only_with_auto(virtual_time: None) -> 
 
 
 @pytest.mark.slow
+def test_example_scenario_loses_the_dropped_message(virtual_time: None) -> None:
+    result = cli("run lost-message.yaml --trust --json")
+    assert json.loads(result.stdout)["verdict"] == "violated", result.output
+
+
+@pytest.mark.slow
 def test_fault_selects_messages_by_type_and_stricter_check_is_named(virtual_time: None) -> None:
     drop = "--set 'faults=[{at: 0s, message: {from: n0, to: n1}, does: drop, type: gossip}]'"
     notes = []

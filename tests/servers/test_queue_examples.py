@@ -1,4 +1,4 @@
-"""Celery and RQ with real Redis give the results that docs/servers.md states."""
+"""Celery and RQ with real Redis give the results that examples/servers/README.md states."""
 
 import subprocess
 import sys

@@ -1,4 +1,4 @@
-"""The scenarios of examples/servers give the results that docs/servers.md states.
+"""The scenarios of examples/servers give the results that their README states.
 
 A seed's run depends on the processor and the libraries, so a rare failure is searched for.
 """

@@ -65,7 +65,41 @@ class Launch:
 
 
 class CommandKeys:
-    """The parameters of a process class that runs a command; see docs/programs-commands.md."""
+    """The parameters of a process class that runs a command.
+
+    Attributes:
+        command: Required. A string, which is split into words as by a shell, or a list of words. In
+            process, Python accepts no options other than ``-u``, ``-B`` and ``-O``.
+        directory: The program's folder, relative to the scenario file. It is the working directory
+            of a command that runs in process.
+        env: Extra environment variables. They are added to splitbrain's own environment, or to a
+            fixed one for a traced command.
+        stdin: The input, as a text or as a mapping from times after each start to texts, such as
+            ``{2s: "set x 5"}``. Once it is used up, ``input()`` blocks as at a terminal where
+            nobody types. ``select`` on stdin is refused.
+        port: The value of ``{port}``: a number, or a placeholder such as ``"{index+5001}"``.
+        start_delay_us: How long the node is down at the beginning of the run. If other nodes have
+            ``ready`` and this one has not, it counts from when they are ready.
+        restart: ``on-failure`` or ``always`` starts the command again when it exits. After an
+            exception in process, that also needs ``unhandled: log``.
+        restart_delay_us: The time until that restart.
+        command_runtime: ``python`` runs the command in process, and ``ptrace`` traces it.
+        command_files: The files that a node starts with; giving any makes the command traced. Each
+            key is a path under ``/data`` or ``/tmp``. Each value is the text, or ``{from: FILE}``
+            for a UTF-8 file in ``directory``. Both may contain placeholders.
+        command_setup: A traced command that prepares the node's files before its first boot, or a
+            list of such commands. So ``[initdb, db]`` means two commands, and ``initdb db`` one.
+        command_bootstrap: A command that forms the cluster or creates a schema, once all nodes are
+            ``ready``. It runs on a new node, which no fault crashes or cuts off. If it fails or
+            takes more than 30 s, the verdict is ``unknown``.
+        command_run_at: A mapping from times to commands, each of which also gets a new node and
+            must succeed. The servers may be down then, so let such a command retry if the scenario
+            has a nemesis.
+        ready_pattern: A regular expression for the line with which a server reports that it is
+            ready, or ``{port: PORT}``. Clients and faults wait for it. Such a server must not exit,
+            even with status 0.
+        role_patterns: A regular expression for each role, such as ``{leader: became leader}``.
+    """
 
     me: NodeId
     members: tuple[NodeId, ...]

@@ -1,4 +1,14 @@
-"""The keys ``ready`` and ``roles``: regular expressions over the lines that a command prints."""
+"""The keys ``ready`` and ``roles``: regular expressions over the lines that a command prints.
+
+A pattern is matched against each line of stdout and stderr, without its colour codes, and against
+the records of Python's ``logging`` that reach the level ``log``. Placeholders are not expanded in
+it, so ``{4}`` means four repetitions. A node's ``role`` is None before the first match and after a
+crash. A driver that declares its own field ``role`` cannot have ``roles``.
+
+A log can be out of date. The check ``eventual-leader`` is therefore unknown if several nodes claim
+to lead, or unless the logs have matched both ``leader`` and some other role. An invariant sees each
+node's own last claim, so two leaders do not prove a split brain.
+"""
 
 from __future__ import annotations
 

@@ -8,6 +8,10 @@ The key ``ready`` gives a line of output, or a port, by which a server shows tha
 * ``awaited`` lists the nodes that have never been ready, and ``unready`` those that are not now.
 * ``held`` lists the nodes, such as clients, that boot only when start-up has ended.
 * ``offset_us`` is the time of that end.
+
+An exit before a node has ever been ready gives no verdict, unless ``restart`` or ``unhandled: log``
+is set. A server that sends something and then exits with status 0 by accident, as when all its
+threads are daemons, is taken for a client that has finished, unless it has ``ready``.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 With ``Field(default_factory=time.time)``, pydantic keeps ``time.time`` in Rust, and msgspec keeps
 it in C. The function object itself is therefore made to call the replacement while a run is open.
+
+That needs the GIL and CPython's usual object layout. On any other interpreter, such references stay
+real, and every run of a program warns about it.
 """
 
 from __future__ import annotations

@@ -2,6 +2,13 @@
 
 While the process runs, packets and TCP's timers are handled in its own steps. Otherwise the cluster
 passes them to the `Kernel`, which runs the same network stack but none of the program's code.
+
+Checks still see the node as down or paused during the kernel's steps, which neither set off
+triggered faults nor take the scenario's ``service`` time. A running process has no such steps, so
+``service`` and a ``slow`` fault delay its TCP acknowledgements too.
+
+A twin boots with a copy of its node's files. A peer that can reach both sends its datagrams to
+both, but a TCP connection goes to whichever answers first.
 """
 
 from __future__ import annotations

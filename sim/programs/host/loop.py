@@ -1,4 +1,9 @@
-"""CPython's selector event loop, driven by the simulator one step at a time."""
+"""CPython's selector event loop, driven by the simulator one step at a time.
+
+The program may yet await a failed task that it holds. The exception therefore counts as unhandled
+only after one second, or when the node crashes or the run finishes. An ``AssertionError`` ends the
+run at once. The same rules apply to the futures of ``gather`` and ``run_in_executor``.
+"""
 
 from __future__ import annotations
 

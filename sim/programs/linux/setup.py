@@ -1,4 +1,9 @@
-"""Creates the files that a traced node starts with, from its templates and `setup` commands."""
+"""Creates the files that a traced node starts with, from its templates and `setup` commands.
+
+A ``setup`` command runs on a separate clock, so it takes none of the run's time. Its random numbers
+depend on the node but not on the seed, so each worker of a campaign runs it once and reuses the
+result for all seeds. It must exit within ten simulated minutes.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,10 @@
-"""Explains why the replay of a Maelstrom program can differ from the recorded run."""
+"""Explains why the replay of a Maelstrom program can differ from the recorded run.
+
+A program inherits the environment, except for variables that describe the terminal or the worker.
+Even a variable that it never reads can change a run, because it takes memory and so shifts Go's
+garbage collections. A replay that differs is therefore tried again without the variables that have
+been added since. The run's ``environment.json`` has what is needed for that.
+"""
 
 from __future__ import annotations
 

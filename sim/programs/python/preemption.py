@@ -2,6 +2,13 @@
 
 Rewriting the syntax tree gives the same points on every Python version, which tracing would not,
 and leaves the trace function to debuggers and coverage tools.
+
+If the node is a function, its modules have already been imported when the points are added. Their
+lambdas, and the closures that they created at import, then get none.
+
+Threads may switch between two statements even where today's CPython would not release the GIL. A
+race that this exposes is still a bug, because it can occur on other versions of Python and in the
+free-threaded build.
 """
 
 from __future__ import annotations

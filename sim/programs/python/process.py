@@ -59,7 +59,23 @@ class _HostSlot(AsyncioNode):
 
 @process(clock=True)
 class AsyncioProcess(_HostSlot):
-    """Runs `main` on a simulated host. docs/programs.md describes the parameters."""
+    """Runs `main` on a simulated host.
+
+    Attributes:
+        crash: What a ``crash`` fault does: ``kill`` the process, cut the ``power``, or ``any`` of
+            the two, drawn for each crash. ``power-discard`` is a power loss that keeps nothing
+            unsynced.
+        boot_us: The maximum random delay before the program starts.
+        lateness_us: The maximum random delay of a timer.
+        log: The lowest level of log records in the trace: ``debug``, ``info``, ``warning``,
+            ``error`` or ``none``.
+        unhandled: With ``log``, the run continues after an unhandled exception.
+        isolate: Installed packages whose state is per node, and whose code can be preempted.
+        share: Your modules or variables, such as ``myapp.tables.WORDS``, that all nodes share.
+        preemption: The probability that a thread is preempted before a statement or, if it is
+            traced, after a system call. A command's default is 0.01.
+        localhost: With ``cluster``, ``127.0.0.1:PORT`` reaches the node that binds that port.
+    """
 
     me: NodeId
     members: tuple[NodeId, ...]

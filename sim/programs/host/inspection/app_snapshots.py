@@ -2,6 +2,10 @@
 
 A snapshot must not disturb the run, so it calls none of the program's code: types are tested with
 ``issubclass(type(…))``, and values are read through the methods of the built-in types.
+
+It therefore lacks the values of properties. It also omits locks, sockets and tasks, and shortens
+large collections. Floats, and objects in attributes whose names start with ``_``, are kept only if
+an invariant reads them.
 """
 
 from __future__ import annotations

@@ -1,4 +1,9 @@
-"""Socket addresses: their validation as in CPython, and the IPv6 notation of IPv4 addresses."""
+"""Socket addresses: their validation as in CPython, and the IPv6 notation of IPv4 addresses.
+
+An ``AF_INET6`` socket is an IPv4 socket: ``::`` is ``0.0.0.0``, and ``::1`` is ``127.0.0.1``. A
+listener with ``IPV6_V6ONLY`` therefore still accepts IPv4 clients. That gives a warning, unless the
+server opens an IPv4 socket on the same port, which then gets all clients.
+"""
 
 from __future__ import annotations
 

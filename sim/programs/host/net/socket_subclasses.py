@@ -1,4 +1,8 @@
-"""Subclasses of ``socket.socket``, such as ``ssl.SSLSocket``, on top of a simulated socket."""
+"""Subclasses of ``socket.socket``, such as ``ssl.SSLSocket``, on top of a simulated socket.
+
+For any socket, a buffered file from ``makefile`` raises ``RuntimeError`` if one thread uses it
+while another is blocked in it. CPython would make the second thread wait.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,9 @@
 
 The model is a `Volume`, which outlives crashes. At boot, its files are copied into the mounts.
 From then on, the program's changes to the mounts are recorded in it.
+
+A write can be missed, such as one through a mapping that ``mprotect`` made writable. At each crash,
+the real files are therefore compared with the model. If they differ, the run has no verdict.
 """
 
 from __future__ import annotations

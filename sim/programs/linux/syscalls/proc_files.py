@@ -2,6 +2,16 @@
 
 A value comes from the real ``/proc`` only if the program alone determines it, as it does its name
 and arguments. Ids and times are simulated, and the use of memory is a constant.
+
+These differ from Linux:
+
+* Every process appears to use 16 MiB of memory, and the machine is always idle. There is no process
+  1.
+* A file's contents are those of the moment when it was opened. To see a change, open it again.
+* All files are read-only, so a thread can name itself but not another thread.
+* Connections that have been closed or not yet accepted are not listed, so there is no
+  ``TIME_WAIT``.
+* ``ss`` prints ``Cannot open netlink socket`` to stderr, and then reads ``/proc/net``.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Signals. The kernel queues and delivers them, and we end the waits that they interrupt."""
+"""Signals. The kernel queues and delivers them, and we end the waits that they interrupt.
+
+A ``signalfd`` becomes readable only for signals to the process that created it, and not for those
+to a child that inherited it. Once its creator has exited, it serves the remaining processes.
+"""
 
 from __future__ import annotations
 

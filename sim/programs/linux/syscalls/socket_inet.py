@@ -1,4 +1,9 @@
-"""The TCP and UDP sockets of a traced program. Each wraps a non-blocking socket of the host."""
+"""The TCP and UDP sockets of a traced program. Each wraps a non-blocking socket of the host.
+
+Each direction buffers 256 KiB or 256 datagrams, whatever ``SO_SNDBUF`` and ``SO_RCVBUF`` say. An
+address that no node has gives ``ENETUNREACH``. ``POLLERR`` is never reported: a reset gives
+``POLLHUP``, and a failed ``connect`` makes the socket readable and writable.
+"""
 
 from __future__ import annotations
 

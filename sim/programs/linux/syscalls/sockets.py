@@ -3,6 +3,9 @@
 The program never gets a real network socket. TCP, UDP and netlink sockets are emulated descriptors,
 Unix sockets are real, and other families do not exist. In a handler, ``sock`` is None for a real
 descriptor, and ``rest`` has the arguments of the call in the order of its manual page.
+
+``sendfile`` works only from a regular file to a TCP socket, and otherwise fails with ``EINVAL``. A
+signal does not interrupt a blocking call that has already transferred a part of its data.
 """
 
 from __future__ import annotations

@@ -3,6 +3,9 @@
 All four are a `_Timer` with a deadline in virtual time, and differ in what they do when it expires.
 A method that has the name of a system call is its handler. ``new``, ``old`` and ``out`` are
 addresses in the program's memory.
+
+A wait until a time of the wall clock follows clock faults. If the clock jumps ahead, the thread
+notices that only when its node next runs, because a message arrives or a timer fires.
 """
 
 from __future__ import annotations

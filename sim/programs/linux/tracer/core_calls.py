@@ -3,6 +3,12 @@
 A handler gets the thread and the call's first five arguments. It returns the result, or None to
 let the kernel execute the call. If it makes the thread wait, the result is that of a timeout, or a
 *continuation*: a function that is called when the wait has ended, and returns a result in turn.
+
+The CPU-time clocks advance only by 10 µs at each reading, and by the sleeps that slow down a
+polling thread. That of another thread or process reads as that of the caller's process.
+
+A futex wake-up reaches a thread of another process only if the futex word has changed since that
+thread began to wait. The C library's mutexes, condition variables and semaphores always change it.
 """
 
 from __future__ import annotations

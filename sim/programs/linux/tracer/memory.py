@@ -2,6 +2,10 @@
 
 Programs read the time through the vDSO, without a system call. We redirect the functions in the
 child's private copy to a counter, which is much cheaper than stopping at each reading.
+
+Each reading advances the clock by 100 ns, so that a loop which spins until a deadline does end.
+Such a loop also lets other threads run after each millisecond, so a thread may poll memory while it
+watches the clock, as Erlang's schedulers do.
 """
 
 from __future__ import annotations

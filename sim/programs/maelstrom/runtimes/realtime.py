@@ -3,6 +3,10 @@
 A program gets a line of input only after the step that records its delivery, and its output is read
 before the step that records the send. The recorded interval of an operation therefore contains its
 real one, and a slow machine cannot cause a consistency violation.
+
+The pacer's resolution is about 1 ms, and coarser on Windows. A pause is ``SIGSTOP``; on Windows, a
+paused node keeps running while its input and output are held back. Spins and the CPU budget are
+measured only on Linux, and only for the process that we started.
 """
 
 from __future__ import annotations

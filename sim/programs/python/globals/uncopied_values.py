@@ -2,6 +2,10 @@
 
 Real processes would each have their own. If such an object changes during a run, state may have
 leaked between nodes or survived a crash, so the run is inconclusive.
+
+The comparison misses a change that is undone before the run ends, or one that a C extension does
+not expose. Enums, context variables and instances of the user's subclasses of ``str`` or ``int``
+are shared too. They are normally constant, so they cause a warning only if their contents change.
 """
 
 from __future__ import annotations

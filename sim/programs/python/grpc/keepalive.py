@@ -1,4 +1,25 @@
-"""Keepalive pings, with gRPC's limits on how often a client may send them (gRFC A8)."""
+"""Keepalive pings, with gRPC's limits on how often a client may send them (gRFC A8).
+
+Keepalive pings detect a peer that has gone silent. As in grpcio on Linux, one of two timeouts
+applies:
+
+* After a power loss or during a partition, nothing acknowledges the ping's TCP segment, and the
+  connection fails after ``grpc.keepalive_timeout_ms``. gRPC implements this timeout with the socket
+  option ``TCP_USER_TIMEOUT``, so it applies to any unacknowledged data and not only to pings. This
+  timeout is on by default in servers, but in clients only if they set ``grpc.keepalive_time_ms``.
+* If the peer is a paused process or a stuck proxy, its kernel still acknowledges the segment, but
+  nothing answers the ping. The connection then fails only after ``grpc.http2.ping_timeout_ms``.
+
+A client sends at most one ping a second. By default, once it has sent two pings without any data in
+between, it slows down to one a minute. If you lift that limit
+(``grpc.http2.max_pings_without_data``), you must also configure the server to accept frequent
+pings. Otherwise the client's calls fail with ``UNAVAILABLE`` ("Too many pings"), and the client
+doubles its ping interval for the next connection.
+
+Unlike grpcio's, which ping after two hours, servers send pings only if ``grpc.keepalive_time_ms``
+is set. Real grpcio also sends pings to adapt its flow-control window, so a real client may reach a
+limit one ping earlier or later.
+"""
 
 from __future__ import annotations
 

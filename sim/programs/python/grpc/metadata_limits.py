@@ -1,4 +1,8 @@
-"""The limits that a receiver puts on the size of metadata."""
+"""The limits that a receiver puts on the size of metadata.
+
+The size of gRPC's own headers is estimated, so a limit can be off by about 100 bytes. The details
+of a status count as metadata.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""The server's end of a call, and the contexts that handlers receive."""
+"""The server's end of a call, and the contexts that handlers receive.
+
+A write that overlaps another raises ``ExecuteBatchError`` in a handler. If the handler does not
+catch that, no status is sent, and the client waits until its deadline. In a client, such a write
+ends the call with ``INTERNAL``.
+"""
 
 from __future__ import annotations
 

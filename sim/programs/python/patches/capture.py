@@ -1,4 +1,8 @@
-"""Patches that put a host's ``print`` and ``logging`` output, and its TLS plaintext, in traces."""
+"""Patches that put a host's ``print`` and ``logging`` output, and its TLS plaintext, in traces.
+
+Two kinds of output go to the real terminal instead: Python's warnings, and what a node writes to
+``sys.stdout.buffer`` if it is a function rather than a command.
+"""
 
 from __future__ import annotations
 
@@ -58,7 +62,7 @@ def stream_patches() -> Iterator[Patch]:
 
 
 def loguru_patches() -> Iterator[Patch]:
-    """Yield the patches that treat loguru like ``logging``."""
+    """Treat loguru like ``logging``: its records go to the trace, and its sinks are ignored."""
     yield Patch(sys.modules["loguru._handler"].Handler, "emit", _capture_loguru_record)
     logger = sys.modules["loguru._logger"].Logger
     yield Patch(logger, "add", lambda host, /, *args, **kwargs: 0)

@@ -95,6 +95,7 @@ def _refusal_patches(module: str, entries: str, what: str, instead: str) -> Iter
 
 
 def _monkey_patch_refusals(module: str) -> Iterator[Patch]:
+    """Refuse monkey-patching. That is refused at import time too, since it cannot be undone."""
     for name in monkey_patching.PATCHERS[module]:
         what = f"{module}.{name}()"
         yield make_refusal_patch(sys.modules[module], name, what, monkey_patching.ADVICE)
@@ -116,7 +117,7 @@ def _multiprocessing_patches() -> Iterator[Patch]:
 
 
 def _pipe_patches() -> Iterator[Patch]:
-    """Refuse the connections that are real pipes. The others are simulated sockets."""
+    """Refuse a one-way ``Pipe``, which is a real pipe. Other connections are simulated sockets."""
     what, instead = "a one-way multiprocessing.Pipe", "use a two-way pipe or queue.Queue"
     for name in ("send", "recv", "recv_bytes"):
         patch = make_refusal_patch(
@@ -127,6 +128,7 @@ def _pipe_patches() -> Iterator[Patch]:
 
 
 def _psutil_patches() -> Iterator[Patch]:
+    """Refuse ``psutil.Process()`` for the node itself, which is no real process."""
     what = "psutil.Process() for a node"
     instead = "a node is no real process, so turn off process monitoring or use a fake"
     if process := _find("psutil", "Process"):

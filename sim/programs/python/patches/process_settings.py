@@ -1,4 +1,10 @@
-"""Keeps a program from changing the real process's settings, or reading its identity."""
+"""Keeps a program from changing the real process's settings, or reading its identity.
+
+``warnings.filterwarnings``, ``sys.setrecursionlimit`` and ``locale.setlocale`` apply to all nodes
+until the run ends. ``gc.enable``, ``gc.set_threshold``, ``faulthandler.enable``,
+``sys.setswitchinterval`` and ``time.tzset`` have no effect, and ``atexit.register`` has one only in
+a command.
+"""
 
 from __future__ import annotations
 

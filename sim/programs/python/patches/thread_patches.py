@@ -1,4 +1,12 @@
-"""Patches that give a host its own ``threading``, ``queue`` and ``asyncio.run``."""
+"""Patches that give a host its own ``threading``, ``queue`` and ``asyncio.run``.
+
+The locks and ``threading.local()`` objects that an installed package created at import are replaced
+too, wherever its globals and classes lead to them. The exceptions are a lock that is held directly
+by a tuple, a set or compiled code, and an instance of a subclass of ``threading.local``. These stay
+real, and all threads of a run are one real thread. So a real ``RLock`` excludes nobody, and waiting
+for a real ``Lock`` is reported as a hang. For a command, listing the package in ``isolate`` avoids
+that.
+"""
 
 from __future__ import annotations
 

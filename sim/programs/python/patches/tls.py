@@ -1,4 +1,8 @@
-"""TLS on blocking sockets: real OpenSSL, connected to a simulated socket through memory buffers."""
+"""TLS on blocking sockets: real OpenSSL, connected to a simulated socket through memory buffers.
+
+OpenSSL uses the real disk, so it cannot load a certificate that a node has written to its simulated
+one. For that reason, Flask's ``ssl_context="adhoc"`` does not work.
+"""
 
 from __future__ import annotations
 

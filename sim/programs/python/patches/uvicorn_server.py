@@ -1,4 +1,4 @@
-"""Runs uvicorn without the reloader of ``reload=True``, which serves from a subprocess."""
+"""Run uvicorn without the reloader of ``reload=True``, which serves from a subprocess."""
 
 from __future__ import annotations
 

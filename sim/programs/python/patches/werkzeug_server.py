@@ -1,4 +1,4 @@
-"""Runs Flask's development server without the reloader and the debugger of ``debug=True``.
+"""Run Flask's development server without the reloader and the debugger of ``debug=True``.
 
 The reloader serves from a subprocess, and the debugger needs shared memory. Neither changes what a
 working handler answers.

@@ -5,6 +5,16 @@ module defines one more. Enums are compared with ``is``, which cannot be interce
 counterparts are merged into one class object, which has the methods of whichever incarnation is
 running. The counterparts of other classes stay distinct, but comparisons and the driver's
 ``isinstance`` treat them as one. (A driver is the user's test code that runs beside a command.)
+
+Some comparisons remain imperfect:
+
+* An enum is shared only if the driver imports it at the top of its module, and if its members hold
+  only numbers, strings and tuples. Otherwise compare the members' names.
+* ``type(x) is Entry`` and ``case Entry()`` do not recognize a counterpart.
+* Entries that hold a class, as in ``Entry(kind=Noop)``, compare with ``==``, but cannot be hashed
+  or ordered across nodes. Neither can plain lists of classes be compared; use their ``__name__``.
+* Frozen msgspec structs and attrs classes hash their class or its module's name, so equal objects
+  of different nodes may differ in sets and dict keys. A warning says so.
 """
 
 from __future__ import annotations

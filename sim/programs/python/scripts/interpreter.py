@@ -1,6 +1,10 @@
 """Runs one incarnation of a Python command, from ``__main__`` to its exit status.
 
 This module also implements the hooks that `source` compiles into the command's code.
+
+Each incarnation has its own ``sys.argv``, ``sys.path``, environment, working directory, standard
+streams, ``atexit`` and signal handlers, and Prometheus registry. It receives only the signals that
+it sends to itself. No ``__pycache__`` is written.
 """
 
 from __future__ import annotations

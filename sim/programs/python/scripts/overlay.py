@@ -2,6 +2,11 @@
 
 All hosts run in one real process. `Overlay.enter` therefore puts the incarnation's values in place
 before its host runs, and `Overlay.leave` restores the real ones afterwards.
+
+An incarnation also has its own value of any attribute that the program assigns to a shared module,
+class, logger or enum. An invariant sees that value only inside ``p.read``. The code that a shared
+package runs at import does not see it, and an assignment that library code makes, as ``mock.patch``
+does, reaches all nodes. In both cases, the package must be listed in ``isolate``.
 """
 
 from __future__ import annotations

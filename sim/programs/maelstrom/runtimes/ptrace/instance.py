@@ -1,4 +1,8 @@
-"""A Maelstrom node under the tracer: one process that talks through its standard streams."""
+"""A Maelstrom node under the tracer: one process that talks through its standard streams.
+
+Its files are on the real disk, so they survive crashes, remain after the run, and are not affected
+by disk faults. It sees four CPUs, and ``GOMAXPROCS`` defaults to 1.
+"""
 
 from __future__ import annotations
 

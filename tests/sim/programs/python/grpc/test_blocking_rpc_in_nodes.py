@@ -181,6 +181,31 @@ def test_health_service_notifies_its_watchers_in_a_reproducible_order():
     assert order_of_notifications() == order_of_notifications()
 
 
+@pytest.mark.parametrize(("workers", "expected"), [(1, "DEADLINE_EXCEEDED"), (2, "OK")])
+def test_nested_call_needs_a_second_worker(workers, expected):
+    codes = []
+
+    def main():
+        stub = health_pb2_grpc.HealthStub(grpc.insecure_channel("n1:1"))
+
+        class Forwarder(health_pb2_grpc.HealthServicer):
+            def Check(self, request, context):
+                if request.service == "forward":
+                    return stub.Check(health_pb2.HealthCheckRequest(), timeout=1)
+                return health_pb2.HealthCheckResponse(status="SERVING")
+
+        server = grpc.server(ThreadPoolExecutor(workers))
+        health_pb2_grpc.add_HealthServicer_to_server(Forwarder(), server)
+        server.add_insecure_port("[::]:1")
+        server.start()
+        request = health_pb2.HealthCheckRequest(service="forward")
+        codes.append(stub.Check.future(request, timeout=0.5).code().name)
+
+    with cluster_of(n1=main) as cluster:
+        cluster.run_until(SECOND)
+    assert codes == [expected]
+
+
 def test_secure_channel_connects_only_to_a_secure_port():
     codes = []
 

@@ -1,8 +1,6 @@
 import asyncio
 import contextlib
-import re
 import socket
-from pathlib import Path
 from random import Random
 
 import grpc
@@ -13,7 +11,6 @@ from msgspec import DecodeError
 from splitbrain.grpc_demo.protos.splitbrain.v1 import transport_pb2
 from splitbrain.protocols.api import SECOND
 from splitbrain.sim.programs.lifecycle import CannotRun
-from splitbrain.sim.programs.python.grpc import options as core_options
 from splitbrain.sim.programs.python.grpc.frames import (
     Frame,
     describe_frames,
@@ -131,13 +128,6 @@ def test_backoff_ends_with_the_last_channel_whether_closed_or_dropped(close):
         return failed.name, await outcome(channel.unary_unary("/test.S/M")(b"a"))
 
     assert simulate(main) == ("UNAVAILABLE", b"a")
-
-
-def test_manual_lists_the_modelled_options_with_their_defaults():
-    page = (Path(__file__).parents[5] / "docs/programs-grpc.md").read_text(encoding="utf-8")
-    listed = dict(re.findall(r"^\| `(grpc\.[a-z0-9_.]+)` \| `(.*?)` \|", page, re.MULTILINE))
-    known = core_options._DEFAULTS | core_options._FIXED
-    assert listed == {name: repr(value) for name, value in known.items()}
 
 
 def test_metadata_between_the_limits_is_rejected_more_often_as_it_grows():
