@@ -1,4 +1,11 @@
-"""Embeds the data files that a scenario names, so that replays and workers do not need them."""
+"""Embeds the data files that a scenario names, so that replays and workers do not need them.
+
+A file may take up to 0.9 MiB compressed. A link's ``recording`` replaces its ``latency`` and the
+delays between regions, and links with the same recording and ``start`` have their outages at the
+same time. The other keys of ``recording`` work like the options of ``splitbrain tune``, but an
+ambiguous file causes only a warning. The output of ping for several hosts is played one host after
+another.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,15 @@
-"""Finds the header of a table, and the column for each role."""
+"""Finds the header of a table, and the column for each role.
+
+Roles are inferred from names and contents. ``--column ROLE=NAME`` overrides that, and an empty name
+leaves the role unused.
+
+    rtt            the round trip (rtt_ms, Latency), in ms unless the name ends in a unit
+    arrival, sent  seconds, Unix time or a time of day; beside a round trip, arrival is the reply's
+    date           the date, if it has its own column
+    sequence       the probe's number
+    status, loss   whether the probe failed; this takes precedence over rtt
+    host           the destination
+"""
 
 from __future__ import annotations
 

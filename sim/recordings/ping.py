@@ -3,6 +3,17 @@
 Translations keep ping's numbers, addresses and punctuation. A reply has a round trip and either a
 size or a TTL. Any other line with a sequence number is a loss. Windows numbers nothing, and prints
 a sentence in place of the reply.
+
+* Timestamps can come from ``ping -D``, a prefix on each line, or a separate line before each ping
+  of a shell loop. Without timestamps or Linux's summary line, probes are a second apart
+  (``--interval``).
+* Windows sends nothing while it waits for a reply, so one "Request timed out" stands for several
+  seconds: 5 without timestamps. Set ``--loss-time`` if ``ping -w`` changed the timeout.
+* Calls of ping in a loop are joined into one recording. The loop should print timestamps, because
+  a lost ping takes longer than an answered one. Calls of more than 20 probes are replayed one by
+  one, so an outage that spans two counts as two shorter ones.
+* Linux's ping prints nothing for a lost probe without ``-O``. Without that option or the summary
+  line, losses before the first reply and after the last one go unnoticed.
 """
 
 from __future__ import annotations

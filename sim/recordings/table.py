@@ -1,4 +1,14 @@
-"""Parses tables of arrival times or round-trip times: CSV files, and PowerShell's output."""
+"""Parses tables of arrival times or round-trip times: CSV files, and PowerShell's output.
+
+A round trip that is empty, negative, ``NA`` or ``lost`` is a loss. Some recorders write 0 for a
+loss, so 0 also counts as one, unless the table has a status column or the other round trips are
+short enough to round to 0. A table with times or sequence numbers may omit lost probes, because the
+gaps reveal them.
+
+With splitbrain's own column names (``arrival_s``, ``sent_s``, ``rtt_ms``), an ambiguity is only a
+warning: a longer gap is taken for lost probes, every row with a round trip for a reply, and unknown
+columns are ignored.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Turns the times that a file gives into evenly spaced probes: gaps, loops and rounded times."""
+"""Turns the times that a file gives into evenly spaced probes: gaps, loops and rounded times.
+
+A file may list its losses and still have gaps, for example because the recorder was suspended. Such
+a gap is not counted among the losses, but is replayed as an outage, so it can cause a false
+positive.
+"""
 
 from __future__ import annotations
 

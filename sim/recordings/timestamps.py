@@ -1,4 +1,7 @@
-"""Reads the timestamps of a log: Unix times, and dates in any local format."""
+"""Reads the timestamps of a log: Unix times, and dates in any local format.
+
+A jump of one hour at night is taken for a change of daylight saving time, and removed.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,14 @@
 
 The baseline (the values in use, or else the vendor's default) stays unless it is shown to miss the
 goal. Its replacement is chosen on the first two thirds of the recording and validated on the rest.
+
+A baseline that is too slow for ``--detect-within`` is replaced by the setting that tolerates the
+longest pause while being fast enough. Otherwise the timeout grows by as little as it takes, and at
+least to the default. Without a default or a baseline, the choice is the fastest setting that meets
+the goal and tolerates two lost heartbeats in a row.
+
+Only the time in which the recorder ran and the link was up counts towards confirming a goal. An
+outage during which the recorder restarted has an unknown length, so it counts as a false positive.
 """
 
 from __future__ import annotations

@@ -1,4 +1,16 @@
-"""The systems that can be tuned: their configuration keys, guidance and detection rules."""
+"""The systems that can be tuned: their configuration keys, guidance and detection rules.
+
+A false positive is, for each system:
+
+    Cassandra   a silence above the mean heartbeat interval * the threshold * ln 10
+    Akka        phi reaching the threshold
+    etcd        a silence, including TCP's retransmission, that outlasts the random timeout
+    memberlist  a failed probe, then no ack for the minimum suspicion timeout
+    Kubernetes  ``failureThreshold`` failed probes in a row
+
+The objections for etcd come from its tuning guide, and Cassandra's from its operating guidance. The
+others are our own rules.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Build a Gradescope autograder. It contains this splitbrain, so that grades match local ones."""
+"""Build a Gradescope autograder. It contains this splitbrain, so that grades match local ones.
+
+After an error in splitbrain or the assignment, the autograder writes no result, so Gradescope
+reports a failed autograder instead of a score.
+"""
 
 from __future__ import annotations
 

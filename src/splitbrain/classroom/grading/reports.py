@@ -1,4 +1,12 @@
-"""Format grades as text, CSV, JUnit XML and Gradescope's results.json."""
+"""Format grades as text, CSV, JUnit XML and Gradescope's results.json.
+
+For an LMS export, ``grades.csv`` has four more columns after ``note``: ``id``, ``late`` (which only
+Canvas reports, and which does not affect the score), ``file`` (the one graded) and ``reason`` (the
+first problem). A column that has the name of a stage gets the prefix ``lms_``. A cell that a
+spreadsheet would take for a formula is escaped with a leading ``'``.
+
+For an unreadable submission, results.json has the score 0, so that Gradescope shows the reason.
+"""
 
 from __future__ import annotations
 

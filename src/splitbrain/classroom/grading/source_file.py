@@ -1,4 +1,14 @@
-"""Choose the file to grade among those that a student submitted, and read it as it was saved."""
+"""Choose the file to grade among those that a student submitted, and read it as it was saved.
+
+Hidden files, files that are neither Python nor zips, and a ``grades`` folder from the student's own
+runs are ignored. The expected name is accepted in any letter case, and with ``.txt`` appended. If
+one folder or zip has several files of that name, the least deeply nested one is graded. The grader
+does not choose between separate uploads: if ``v1.zip`` and ``v2.zip`` hold different solutions, the
+score stays blank.
+
+The limits are 1 MiB per Python file, five zips of 64 MiB per student, and 100,000 files per zip.
+Passwords, compression other than Deflate, and zips within a student's zip are not supported.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,13 @@
-"""Run a stage's scenarios on an imported submission, and explain the first failure."""
+"""Run a stage's scenarios on an imported submission, and explain the first failure.
+
+Shrinking and explaining never change a score. If they exceed the assignment's limits, the feedback
+gives the verdict without the explanation. ``--json`` has the text under ``counterexample``, and the
+same facts as data under ``explanation``.
+
+Nondeterminism and shared memory are detected only heuristically. For example, the grader misses
+nodes that communicate by mutating an object that `functools.cache` returns to all of them, and it
+can miss a dependence on ``id()``.
+"""
 
 from __future__ import annotations
 

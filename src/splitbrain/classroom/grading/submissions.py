@@ -1,4 +1,14 @@
-"""Find the students in a folder or an LMS export, and the files that each submitted."""
+"""Find the students in a folder or an LMS export, and the files that each submitted.
+
+A zip that did not come from an LMS is a single submission. If it holds several solutions, or a
+solution and another zip, the score stays blank and the note names the folder to pass after
+unpacking. A single copy in a subfolder of the solution's own folder is taken for a backup.
+
+Each student or group of an LMS export gets one grade, under the name ``NAME_ID``, so that namesakes
+have separate feedback folders. The id is the ``ID`` column of Canvas's gradebook export, or the
+participant number in Moodle's grading worksheet. Students who submitted nothing are not in the
+export, so they get no grade.
+"""
 
 from __future__ import annotations
 

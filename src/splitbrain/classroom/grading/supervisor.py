@@ -1,4 +1,8 @@
-"""Run a submission in a worker process, and survive whatever happens to that process."""
+"""Run a submission in a worker process, and survive whatever happens to that process.
+
+The score is computed outside that process. Windows has no CPU timer, so there ``limits.seconds``
+bounds the wall time instead, at twice its value.
+"""
 
 from __future__ import annotations
 
