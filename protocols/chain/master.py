@@ -16,6 +16,10 @@ Differences
 Invariants
   Chains are numbered without gaps. Servers leave anywhere and join at the tail, so those that stay
   keep their order. The head of a new chain has the data.
+Parameters
+  A server is declared dead after ``dead_pings`` missed pings. The servers have their own parameter
+  ``ping_interval``, so if you change it here, change it there too. The master must stay up, because
+  it renews the leases.
 How to run it
   ``splitbrain run chain-replication``.
 """

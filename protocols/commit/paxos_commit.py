@@ -22,7 +22,20 @@ Paper
   client's `Transact`, its phase 3 is `Decide`. ``faster`` is its Faster Paxos Commit.
 Assumptions
   Crash-recovery with stable storage; messages may be lost, delayed, duplicated and reordered.
-  Termination needs a ballot (two round trips) to fit into ``MAX_BACKOFF`` timeouts.
+  Termination needs a ballot (two round trips) to fit into ``MAX_BACKOFF`` timeouts. The
+  timeout is ``inquire`` at a participant and ``vote_timeout`` at the coordinator, so set both to at
+  least half a round trip.
+Cost
+  Delays and messages for N participants, which ``splitbrain reproduce commit`` verifies. The
+  coordinator and the acceptors run on the participants' nodes, or on separate ones.
+
+                      co-located              separate
+    two-phase commit  3  3N - 3               4  3N - 1
+    Paxos Commit      4  N(F + 3) - 3         5  NF + F + 3N - 1
+    ``faster``        3  (N - 1)(2F + 3)      4  2NF + 3N - 1
+
+  As in the paper, acknowledgements and messages within a node are not counted, the coordinator is
+  an acceptor, only F + 1 acceptors take part, and a participant starts the commit with its vote.
 Modules
   Locks, log, votes and the store are those of ``two_phase``. Here: the participant, who proposes
   its own vote in ballot 0; the acceptors; the leaders of higher ballots; learning the outcome.

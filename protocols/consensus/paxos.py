@@ -14,6 +14,9 @@ Left out
 Invariants
   Until a server learns the chosen value, its ``ballot`` never decreases and is at least the ballot
   of ``accepted``.
+Retries
+  By default, a proposer tries only once. The retry timeouts do not grow, so choose ``retry_max``
+  well above two round trips, or two proposers may preempt each other indefinitely.
 How to run it
   ``PaxosServer(me="n1", peers=("n2", "n3"))`` on three nodes, and ``Propose("a")`` at any; or a
   ``RegisterClient``: its Put proposes its value, its Get is answered once a value is known to be

@@ -36,6 +36,14 @@ How to run it
 If a clock jumps back, or ahead by more than 100 intervals, the statistics are reset at the next
 heartbeat. Pending timers are unaffected, because they measure elapsed time. A smaller jump looks
 like a late heartbeat and ages out of an adaptive estimator's window.
+
+An estimator also lacks a deadline just after it has cleared its window, as ``chitchat`` does when a
+suspicion ends. With ``initial_grace: null``, a peer that crashes while it has no deadline is never
+suspected.
+
+NFD-S infers a heartbeat's send time from its sequence number. A node whose own detectors include
+NFD-S therefore reads its clock when it restarts, and resumes with the number that it would have
+reached had it stayed up.
 """
 
 from __future__ import annotations

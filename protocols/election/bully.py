@@ -17,6 +17,8 @@ Left out
   their task. The old and the new leader may therefore overlap for one message delay.
 Invariants
   A candidate always has an AnswersDue or a VictorDue timer pending.
+Cost
+  An election takes between n - 1 and about n² messages.
 How to run it
   ``Bully(me="n1", members=("n1", "n2", "n3"))`` on three nodes: n3 leads.
 """

@@ -7,6 +7,9 @@ safe from a paused former holder (the *sequencer* of Burrows, "The Chubby Lock S
 A lock with a lease expires by the machine's time, the highest ``now_us`` of any Acquire or Release
 so far. That time is monotonic despite clock skew between leaders, and equal on all replicas. Reads
 do not advance it.
+
+Under Raft, a new leader continues from the timestamp of its last entry, so the time between that
+entry and the election is not counted. A failover therefore makes a lock last longer.
 """
 
 from __future__ import annotations

@@ -12,6 +12,8 @@ Left out
   Nothing. ``probe``, ``slow_suspicion`` and ``buddy`` switch its three parts off one by one.
 Invariants
   0 ≤ ``awareness`` < ``max_awareness``. A suspicion never expires before the minimum timeout.
+Differences
+  The suspicion timeout reaches its minimum after 3 confirmations by default; memberlist expects 2.
 How to run it
   ``Lifeguard(me="n1", members=("n1", "n2", "n3"))`` on three nodes.
 """

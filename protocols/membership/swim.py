@@ -18,6 +18,12 @@ Invariants
   Only a member itself raises its ``incarnation``; after a restart it relearns the number from the
   others. Suspect and Trust alternate for each member. ``known`` stores only differences from the
   initial view (all alive, incarnation 0), which keeps a quiet group of 10,000 members cheap.
+Compared with memberlist
+  The defaults are its LAN profile. Its WAN profile is ``{interval: 5s, timeout: 3s, suspicion: 6,
+  exchange: 60s}``, and its local one ``{timeout: 200ms, indirect_probes: 1, suspicion: 3,
+  retransmit_multiplier: 2, exchange: 15s}``. Even with the same timings it sends a different number
+  of messages: it lengthens the exchange interval above 32 members (threefold at 128), fills packets
+  of 1,400 bytes with updates, and sends separate gossip every 200 ms.
 How to run it
   ``Swim(me="n1", members=("n1", "n2", "n3"))`` on three nodes.
 """
@@ -180,8 +186,9 @@ class Swim:
             unresponsive member is declared failed at once.
         retransmit_multiplier: The retransmit limit of an update, scaled by log10 of the group size.
         max_piggyback: Maximum number of updates piggybacked on one message.
-        exchange_us: The interval between full-state exchanges; None disables them.
-        outside: The members that have not joined initially.
+        exchange_us: The interval between full-state exchanges; None disables them. Only they
+            reunite the sides of a long partition, because they also contact failed members.
+        outside: The members that start outside the group, and enter it with `Join`.
         detector: The name in observations. `Suspect` is emitted when a member is declared failed.
     """
 

@@ -17,8 +17,12 @@ Left out
   so the network must be fully connected.
 Invariants
   A node sends nothing else between recording its balance and sending its markers.
+On real processes
+  With ``--on grpc``, links are FIFO only if their latency is constant: ``--set link.latency=20ms``.
 How to run it
-  ``Bank(me="n1", peers=("n2", "n3"))`` on three nodes, and the operation ``Snapshot``.
+  ``Bank(me="n1", peers=("n2", "n3"))`` on three nodes, and the operation ``Snapshot``. Or run
+  ``splitbrain explore chandy-lamport --nodes 3 --calls 2 --set parameters.pay=null --network
+  fifo``.
 """
 
 from __future__ import annotations

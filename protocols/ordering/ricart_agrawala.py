@@ -15,7 +15,8 @@ Left out
 Invariants
   Of two nodes that want to enter, only the one with the lower stamp has the other's reply.
 How to run it
-  ``RicartAgrawala(me="n1", peers=("n2", "n3"))`` on three nodes, and the operation ``Enter``.
+  ``RicartAgrawala(me="n1", peers=("n2", "n3"))`` on three nodes, and the operation ``Enter``. To
+  model-check it: ``splitbrain explore ricart-agrawala --nodes 3 --calls 3 --timeouts 1``.
 """
 
 from __future__ import annotations

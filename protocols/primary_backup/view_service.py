@@ -18,6 +18,9 @@ Differences
 Invariants
   Views are numbered without gaps. Each begins only when a server has pinged with the number of the
   one before: its primary, or its backup, which has the data from that primary.
+Parameters
+  A server is declared dead after ``dead_pings`` missed pings. The servers have their own parameter
+  ``ping_interval``, so if you change it here, change it there too.
 How to run it
   ``splitbrain run primary-backup``.
 """

@@ -14,6 +14,10 @@ Left out
   Exchanging digests before sending state.
 Invariants
   ``data`` only grows, in the order that its ``merge`` defines.
+The cost of deltas
+  One more item in a set of 1,000 takes 134 bytes with ``send="news"``, and 26,883 with
+  ``send="all"``. The price is that peers do not send acknowledged updates again to a replica that
+  has lost its disk. A crash loses the buffered deltas, and peers then get the full state.
 How to run it
   ``Convergent(me="n1", peers=("n2", "n3"), kind="set")`` on three nodes, and ``Add("milk")``.
 """

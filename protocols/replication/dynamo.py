@@ -101,7 +101,9 @@ class Dynamo(RegisterServer, DynamoCopies):
     """A Dynamo node, which stores replicas and coordinates its clients' requests.
 
     ``r`` and ``w`` are the read and write quorum sizes. With sloppy quorums, fallback nodes are
-    contacted after ``fallback_timeout_us`` without a response.
+    contacted after ``fallback_timeout_us`` without a response. The coordinator gives up on a
+    request after ``request_timeout_us``. With ``read_repair``, a read updates the stale replicas
+    that it finds; with strict quorums, it does so before it responds.
     """
 
     r: int = 2

@@ -63,7 +63,9 @@ class DynamoCopies:
         n: The replication factor.
         hand_off_us: The interval between hinted handoff attempts; None disables them.
         anti_entropy_interval_us: The interval between anti-entropy rounds; None disables them.
-        tombstones_us: The tombstone retention time, or None to keep them forever.
+        tombstones_us: The tombstone retention time, or None to keep them forever. A replica that
+            is away for longer can bring a deleted value back.
+        depth: The depth of the Merkle trees, from 0 to 24.
     """
 
     me: NodeId

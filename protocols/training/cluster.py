@@ -14,7 +14,8 @@ Left out
 Invariants
   Each machine is down, a standby or in the job. The job trains only with all of its machines.
 How to run it
-  ``splitbrain run training-cluster``
+  ``splitbrain run training-cluster``. To replay an incident, add to ``workload``:
+  ``{at: 2d, node: n1, invoke: FailMachines, with: {machines: [0, 1]}}``.
 """
 
 from __future__ import annotations
@@ -43,6 +44,7 @@ __all__ = ["FailMachines", "TrainingCluster"]
 _MINUTE = 60 * SECOND
 _THOUSAND_DAYS = 1_000 * 86_400 * SECOND
 _DIGITS = range(1_024)
+# Every failure is simulated, so these limits keep a run's time and memory in bounds.
 _MAX_SPARES = _MAX_RACK = 100_000
 _MAX_FAILURES_PER_DAY = 86_400
 
@@ -89,7 +91,17 @@ def _draw_uniform(ctx: Context) -> float:
 @assumes(crashes="none", max_delay=0)
 @process
 class TrainingCluster:
-    """A job on ``gpus`` GPUs. Failure rates are per 1,000 machine-days or rack-days."""
+    """A job on ``gpus`` GPUs. Failure rates are per 1,000 machine-days or rack-days.
+
+    Attributes:
+        spares: Warm standby machines; they fail too.
+        repair_us: The time until a failed machine becomes a spare; may be a range.
+        checkpoint_every_us: The training time between checkpoints.
+        save_us: How long each checkpoint blocks training.
+        restart_us: The time to launch the job and load a checkpoint.
+        detection: Whether a failure is noticed after ``heartbeat_timeout_us`` ("heartbeat") or
+            after ``collective_timeout_us`` ("timeout").
+    """
 
     gpus: int = 16_384
     gpus_per_machine: int = 8

@@ -3,6 +3,11 @@
 A map's tombstones are ignored. An entry is a tombstone if its field ``death`` is set and its
 ``value`` is None. If its class declares which field plays the role of ``death``, it is one whenever
 that field is set.
+
+For CRDTs, the value must also include every update that a live replica acknowledged. It may or may
+not include an update whose outcome is unknown, or whose replica has crashed. In the model checker
+and with Byzantine nodes, the history is ignored, so an update that all replicas have lost goes
+unnoticed.
 """
 
 from __future__ import annotations

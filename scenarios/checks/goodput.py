@@ -1,4 +1,9 @@
-"""The ``goodput`` metric: successful client operations per second, over time."""
+"""The ``goodput`` metric: successful client operations per second, over time.
+
+``offered_per_s`` counts invocations without retries, ``final_ok_per_s`` the successes in the last
+quarter of the run, and ``shed_messages`` the messages that full inboxes dropped. ``over_time`` has
+the success rate in each of 40 intervals of ``interval_us``.
+"""
 
 from __future__ import annotations
 

@@ -3,6 +3,10 @@
 A timeout-based detector promises nothing while a fault delays or drops its messages. But in every
 stable period of a monitor and its target, its output must be right once a bound has passed: the
 detection time if the target is down, and the time to regain trust if it is up.
+
+A node's pause or recovery excuses a wrong output only where that node is the monitor or the target.
+Other faults, such as a partition, excuse every monitor until the messages that they delayed have
+arrived.
 """
 
 from __future__ import annotations

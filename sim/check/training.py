@@ -1,4 +1,18 @@
-"""Divides a training job's wall-clock time into productive time and five kinds of loss."""
+"""Divides a training job's wall-clock time into productive time and five kinds of loss.
+
+``goodput`` is the time spent on training that was kept, because it was checkpointed or no failure
+followed it; a slow step counts with its whole duration. With the fields of ``lost``, it adds up to
+1:
+
+    checkpoints    blocked by saving
+    detection      hung, before the failure was noticed
+    waiting        stopped for lack of machines
+    restart        launching, including the first launch
+    recomputation  work and unfinished saves that a failure discarded
+
+``interruptions`` counts the failures of the running job, and ``mttf_us`` is its mean running time
+per failure.
+"""
 
 from __future__ import annotations
 

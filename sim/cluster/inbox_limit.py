@@ -1,4 +1,10 @@
-"""Load shedding: a bound on the events that wait for a busy or paused node."""
+"""Load shedding: a bound on the events that wait for a busy or paused node.
+
+A node is busy while it handles a message, which takes the scenario's ``service`` time, or longer
+under a ``slow`` fault. The limit applies to messages from both clients and peers. Shedding takes no
+time and is silent, so the sender only sees a timeout; the trace gives the drop reason ``inbox
+full``. The model checker and ``--on grpc`` ignore the limit.
+"""
 
 from __future__ import annotations
 

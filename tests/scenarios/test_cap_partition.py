@@ -1,4 +1,4 @@
-"""Availability and staleness of strict and sloppy quorums; see `docs/replication.md`."""
+"""Availability and staleness of strict and sloppy quorums; see `docs/more-protocols.md`."""
 
 from __future__ import annotations
 

@@ -28,6 +28,9 @@ Left out
 Invariants
   ``low_watermark`` ≤ executed ≤ ``high_watermark``. A replica signs one vote at most for each
   phase, view and number.
+Byzantine faults
+  Requests and votes are signed, so an equivocating replica is modelled by a twin. Replies to
+  clients are not signed, so a link that corrupts messages models a replica that lies to them.
 How to run it
   ``Pbft(me="n1", members=("n1", "n2", "n3", "n4"))`` on four nodes; the machines are those of Raft.
 """

@@ -25,7 +25,8 @@ def leases_are_backed(state: Any) -> str | None:
 
     A lease without that backing yields a stale read only if an election, a write and a read all
     fit into its remainder. `replicated-log` does not check this, because a variant may withhold
-    its vote by other means than the field ``promised``.
+    its vote by other means than the field ``promised``. Remove this invariant from ``fuzz-raft``
+    to fuzz such a variant.
     """
     for node, server in state.items():
         has_lease = getattr(server, "lease_from_us", None) is not None

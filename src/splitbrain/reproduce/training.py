@@ -2,6 +2,13 @@
 
 A derived reference must be met within 2 %, and a published one within its rounding. The whole 95 %
 confidence interval must also be narrower than 2 % of the value.
+
+The one-node model is also checked against the message-level job, with the same 100 failures. Their
+goodput and each kind of loss must agree within one percentage point.
+
+The published values are projections by Kokolis et al. (HPCA 2025), not measurements of a job. They
+and the paper's failure rate come from secondary sources, and were not checked against its full
+text.
 """
 
 from __future__ import annotations

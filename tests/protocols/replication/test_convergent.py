@@ -157,7 +157,7 @@ def test_acknowledged_deltas_are_not_resent_until_a_restart() -> None:
 
 
 def test_an_item_costs_the_same_in_a_large_set() -> None:
-    """Check the message sizes in docs/crdts.md for adding one item to sets of several sizes."""
+    """Check the message sizes that the docstring of `convergent` gives."""
     bytes_of = {}
     for send, many in itertools.product(("all", "news"), (10, 1000)):
         replica = Convergent(me="n1", peers=("n2",), kind="set", send=send)

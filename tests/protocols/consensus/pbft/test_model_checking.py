@@ -1,4 +1,8 @@
-"""Model checking of one PBFT view whose Byzantine primary equivocates through a twin."""
+"""Model checking of one PBFT view whose Byzantine primary equivocates through a twin.
+
+The twin sends messages but receives none. If it also receives them, there are too many states to
+complete the search; 3.2 million states, up to a depth of 12 steps, had no violation.
+"""
 
 from __future__ import annotations
 
