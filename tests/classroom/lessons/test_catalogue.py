@@ -20,7 +20,7 @@ README = (EXAMPLES / "README.md").read_text(encoding="utf-8")
 
 
 def test_the_table_names_each_lesson() -> None:
-    rows = re.findall(r"^\| `([\w-]+)` \| ([^|]*) \|$", PAGE, re.MULTILINE)
+    rows = re.findall(r"^\| `(\w[\w-]+)` \| ([^|]*) \|$", PAGE, re.MULTILINE)
     assert rows == [(one.name, one.title) for one in lessons()]
 
 
