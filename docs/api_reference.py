@@ -26,7 +26,11 @@ ESSENTIALS = {
     "Run it": "sb.run sb.RunResult sb.campaign sb.shrink sb.explore sb.check_history",
     "Test it": "sb.step testing.scenarios testing.check",
 }
-"""The names that most users need, which get their whole docstrings. The others get summaries."""
+"""The names that most users need. They come first, with their whole docstrings."""
+DETAILED = """assumes ClientOptions Machine Rpc Evidence ClusterHandle NodeHandle Program Command
+    Model always at_end each eventually on_step sometimes witness linearizable"""
+"""The names whose details the guides leave to this page. Like those of ``testing``, they get their
+whole docstrings; all others get summaries."""
 SECTIONS = {
     "Writing a protocol": """process message timer operation observation contract assumes durable
         volatile on on_timer on_operation on_observation Context ok fail info Outcome Map Log
@@ -99,8 +103,8 @@ Scenario dicts have the keys of [scenario files](faults.md). Functions print not
 results only if given `out`.
 
 Most programs need only the [essentials](#essentials), which are documented in full.
-[All other names](#all-other-names) have a summary here, and `help(sb.NAME)` prints the rest of
-their documentation. Both groups are [stable](compatibility.md)."""
+Many of the [other names](#all-other-names) have only a summary here, and `help(sb.NAME)` prints the
+rest of their documentation. Both groups are [stable](compatibility.md)."""
 OTHERS_INTRODUCTION = """\
 Whatever this or an earlier manual has documented [keeps working](compatibility.md). That includes
 the classes of the [bundled protocols](protocols.md) with their messages and observations, the
@@ -313,7 +317,8 @@ def tier(title: str, sections: dict[str, list[str]], *, brief: bool) -> Iterator
     for heading, names in sections.items():
         yield f"### {heading}"
         for prefix, name in (one.split(".") for one in names):
-            yield from entry(MODULES[prefix], prefix, name, brief=brief)
+            is_detailed = prefix == "testing" or name in DETAILED.split()
+            yield from entry(MODULES[prefix], prefix, name, brief=brief and not is_detailed)
 
 
 def api_page(*, testing: bool = True) -> str:

@@ -106,8 +106,9 @@ REGIONS = {
 
 WORKLOAD = {
     "at": "The time of the first invocation.",
-    "node": "A node's id, `{random: 1}` or a role such as `leader`, resolved anew for each "
-    "invocation. If no node has the role at that moment, the operation goes to a random node.",
+    "node": "A node's id, a node kind that has one node, `{random: 1}` or a role such as `leader`. "
+    "The last two are resolved anew for each invocation. If no node has the role at that moment, "
+    "the operation goes to a random node.",
     "invoke": "The operation's class name.",
     "every": "The time between repetitions.",
     "times": "The number of invocations, with `every`.",

@@ -119,7 +119,7 @@ class Recover(Fault):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CrashLoop(Fault):
-    """The node crashes repeatedly. It is down for the time ``down_us``, then up for ``up_us``.
+    """The node crashes repeatedly. ``down_us`` and ``up_us`` give the length of each phase.
 
     Examples:
         {at: 5s, for: 30s, crash_loop: n1, up: 2s, down: 1s}
@@ -294,7 +294,7 @@ class Link(Fault):
       messages overtake it.
     * A duplicate arrives up to ``duplicate_us`` (by default ``reorder_us``) after the original. For
       liveness checks, the fault ends only when that delay has passed too.
-    * A corrupted message is dropped, as a checksum would have it. With ``corrupt_mode: deliver``,
+    * A corrupted message is dropped, as if a checksum had failed. With ``corrupt_mode: deliver``,
       it arrives with one field changed.
     * Both directions are affected, unless ``both`` is false.
 
