@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import cache
+from types import MethodType
 from typing import Any, NoReturn
 
 from splitbrain.protocols.canonical import (
@@ -52,18 +53,10 @@ def _build_nested_value_check(process: Any) -> Callable[[Any], None]:
     return check_new_values
 
 
-_VALUE_CHECK = """
-def build(p):
-    {initial}
-    def check_new_values(p):
-        {tests}
-    return check_new_values
-"""
-_INITIAL_VALUE = "{checked} = p.{name} if type(p.{name}) in immutable else unchecked(p.{name})"
-_VALUE_TEST = """nonlocal {checked}
-        if p.{name} is not {checked}:
-            {checked} = v = p.{name}
-            if type(v) not in leaves and checks[type(v)](v): reject(p, {name!r})"""
+_VALUE_TEST = """
+    if p.{name} is not seen.{name}:
+        seen.{name} = v = p.{name}
+        if type(v) not in leaves and checks[type(v)](v): reject(p, {name!r})"""
 
 
 @cache
@@ -73,20 +66,19 @@ def _compile_value_check_builder(spec: Spec) -> Callable[[Any], Callable[[Any], 
     The check remembers the value that it last saw in each field. A short run validates every step,
     and most steps assign few fields, so an unchanged field must cost only one comparison.
     """
-    rows = [{"name": name, "checked": f"checked_{name}"} for name in spec.fields]
-    source = _VALUE_CHECK.format(
-        initial="\n    ".join(map(_INITIAL_VALUE.format_map, rows)),
-        tests="\n        ".join(map(_VALUE_TEST.format_map, rows)) or "pass",
-    )
-    scope: dict[str, Any] = {
-        "immutable": _IMMUTABLE,
-        "unchecked": lambda value: value if _has_immutable_type(value) else _UNCHECKED,
-        "leaves": LEAVES,
-        "checks": MUTABILITY_CHECKS,
-        "reject": _reject_field,
-    }
-    exec(source, scope)
-    build: Callable[[Any], Callable[[Any], None]] = scope["build"]
+    tests = "".join(_VALUE_TEST.format(name=name) for name in spec.fields)
+    scope: dict[str, Any] = {"leaves": LEAVES, "checks": MUTABILITY_CHECKS, "reject": _reject_field}
+    exec(f"def check_new_values(seen, p):{tests or ' pass'}", scope)
+    # Slots, because a closure cell for each field would more than double a short run's garbage.
+    seen_class = type("Seen", (), {"__slots__": spec.fields})
+
+    def build(process: Any) -> Callable[[Any], None]:
+        values = spec.read_fields(process)
+        if not _IMMUTABLE.issuperset(map(type, values)):
+            values = tuple(one if _has_immutable_type(one) else _UNCHECKED for one in values)
+        spec.write_fields(seen := seen_class(), values)
+        return MethodType(scope["check_new_values"], seen)
+
     return build
 
 
