@@ -11,7 +11,12 @@ values, so neither needs the original file.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from contextvars import ContextVar
 from dataclasses import dataclass, fields, replace
+from functools import cached_property
+from math import prod
+from operator import getitem
 from pathlib import Path
 from typing import Any
 
@@ -33,6 +38,22 @@ from splitbrain.sim.validation import Path as FieldPath
 
 _NOT_DRAWABLE = ("name", "title", "text", "seeds", "metrics", "sometimes", "draw", "drawn")
 _CORRELATE = "draw settings that depend on each other together, with one_of"
+_MAX_KNOWN = 512  # with more configurations, few seeds of a campaign draw the same one
+_REUSES = ContextVar("reuses_configurations", default=False)
+
+
+@contextmanager
+def reusing_configurations() -> Iterator[None]:
+    """Let the scenarios that are loaded in this context read each drawn configuration only once.
+
+    Reading imports classes, so the caller must ensure that the code stays the same, as a campaign
+    does. Otherwise a seed's classes would depend on which seeds had run before it.
+    """
+    token = _REUSES.set(True)
+    try:
+        yield
+    finally:
+        _REUSES.reset(token)
 
 
 def read_with_draw(raw: Mapping[str, Any], source: Path | None) -> Scenario:
@@ -44,10 +65,11 @@ def read_with_draw(raw: Mapping[str, Any], source: Path | None) -> Scenario:
     base = read_scenario(raw, source)
     if recorded := parse_draw(raw.get("drawn")):
         paths = [path for dimension in recorded.values() for path in dimension.paths]
-        base = replace(base, drawn=values_at(raw, paths))
+        base = replace(base, drawn=values_at({**raw, "drawn": None}, paths))  # less to copy
     if not (dimensions := parse_draw(raw.get("draw"))):
         return base
-    space = _ConfigurationSpace(base, dimensions)
+    repeats = prod(map(len, dimensions.values())) <= _MAX_KNOWN
+    space = _ConfigurationSpace(base, dimensions, {} if repeats and _REUSES.get() else None)
     if errors := list(space.path_errors()) or list(space.value_errors()):
         raise FieldErrors(errors).with_path_prefix("draw")
     return replace(base, draw=space.draw)
@@ -70,10 +92,11 @@ def keep_replaced(loaded: Scenario, scenario: Scenario, concrete: Scenario) -> S
     return replace(concrete, **replaced)
 
 
-@dataclass(frozen=True, slots=True, eq=False)
+@dataclass(frozen=True, eq=False)
 class _ConfigurationSpace:
     base: Scenario
     dimensions: Mapping[str, Dimension]
+    known: dict[tuple[int, ...], Scenario] | None  # by the index of each dimension's value
 
     def draw(self, scenario: Scenario, seed: int) -> Scenario:
         """Choose the randomized settings for ``seed``, and return a scenario with those values.
@@ -83,22 +106,28 @@ class _ConfigurationSpace:
         # Each entry has its own stream, so that pinning one does not shift the others. Both names
         # of a parameter select the same stream.
         streams, raw = Streams(seed), self.base.raw
-        settings = _merge(
-            dimension[int(streams[f"draw/{without_alias(raw, name)}"].random() * len(dimension))]
+        choices = tuple(
+            int(streams[f"draw/{without_alias(raw, name)}"].random() * len(dimension))
             for name, dimension in self.dimensions.items()
         )
+        if self.known is not None and choices in self.known:
+            return keep_replaced(self.base, scenario, self.known[choices])
+        settings = _merge(map(getitem, self.dimensions.values(), choices))
         try:
-            changes = {**settings, "draw": None, "drawn": self._record()}
-            concrete = read_with_draw(with_values(self.base.raw, changes), self.base.source)
+            changed = with_values({**raw, "draw": None}, {**settings, "drawn": self._record})
+            concrete = read_with_draw(changed, self.base.source)
         except FieldError as error:
             hint = f"seed {seed} drew {format_settings(settings)}; {_CORRELATE}"
             file = str(scenario.source or scenario.name)
             problems = (Problem.of(_with_hint(one, hint, one.path), file) for one in error.errors)
             raise ScenarioError(problems) from None
+        if self.known is not None:
+            self.known[choices] = concrete
         return keep_replaced(self.base, scenario, concrete)
 
+    @cached_property
     def _record(self) -> dict[str, Any]:
-        """Return a self-contained copy of the ``draw`` section, to store with a seed's scenario.
+        """A self-contained copy of the ``draw`` section, to store with a seed's scenario.
 
         If a ``one_of`` alternative omits a setting that another alternative changes, the copy fills
         in the value from the original scenario.

@@ -15,6 +15,7 @@ from jsonschema import Draft202012Validator
 from splitbrain.scenarios.loader import ScenarioError, from_bytes, from_value, scenario_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
+from splitbrain.scenarios.reading.drawn_configurations import reusing_configurations
 from splitbrain.scenarios.reading.schema import schema
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.code_digest import modules_named
@@ -172,3 +173,12 @@ def test_drawn_protocols_and_check_functions_count_as_code() -> None:
     group = {"one_of": [{"checks": [{"always": {"that": "b:holds"}}], "nemesis.kinds": ["x:y"]}]}
     raw = {"protocol": "raft", "draw": {"protocol": ["a:Node"], "group": group}}
     assert modules_named(raw) == ("raft", "a:Node", "b:holds")
+
+
+def test_reused_configurations_equal_those_that_are_read_again() -> None:
+    with reusing_configurations():
+        reusing = configurations(fuzzed(SIZES, "parameters.r: [1, 2]"))
+    fresh = configurations(fuzzed(SIZES, "parameters.r: [1, 2]"))
+    assert [(one.raw, one.drawn) for one in reusing] == [(one.raw, one.drawn) for one in fresh]
+    assert len({id(one.raw) for one in reusing}) == len({str(one.drawn) for one in fresh}) == 6
+    assert len({id(one.raw) for one in fresh}) == 20

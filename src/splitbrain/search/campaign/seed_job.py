@@ -195,6 +195,7 @@ def _module_names(sources: tuple[tuple[str, bytes], ...]) -> frozenset[str]:
 def job_scenario(job: SeedJob) -> Scenario:
     """Load a job's scenario in a worker, after installing the user's modules if it lacks them."""
     from splitbrain.scenarios.loader import from_value
+    from splitbrain.scenarios.reading.drawn_configurations import reusing_configurations
     from splitbrain.scenarios.runs.code_shipping import has_code, install_sources
 
     source = None if job.source is None else Path(job.source)
@@ -205,7 +206,8 @@ def job_scenario(job: SeedJob) -> Scenario:
     if not has_code(job.code, modules_named(raw)) and job.own:
         install_sources(dict(job.own))
     try:
-        scenario = from_value(raw, source)
+        with reusing_configurations():
+            scenario = from_value(raw, source)
     except ScenarioError as error:
         raise CampaignError(f"a worker could not load the scenario: {error}") from None
     if not has_code(job.code, modules_named(raw)):
