@@ -10,6 +10,13 @@ The outcome in a :class:`Response` guarantees::
     ok(answer)     the command took effect, through this request or an earlier attempt
     fail(reason)   this request was refused: it has not taken and will not take effect
     info(reason)   it may have taken effect, may yet, or never will
+
+A client ends the operation unless the reason is one of these, after which it retries::
+
+    NOT_LEADER                              at the hinted leader, or else the next server
+    NO_QUORUM, SHUTTING_DOWN, STEPPED_DOWN  at another server
+    OVERLOADED                              after backing off
+    SESSION_EXPIRED                         in a new session, unless a write may have taken effect
 """
 
 from __future__ import annotations

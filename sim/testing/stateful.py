@@ -108,7 +108,17 @@ class ClusterMachine(RuleBasedStateMachine):
     property after every simulator step, use `step_invariant` instead.
 
     Faults and operations are logged with ``hypothesis.note``, so they appear in the failure report.
-    A test that evaluates no invariant or assertion has verified nothing, and does not pass.
+    A test that evaluates no invariant or assertion has verified nothing, and does not pass. It
+    only gets a warning if it may have asserted something: for example, if your methods call other
+    code, or if the protocol has an ``assert`` or ``raise``.
+
+    ``self.cluster.nodes`` includes crashed nodes, whose ``up`` is false and whose ``process`` has
+    only its durable state.
+
+    Under pytest, a failure shows the simulator's steps that led to it. To record them, the machine
+    builds a new cluster, calling :meth:`process` again, and repeats the built-in rules and your
+    calls of :meth:`invoke`. If your rules change ``self.cluster`` in any other way, no steps are
+    shown.
     """
 
     node_count: ClassVar[int] = 3

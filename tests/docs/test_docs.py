@@ -27,6 +27,8 @@ ROOT = DOCS.parent
 LIBRARY = library()
 PAGES = {page.stem: page.read_text(encoding="utf-8") for page in pages() if page.stem != "api"}
 """The text of each page. tests/api runs the examples of the API reference."""
+EXTENSIONS = ROOT / "examples" / "extending" / "README.md"
+PAGES["extensions"] = EXTENSIONS.read_text(encoding="utf-8")
 FENCE = re.compile(r"^```([^\n]*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 COMMAND = re.compile(r"^(?:\$ )?splitbrain (.+)\n((?:(?!\$ |splitbrain ).*\n)*)", re.MULTILINE)
 PLACEHOLDER = re.compile(
@@ -111,6 +113,17 @@ def test_readme_property_test_finds_the_seeded_bug(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
+def test_guide_property_test_finds_the_seeded_bug(tmp_path: Path) -> None:
+    save_files("testing", tmp_path)
+    (bug,) = re.findall(r'`(mistake="[\w-]+")`', PAGES["testing"])
+    test = tmp_path / "test_commit.py"
+    source = test.read_text().replace("**COMMIT", f"**COMMIT, {bug}")
+    test.write_text(source.replace("deadline=None", "deadline=None, phases=['generate']"))
+    result = run_pytest(tmp_path, test.name, "--hypothesis-seed=1")
+    assert "Property: all nodes that reach a decision" in result.stdout, result.stdout
+
+
+@pytest.mark.slow
 def test_readme_cluster_survives_a_killed_leader(tmp_path: Path) -> None:
     pytest.importorskip("grpc")
     steps = [step for step in commands("README") if step[0].startswith("cluster ")]
@@ -131,7 +144,7 @@ def test_readme_counts_the_seeded_bugs() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("page", "count"), [("README", 1), ("tutorial", 2), ("testing", 7)])
+@pytest.mark.parametrize(("page", "count"), [("README", 1), ("tutorial", 2), ("testing", 9)])
 def test_example_tests_pass(page: str, count: int, tmp_path: Path) -> None:
     save_files(page, tmp_path)
     result = run_pytest(tmp_path)
@@ -254,7 +267,7 @@ def anchors(page: Path) -> list[str]:
 
 def test_links_and_anchors_exist() -> None:
     others = [*ROOT.glob("C*.md"), *ROOT.glob("benchmarks/*.md"), ROOT / "tests/README.md"]
-    for page in (*pages(), *others):
+    for page in (*pages(), *others, EXTENSIONS):
         for link in re.findall(r"\]\(([^):]*)\)", FENCE.sub("", page.read_text("utf-8"))):
             assert link, page.name
             path, _, anchor = link.partition("#")
@@ -281,7 +294,7 @@ def test_pages_that_the_code_names_exist() -> None:
 
 def test_index_lists_every_page() -> None:
     merged = {page for page, text in PAGES.items() if text.startswith("---\norphan: true")}
-    for page in {"api", *PAGES} - {"README", "index"} - merged:
+    for page in {"api", *PAGES} - {"README", "index", "extensions"} - merged:
         assert page in PAGES["index"].splitlines()
 
 

@@ -101,9 +101,9 @@ def test_registered_names_are_documented(names: Any) -> None:
 
 
 def test_commands_and_client_options_are_documented() -> None:
-    page = (DOCS / "serve-clients.md").read_text(encoding="utf-8")
+    page = (DOCS / "tutorial.md").read_text(encoding="utf-8")
     assert [cls for cls in COMMANDS if f"`{cls.__name__}(" not in page] == []
     with pytest.raises(ScenarioError) as caught:
         scenario_with(traffic={"client": {"": 0}})
     keys = re.findall(r"[\w-]+", str(caught.value).split("the keys of a client:")[1])
-    assert keys == [row[0].strip("`") for row in rows("## Retry policy", page)]
+    assert keys == [row[0].strip("`") for row in rows("### Retry policy", page)]

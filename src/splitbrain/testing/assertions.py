@@ -75,7 +75,12 @@ def check(scenario: Mapping[str, Any], seed: int = 0, *, target: str | None = No
     One inconclusive run does not fail the test, since a generated fault may have no effect;
     ``--hypothesis-show-statistics`` shows how many runs were inconclusive. But if every check is
     inconclusive in every run, the test has verified nothing, so the pytest plugin fails it.
-    docs/testing.md lists the exceptions, such as a test that reads the returned ``verdict`` itself.
+
+    There are exceptions. A test that reads ``verdict``, ``passed`` or ``checks`` of the returned
+    run passes, since it has handled the verdict itself. A test passes with a warning if it reads
+    other attributes, if some checks held, or if the protocol has an ``assert`` or ``raise`` that
+    could have failed a run. Without the pytest plugin, nothing can fail the test afterwards, so you
+    get a warning when Python exits.
 
     Args:
         scenario: A scenario as a dict, as for `splitbrain.load`.

@@ -3,6 +3,8 @@
 Hypothesis draws a seed for the generator, and then whether to keep each of the generated faults.
 Drawing the generator's own choices would not shrink well: its smallest values give the shortest
 gaps, and so the most faults.
+
+The time scale is measured in a pilot run, once for each distinct ``link`` that is generated.
 """
 
 from __future__ import annotations

@@ -6,6 +6,16 @@
 
 Every pytest session loads this module when splitbrain is installed, so it does not import the
 simulator until a test uses a fixture.
+
+The marker runs nothing by itself, so a marked test fails if it runs no simulation or model check
+and does not use ``splitbrain_seed``. If it does not even request ``simulate`` or ``explore``, it
+only gets a warning in two cases: it inherits the marker from its class or module, or it uses
+another fixture, which may hold a run.
+
+The options ``--splitbrain-seeds`` and ``--splitbrain-base-seed`` apply only to tests that use
+``simulate`` or ``splitbrain_seed``. A test without given seeds has a single case. That case is
+named after the scenario's first seed even if a later one fails; the failure message gives the seed
+that failed. JUnit reports include the scenario, seed, verdict and trace digest.
 """
 
 from __future__ import annotations

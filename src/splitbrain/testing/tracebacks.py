@@ -1,4 +1,9 @@
-"""Prepares a test's exception for pytest's report: hides our frames, and explains its run."""
+"""Prepares a test's exception for pytest's report: hides our frames, and explains its run.
+
+When the test's own ``assert`` fails, the run to explain is found among its local variables: the
+only violated run, or else the result of ``shrink``, or else a failed campaign, for which one seed
+of each failure kind is explained. ``--full-trace`` and ``--tb=native`` show our frames.
+"""
 
 from __future__ import annotations
 

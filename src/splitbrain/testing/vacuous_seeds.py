@@ -4,6 +4,8 @@ A case cannot tell whether it is one too many, because under pytest-xdist the ot
 processes. So it skips itself and labels its report. The process that receives all reports counts
 the labels, and turns the skips beyond the limit into failures. It also fails the last case if no
 seed had a success after a recovery.
+
+The limit is a quarter of the selected seeds, so a seed without activity fails when it runs alone.
 """
 
 from __future__ import annotations
