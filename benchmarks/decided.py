@@ -2,7 +2,7 @@
 
     python -m benchmarks decided
     python -m benchmarks.decided --rows rows.jsonl           # save the results, to resume later
-    python -m benchmarks.decided --rows rows.jsonl --write   # also update the table in the docs
+    python -m benchmarks.decided --rows rows.jsonl --write   # also update the table in README.md
 
 Each failure with a deciding event is analyzed three more times with different continuations. The
 CPU time is for one analysis.
@@ -31,8 +31,8 @@ RUNS, SECONDS = 300, 10  # medians
 STEEP = f"rise ≥ {100 * CONCLUSIVE_RISE:.0f} %"
 DRAWS, REPEATS = 5, (6, 7, 8)
 """Continuation seeds for the main analysis, and for the repeats that should agree with it."""
-DOCS = Path(__file__).parents[1] / "docs" / "root-cause.md"
-BEGIN, END = "<!-- measured: begin -->", "<!-- measured: end -->"
+DOCS = Path(__file__).with_name("README.md")
+BEGIN, END = "<!-- measured root causes: begin -->", "<!-- measured root causes: end -->"
 Row = Mapping[str, Any]
 
 
@@ -252,7 +252,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m benchmarks.decided")
     parser.add_argument("--rows", type=Path, required=True, help="results file to append to")
     parser.add_argument("--only", nargs="+", metavar="BUG", help="measure only these seeded bugs")
-    parser.add_argument("--write", action="store_true", help="put the table into the docs")
+    parser.add_argument("--write", action="store_true", help="put the table into README.md")
     options = parser.parse_args()
     lines = options.rows.read_text().splitlines() if options.rows.exists() else []
     rows = {(row["mistake"], row["seed"]): row for row in map(json.loads, lines)}

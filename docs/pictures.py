@@ -1,7 +1,7 @@
 """Regenerate the manual's pictures: ``python -m docs.pictures [NAME…]``, or ``make pictures``.
 
-Plots come from the ``console`` blocks that write a PNG file which their page includes. The other
-pictures are browser screenshots.
+Plots come from the ``console`` blocks that write a PNG file which their page includes, or from
+`UNSHOWN_COMMANDS`. The other pictures are browser screenshots.
 """
 
 from __future__ import annotations
@@ -23,6 +23,14 @@ INCLUDED = re.compile(r"!\[[^\]]*\]\((?:docs/)?pictures/([\w-]+\.png)\)")
 WRITTEN = re.compile(r"(?:--out|-o|--plot) ([\w-]+\.png)\b")
 BYTES_MAX = 150_000
 MAIN = "import sys; from splitbrain.cli import main; sys.exit(main())"
+UNSHOWN_COMMANDS = {
+    "election.png": "plot raft-split-brain --window 5.14s..5.18s --only type!=Request",
+    "gossip.png": "plot rumor-push-pull",
+    "heartbeats.png": "plot heartbeat-v-phi --pair n1:n3",
+    "in-doubt.png": "plot two-phase-coordinator-crash",
+    "spacetime.png": "plot two-phase-participant-crash --kind spacetime",
+}
+"""The commands of the plots that a page includes without showing how they are made."""
 
 
 class PictureBlock(NamedTuple):
@@ -38,7 +46,7 @@ def pages() -> list[Path]:
 
 
 def picture_blocks() -> Iterator[PictureBlock]:
-    """Yield the console blocks that write a picture included by their page."""
+    """Yield the commands that write each plot of the manual."""
     for page in pages():
         text = page.read_text(encoding="utf-8")
         included = INCLUDED.findall(text)
@@ -47,6 +55,8 @@ def picture_blocks() -> Iterator[PictureBlock]:
             output = [name for line in commands for name in WRITTEN.findall(line)]
             if pictures := tuple(name for name in output if name in included):
                 yield PictureBlock(page.name, tuple(commands), pictures)
+    for name, command in UNSHOWN_COMMANDS.items():
+        yield PictureBlock("pictures.py", (f"{command} --out {name}",), (name,))
 
 
 def run_block(block: PictureBlock) -> None:
@@ -104,7 +114,6 @@ def screens(names: Sequence[str]) -> None:
         KEY_CHAPTERS,
         browser,
         classroom,
-        comparison,
         invitation,
         lab,
         lesson,
@@ -113,18 +122,16 @@ def screens(names: Sequence[str]) -> None:
     )
 
     lessons = [name for name in KEY_CHAPTERS if wanted(names, f"lesson-{name}.png")]
-    compared, live = (wanted(names, name) for name in ("view-compare.png", "classroom.png"))
-    panels = not names or any(name.startswith("view") for name in names if name != "view-compare")
+    live = wanted(names, "classroom.png")
+    panels = not names or any(name.startswith("view") for name in names)
     site, join = wanted(names, "site.png"), wanted(names, "classroom-join.png")
     plays = wanted(names, "playground.png")
-    if not (lessons or panels or compared or live or site or join or plays):
+    if not (lessons or panels or live or site or join or plays):
         return
     with tempfile.TemporaryDirectory() as folder, browser() as chromium:
         for output in views(chromium, Path(folder)) if panels else ():
             if wanted(names, output.name):
                 save_picture(output, output.name)
-        if compared:
-            save_picture(comparison(chromium, Path(folder)), "view-compare.png")
         if live:
             save_picture(classroom(chromium, Path(folder)), "classroom.png")
         if plays:

@@ -23,13 +23,6 @@ SCENARIO = "raft-split-brain"
 MOMENT_US = 5_168_500
 """The time just after the majority elects a leader, before the old leader steps down."""
 SPAN_US = (5_140_000, 5_200_000)
-SPANS_US = {"history": (4_950_000, 5_450_000), "charts": (0, 30_000_000)}
-"""Wider time ranges for the panels that show operations and charts."""
-HEIGHTS = {"charts": 1300, "node": 1050, "logs": 680}
-"""Viewport heights, in pixels, at which these panels fit."""
-ORDER_SCENARIO = "two-phase-coordinator-crash"
-COMPARISON_SCENARIO = "two-phase-participant-crash"
-"""The scenario that is compared with and without its crash."""
 PARTITION_US = 2_000_000
 RING_PATH = [("n4", 45, -45), ("n4", 45, 45), ("n5", -45, 45), ("n5", -45, -45), ("n4", 40, -45)]
 LINE_PATH = [("n1", -80, 50), ("n2", 80, 48)]
@@ -72,7 +65,7 @@ def screenshot(page: Any, path: Path, part: str = "body") -> Path:
 
 
 def views(browser: Any, folder: Path) -> Iterator[Path]:
-    """Capture the viewer and each of its panels at one simulated time."""
+    """Capture the viewer's panels at one simulated time, and its explanation of a failure."""
     from splitbrain.scenarios.loader import load
     from splitbrain.scenarios.runner import run_scenario
     from splitbrain.views.viewer.page import write_page
@@ -84,16 +77,7 @@ def views(browser: Any, folder: Path) -> Iterator[Path]:
     page.evaluate("([from, until]) => splitbrain.setSpan(from, until)", [*SPAN_US])
     page.evaluate("us => splitbrain.goTime(us)", MOMENT_US)
     yield screenshot(page, folder / "view.png")
-    for panel in page.evaluate(
-        "splitbrain.panels().map((panel) => panel.id).filter((id) => id !== 'about')"
-    ):
-        span = SPANS_US.get(panel, SPAN_US)
-        page.set_viewport_size({**SIZE, "height": HEIGHTS.get(panel, SIZE["height"])})
-        page.evaluate("([from, until]) => splitbrain.setSpan(from, until)", [*span])
-        page.evaluate("id => splitbrain.open(id)", panel)
-        yield screenshot(page, folder / f"view-{panel}.png", f"#panel-{panel}")
     page.close()
-    yield logical_order(browser, folder)
     yield explanation(browser, folder)
 
 
@@ -108,35 +92,6 @@ def explanation(browser: Any, folder: Path) -> Path:
     height = page.evaluate("document.querySelector('.sequence').getBoundingClientRect().bottom")
     page.set_viewport_size({**SIZE, "height": round(height) + 20})
     path = screenshot(page, folder / "view-explanation.png")
-    page.close()
-    return path
-
-
-def logical_order(browser: Any, folder: Path) -> Path:
-    """Capture the vector clocks around a two-phase commit vote."""
-    from splitbrain import run
-    from splitbrain.views.viewer.page import write_page
-
-    file = folder / "order.html"
-    write_page(run(ORDER_SCENARIO), file)
-    page = open_page(browser, file, "#panels=diagram")
-    page.set_viewport_size({**SIZE, "height": 620})
-    page.evaluate("splitbrain.visit(splitbrain.find(1, {node: 'n4', type: 'Prepare'}, 18))")
-    page.keyboard.press("G")
-    path = screenshot(page, folder / "view-order.png", "#panel-diagram")
-    page.close()
-    return path
-
-
-def comparison(browser: Any, folder: Path) -> Path:
-    """Capture the comparison of two runs at their first difference."""
-    from splitbrain import run
-    from splitbrain.views.viewer.page import write_page
-
-    file = folder / "compared.html"
-    write_page(run(COMPARISON_SCENARIO), file, compare=run(COMPARISON_SCENARIO, faults=[]))
-    page = open_page(browser, file)
-    path = screenshot(page, folder / "view-compare.png")
     page.close()
     return path
 

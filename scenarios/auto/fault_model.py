@@ -1,4 +1,8 @@
-"""The faults that a scenario allows: its assumptions, combined with those of its protocols."""
+"""The faults that a scenario allows: its assumptions, combined with those of its protocols.
+
+Under ``max_delay``, delays are added only if a message is sure to arrive within the bound. None are
+added if the scenario has a ``topology``, or if the latency of ``link`` can reach half of the bound.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Faults of the nodes' clocks and disks, within the bounds that the assumptions give."""
+"""Faults of the nodes' clocks and disks, within the bounds that the assumptions give.
+
+The test's clients get none of these faults, and a scenario with its own ``clocks`` or clock faults
+gets no more. Unless the scenario gives ``max_fsync``, only programs that wrote a file in the pilot
+get disk faults, and a scenario with its own ``disk`` gets no ``slow-disk``.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,10 @@
-"""Variations of a scenario's load: its clients, and the times of its operations."""
+"""Variations of a scenario's load: its clients, and the times of its operations.
+
+A setting that the scenario draws itself, or gives under ``traffic.client``, is never changed. Nor
+is the load that an asyncio program generates. A repeating workload entry may get up to three times
+its count, unless a check is the user's own function, which might expect a certain number of
+operations. `Load.is_movable` says when the operations must keep their times.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,14 @@
-"""Pilot runs, which measure how fast a system is before any fault is generated for it."""
+"""Pilot runs, which measure how fast a system is before any fault is generated for it.
+
+There is one run without faults, and one in which the busiest node crashes, or is isolated if the
+assumptions do not let it crash. Both use the scenario's base settings, not drawn ones. The timers
+that a Python program sets only rarely, such as once at start-up, are ignored.
+
+A real server is slow to run, so it gets a single run. If its ``roles`` include ``leader``, the
+pilot isolates the leader and measures how long it takes until another node claims that role. If
+there is no such role, or no node takes over, the time scale is 1 s, but at most an eighth of the
+duration.
+"""
 
 from __future__ import annotations
 

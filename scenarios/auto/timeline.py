@@ -1,4 +1,15 @@
-"""The phases of one seed: a period with faults, and the healed phase after it."""
+"""The phases of one seed: a period with faults, and the healed phase after it.
+
+The period with faults lasts 8 to 40 time scales, and at most the scenario's duration. It is tripled
+if programs or a fixed rate set the pace of the operations, because such a load cannot be sped up. A
+seed that moves its load to the start of the run ends soon after it, which makes it cheap. The other
+seeds run for the whole duration.
+
+The healed phase lasts for the checks' longest deadline plus four time scales. A check of the final
+state, such as ``converged``, has no deadline; see `_quiet_period` for the time that it gets.
+Crashed nodes recover before the healed phase, except under the crash-stop model, and except for a
+node whose permanent crash a failure detector's check needs.
+"""
 
 from __future__ import annotations
 

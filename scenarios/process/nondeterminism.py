@@ -6,6 +6,13 @@ run, so a constant table is not reported, and steps cost nothing extra.
 
 Invariants are scanned too. They may remember things within a run, so their objects are reported
 only once a run begins with what an earlier run left in them.
+
+The scan covers code whether or not it runs. It does not look inside ``functools.cache``, so such a
+cache must hold only immutable values. ``explore`` does not scan invariants. The findings are also
+data: ``run.nondeterminism`` in Python, and ``nondeterminism`` in ``result.json``.
+
+In a run of programs, an invariant that reads the real clock makes the verdict unknown; a violation
+stands, with a warning. ``p.read`` runs a program's method on the node's clock instead.
 """
 
 from __future__ import annotations

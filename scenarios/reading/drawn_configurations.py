@@ -6,6 +6,15 @@ section and builds a concrete scenario for each seed, with the chosen values as 
 The concrete scenario keeps a copy of the section under the key ``drawn``, which does not affect the
 run. Reports use the copy to list the randomized settings, and the shrinker uses it to find simpler
 values, so neither needs the original file.
+
+Every setting can be drawn except ``name``, ``title``, ``text``, ``seeds``, ``metrics`` and
+``sometimes``. ``explore`` and ``calibrate`` ignore ``draw``, and ``--set draw=null`` makes other
+commands do the same. Validation does not try all combinations, so a seed may draw an invalid one,
+which stops the command with exit code 2.
+
+An override pins a drawn setting, and each seed still draws the same values for the others. If the
+setting is part of a ``one_of``, seeds choose among the alternatives that agree with the override.
+If none agrees, they choose among all, and the override replaces that one setting.
 """
 
 from __future__ import annotations

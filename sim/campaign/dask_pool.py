@@ -1,6 +1,9 @@
 """A worker pool backed by a local or remote Dask cluster.
 
 Requires the ``dask`` extra. Every worker needs the same version of splitbrain and of the protocols.
+
+Start workers with ``--nworkers -1 --nthreads 1``. Otherwise Dask uses threads, which contend for
+the GIL.
 """
 
 from __future__ import annotations

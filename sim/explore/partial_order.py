@@ -16,6 +16,9 @@ state caching in figure 5.2.
 
 The reduction preserves all local states and all terminal states, and hence all violations of
 ``each`` and stable properties. It does not preserve all global states.
+
+It saves little while crashes remain possible, and cannot be combined with a bound on the messages
+in flight. With large messages it can take seconds per state.
 """
 
 from __future__ import annotations

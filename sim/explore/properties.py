@@ -104,5 +104,8 @@ def eventually(name: str, predicate: Predicate, *, fair: bool = False) -> Proper
     An execution that terminates or loops forever without reaching one is a violation. With
     ``fair``, the search assumes weak fairness: it ignores loops in which a message, timer or
     operation is postponed forever.
+
+    The search does not assume that a fault or a recovery will ever happen, so an execution that
+    ends with a node still down can be a counterexample.
     """
     return Property(name, "eventually", predicate, fair=fair)

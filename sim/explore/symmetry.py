@@ -6,6 +6,10 @@ point of view. Only nodes with equal signatures are then permuted, unless swappi
 nothing, and the least fingerprint wins.
 
 Node ids are renamed wherever they occur as strings in fields, messages and timers.
+
+A node sends to its peers in a fixed order, so a crash in the middle of a broadcast does not treat
+all peers alike, and the reduction misses a few such states. A set of node ids merges best as a
+frozenset: a sorted tuple is no longer sorted once its ids are permuted.
 """
 
 from __future__ import annotations

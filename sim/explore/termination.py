@@ -4,6 +4,9 @@ A search evaluates `at_end` properties in final states. An execution that retrie
 and neither has one that a bound cuts off. So every visited state is continued as a simulation would
 be: without further faults or bounds, and with timers that fire only when nothing else can happen.
 Some continuation must come to rest in a state that satisfies the property.
+
+Otherwise the verdict is unknown. Only a search with a single worker reports the steps that lead to
+the state from which the system could not finish.
 """
 
 from __future__ import annotations

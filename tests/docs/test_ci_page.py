@@ -1,4 +1,4 @@
-"""Run the workflow of docs/ci.md, and then the page's commands on a copy of its artifact."""
+"""Run the workflow of docs/fuzzing.md, and then its commands for CI on a copy of its artifact."""
 
 import shutil
 import subprocess
@@ -43,7 +43,8 @@ def test_nightly_failure_is_reproduced_and_fixed_in_another_checkout(tmp_path, m
     save_files("fuzzing", tmp_path)
     protocol = (tmp_path / "election.py").read_text()
     for checkout in (runner, laptop):
-        save_files("ci", checkout)
+        for folder in ("sim", ".github"):
+            shutil.copytree(tmp_path / folder, checkout / folder)
         (checkout / "sim/election.py").write_text(protocol)
 
     job = yaml.safe_load((runner / ".github/workflows/fuzz.yml").read_text())["jobs"]["fuzz"]
@@ -59,9 +60,9 @@ def test_nightly_failure_is_reproduced_and_fixed_in_another_checkout(tmp_path, m
     shutil.copytree(artifact, laptop / "fuzz", ignore=shutil.ignore_patterns(".*"))
     shutil.rmtree(runner)
 
-    for line in "".join(blocks("ci", "console")).replace("$ ", "").splitlines():
+    for line in "".join(blocks("fuzzing", "console ci")).replace("$ ", "").splitlines():
         if " fixed " in line:
             (laptop / "sim/election.py").write_text(protocol.replace("sb.volatile", "sb.durable"))
         result = invoke(expand(line), laptop)
         assert result.exit_code == shown_exit_code(line), (line, result.output)
-    assert list(laptop.glob("fuzz/campaign/minimal/*/test_minimal.py"))
+    assert "1 passed" in run_pytest(laptop, "sim/regressions").stdout

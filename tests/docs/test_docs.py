@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -36,14 +37,11 @@ PLACEHOLDER = re.compile(
 )
 """Matches commands that need the reader's files or shell, or that tests/grpc_runner covers."""
 TOO_LONG = re.compile(r"--num-seeds 10000|explore paxos-commit|--symmetry")
-NOT_RUN = (
-    *("benchmarks", "cluster", "plots", "reproduce", "tune"),
-    *("ci", "servers"),
-)
+NOT_RUN = ("benchmarks", "cluster", "reproduce", "servers", "tune")
 """Pages whose commands serve, download or take minutes; only their options are checked here.
 
 tests/cli/test_tune.py runs the commands of "tune", which need a recording, and tests/servers those
-that need real servers. test_ci_page.py runs those of "ci".
+that need real servers. test_ci_page.py runs the blocks marked ``console ci``.
 """
 SERVES = re.compile(r"^(serve|site|cluster) |--bind")
 """Matches commands that serve, download or leave processes running."""
@@ -63,6 +61,8 @@ def commands(page: str) -> list[tuple[str, str]]:
 
 
 def save_files(page: str, folder: Path) -> None:
+    if page == "extensions":  # these examples continue the guide
+        save_files("extending", folder)
     for info, text in FENCE.findall(PAGES[page]):
         if name := info.partition(" file=")[2]:
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
@@ -93,6 +93,7 @@ def test_election_example_finds_and_shrinks_the_bug(tmp_path: Path) -> None:
 @pytest.mark.slow
 def test_election_regression_test_fails_until_the_bug_is_fixed(tmp_path: Path) -> None:
     save_files("fuzzing", tmp_path)
+    shutil.rmtree(tmp_path / "sim")  # the example for CI, which test_ci_page.py runs
     run_pytest(tmp_path)
     assert "2 failed" in run_pytest(tmp_path).stdout
     protocol = tmp_path / "election.py"

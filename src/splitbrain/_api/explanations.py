@@ -20,6 +20,10 @@ def explain(
 
     Explaining needs a trace, so a run that has none is first repeated with tracing on.
 
+    The repetition prints nothing, but other side effects of your code, such as writing a real file,
+    happen again. A run that hung or delivered more than a million messages is too costly to repeat,
+    so its explanation has no steps.
+
     Args:
         run: A run, the result of `campaign` or `shrink`, or the folder of any of these. For a
             campaign's folder, the shrunk failure is explained if the folder contains one.

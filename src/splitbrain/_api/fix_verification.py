@@ -1,4 +1,10 @@
-"""Testing statistically whether a fix removed the failure that a campaign found."""
+"""Testing statistically whether a fix removed the failure that a campaign found.
+
+Repeated with the same code, a stored test resumes after an interruption, reports its stored failure
+after a failure, and runs its seeds again after a pass. It starts over if one of the user's files
+has changed. It does not notice a change to an installed library, which therefore needs a new output
+folder.
+"""
 
 from __future__ import annotations
 

@@ -147,6 +147,10 @@ def figure(
 ) -> Figure:
     """Draw a plot as a matplotlib figure, in the style of your rcParams.
 
+    The plots with a single panel, which ``ax`` needs, are ``gossip``, ``latency``, ``in-doubt`` and
+    ``spacetime``; ``timeline`` without failure detectors; ``roles`` without clients; and ``cdf``
+    and ``sweep`` of one metric. ``text.usetex`` does not apply to the labels that splitbrain adds.
+
     Args:
         what: What to plot, as for `plot`.
         kind: The kind of plot, as for `plot`.

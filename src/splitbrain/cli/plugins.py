@@ -28,7 +28,7 @@ def command(as_json: bool) -> None:
     ]
     entries = [{**asdict(plugin), "problem": problem} for plugin, problem in problems.items()]
     head = ("plugin", "group", "object", "package", "status")
-    lines = table(head, rows) if rows else ["no plugins are installed; see docs/plugins.md"]
+    lines = table(head, rows) if rows else ["no plugins are installed; see docs/extending.md"]
     print_result(as_json, {"schema": SCHEMA, "plugins": entries}, lines)
     for problem in dict.fromkeys(filter(None, problems.values())):
         note(f"warning: {problem}")

@@ -1,4 +1,11 @@
-"""``splitbrain shrink``: minimize a failing run, and save it as a scenario and a pytest file."""
+"""``splitbrain shrink``: minimize a failing run, and save it as a scenario and a pytest file.
+
+Of each kind of failure in a campaign, the seed with the earliest violation is shrunk; if it no
+longer fails, up to four others are tried. A kind is skipped if it no longer reproduces, if it is a
+hang or a dead worker, or if the correct protocol fails in the same way as the seeded bug. The JSON
+output has each shrunk kind under ``results``, and each other one, with ``kind`` and ``why``, under
+``skipped``.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""HTML rendering of runs, campaigns and sweeps for Jupyter notebooks."""
+"""HTML rendering of runs, campaigns and sweeps for Jupyter notebooks.
+
+``jupyter nbconvert --to slides`` keeps the embedded viewers. Those slides load reveal.js from the
+network, unless ``--reveal-prefix`` points at a local copy.
+"""
 
 from __future__ import annotations
 

@@ -42,7 +42,7 @@ def test_predicted_pass_rate_of_a_partial_fix_matches_simulation() -> None:
     reported = known(5, 100_000).passes_anyway(0.95, 0.5)
     assert abs(passed(5, 0.001, 0.5) / 1000 - reported) < 0.04
     table = [round(100 * known(k, 10**6).passes_anyway(0.95, left)) for k, left in CELLS]
-    assert table == [10, 34, 13, 55, 18, 67, 20, 71]  # docs/campaigns.md
+    assert table == [10, 34, 13, 55, 18, 67, 20, 71]  # the module's docstring
 
 
 CELLS = [(k, left) for k in (1, 2, 5, 10) for left in (0.5, 0.1)]

@@ -1,4 +1,19 @@
-"""Chooses the steps of an explanation: relevant, unusual, and different from each other."""
+"""Chooses the steps of an explanation: relevant, unusual, and different from each other.
+
+The check's witness events are always shown. So are the step that sent the last one's message, the
+steps that produced the conflicting results, and the last changes of the offending state. Some
+violations are an absence, which leaves no event. The steps then follow what is missing:
+
+* For a lost value or a job that never ran: the last steps of up to two servers that had it, and the
+  steps or crashes that erased it.
+* For an operation that failed or timed out: its first and last attempts, and where the last one's
+  messages ended.
+* For an overloaded server: when its backlog began, how long a message waited, and how many messages
+  were retries.
+
+A check that compares a measurement with a threshold blames no event, so its cause is reported as
+not known. In a long run, events far from the witness are skipped unless they mention its keys.
+"""
 
 from __future__ import annotations
 

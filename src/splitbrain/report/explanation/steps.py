@@ -1,4 +1,9 @@
-"""Puts a selected event into words: what triggered it, and what it changed, emitted and sent."""
+"""Puts a selected event into words: what triggered it, and what it changed, emitted and sent.
+
+A shortened message keeps all of its numbers and flags, and then the fields and elements that
+concern the violation. A binary message shows its printable part. Of a step's output, a line that
+reports an error is shown before any other.
+"""
 
 from __future__ import annotations
 

@@ -7,6 +7,12 @@
 
 A seed's result depends only on the scenario, the seed and the code. The result rows and the summary
 are therefore byte-identical in one process, in a process pool and on a Dask cluster.
+
+A seed whose check was deferred runs again at the end of its round: after 1,000, 2,000, 4,000 …
+seeds and after the last. With a time limit it runs once half of the time has passed, and a seed
+that failed another check is not deferred at all. The seed at which a campaign stops is therefore
+not always the lowest that fails. ``--resume --seeds 1..1`` finishes the deferred seeds without
+running new ones. ``fixed``, ``sweep`` and ``run --seeds`` never defer.
 """
 
 from __future__ import annotations

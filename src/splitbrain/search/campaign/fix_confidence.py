@@ -5,6 +5,19 @@ the rate is unchanged, n new seeds all pass with probability (1 + n/m)^-k: the t
 failure is gamma-distributed, and new failures form a Poisson process of the same rate. An unchanged
 protocol thus passes n = m·(a^(-1/k) - 1) seeds with probability a. Seeds are discrete, so m is
 reduced by half a seed per failure (a continuity correction).
+
+The table gives the new seeds per seed of the campaign, and the probability that all of them pass
+although the bug remains, with its failure rate unchanged, halved or cut to a tenth::
+
+    failures   new seeds   unchanged   halved   a tenth
+    1          19          5 %         10 %     34 %
+    2          3.5         5 %         13 %     55 %
+    5          0.82        5 %         18 %     67 %
+    10         0.35        5 %         20 %     71 %
+
+A seed that could not have shown the failure (`KnownFailure.could_show_in`) is replaced, up to a
+total of five times the number needed. The test gives up early if none of the first new seeds
+counts.
 """
 
 from __future__ import annotations

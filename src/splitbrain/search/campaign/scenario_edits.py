@@ -1,4 +1,9 @@
-"""Compares a scenario with a campaign's, and separates fixes of a server from edits of the test."""
+"""Compares a scenario with a campaign's, and separates fixes of a server from edits of the test.
+
+After an edit of the test, passing seeds are no evidence of a fix: ``splitbrain fixed`` warns, and
+`splitbrain.fixed` is inconclusive. An edit of an invariant's own function counts as an edit of the
+test; an edit of a function that it calls is not noticed.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,26 @@
-"""Build the result row of one seed, from its run or from the error that ended it."""
+"""Build the result row of one seed, from its run or from the error that ended it.
+
+A row is one line of ``seeds.jsonl``, with these keys::
+
+    seed, verdict, why       the verdict is ok, violated, unknown or error
+    drawn                    the drawn settings, if any
+    failures                 each with kind and why; a violation also has check, rule and time_us,
+                             and an error has traceback
+    evaluated                instances evaluated, by check and rule
+    undecided                the check and rule of each inconclusive result, if any
+    deferred                 true if a check is unfinished; counted in the summary's seeds.deferred
+    nemesis                  if there is a nemesis, the number of its faults that took effect
+    vacuous                  true if the run was unknown only for lack of activity
+    spans_crash, reads_back  if a node recovered after a success: whether a later operation
+                             succeeded, and whether one returned earlier data
+    warnings                 each with category and message, and module and line if known
+    metrics                  values by dotted path; times in µs
+    faults                   for each kind of fault: how many were planned, how many took effect,
+                             and how many effects they had
+    handled, roles           handlers called, enum values reached
+    states, new_states       abstract states reached; those that no lower seed reached
+    delivered                messages handled
+"""
 
 from __future__ import annotations
 

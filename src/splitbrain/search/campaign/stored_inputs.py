@@ -2,6 +2,16 @@
 
 It complements the code digest with the files that the seeds were seen to use. Paths are relative to
 the working directory. The file exists only if there are such inputs.
+
+The inputs are the user's modules that the scenario's code imports, even inside a function or
+through ``importlib``, and the files that they opened or tried to open for reading. These are not
+noticed: other installed packages, environment variables, directory listings, tests of a file's
+existence, files that native code such as SQLite opens, and what a script changes in memory.
+
+A module that was imported before the campaign began is imported again in a subprocess, to see which
+files it reads. That is impossible for the running script. So if the script itself defines the
+protocol or a check, and there is one worker, a later process that resumes the campaign warns and
+runs all seeds again.
 """
 
 from __future__ import annotations

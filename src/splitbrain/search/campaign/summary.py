@@ -1,6 +1,12 @@
 """Summarize a campaign: failures by kind, metric distributions and coverage.
 
 Rows are processed in seed order, so the same rows always give a byte-identical summary.
+
+The summary has the schema ``splitbrain.campaign/1``. For each kind of failure it gives the rate
+with a 95 % Wilson interval, the first ten seeds, an explanation, and commands to reproduce, shrink
+and analyze it. ``evaluated`` counts the evaluations of each rule over all seeds: a rule that was
+never evaluated was not tested. ``started_in`` is the path from the campaign's folder to the
+directory in which it was started, and ``auto_nemesis`` has what ``nemesis: auto`` chose.
 """
 
 from __future__ import annotations

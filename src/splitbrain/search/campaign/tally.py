@@ -2,6 +2,13 @@
 
 `evidence_fields` reduces a run to a few fields of its row, and a `Tally` adds the rows up. Rows of
 earlier releases have only ``verdict`` and ``why``, so every other field is optional.
+
+The runs are inconclusive if nodes recovered after a success in ten of them, and none had a success
+both before a crash and after the recovery. Runs whose listed crashes end after the last operation
+began do not count. A pass with a history check gets a warning if it had ten such recoveries and
+never read a value back across a crash.
+
+At most 10 distinct Python warnings are kept per seed, and 100 in all.
 """
 
 from __future__ import annotations

@@ -1,4 +1,15 @@
-"""Translate a scenario's checks into properties for the model checker."""
+"""Translate a scenario's checks into properties for the model checker.
+
+Observations are not validated against their contracts, as they are in a simulation. Two checks
+evaluate fewer rules:
+
+* ``replicated-log``, for Raft, covers election safety, state machine safety, leader completeness,
+  log matching, index bounds and equal state machines. If a client writes, some entry must commit.
+  Its other invariants, such as monotone terms and commit by a majority, are only simulated. For
+  Multi-Paxos it covers one value per slot and equal state machines, but not equal sessions.
+* ``agreement`` covers agreement and validity, but not monotone promises or acceptance by a
+  majority.
+"""
 
 from __future__ import annotations
 

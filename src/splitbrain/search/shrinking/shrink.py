@@ -4,6 +4,17 @@ The goal is to have as few faults, operations, nodes and messages as possible.
 
 Random inputs are first made explicit: the nemesis becomes a list of faults, and the traffic a list
 of operations. Greedy shrinking passes then repeat until none makes progress.
+
+Each pass proposes smaller scenarios, called candidates, and keeps one if it violates the same
+property of the same check. With a seeded bug, the correct protocol must also pass it. The passes:
+
+* Remove the faults that had no effect, and end the run soon after the failure.
+* If more than ten faults remain, move those shortly before the violation to the start of the run.
+* Remove faults, then operations, by delta debugging (Zeller and Hildebrandt, IEEE TSE 28(2), 2002).
+* Remove nodes, and merge faults of one kind.
+* Remove ``random_ties``, service times, disk and clock settings, loss and jitter.
+* Replace random loss with faults that drop particular messages, and roles with named nodes.
+* Make faults shorter, and replace times with round numbers.
 """
 
 from __future__ import annotations

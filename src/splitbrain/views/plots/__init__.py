@@ -6,6 +6,14 @@ Output is byte-for-byte reproducible for a given matplotlib version. Matplotlib 
 
 `registry` lists the plot kinds, each of which has its own module. They share `single_run_results`
 (input data), `swimlanes` (rows of bars on a time axis) and `style`.
+
+Each of the first eight faults gets a row of text, which names the nodes that a role or a random
+choice selected. For link faults and ``slow`` faults only ``result.json`` records those nodes, so a
+plot of a bare trace lacks them.
+
+A crash map comes from `splitbrain.search.crash_map.crash_map`, and a tuning from
+`splitbrain.tuning.recommendation.tune`, as in ``tune(Deployment(read_recording(path)), "etcd",
+Goal(1))``.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""CDF plots of operation latencies in one run, and of metrics across seeds."""
+"""CDF plots of operation latencies in one run, and of metrics across seeds.
+
+Operations that did not succeed count as the slowest.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 """Computes φ for a run that did not record it, by replaying the heartbeats in its trace.
 
 Sampling the levels during the run (``sample_every``) takes a timer, which changes the trace.
+
+It is still needed for detectors other than phi accrual, for a monitor whose clock drifts or jumps,
+and for traces of more than 200,000 events.
 """
 
 from __future__ import annotations

@@ -2,6 +2,10 @@
 
 A browser can handle a few hundred thousand events. For a longer run, the page contains the
 requested time window or the events around the point of interest, plus the node states at its start.
+
+A page with only part of a run shows no linearization and offers no trace to download, and its
+vector clocks start at its first event. Its explanation is still complete, and says which steps lie
+outside the page.
 """
 
 from __future__ import annotations
