@@ -13,8 +13,8 @@ import traceback
 from collections.abc import Callable
 from functools import lru_cache
 from pathlib import Path
-from types import FrameType, FunctionType, TracebackType
-from typing import Any, NamedTuple
+from types import CodeType, FrameType, FunctionType, TracebackType
+from typing import Any, NamedTuple, TypeVar
 
 from splitbrain._runtime.introspection.code_names import lines_storing
 from splitbrain._runtime.watchdog import Overrun, TimeUp, is_step_frame
@@ -44,6 +44,8 @@ _OURS = (
     Path(sysconfig.get_path("stdlib")),
 )
 _ADVICE = "_splitbrain_advice"
+_CALLERS_OF_CALLBACKS: set[CodeType] = set()
+_F = TypeVar("_F", bound=Callable[..., Any])
 
 
 class RunError(Exception):
@@ -106,14 +108,25 @@ def mark_unhandled(error: BaseException, advice: str) -> None:
     vars(error)[_ADVICE] = advice
 
 
+def calls_callbacks(function: _F) -> _F:
+    """Mark a function whose errors are the program's, since a callback may fail without a frame.
+
+    That happens if it is built in, or has the wrong signature.
+    """
+    _CALLERS_OF_CALLBACKS.add(function.__code__)
+    return function
+
+
 def unhandled_advice(error: BaseException | None) -> str:
     """Return the advice of `mark_unhandled`, or "" if the simulator may have caused ``error``."""
     if error is None:
         return ""
-    modules = [
-        frame.f_globals.get("__name__") for frame, _ in traceback.walk_tb(error.__traceback__)
-    ]
-    is_ours = bool(modules) and str(modules[-1]).startswith("splitbrain.")
+    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
+    is_ours = any(
+        str(frame.f_globals.get("__name__")).startswith("splitbrain.")
+        and frame.f_code not in _CALLERS_OF_CALLBACKS
+        for frame in frames[-1:]
+    )
     # The simulated network and disk raise OSError on purpose.
     return "" if is_ours and not isinstance(error, OSError) else vars(error).get(_ADVICE, "")
 

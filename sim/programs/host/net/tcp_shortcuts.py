@@ -6,7 +6,7 @@ Each method has the effects of CPython's, in the same turns of the loop.
 from __future__ import annotations
 
 import socket
-from asyncio import BufferedProtocol
+from asyncio import BufferedProtocol, Protocol
 from asyncio.selector_events import BaseSelectorEventLoop
 from functools import partial
 from typing import Any
@@ -94,7 +94,7 @@ class TcpShortcuts(_Base):  # type: ignore[misc]
         self, sock: Any, protocol: Any, waiter: Any = None, **options: Any
     ) -> Any:
         if type(sock) is LazySocket:
-            if not isinstance(protocol, BufferedProtocol):
+            if isinstance(protocol, Protocol) and not isinstance(protocol, BufferedProtocol):
                 return DirectTransport(self, sock, protocol, waiter, options.get("server"))
             sock = sock.materialize()
         return super()._make_socket_transport(sock, protocol, waiter, **options)

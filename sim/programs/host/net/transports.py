@@ -17,6 +17,7 @@ from functools import partial
 from selectors import EVENT_READ, SelectorKey
 from typing import Any
 
+from splitbrain._runtime.error_attribution import calls_callbacks
 from splitbrain.sim.programs.host.net.lazy_sockets import LazySocket
 from splitbrain.sim.programs.host.net.packets import summarize_payload
 from splitbrain.sim.programs.host.net.tcp import BUFFER_BYTES
@@ -153,6 +154,7 @@ class DirectTransport(_Standard):  # type: ignore[misc]
         if key := self._loop._selector._fd_to_key.pop(fd, None):
             key.data[0].cancel()
 
+    @calls_callbacks
     def _read_ready(self) -> None:
         lazy = self._lazy
         if lazy is None or not ((connection := lazy.connection).received or connection.eof):
@@ -197,6 +199,7 @@ class DirectTransport(_Standard):  # type: ignore[misc]
             self._stop_reading(self._lazy.fd)
             self._loop.call_soon(self._call_connection_lost, None)
 
+    @calls_callbacks
     def _call_connection_lost(self, error: BaseException | None) -> None:
         if self._lazy is None:
             super()._call_connection_lost(error)

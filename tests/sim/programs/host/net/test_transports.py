@@ -9,6 +9,7 @@ from contextlib import closing, suppress
 import pytest
 
 import splitbrain as sb
+from splitbrain._runtime.error_attribution import unhandled_advice
 from splitbrain.sim.programs.host.net.lazy_sockets import LazySocket
 from splitbrain.sim.programs.host.net.tcp_shortcuts import TcpShortcuts
 from tests.sim.programs import differential
@@ -105,6 +106,21 @@ def test_streams_need_no_socket_and_free_their_port(monkeypatch):
     materialized = []
     monkeypatch.setattr(LazySocket, "materialize", materialized.append)
     assert (simulate(main), materialized) == (b"b\n", [])
+
+
+@pytest.mark.parametrize("callback", ["data_received", "eof_received", "connection_lost"])
+def test_callback_with_a_wrong_signature_is_blamed_on_the_program(callback):
+    async def main():
+        protocol = type("Broken", (asyncio.Protocol,), {callback: lambda: None})
+        await asyncio.get_running_loop().create_server(protocol, port=80)
+        _, writer = await asyncio.open_connection("localhost", 80)
+        writer.write(b"x")
+        writer.close()
+        await asyncio.sleep(1)
+
+    with pytest.raises(sb.RunError, match="TypeError") as raised:
+        simulate(main)
+    assert "unhandled: log" in unhandled_advice(raised.value.__cause__)
 
 
 def test_keepalive_of_a_listener_applies_to_its_connections():
