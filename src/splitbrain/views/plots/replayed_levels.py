@@ -2,8 +2,8 @@
 
 Sampling the levels during the run (``sample_every``) takes a timer, which changes the trace.
 
-It is still needed for detectors other than phi accrual, for a monitor whose clock drifts or jumps,
-and for traces of more than 200,000 events.
+Sampling is still needed for detectors other than phi accrual, for a monitor whose clock drifts or
+jumps, and for traces of more than 200,000 events.
 """
 
 from __future__ import annotations
