@@ -100,9 +100,15 @@ def _election_row(
     return _compare("etcd", name, real, estimate_count(predicted), method)
 
 
-def election_rows(runs: int = 1) -> Iterator[MeasuredRow]:
-    """Compare etcd's elections on a bad link between leader and follower with the prediction."""
+def election_rows(runs: int = 3) -> Iterator[MeasuredRow]:
+    """Compare etcd's elections on a bad link between leader and follower with the prediction.
+
+    etcd's random timeouts depend on its schedule, which differs between machines. One run's count
+    can miss the tolerance by chance, so each row adds up several.
+    """
     yield _election_row(100, 1000, (200 * MS, 4 * SECOND), pre_vote=False, runs=runs)
+    # The model was developed on the other two timeouts, so this row tests it on new data.
+    yield _election_row(100, 1700, (300 * MS, 6 * SECOND), pre_vote=False, runs=runs)
     yield _election_row(250, 2500, (500 * MS, 10 * SECOND), pre_vote=True, runs=runs)
     # A follower keeps its random timeout until its term or role changes (`reset` in raft.go), so it
     # soon holds one that outlasts these outages. `tune` does not count on that luck.
