@@ -123,7 +123,7 @@ def false_positive_rows(runs: int = 1) -> Iterator[MeasuredRow]:
     for members, profile, mult, count in (
         (2, "lan", 4, 6 * runs),
         (2, "local", 3, 2 * runs),
-        (5, "lan", 4, runs),
+        (5, "lan", 4, 10 * runs),  # one run's count is about 9, and varies by 2 with the schedule
     ):
         recordings, real, predicted = [], 0, 0.0
         for seed in seeds(1, f"serf {members} {profile}", count):

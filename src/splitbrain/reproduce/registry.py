@@ -250,14 +250,14 @@ TARGETS: dict[str, tuple[Part, ...]] = {
         _part(
             "tune versus etcd's elections",
             "real_systems.election_rows",
-            "3 min",
+            "7 min",
             None,
             server="etcd",
         ),
         _part(
             "tune versus Serf's false positives",
             "real_systems.false_positive_rows",
-            "3 min",
+            "6 min",
             None,
             server="serf",
         ),
