@@ -52,9 +52,9 @@ def in_new_processes(function, values, workers=1):
 
 
 def test_two_leaders_are_reported_with_rpcs_and_log_lines():
-    report = splitbrain("run", ELECTION, "--seed", 36, "--verbose")
-    assert "VIOLATED" in report and "RequestVote #1 response {term: 3 vote_granted: true}" in report
-    assert "LEADER(n1:7000, term=4)" in report and "LEADER(n3:7000, term=4)" in report
+    report = splitbrain("run", ELECTION, "--seed", 133, "--verbose")
+    assert "VIOLATED" in report and "RequestVote #1 response {term: 2 vote_granted: true}" in report
+    assert "LEADER(n2:7000, term=3)" in report and "LEADER(n3:7000, term=3)" in report
 
 
 def fuzz_and_shrink(scenario):
@@ -69,13 +69,13 @@ def test_general_campaign_finds_and_shrinks_two_leaders():
 
 
 def test_lost_write_replays_and_disappears_with_a_fix():
-    assert "VIOLATED" in splitbrain("run", SNAPSHOT, "--seed", 82, "--out", "run")
+    assert "VIOLATED" in splitbrain("run", SNAPSHOT, "--seed", 23, "--out", "run")
     assert "IDENTICAL" in splitbrain("replay", "run", "--trust")
     package = shutil.copytree(Path(find_spec("pysyncobj").origin).parent, "fixed/pysyncobj")
     source, test = Path(package, "syncobj.py"), "leaderCommitIndex >"
     fixed = source.read_text().replace(f"if {test}", f"if 'prevLogIdx' in message and {test}")
     source.write_text(fixed)
-    assert "HOLDS" in splitbrain("run", SNAPSHOT, "--seed", 82, PYTHONPATH="fixed")
+    assert "HOLDS" in splitbrain("run", SNAPSHOT, "--seed", 23, PYTHONPATH="fixed")
 
 
 def test_retried_writes_need_deduplication():
