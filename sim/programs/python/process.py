@@ -104,7 +104,8 @@ class AsyncioProcess(_HostSlot):
     def probe(self, app: Any) -> None:
         """Copy state from ``app`` into this class's declared fields.
 
-        It is called after every step, once the program has set ``node.app``.
+        It is called after every step, once the program has set ``node.app``. It is not called while
+        one of the node's threads is preempted, so the fields never show a half-finished update.
         """
 
     def _has_probe(self) -> bool:

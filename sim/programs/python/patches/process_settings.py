@@ -130,6 +130,10 @@ def _signal_patches() -> Iterator[Patch]:
         return idle
 
     def pause(host: Host) -> None:
+        """Block the thread until the node has handled a signal.
+
+        No signal arrives from outside, so this blocks for ever unless the node signals itself.
+        """
         threads = host.threads
         before = threads.interruptions  # the number of signal handlers that have been called
         threads.wait_until(lambda: threads.interruptions > before, (), what="waiting for a signal")

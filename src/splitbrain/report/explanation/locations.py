@@ -39,7 +39,11 @@ def with_locations(
 
 
 def locate_steps(run: RunResult, events: Sequence[Event]) -> dict[int, Location]:
-    """Return the line that ran in each of these trace events, by id, where it is certain."""
+    """Return the line that ran in each of these trace events, by id, where it is certain.
+
+    The steps of an external program, such as a Maelstrom node, have no source lines, because only
+    its messages are visible.
+    """
     lines: dict[int, SourceLine] = {}
     program_steps, opaque = [], run.cluster.get_or_create_shared_state(AppUsage).opaque
     for event in (one for one in events if one["kind"] in _TABLES and one["node"] not in opaque):
