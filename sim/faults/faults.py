@@ -199,8 +199,8 @@ class Fire(Fault):
 class Slow(Fault):
     """The node takes ``factor`` times as long for each step, as in a gray failure.
 
-    If the scenario gives steps no duration, the factor applies to 1 ms. A step in progress
-    continues at the new speed.
+    If steps take no time, because the scenario does not set ``service``, a slowed step takes
+    ``factor`` milliseconds. A step in progress continues at the new speed.
 
     Examples:
         {at: 5s, for: 5s, slow: n2, factor: 20}
