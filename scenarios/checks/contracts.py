@@ -307,10 +307,10 @@ counts as hung too, if it is more than twice as long as the longest training ste
 SNAPSHOTS = Contract(
     {"Recorded": {"snapshot": _ANY, "balance": _AMOUNT, "arrived": _AMOUNT}}, ("Recorded",)
 )
-"""Each node emits ``Recorded`` once per snapshot, with its recorded balance and the sum that it
-recorded on its incoming channels. A snapshot must add up to the initial amount of money, which is
-the sum of the defaults of the nodes' field ``balance``. If that sum is 0, the verdict is
-``unknown``.
+"""The check assumes that the nodes transfer money, and that each starts with the default value of
+its field ``balance``. A node emits ``Recorded`` once per snapshot, with its balance and the money
+that it recorded on its incoming channels (``arrived``). Each snapshot must add up to the initial
+total. If that total is 0, the verdict is ``unknown``.
 """
 
 METRIC_CONTRACTS: Mapping[str, Contract] = {
