@@ -294,8 +294,7 @@ def test_pages_that_the_code_names_exist() -> None:
 
 
 def test_index_lists_every_page() -> None:
-    merged = {page for page, text in PAGES.items() if text.startswith("---\norphan: true")}
-    for page in {"api", *PAGES} - {"README", "index", "extensions"} - merged:
+    for page in {"api", *PAGES} - {"README", "index", "extensions"}:
         assert page in PAGES["index"].splitlines()
 
 
