@@ -86,6 +86,7 @@ class DirectTransport(_Standard):  # type: ignore[misc]
 
     # -- leaving the shortcut -------------------------------------------------------------
 
+    @calls_callbacks  # it fails only for a name that CPython's transport lacks too
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_") and not name.startswith("__"):
             self._materialize()

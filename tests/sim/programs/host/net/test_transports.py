@@ -123,6 +123,16 @@ def test_callback_with_a_wrong_signature_is_blamed_on_the_program(callback):
     assert "unhandled: log" in unhandled_advice(raised.value.__cause__)
 
 
+def test_missing_attribute_of_a_transport_is_blamed_on_the_program():
+    async def main():
+        await asyncio.start_server(lambda _, writer: writer.transport.send(b"x"), port=80)
+        await call("localhost")
+
+    with pytest.raises(sb.RunError, match="no attribute 'send'") as raised:
+        simulate(main)
+    assert "unhandled: log" in unhandled_advice(raised.value.__cause__)
+
+
 def test_keepalive_of_a_listener_applies_to_its_connections():
     errors = []
 
