@@ -200,3 +200,9 @@ def test_a_snapshot_of_deeply_nested_data_is_bounded():
     for _ in range(50):
         nested = [nested] * 8
     assert len(str(snapshot(nested))) < 10_000
+
+
+@pytest.mark.parametrize("unit", ["x", b"x"])
+def test_long_texts_with_the_same_beginning_differ_by_their_length(unit):
+    assert snapshot(unit * 600).endswith("(length 600)")
+    assert snapshot(unit * 750).endswith("(length 750)")

@@ -91,10 +91,11 @@ class AppSnapshots:
             return float.__round__(value, 6) if math.isfinite(value) else float.__repr__(value)
         if issubclass(cls, str):
             text = ADDRESS.sub("", str.__getitem__(value, slice(_MAX_TEXT)))
-            return text.encode(errors="backslashreplace").decode()
+            return text.encode(errors="backslashreplace").decode() + _length(str.__len__(value))
         for base in (bytes, bytearray):
             if issubclass(cls, base):
-                return repr(bytes(base.__getitem__(value, slice(_MAX_TEXT))))
+                start = bytes(base.__getitem__(value, slice(_MAX_TEXT)))
+                return repr(start) + _length(base.__len__(value))
         if cls.__module__ in _PRINTABLE and _is_builtin(type(getattr(value, "tzinfo", None))):
             return str(value)
         if depth > _MAX_DEPTH or any(self._enclosing[n] == id(value) for n in range(depth)):
@@ -164,6 +165,11 @@ class AppSnapshots:
         if len(copy) == 1 and small and not is_app and kept[0].startswith("_"):
             return copy.popitem()[1]  # a wrapper, such as a counter with its lock
         return {"$": cls.__name__, **copy}
+
+
+def _length(size: int) -> str:
+    """Describe a text that was cut, so that a change of its length counts as a change."""
+    return f"… (length {size})" if size > _MAX_TEXT else ""
 
 
 def _is_builtin(cls: type) -> bool:
