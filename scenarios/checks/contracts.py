@@ -147,24 +147,29 @@ DETECTOR = Contract(
 """Emit ``Suspect(detector, peer)`` and ``Trust(detector, peer)`` when the detector's output
 changes. Every peer is trusted at the start, and after the monitor restarts. Give your process a
 parameter ``detector`` with the detector's name, or a tuple ``detectors`` if it runs several, so
-that the checks know of it even in a run without suspicions.
+that the checks know that the detector exists even in a run without suspicions.
 
 * The checks need to know which nodes a detector monitors. They use the first of these parameters or
   properties that the process has: ``monitors``, ``peers``, ``neighbours``, ``members``, ``nodes``.
   Without any, they assume all nodes. A node that the detector names in an observation always counts
   as monitored.
-* A ``durable`` or ``volatile`` field is not used for this. So a node that removes a crashed peer
-  from such a field ``members`` must still emit ``Suspect``. If the monitored nodes really change,
-  declare their field with ``monitors=``, and the checks use its final value.
+* The checks do not take the monitored nodes from a ``durable`` or ``volatile`` field. For example,
+  a node that removes a crashed peer from its volatile field ``members`` still counts as monitoring
+  that peer, and must emit ``Suspect``. If the set of monitored nodes really changes, name its
+  field, as in ``@sb.contract(monitors="members")``. The checks then use the field's value at the
+  end of the run.
 * The checks ignore a repeated ``Suspect`` or ``Trust``, but the metric ``false-suspicions`` counts
   every ``Suspect``.
-* If a run has no ``Suspect`` but has undocumented observations, one of those may be a suspicion
-  under another name. The verdict is then ``unknown``, unless you declare ``emits="Suspect"``.
-* Two likely slips also give ``unknown``: an observation with a detector name that the process does
-  not declare, and suspicions that all have the emitting node as their ``peer``.
-* The detector may be an inner process. If the outer process handles its ``Suspect`` and ``Trust``,
-  the checks no longer see them. The outer process must then emit them again, and have its own
-  parameter ``detector``.
+* If a run has no ``Suspect`` but has observations that the checks do not know, one of those may be
+  a suspicion under another name. The verdict is then ``unknown``, unless you declare
+  ``emits="Suspect"``.
+* The verdict is also ``unknown`` if an observation names a detector that the process does not
+  declare, or if every suspicion names the emitting node itself as the ``peer``. Both usually mean
+  that the observation was given a wrong argument.
+* The detector may be embedded in another process with ``sb.inner``. If that outer process has
+  handlers for the detector's ``Suspect`` and ``Trust``, the checks no longer see these
+  observations. The outer process must then emit them again, and have its own parameter
+  ``detector``.
 * For plots and the viewer, an accrual detector may also emit ``SuspicionLevel(detector, peer,
   milli)``, with its level in thousandths.
 """
@@ -187,7 +192,8 @@ check ``unknown``, so keep the counter durable.
 
 ``fifo-order`` and ``causal-order`` are ``unknown`` if a delivery matches no ``Sent``.
 ``total-order`` does not need ``Sent``, but it uses ``number`` to recognize a message at different
-nodes. So report the sender's number, and not the receiver's own count of deliveries.
+nodes. So ``number`` must be the one that the sender assigned, and not the receiver's own count of
+deliveries.
 """
 COMMIT = Contract(
     {
@@ -201,18 +207,19 @@ COMMIT = Contract(
     {"AC3": "Voted", "AC5": "Decided"},
 )
 """The coordinator emits ``Began`` when it asks for votes, and ``Counted`` for each vote that it
-receives. A participant emits ``Voted`` when it votes; an abort before voting is a no. Every node
-emits ``Decided`` when it makes or learns the decision, and may repeat it. ``tx`` is any value that
-is unique in the run, even across coordinators and restarts.
+receives. A participant emits ``Voted`` when it votes; if it aborts before it has voted, that counts
+as a no vote. Every node emits ``Decided`` when it makes or learns the decision, and may repeat it.
+``tx`` is any value that is unique in the run, even across coordinators and restarts.
 
 * Three observations are optional. ``InDoubt`` says that a participant has recovered with a yes vote
   and no decision. ``Forced(record)`` and ``Wrote(record)`` report log writes, for the metric.
 * A transaction must not commit if any node voted no before the decision (AC3), even a node that
-  ``Began`` does not list. A no vote stops counting if the node crashes and then votes yes, because
-  a protocol such as presumed abort need not make it durable.
-* A transaction must commit if everyone votes yes (AC4). This is evaluated only in runs without
-  faults or message loss, and even then a vote may arrive after the coordinator's timeout. The check
-  needs ``Counted`` to tell such an abort from a wrong one, and is ``unknown`` without it.
+  ``Began`` does not list. There is one exception: a node may vote no, crash, and then vote yes.
+  Only the yes then counts, because protocols such as presumed abort do not write a no vote to disk.
+* A transaction must commit if everyone votes yes (AC4). This rule is evaluated only in runs without
+  faults or message loss. Even in such a run, the coordinator may rightly abort because a vote
+  arrived after its timeout. The check needs ``Counted`` to see whether that happened, and is
+  otherwise ``unknown`` after such an abort.
 * Termination (AC5) is checked only if you set ``bound``. If a node stays down, also set
   ``may_block``, which says whether the others may wait for it.
 * If a node crashes before a step's changes have reached its disk, the check treats that step as
@@ -229,16 +236,16 @@ The check can also verify the acceptors. Give each acceptor, and no other node, 
 ``promised`` (or ``ballot``), and ``accepted``, which is None at first and then a pair (ballot,
 value). The check then requires two more things:
 
-* A majority has accepted a value durably before anyone learns it. The model checker compares the
-  values, but does not check this order.
-* An acceptor's promise never decreases, and it does not forget what it accepted. An acceptor no
-  longer needs that state once it has emitted the chosen value, so it may then reset either field to
-  None, though not lose it in a crash. The rule is also waived while its field ``is_decided`` is
-  true.
+* A majority has accepted a value durably before anyone learns it. The model checker verifies that
+  the learned value was accepted, but not that it was accepted first.
+* An acceptor's promise never decreases, and it does not forget what it accepted. Once an acceptor
+  has itself emitted the chosen value, it no longer needs the two fields, so its handlers may reset
+  them to None. Losing them in a crash is still a violation. The rule does not apply to an acceptor
+  whose field ``is_decided`` is true.
 
 With several servers, a pass needs two values to compare: those of two learners, or those of one
-learner and the acceptors. A step whose changes a crash kept from the disk counts as never having
-happened.
+learner and the acceptors. If a node crashes before a step's changes have reached its disk, the
+check treats that step as never having happened.
 """
 MUTEX = Contract({"Entered": {}, "Left": {}}, ("Entered",), {"mutual-exclusion": "Left"})
 """A node emits ``Entered`` and ``Left`` around its critical section, and the pairs may be nested.
@@ -250,9 +257,10 @@ A crash counts as leaving, so a node that resumes its critical section after a c
 ``unknown``.
 """
 CLOCKS = Contract({"Stamped": _STAMP}, ("Stamped",))
-"""Emit one ``Stamped`` per event. ``event`` is the event's local number, and ``heard`` identifies
-the event that sent the received message, which must have a ``Stamped`` of its own. Add at least one
-clock: ``lamport``, ``vector``, or ``hybrid`` together with ``physical_us``.
+"""Emit one ``Stamped`` per event. ``event`` numbers the events of one node. If the event is the
+receipt of a message, ``heard`` identifies the event that sent the message. That event must have a
+``Stamped`` of its own. Add at least one clock: ``lamport``, ``vector``, or ``hybrid`` together with
+``physical_us``.
 """
 _VALUES = _Field(
     "a non-empty tuple of finite numbers",
@@ -296,13 +304,16 @@ TRAINING = Contract(
     },
     ("JobPhase",),
 )
-"""Exactly one node emits ``JobPhase`` when the job enters a phase; leaving ``training`` discards
-the unsaved work. ``Checkpointed`` says that a checkpoint is complete, and how long it blocked
-training. If you give ``schedule_us``, checkpoints are assumed to follow it instead.
+"""One node, and always the same one, emits ``JobPhase`` whenever the job enters a phase. When the
+job leaves the phase ``training``, the work since the last checkpoint counts as lost.
+``Checkpointed`` says that a checkpoint is complete, and how long it blocked training. Instead of
+emitting ``Checkpointed``, you can give ``JobPhase`` a ``schedule_us``. The metric then assumes that
+training and saving alternate with those two durations.
 
-With ``ranks``, the metric recognizes a job that reports ``training`` but is hung. The job counts as
-hung from the moment when a rank crashes. The time from the last ``Reduced`` to the end of the phase
-counts as hung too, if it is more than twice as long as the longest training step.
+A job can hang while its phase is still ``training``. To let the metric detect that, list the job's
+nodes in ``ranks``. The job then counts as hung as soon as one of them crashes. It also counts as
+hung since its last ``Reduced``, if the phase ends with a silence of more than twice the longest
+training step.
 """
 SNAPSHOTS = Contract(
     {"Recorded": {"snapshot": _ANY, "balance": _AMOUNT, "arrived": _AMOUNT}}, ("Recorded",)

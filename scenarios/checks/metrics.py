@@ -86,14 +86,16 @@ def _qos(run: RunResult) -> dict[str, Any]:
     A *mistake* is a false suspicion. A paused or partitioned node is live, so suspecting it is a
     mistake. ``run.metrics["qos"][detector]["t_d"]["value"]`` is the mean of T_D, in µs.
 
-    * T_D, the detection time, lasts from a crash to permanent suspicion. It leaves out the crashes
-      that were never detected (``undetected``), and is then printed with "if detected".
+    * T_D, the detection time, lasts from a crash to permanent suspicion. Crashes that were never
+      detected are counted separately, in ``undetected``. If there are any, the report adds "if
+      detected" to T_D.
     * T_MR, the mistake recurrence time, is the observed time of all pairs divided by the number of
       mistakes.
-    * T_M is the mean duration of a mistake. One that has not ended (``unfinished``) counts with its
-      time so far, so T_M is then a lower bound and is printed with "≥".
-    * P_A, the query accuracy, is the fraction of time that a live target is trusted. A node that is
-      still suspected after it recovers (``inherited_us``) lowers P_A, but is no mistake.
+    * T_M is the mean duration of a mistake. A mistake that has not ended (``unfinished``) counts
+      with its duration so far. T_M is then only a lower bound, and is printed with "≥".
+    * P_A, the query accuracy, is the fraction of time that a live target is trusted. If a crashed
+      node recovers and is still suspected for a while, that time (``inherited_us``) lowers P_A. It
+      does not count as a mistake, because the suspicion was correct when it began.
 
     A confidence interval needs ten independent samples. All monitors of one target see the same
     crash, so each target counts as one sample. ``splitbrain.sim.check.qos`` describes the
@@ -174,10 +176,10 @@ def _operations(run: RunResult) -> dict[str, Any]:
     """Measure client operations: counts by outcome and type, latency and unavailability.
 
     * ``ok``, ``fail``, ``info`` and ``open`` count the outcomes; an open operation never completed.
-      ``reasons`` divides ``fail`` and ``info`` by reason, and ``by_operation`` gives the same per
-      type.
+      ``reasons`` counts the ``fail`` and ``info`` outcomes by their reason, and ``by_operation``
+      has the figures for each type of operation.
     * ``latency_us`` has ``p50``, ``p90``, ``p99``, ``p999`` and ``max`` of the successful
-      operations. ``p90`` to ``p999`` need at least 10, 100 and 1,000 samples.
+      operations. ``p90`` needs at least 10 samples, ``p99`` 100, and ``p999`` 1,000.
     * ``unavailable`` has ``windows`` (``from_us``, ``to_us``, ``waiting``), ``total_us``,
       ``share``, ``longest_gap_us`` and ``threshold_us``.
 
@@ -208,8 +210,8 @@ def _freshness(run: RunResult) -> dict[str, Any]:
 def _elections(run: RunResult) -> dict[str, Any]:
     """Measure each leader's tenure, and the time (µs) spent with no leader or several leaders.
 
-    The metric follows each server's own belief, so a partitioned leader can overlap with its
-    successor. It is empty if no node ever became leader.
+    A server counts as a leader for as long as it believes that it is one, so a partitioned leader
+    can overlap with its successor. The metric is empty if no node ever became leader.
 
     * ``leaderships`` lists each ``term``, ``node``, ``from_us``, ``to_us``, ``ended`` and
       ``leaderless_before_us``.

@@ -104,8 +104,9 @@ def _describe_wrong_result(command: object, value: Any) -> str:
 class Client(Command):
     """Runs a script that defines ``connect`` and operations.
 
-    The script is imported, so a block under ``if __name__ == "__main__"`` does not run. Pass
-    settings through ``env``, or as arguments, which the script finds in ``sys.argv``.
+    splitbrain imports the client's script instead of running it, so a block under
+    ``if __name__ == "__main__"`` does not run. Pass settings through ``env``, or as arguments,
+    which the script finds in ``sys.argv``.
 
     If ``traffic.mix`` names them, the workload ``kv`` calls three more functions:
 
@@ -140,9 +141,10 @@ class Client(Command):
       fault if that is later.
 
     Each operation goes to a random server. With ``pinned: true``, the first client uses only the
-    first server, and so on. Set that for checks such as ``monotonic-reads``, which take a client
-    for one session. The check ``progress`` does not suit these clients, because the first operation
-    on a connection that a fault has broken fails even after the fault has ended.
+    first server, and so on. Set that for a check such as ``monotonic-reads``, if your service gives
+    that guarantee only to a client that stays with one server. Do not use the check ``progress``
+    with ``protocol: client``, because the first operation on a connection that a fault has broken
+    fails even after the fault has ended.
 
     When both the load and the faults have ended, each client reads everything that was written. It
     does so in up to eight rounds, each on new connections, because a failover may discard writes

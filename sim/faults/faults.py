@@ -137,13 +137,13 @@ class Restart(Fault):
     It stays down until the fault ends, or restarts at once if the fault has no end. Restarting the
     nodes one by one models a rolling upgrade, as in the scenario ``raft-rolling-upgrade``.
 
-    A parameter that ``parameters`` omits gets the scenario's value, even if an earlier restart
-    changed it. A restart cannot change ``machine`` or the parameters that define the initial
-    cluster, because the node's durable state depends on them.
+    Any parameter that the fault does not list returns to the scenario's value, even if an earlier
+    restart changed it. A restart cannot change ``machine`` or the parameters that define the
+    initial cluster, because the node's durable state depends on them.
 
-    The node crashes, unless the restart is ``graceful``, which needs a traced command. The command
-    then gets SIGTERM, and has until the fault's end to exit. Without an end, it restarts when it
-    has exited.
+    By default, a restart begins with a crash. If the node is a traced command, such as a real
+    server, ``graceful: true`` sends it SIGTERM instead, and gives it until the end of the fault to
+    exit. If the fault has no end, the command restarts as soon as it has exited.
 
     Examples:
         {at: 5s, for: 1s, restart: n1, parameters: {heartbeat: 20ms}}
@@ -182,8 +182,9 @@ class Resume(Fault):
 class Fire(Fault):
     """One of the node's pending timers fires at once.
 
-    A protocol for an asynchronous system must stay safe whenever its timers fire. ``type`` selects
-    the timer's class, and ``skip: n`` passes over the n matching timers that are due first.
+    Use this to test that a protocol stays safe even if a timeout comes too early. The fault fires
+    the timer that is due next, or with ``type`` the next one of that class. With ``skip: n``, it
+    passes over the first n of those timers.
 
     Examples:
         {at: 5s, fire: n3, type: ElectionTimeout}
@@ -199,8 +200,9 @@ class Fire(Fault):
 class Slow(Fault):
     """The node takes ``factor`` times as long for each step, as in a gray failure.
 
-    If steps take no time, because the scenario does not set ``service``, a slowed step takes
-    ``factor`` milliseconds. A step in progress continues at the new speed.
+    The scenario's key ``service`` sets how long a step normally takes. Without that key, steps take
+    no time, so the fault makes each one take ``factor`` milliseconds. A step that is already in
+    progress continues at the new speed.
 
     Examples:
         {at: 5s, for: 5s, slow: n2, factor: 20}
@@ -292,8 +294,9 @@ class Link(Fault):
     * Every message is delayed by ``delay_us``, plus a uniform draw of up to ``jitter_us``.
     * A reordered message is delayed by up to ``reorder_us`` more (by default 10 ms), so that later
       messages overtake it.
-    * A duplicate arrives up to ``duplicate_us`` (by default ``reorder_us``) after the original. For
-      liveness checks, the fault ends only when that delay has passed too.
+    * A duplicate arrives up to ``duplicate_us`` (by default ``reorder_us``) after the original.
+      Because duplicates can still arrive after the fault has ended, liveness checks add that delay
+      to the fault's duration.
     * A corrupted message is dropped, as if a checksum had failed. With ``corrupt_mode: deliver``,
       it arrives with one field changed.
     * Both directions are affected, unless ``both`` is false.
@@ -354,9 +357,10 @@ class OneMessage(Fault):
     or of its duplicate.
 
     With ``in_flight: true``, the fault matches messages that have already been sent instead of
-    future ones. It counts those in transit first, in the order in which they were sent, and then
-    those that a hold keeps back. ``does: deliver`` works only with ``in_flight``, and delivers the
-    message despite any hold or partition.
+    future ones. For ``skip`` and ``times``, the messages in transit come first, in the order in
+    which they were sent. They are followed by the messages that a ``hold`` fault keeps back.
+    ``does: deliver`` works only with ``in_flight``, and delivers the message despite any hold or
+    partition.
 
     Examples:
         {at: 5s, message: {from: n1, to: n2}, does: drop, type: RequestVote}
@@ -380,9 +384,10 @@ class OneMessage(Fault):
 class Twin(Fault):
     """The node becomes Byzantine: a second copy of it runs under the same identity.
 
-    Two correct copies together equivocate, vote twice and forget (Bano et al., "Twins", OPODIS
-    2021). Nodes and clients in ``talks_to`` communicate with the twin, those in ``both_talk_to``
-    with both copies, and the rest with the original.
+    Each copy follows the protocol, but to the other nodes they look like one node that contradicts
+    itself, votes twice and forgets (Bano et al., "Twins", OPODIS 2021). Nodes and clients in
+    ``talks_to`` communicate with the twin, those in ``both_talk_to`` with both copies, and the rest
+    with the original.
 
     * The twin starts from the node's current disk, has its own state, timers, clock, disk and
       random numbers, and disappears when the fault ends. Traces call it ``n1.twin``.
@@ -414,8 +419,9 @@ class Disk(Fault):
       a crash, and cannot recover until the fault ends. With ``detected: false``, the field is
       silently and permanently reset to its default instead.
     * ``full``: a step that writes to the disk crashes the node.
-    * ``slow``: each fsync takes longer by the time ``delay_us``. A crash in that time can undo the
-      file operations of a program's waiting steps, unless ``undo`` is false.
+    * ``slow``: each fsync takes longer by the time ``delay_us``. If the node runs a program and
+      crashes while a step is waiting for the disk, that step's file operations may be undone. Set
+      ``undo: false`` to prevent that.
     * ``wipe``: everything stored so far is lost for good.
 
     Examples:

@@ -47,8 +47,9 @@ def command(scenario: str, out: Path, changes: tuple[str, ...], as_json: bool, q
     """Measure message latency, fsync latency and CPU time per step on this machine.
 
     Runs a scenario's nodes and clients as real processes for nine seconds, without faults and with
-    every link fixed at its mean latency. Pass the resulting file to run or compare as --machine.
-    The default scenario is raft-split-brain.
+    every link fixed at its mean latency. To simulate with the measured latencies, give the
+    resulting file to the option --machine of the commands 'run' and 'compare'. The default scenario
+    is raft-split-brain.
     """
     from splitbrain.scenarios.loader import load_scenario
 

@@ -108,12 +108,13 @@ def command(
 ) -> None:
     """Fuzz a scenario with many seeds, and report failures, their rates and coverage.
 
-    The most frequent kind of failure is explained; --verbose adds two more, the metrics and the
-    coverage tables. To minimize the failures, pass the campaign's folder to splitbrain shrink.
+    The report explains the most frequent kind of failure. With --verbose, it explains up to three
+    kinds, and also shows the metrics and the coverage tables. To minimize the failures, pass the
+    campaign's folder to splitbrain shrink.
 
     In the campaign's folder, seeds.jsonl has one line per seed and summary.json the totals. The
     files do not depend on the number of workers. Ctrl-C keeps the completed seeds; --resume
-    continues, with more seeds if you like.
+    continues the campaign, with more seeds if you like.
 
     Exits with 0 if all checks hold for all seeds, 1 if one is violated, 4 if one is inconclusive
     or the nemesis never took effect, 3 if a run raised an error.

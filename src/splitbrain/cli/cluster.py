@@ -104,7 +104,8 @@ def command() -> None:
 def up(nodes: int | None, detach: bool, parameters: tuple[str, ...], folder: Path) -> None:
     """Start a new cluster, or restart stopped and crashed nodes. Ctrl-C stops the cluster.
 
-    A node that lost its data folder is replaced by a new node, if a majority still has its data.
+    A node that lost its data folder is replaced by a new node, provided that a majority of the
+    nodes still have their folders.
     """
     cluster = _open_or_create(folder, nodes, parameters)
     start(cluster)

@@ -180,8 +180,9 @@ def transfer(node: str, folder: Path) -> None:
 def rescue(node: str, folder: Path) -> None:
     """Force NODE to form a single-node cluster after a majority has lost its data.
 
-    Writes that only the other nodes had are lost, even if acknowledged. Their files are kept. The
-    command refuses if a majority can still start, or if another node's log is more up to date.
+    Writes that only the other nodes had are lost, even if acknowledged. The other nodes' files are
+    not deleted. The command refuses if a majority can still start, or if another node's log is more
+    up to date.
     """
     cluster = open_cluster(folder)  # first, because it reports a missing extra
     from splitbrain.grpc_demo.disk.store import StoreError

@@ -104,8 +104,9 @@ def command(
 ) -> None:
     """Root-cause analysis: find the event that made a run's failure inevitable.
 
-    Replays the run up to many points and continues from each with fresh randomness and faults. The
-    deciding event is the one at which the fraction of failing continuations jumps.
+    Replays the run up to some event, and continues from there many times with new random choices
+    and faults. Repeats this for other events. The deciding event is the one at which the fraction
+    of failing continuations jumps.
 
     Repeat the command to resume a stopped analysis. Exits with 0 if it reaches a conclusion, 2 if
     the run does not fail, 4 if it was stopped or the failure does not reproduce.

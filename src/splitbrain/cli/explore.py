@@ -116,8 +116,8 @@ def _choice(flag: str, *choices: str, help: str) -> Callable[[Any], Any]:
     "--timeouts",
     type=_parse_timeouts,
     metavar="N|NODE=N",
-    help="Maximum timers that fire per node, such as 2 or n2=1,n3=2. By default, bfs tries 0, 1, "
-    "2 and then any number.",
+    help="Maximum timers that fire per node, such as 2 or n2=1,n3=2. By default, bfs searches "
+    "four times, allowing 0, 1, 2 and then any number.",
 )
 @_budget("--messages", "Maximum messages in flight.", None)
 @click.option(

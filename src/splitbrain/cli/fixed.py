@@ -90,9 +90,10 @@ def command(
     appear again. Stops at the first failing seed. Repeat the command to resume an interrupted test.
 
     Exits with 0 if no seed fails, 1 if one does, 4 if --time ran out first or too few seeds could
-    have shown the failure. If a pass is no evidence of a fix, the report says so ("caveat" in
-    --json): if nothing changed, or if the scenario was edited anywhere but in a server's command,
-    files, env or setup.
+    have shown the failure. A pass is no evidence of a fix if nothing has changed since the
+    campaign, or if you changed the test itself by editing the scenario. The report then says so
+    ("caveat" in --json). Editing a server's command, files, env or setup does not count as changing
+    the test.
     """
     from splitbrain._api.fix_verification import fix_trial
     from splitbrain.scenarios.runs.run_directory import runs_folder

@@ -63,8 +63,9 @@ def command(
 ) -> None:
     """Grade a submission, a folder of them, or a download from Canvas or Moodle.
 
-    ASSIGNMENT is a bundled name or the path of an assignment.yaml. Without a submission, lists the
-    assignments or the stages. Submissions run with your permissions: this is not a sandbox.
+    ASSIGNMENT is a bundled name or the path of an assignment.yaml. Without arguments, the command
+    lists the bundled assignments. Given only ASSIGNMENT, it lists that assignment's stages.
+    Submissions run with your permissions: this is not a sandbox.
 
     Exits with 0 if every stage passes, 1 if one fails or a submission is unreadable, and 3 after
     an error in the grader or the assignment.

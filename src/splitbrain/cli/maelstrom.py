@@ -170,8 +170,9 @@ def command() -> None:
     "--nemesis FAULTS",
     _faults,
     "",
-    "auto for frequent network faults and pauses, or faults separated by commas: partition, kill, "
-    "pause, or any other kind of splitbrain's nemesis, such as link:loss, hold or slow.",
+    "The faults to inject, separated by commas: partition, kill, pause, or any other kind that "
+    "splitbrain's nemesis has, such as link:loss, hold or slow. Or 'auto', which injects frequent "
+    "network faults and pauses.",
 )
 @_option("--nemesis-interval SECONDS", _SECONDS, 10, "Mean length of faults and of their gaps.")
 @_option("--topology NAME", click.Choice(get_args(Shape)), "grid", "The neighbours in broadcast")

@@ -28,8 +28,9 @@ def command(protocol: str | None, checks: bool, as_json: bool) -> None:
     """List the seeded bugs: deliberately incorrect variants of the bundled protocols.
 
     The scenarios listed with a bug fail with it and pass without it; try splitbrain run SCENARIO
-    --mistake NAME. "Found in" gives the campaign seeds, Hypothesis examples or model-checker states
-    needed to find it. Bugs that only a unit test catches cannot be enabled with --mistake.
+    --mistake NAME. "Found in" says how many campaign seeds, Hypothesis examples or model-checker
+    states it takes to find the bug. Bugs that only a unit test catches cannot be enabled with
+    --mistake.
     """
     from splitbrain.scenarios.process.core_protocols import registered_name
     from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS

@@ -50,7 +50,8 @@ def recording_options(command: F) -> F:
             type=_column,
             metavar="ROLE=NAME",
             multiple=True,
-            help=f"The column, by name or number, for one of {', '.join(ROLES)}; may be repeated.",
+            help="Say what a CSV column holds, as in rtt=latency. NAME is the column's name or "
+            f"number, and ROLE is one of {', '.join(ROLES)}. May be repeated.",
         ),
         click.option(
             "--date-order",

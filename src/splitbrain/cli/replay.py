@@ -56,9 +56,10 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
     differing event and whether the code has changed. For a run shared from the browser lab
     (splitbrain site), only the digest is compared.
 
-    In JSON, the outcome is identical, same-events (the code changed, but the events did not),
-    different-code (both changed) or different (the code is the same, so the trace was edited or
-    the protocol is nondeterministic).
+    With --json, the outcome is one of four words. "identical" means that nothing changed,
+    "same-events" that only the code changed, and "different-code" that the code and the events both
+    changed. "different" means that only the events changed, so the trace was edited or the protocol
+    is nondeterministic.
 
     A custom protocol is imported from the original scenario's folder, the current folder or
     PYTHONPATH.

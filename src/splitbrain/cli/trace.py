@@ -78,13 +78,13 @@ def command(
     """List the events of a run, given by its folder or trace file.
 
     Shows the events that match all KEY=VALUE terms. The keys are node, src, kind, type, field, t,
-    id and text; != negates a term. On a terminal, the default limit is 200 events. --why collapses
-    repeated steps unless --limit 0 is given.
+    id and text; != negates a term. On a terminal, the default limit is 200 events. In the chain of
+    causes that --why prints, repeated steps are collapsed, unless you pass --limit 0.
 
-    node selects the events at a node and the dropped messages addressed to it, and src the messages
-    from a node. type is the class of a message, timer or operation, and field selects the steps
-    that changed a field. t and id take ranges such as 1s..2s, 5s.. or 10..20, and text matches part
-    of the printed line.
+    For example, node=n1 selects the events at n1 and the dropped messages addressed to it, and
+    src=n1 selects the messages from n1. type=Vote selects a class of message, timer or operation,
+    and field=role selects the steps that changed that field. Times and event ids take ranges, as in
+    t=1s..2s, t=5s.. or id=10..20. text=WORD searches the printed line.
     """
     from splitbrain.scenarios.runs.run_directory import read_run
 

@@ -47,7 +47,8 @@ def _daily_rate(text: str) -> float:
     type=click.Choice(list(SYSTEMS), case_sensitive=False),
     metavar="SYSTEM",
     default="detectors",
-    help=f"One of {', '.join(SYSTEMS)}. The default, detectors, compares splitbrain's own.",
+    help=f"The system to tune: {', '.join(SYSTEMS)}. "
+    "The default, 'detectors', compares splitbrain's own failure detectors.",
 )
 @click.option(
     "--false-positives",
@@ -64,7 +65,7 @@ def _daily_rate(text: str) -> float:
     type=_positive_duration,
     metavar="DURATION",
     help="Goal: the longest mean time from a crash to its detection. "
-    "Only this makes tune recommend faster detection.",
+    "Without this goal, tune never recommends faster detection than you have now.",
 )
 @click.option(
     "--max-pause",

@@ -45,8 +45,8 @@ LARGE_BYTES = 20_000_000
 @click.option(
     "--at",
     metavar="EVENT|TIME",
-    help="Event id or time to open at. [default: the event that splitbrain decided found, or else"
-    " the first violation]",
+    help="Event id or time to open at. [default: the deciding event, if 'splitbrain decided' has"
+    " found one, or else the first violation]",
 )
 @click.option(
     "--window",
@@ -79,8 +79,8 @@ def command(
 ) -> None:
     """Write an interactive viewer for a run, as one HTML file that works offline.
 
-    RUN is a run folder or a trace file. A scenario is run first; --seed, --set and --mistake apply
-    only to a scenario.
+    RUN is a run folder or a trace file. If you give a scenario instead, it is run first; --seed,
+    --set and --mistake apply only to a scenario.
     """
     from splitbrain.scenarios.runs.manifest import check_file
 
