@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from splitbrain.sim.programs.linux.tracer.bindings import ORIG_RAX, RDX, RSI, When
+from splitbrain.sim.programs.linux.tracer.bindings import ORIG_RAX, RDX, RIP, RSI, When
 from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS, numbers_of
 from splitbrain.sim.programs.linux.tracer.core_calls import SystemCalls, Thread
 from splitbrain.sim.programs.linux.tracer.executable import is_built_by_go
@@ -35,11 +35,13 @@ class _Sysmon:
     Attributes:
         ticks: How many of its next sleeps are short.
         held_ns: How long other threads have waited outside the runtime since it was last woken.
+        futex_address: The instruction from which the runtime calls ``futex``, or 0 if not known.
     """
 
     thread: Thread
     ticks: int = 0
     held_ns: float = 0
+    futex_address: int = 0
 
 
 class GoRuntime:
@@ -74,7 +76,7 @@ class GoRuntime:
         """Wake sysmon if a thread that has begun to wait may be holding the processor."""
         process = thread.process
         sysmon = self._sysmons.get(process)
-        if sysmon is None or sysmon.thread is thread or _waits_for_work(thread):
+        if sysmon is None or sysmon.thread is thread or _waits_for_work(thread, sysmon):
             return
         sysmon.held_ns += thread.deadline_ns - process.now_ns
         if sysmon.held_ns < _BRIEF_NS and thread.registers[ORIG_RAX] not in _NEVER_BRIEF:
@@ -86,10 +88,15 @@ class GoRuntime:
             sysmon.ticks = 1
 
 
-def _waits_for_work(thread: Thread) -> bool:
+def _waits_for_work(thread: Thread, sysmon: _Sysmon) -> bool:
     """Return whether a thread waits as the runtime's idle ones do, which hold no processor."""
     r = thread.registers
     if thread.futex:
-        return bool(r[RSI] & _INT == _FUTEX_WAIT_PRIVATE)
+        if r[RSI] & _INT != _FUTEX_WAIT_PRIVATE:
+            return False
+        # A mutex in C code makes the same call, but from elsewhere, and never with the value 0.
+        if not sysmon.futex_address and not r[RDX] & _INT:
+            sysmon.futex_address = r[RIP]
+        return sysmon.futex_address in (0, r[RIP])
     is_netpoll = r[ORIG_RAX] == _EPOLL_PWAIT and r[RDX] & _INT == _NETPOLL_EVENTS
     return is_netpoll and thread.poller is not None

@@ -17,6 +17,7 @@ import (
     "sync/atomic"
     "syscall"
     "time"
+    "unsafe"
 )
 
 // Repeat an action until another goroutine has run, and print the rounds and the microseconds.
@@ -46,6 +47,11 @@ func main() {
     hold("poll", func() {
         syscall.Syscall6(syscall.SYS_EPOLL_PWAIT, uintptr(poller), 0, 8, 0, 0, 0)
     })
+    word, limit := int32(2), syscall.Timespec{Nsec: 5000000}
+    hold("mutex", func() { // as pthread_mutex_lock waits
+        syscall.Syscall6(syscall.SYS_FUTEX, uintptr(unsafe.Pointer(&word)), 128, 2,
+            uintptr(unsafe.Pointer(&limit)), 0, 0)
+    })
     time.Sleep(time.Hour)
 }
 """
@@ -70,7 +76,7 @@ def test_other_goroutines_run_while_one_holds_the_processor(traced, program):
     lines = [line.split() for line in traced.output(runs[0], "stderr")]
     rounds = {name: int(count) for name, count, _ in lines}
     waited_us = {name: int(time_us) for name, _, time_us in lines}
-    assert rounds["fsync"] == rounds["sleep"] == 1
+    assert rounds["fsync"] == rounds["sleep"] == rounds["mutex"] == 1
     assert rounds["naps"] <= 5  # they add up to 500 µs
     assert rounds["poll"] < 100  # a poll takes time from the 33rd on
     assert waited_us["clock"] < 20_000  # Go preempts after 10 ms
