@@ -230,7 +230,8 @@ CONSENSUS = Contract(
     ("Chosen|Decided",),
 )
 """Each proposer emits ``Proposed``, and each learner ``Chosen`` or ``Decided``. Learners that
-disagree are always a violation. The metric also reports a learner's integer field ``round``.
+disagree are always a violation. If ``Chosen`` or ``Decided`` has an integer field ``round``, the
+``decisions`` metric also reports the highest round in which a learner decided.
 
 The check can also verify the acceptors. Give each acceptor, and no other node, two fields:
 ``promised`` (or ``ballot``), and ``accepted``, which is None at first and then a pair (ballot,
