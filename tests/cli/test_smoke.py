@@ -37,7 +37,7 @@ SIMULATED = {
     f"explore {EXPLORE}": "OK: log matching",
     f"model-check {EXPLORE}": "OK: log matching",
     "crash-map two-phase-participant-crash --node n2": "committed",
-    "check history.jsonl": "OK: linearizable",
+    "check stale.jsonl  # exit 1": "VIOLATED",
     "maelstrom test -w echo --node-count 1 --time-limit 1 --bin echo.py": "HOLDS",
     "mistakes": "vote-not-durable",
     "explain failing": "Property: ",

@@ -35,7 +35,7 @@ WORKING = [
     "explore raft --nodes 2 --timeouts 1 --messages 2 --limit current_term=1",
     "model-check raft --nodes 2 --timeouts 1 --messages 2 --limit current_term=1",
     "crash-map two-phase-participant-crash --node n2",
-    "check history.jsonl",
+    "check stale.jsonl  # exit 1",
     f"{ECHO} nodes/echo.py",
     "mistakes",
     "explain failing --mermaid",
