@@ -43,7 +43,7 @@ class TcpShortcuts(_Base):  # type: ignore[misc]
         return self is self.host.loop and socket.socket is _SOCKET_CLASS
 
     async def create_connection(
-        self, protocol_factory: Any, host: Any = None, port: Any = None, **options: Any
+        self, protocol_factory: Any, host: object = None, port: object = None, **options: Any
     ) -> Any:
         if options or (destination := self._plain_destination(host, port)) is None:
             return await super().create_connection(protocol_factory, host, port, **options)
@@ -59,7 +59,7 @@ class TcpShortcuts(_Base):  # type: ignore[misc]
             raise
         return await self._create_connection_transport(lazy, protocol_factory, None, None)
 
-    def _plain_destination(self, host: Any, port: Any) -> Address | None:
+    def _plain_destination(self, host: object, port: object) -> Address | None:
         if type(host) is not str or type(port) is not int or not 0 < port <= 0xFFFF:
             return None
         if not self._takes_shortcuts() or self.host.world.shares_localhost:
