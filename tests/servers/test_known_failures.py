@@ -14,11 +14,11 @@ from tests.servers.conftest import EXAMPLES, FOLDER
 
 
 class Failure(NamedTuple):
-    """A scenario, the executable and the library that it needs, and its safe setting."""
+    """A scenario, the executable and the package that it needs, and its safe setting."""
 
     scenario: str
     executable: str
-    library: str
+    package: str
     key: str
     safe_value: str
 
@@ -49,9 +49,9 @@ pytestmark = pytest.mark.slow
 
 
 def scenario_of(failure):
-    if not ((FOLDER / failure.executable).exists() and find_spec(failure.library)):
+    if not ((FOLDER / failure.executable).exists() and find_spec(failure.package)):
         is_required = os.environ.get("SPLITBRAIN_SERVERS") == "required"
-        reason = f"needs {failure.executable} and {failure.library}; run `make servers`"
+        reason = f"needs {failure.executable} and {failure.package}; run `make servers`"
         (pytest.fail if is_required else pytest.skip)(reason)
     return EXAMPLES / f"{failure.scenario}.yaml"
 

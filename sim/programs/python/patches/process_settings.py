@@ -132,7 +132,7 @@ def _signal_patches() -> Iterator[Patch]:
     def pause(host: Host) -> None:
         """Block the thread until the node has handled a signal.
 
-        No signal arrives from outside, so this blocks for ever unless the node signals itself.
+        No signal arrives from outside, so this blocks forever unless the node signals itself.
         """
         threads = host.threads
         before = threads.interruptions  # the number of signal handlers that have been called

@@ -135,7 +135,7 @@ class Link:
         self.peer.close()
 
     def fill_buffer(self, transport):
-        """Write until the protocol is told to pause, and return the bytes written."""
+        """Write until the transport calls `pause_writing`, and return the bytes written."""
         chunks = 0
         while self.log[-1][0] != "pause_writing":
             transport.write(CHUNK)
