@@ -6,6 +6,7 @@ import textwrap
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
+from splitbrain._runtime.text import pluralize, truncate
 from splitbrain.report.metrics import flatten_values
 from splitbrain.report.number_format import NOTHING, duration, percent
 from splitbrain.report.sanitize import one_line
@@ -22,8 +23,7 @@ def brief_metric_lines(result: Mapping[str, Any]) -> Iterator[str]:
         if found and family in ("qos", "qos-over-seeds"):
             yield from _detector_table(found)
         elif found or family not in skipped:
-            line = one_line(_line(family, found))
-            yield line if len(line) <= _WIDTH else f"{line[: _WIDTH - 1]}…"
+            yield truncate(one_line(_line(family, found)), _WIDTH)
         if family == "maelstrom":
             yield from (f"warning: {one_line(text)}" for text in found.get("warnings", ()))
         if family in skipped:  # wrapped, because the end says how to fix it
@@ -54,10 +54,6 @@ def _straggler(metric: Mapping[str, Any]) -> str:
     return f"; {rank} arrives last and waits only {duration(wait_us)}" * is_clear
 
 
-def _many(number: int, noun: str) -> str:
-    return f"{number:,} {noun}{'s' * (number != 1)}"
-
-
 def _detector_table(found: _Found) -> Iterator[str]:
     seeds = max(one.get("seeds", 1) for one in found.values())
     first = "detector" if seeds == 1 else f"detector ({seeds} seeds)"
@@ -81,19 +77,19 @@ def _pairs(found: _Found) -> str:
     pairs = [(one["mistakes"], f"{d} {pair}") for d in found for pair, one in found[d].items()]
     most, worst = max(pairs, key=lambda pair: pair[0], default=(0, ""))
     wrong = sum(mistakes > 0 for mistakes, _ in pairs)
-    text = f"false suspicions in {wrong:,} of {_many(len(pairs), 'monitored pair')}"
+    text = f"false suspicions in {wrong:,} of {pluralize(len(pairs), 'monitored pair')}"
     return text + f", most in {worst} ({most:,})" * (most > 0)
 
 
 def _false_suspicions(found: _Found) -> str:
     times, worst = sum(one["times"] for one in found.values()), next(iter(found))
-    total = f"{_many(times, 'false suspicion')} by {_many(len(found), 'node')}"
+    total = f"{pluralize(times, 'false suspicion')} by {pluralize(len(found), 'node')}"
     return f"{total}, most by {worst} ({found[worst]['times']:,})"
 
 
 def _gossip(found: _Found) -> str:
     worst = max(found.values(), key=lambda one: (one["residue"], one["t_last"]))
-    reached = f"{round(worst['n'] * (1 - worst['residue'])):,} of {_many(worst['n'], 'node')}"
+    reached = f"{round(worst['n'] * (1 - worst['residue'])):,} of {pluralize(worst['n'], 'node')}"
     subject = "the rumor" if len(found) == 1 else f"the worst of {len(found):,} rumors"
     text = f"{subject} reached {reached} in {duration(worst['t_last'])}"
     return text + (f", with {worst['traffic']:.1f} messages per node" if worst["traffic"] else "")
@@ -101,7 +97,7 @@ def _gossip(found: _Found) -> str:
 
 def _operations(found: _Found) -> str:
     total = sum(found[kind] for kind in ("ok", "fail", "info", "open"))
-    text = f"{found['ok']:,} of {_many(total, 'operation')} succeeded"
+    text = f"{found['ok']:,} of {pluralize(total, 'operation')} succeeded"
     text += f" (median {duration(found['latency_us']['p50'])})" * (found["ok"] > 0)
     text += f", {found['open']:,} unfinished" * (found["open"] > 0)
     outage_us = found["unavailable"]["total_us"]
@@ -110,7 +106,8 @@ def _operations(found: _Found) -> str:
 
 def _elections(found: _Found) -> str:
     none_us, several_us = (found[key]["total_us"] for key in ("leaderless", "several_leaders"))
-    text = f"{_many(found['elected'], 'leader')} elected; no leader for {duration(none_us)} in all"
+    leaders = pluralize(found["elected"], "leader")
+    text = f"{leaders} elected; no leader for {duration(none_us)} in all"
     text += ", and none at the end" * all(one["ended"] for one in found["leaderships"])
     return text + f"; several at once for {duration(several_us)}" * bool(several_us)
 
@@ -126,9 +123,8 @@ def _in_doubt(found: _Found) -> str:
 
 
 def _broadcasts(found: _Found) -> str:
-    text = (
-        f"{found['to_all']:,} of {_many(found['broadcasts'], 'broadcast')} reached every live node"
-    )
+    broadcasts = pluralize(found["broadcasts"], "broadcast")
+    text = f"{found['to_all']:,} of {broadcasts} reached every live node"
     text += f", in at most {duration(found['to_all_us']['max'])}" * (found["to_all"] > 0)
     return f"{text}; {found['messages_each']} messages each" if found["broadcasts"] else text
 
@@ -155,33 +151,34 @@ _LINES: Mapping[str, Callable[[_Found], str]] = {
         f"{m['final_ok_per_s']:,.1f} in the last quarter"
     ),
     "decisions": lambda m: (
-        f"{_many(m['learned_by'], 'node')} learned the decision"
+        f"{pluralize(m['learned_by'], 'node')} learned the decision"
         + f", the last at {duration(m['last_us'])}" * (m["learned_by"] > 0)
     ),
     "freshness": lambda m: (
-        f"{percent(m['refused'])} of {_many(m['operations'], 'operation')} rejected or unanswered"
-        + f"; {percent(m['stale'])} of {_many(m['reads'], 'read')} stale" * (m["reads"] > 0)
+        f"{percent(m['refused'])} of {pluralize(m['operations'], 'operation')}"
+        + " rejected or unanswered"
+        + f"; {percent(m['stale'])} of {pluralize(m['reads'], 'read')} stale" * (m["reads"] > 0)
     ),
     "critical-sections": lambda m: (
-        f"the critical section was entered {_many(m['entries'], 'time')}"
+        f"the critical section was entered {pluralize(m['entries'], 'time')}"
         + f", with {m['messages_per_entry']} messages per entry" * (m["entries"] > 0)
     ),
     "clocks": lambda m: (
-        f"{_many(m['events'], 'event')}; {percent(m['concurrent'])} of pairs are concurrent"
+        f"{pluralize(m['events'], 'event')}; {percent(m['concurrent'])} of pairs are concurrent"
         + f"; hybrid clocks ran up to {duration(m['ahead_us'])} ahead" * bool(m["ahead_us"])
     ),
     "collectives": lambda m: (
-        f"{_many(m['completed'], 'all-reduce')} completed, with a mean wait of "
+        f"{pluralize(m['completed'], 'all-reduce')} completed, with a mean wait of "
         + duration(m["mean_us"])
         + _straggler(m)
-        + f"; {_many(m.get('unfinished', 0), 'wait')} unfinished" * bool(m.get("unfinished"))
+        + f"; {pluralize(m.get('unfinished', 0), 'wait')} unfinished" * bool(m.get("unfinished"))
     ),
     "training": lambda m: (
         f"training was productive for {percent(m['goodput'])} of the time, with "
-        + _many(m["interruptions"], "interruption")
+        + pluralize(m["interruptions"], "interruption")
     ),
     "maelstrom": lambda m: (
-        f"{m['stats']['ok_count']:,} of {_many(m['stats']['count'], 'operation')} succeeded"
+        f"{m['stats']['ok_count']:,} of {pluralize(m['stats']['count'], 'operation')} succeeded"
         + f"; {m['msgs_per_op']['servers'] or 0:.2f} messages between servers per operation"
     ),
 }
