@@ -34,10 +34,10 @@ def wrapped(text: str, indent: str = "", hanging: str = "  ") -> list[str]:
     )
 
 
-def counterexample_lines(heading: str, found: Explanation, faults: bool = True) -> Iterator[str]:
+def counterexample_lines(heading: str, found: Explanation) -> Iterator[str]:
     """Yield the property that was violated, after ``heading``, and the short form below it."""
     yield from wrapped(f"{heading} violates: {found.property}")
-    yield from brief_lines(found, faults)
+    yield from brief_lines(found, faults=True)
 
 
 def brief_lines(found: Explanation, faults: bool) -> Iterator[str]:
