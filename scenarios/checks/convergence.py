@@ -20,6 +20,7 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.step import Recording, Start, dispatch
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.checker_inputs import stable_from
+from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.step_watchers import add_after_step_callback
@@ -28,7 +29,7 @@ from splitbrain.sim.history.operations import stable_repr
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
-    from splitbrain.sim.cluster import Cluster, OperationRecord
+    from splitbrain.sim.cluster import Cluster
     from splitbrain.sim.cluster.node import Node
 
 EQUAL_REPLICAS = Obligation(
@@ -124,7 +125,7 @@ def _describe_inactivity(
         return f"the field {field} is empty on all live nodes"
     if field in run.cluster.get_or_create_shared_state(_ChangedFields):
         return ""
-    if differ and any(map(_succeeded, run.history)):
+    if differ and any(map(has_succeeded, run.history)):
         return ""
     unchanged = values == initial_values(run.scenario, values, field)
     return f"no operation changed the field {field} on any live node" if unchanged else ""
@@ -145,10 +146,6 @@ def initial_values(scenario: Scenario, nodes: Iterable[NodeId], field: str) -> d
     for name, process in booted.items():
         dispatch(process, Start(), Recording(me=name))
     return {name: getattr(process, field) for name, process in booted.items()}
-
-
-def _succeeded(call: OperationRecord) -> bool:
-    return call.outcome is not None and call.outcome.kind == "ok"
 
 
 def difference(

@@ -16,6 +16,7 @@ from splitbrain.report.number_format import in_seconds
 from splitbrain.report.run_timeline import timeline
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
+from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
@@ -88,7 +89,7 @@ def _with_main_count(name: str, found: Result) -> str:
 
 def _not_tested(run: RunResult) -> Iterator[str]:
     if (requests := operations_of(run)) and "operations" not in run.metrics:
-        succeeded = sum(op.outcome is not None and op.outcome.kind == "ok" for op in requests)
+        succeeded = sum(map(has_succeeded, requests))
         yield f"  {succeeded:,} of {pluralize(len(requests), 'request')} succeeded"
     unused = {
         name: [one.obligation for one in found.evaluated if not one.instances]
