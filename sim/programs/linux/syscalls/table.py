@@ -28,10 +28,9 @@ class Action(Enum):
 
     KERNEL = "kernel"  # the kernel executes it, and the tracer never sees it
     ABSENT = "ENOSYS"  # it fails as on an older kernel, and programs do without it
-    REFUSED = "refused"  # it ends the run without a verdict
 
 
-KERNEL, ABSENT, REFUSED = Action
+KERNEL, ABSENT = Action
 
 
 class Row(NamedTuple):
