@@ -7,8 +7,6 @@ import pytest
 from splitbrain.reproduce import detector_simulations as detector_runs
 from tests.reproduce.mismatches import wrong
 
-LOSS = 0.01
-
 
 def test_detection_times_match_well_known_configurations() -> None:
     rows = list(detector_runs.crash_to_suspicion())

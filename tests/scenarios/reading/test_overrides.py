@@ -12,10 +12,6 @@ from splitbrain.scenarios.reading.overrides import parse_assignment, with_overri
 RAW = read_raw("detectors-five-regions")
 
 
-def changed(**changes: Any) -> dict[str, Any]:
-    return with_overrides(RAW, {path.replace("__", "."): value for path, value in changes.items()})
-
-
 def refused(path: str, value: Any = 1, raw: dict[str, Any] = RAW) -> str:
     with pytest.raises(ScenarioError) as caught:
         with_overrides(raw, {path: value})

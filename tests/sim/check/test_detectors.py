@@ -297,9 +297,6 @@ def test_verdicts_agree_with_the_definition(run, bound, stable):
         assert verdict == ("ok" if live and after else "unknown")
 
 
-ORDER = {"violated": 0, "unknown": 1, "ok": 2}
-
-
 @given(runs(), st.integers(0, 30), st.integers(0, 40))
 def test_a_stronger_class_implies_the_weaker(run, bound, stable):
     _, records = run

@@ -22,11 +22,6 @@ class Ball:
     pass
 
 
-@message
-class Done:
-    pass
-
-
 @timer
 class Stop:
     pass
