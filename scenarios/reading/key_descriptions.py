@@ -4,7 +4,7 @@ from __future__ import annotations
 
 SCENARIO = {
     "name": "Lowercase words and digits joined by hyphens. Default: the file's name.",
-    "title": "A one-line summary.",
+    "title": "A one-line summary. Default: the name.",
     "text": "A longer description of the scenario and its expected outcome.",
     "protocol": "A bundled protocol, `module:Class` or a program, or one of these per node kind.",
     "parameters": "The protocol's parameters, which may be nested by node kind.",

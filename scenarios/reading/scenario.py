@@ -97,9 +97,6 @@ class _ParseContext:
     make: ProcessFactories | None = None
 
 
-UNTITLED = "Untitled scenario"
-
-
 def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenario:
     """Build a scenario from parsed YAML or JSON, or raise FieldErrors with all validation errors.
 
@@ -107,7 +104,8 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     """
     raw = {k: v for k, v in raw.items() if v is not None or k in REQUIRED_KEYS or k not in KEYS}
     # The defaults become part of the data, so that a stored copy in another file keeps its name.
-    defaults = {"name": default_name(source), "title": UNTITLED}
+    name = raw["name"] if isinstance(raw.get("name"), str) and raw["name"] else default_name(source)
+    defaults = {"name": name, "title": name}
     raw = {**{key: value for key, value in defaults.items() if key not in raw}, **raw}
     if CLIENT in protocols_named(raw.get("protocol")):
         raw = {**raw, "traffic": raw.get("traffic", {})}

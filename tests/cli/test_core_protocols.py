@@ -83,6 +83,13 @@ def test_starter_passes_with_other_node_counts_and_seeds(splitbrain, name):
         assert sb.run(f"my-{name}.yaml", seed=seed, **changes).verdict.verdict == "ok"
 
 
+@pytest.mark.parametrize(("line", "name"), [("", "my-try"), ("name: other\n", "other")])
+def test_title_defaults_to_the_name_and_is_not_repeated(splitbrain, line, name):
+    Path("My Try.yaml").write_text(line + MINIMAL.format("gossip"))
+    assert load("My Try.yaml").title == name
+    assert splitbrain("show", "My Try.yaml").stdout.splitlines()[0] == name
+
+
 def test_starter_never_overwrites_a_file(splitbrain):
     Path("my-raft.yaml").write_text("mine")
     assert splitbrain("new", "scenario", "raft").stdout == "my-raft-2.yaml\n"

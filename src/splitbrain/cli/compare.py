@@ -24,6 +24,7 @@ from splitbrain.cli.common import (
 from splitbrain.cli.progress import phase
 from splitbrain.cli.seed_options import seed_count_option
 from splitbrain.report.number_format import duration
+from splitbrain.report.run_summary import scenario_heading
 from splitbrain.report.table import coloured, table
 
 if TYPE_CHECKING:
@@ -106,7 +107,7 @@ def _as_json(found: Comparison) -> dict[str, Any]:
 
 
 def _lines(found: Comparison, seeds: int, runs: int) -> Iterator[str]:
-    yield f"{found.scenario.name}: {found.scenario.title}"
+    yield scenario_heading(found.scenario)
     yield f"{seeds} simulated runs, {runs} on real processes; means and their 95% intervals"
     yield ""
     verdicts = [

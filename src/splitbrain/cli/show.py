@@ -20,6 +20,7 @@ from splitbrain.cli.common import (
     trust_option,
     with_examples,
 )
+from splitbrain.report.run_summary import scenario_heading
 from splitbrain.report.table import columns
 
 if TYPE_CHECKING:
@@ -106,7 +107,7 @@ def _assumptions_json(model: Assumptions) -> dict[str, Any]:
 
 
 def _lines(scenario: Scenario, given: str) -> Iterator[str]:
-    yield f"{scenario.name}: {scenario.title}"
+    yield scenario_heading(scenario)
     for paragraph in filter(str.strip, scenario.text.split("\n\n")):
         yield from ("", *textwrap.wrap(" ".join(paragraph.split()), 88))
     yield ""

@@ -21,7 +21,6 @@ from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.overrides import format_settings
-from splitbrain.scenarios.reading.scenario import UNTITLED
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
@@ -35,12 +34,13 @@ _MORE = " (see --verbose)"
 def brief_report(run: RunResult) -> Iterator[str]:
     """Yield the short report of a run. Whatever weakens its verdict is included."""
     scenario, result = run.scenario, run.to_json()
-    title = f": {scenario.title}" * (scenario.title not in ("", UNTITLED, scenario.name))
-    bug = f" with the seeded bug {scenario.mistake}" if scenario.mistake else title
+    heading = run_summary.scenario_heading(scenario)
+    if scenario.mistake:
+        heading = f"{scenario.name} with the seeded bug {scenario.mistake}"
     real = f" on real processes over {run.on}" * (run.on == "grpc")
     length = in_seconds(format_duration(run.end_us))
     size = f"{pluralize(len(scenario.nodes), 'node')}{real}, {length}, seed {run.seed}"
-    yield from wrapped(f"{scenario.name}{bug} ({size})")
+    yield from wrapped(f"{heading} ({size})")
     if scenario.drawn:
         drawn = one_line(f"drawn: {format_settings(scenario.drawn)}")
         yield drawn if len(drawn) <= WIDTH else truncate(drawn, WIDTH - len(_MORE)) + _MORE

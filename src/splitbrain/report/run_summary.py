@@ -28,6 +28,7 @@ from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
     from splitbrain.report.explanation.model import Explanation
+    from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Result
 
@@ -93,9 +94,15 @@ def speed(run: RunResult) -> str:
     return f"{simulated} simulated in {wall_s:.2f}s: {ratio} × real time, {rate}"
 
 
+def scenario_heading(scenario: Scenario) -> str:
+    """Return a scenario's name, followed by its title if it has one."""
+    has_title = scenario.title not in ("", scenario.name)
+    return f"{scenario.name}: {scenario.title}" if has_title else scenario.name
+
+
 def _title(run: RunResult) -> Iterator[str]:
     scenario = run.scenario
-    yield f"{scenario.name}: {scenario.title}"
+    yield scenario_heading(scenario)
     how = "simulated" if run.on == "simulator" else f"on real processes over {run.on}"
     about = f"{len(scenario.nodes)} nodes, {in_seconds(format_duration(run.end_us))} {how}"
     bug = f" with seeded bug {scenario.mistake}" if scenario.mistake else ""

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from splitbrain.report.campaign import MAX_EXPLAINED_KINDS, explanation_lines
-from splitbrain.report.run_summary import replay_command
+from splitbrain.report.run_summary import replay_command, scenario_heading
 from splitbrain.report.table import coloured, table
 from splitbrain.scenarios.model import Scenario
 
@@ -15,7 +15,7 @@ def seeds_summary(
     scenario: Scenario, results: Sequence[dict[str, Any]], counts: dict[str, int]
 ) -> Iterator[str]:
     """Yield a table of the stored ``results``, an explanation per kind, and replay commands."""
-    yield f"{scenario.name}: {scenario.title}"
+    yield scenario_heading(scenario)
     shown = ", ".join(f"{number} {coloured(name)}" for name, number in counts.items() if number)
     yield f"{len(results)} seeds: {shown}"
     yield ""
