@@ -206,7 +206,7 @@ def _skipped(run: RunResult) -> Iterator[str]:
             if needs not in found.why:
                 groups.setdefault(needs, []).append(invariant)
         if groups:
-            yield from ("", f"not evaluated by {name} (see Check contracts in the manual)")
+            yield from ("", f"not evaluated by {name} (see docs/contracts.md)")
         for needs, invariants in groups.items():
             more = len(invariants) - _MAX_SKIPPED
             listed = "; ".join(invariants[:_MAX_SKIPPED]) + f"; {more} more in result.json" * (
