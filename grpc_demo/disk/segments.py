@@ -24,6 +24,7 @@ from google_crc32c import value as crc32c
 _MAGIC = b"SBLOG\x00\x00\x01"
 _START = struct.Struct(">8sQI")
 _RECORD = struct.Struct(">IQII")
+_LENGTH_AND_SEQUENCE_BYTES = 12
 _TRAILER = b"\xa5" * 8
 HEADER_BYTES = _START.size
 MAX_BYTES = 1 << 30
@@ -152,12 +153,16 @@ def _read_record(path: Path, data: bytes, at: int, expected: int) -> bytes | Tor
 def _is_unfinished(data: bytes, at: int, expected: int) -> bool:
     """Return whether the damaged record at byte ``at`` is a torn write rather than corruption.
 
-    The write counts as torn if the rest of the file contains an all-zero disk sector and no record
-    that was written for a later fsync.
+    The write counts as torn if it lost a disk sector, which then reads as zeros, and the rest of
+    the file contains no record that was written for a later fsync.
     """
     first = -(-at // _SECTOR) * _SECTOR
     sectors = (data[start : start + _SECTOR] for start in range(first, len(data), _SECTOR))
-    if all(map(any, sectors)):
+    # A write usually begins in a sector that holds synced records. If that sector keeps its former
+    # contents, only its end is zeros. They must cover both the length and the sequence number,
+    # because one flipped bit could turn a shorter part of an acknowledged record into zeros.
+    lost_start = first - at >= _LENGTH_AND_SEQUENCE_BYTES and not any(data[at:first])
+    if not lost_start and all(map(any, sectors)):
         return False
     for found in _MAY_BEGIN_SYNC.finditer(data, at + 1):
         head = data[found.start() : found.start() + _RECORD.size]

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from splitbrain.grpc_demo.codec import Codec
-from splitbrain.grpc_demo.disk.segments import HEADER_BYTES, last_record, pack
+from splitbrain.grpc_demo.disk.segments import HEADER_BYTES, last_record, pack, segment_header
 from splitbrain.grpc_demo.disk.store import CorruptStore, Store, StoreError
 from splitbrain.protocols.api import Log, Map
 from tests.virtual_loop import InstantDisk
@@ -163,6 +163,21 @@ def test_zeroed_sector_is_a_torn_write_only_in_the_last_batch(
         segment.write_bytes(data + pack(4, b"", begins_sync=True))
         with pytest.raises(CorruptStore, match="is damaged"):
             opened(tmp_path / "a")
+
+
+@pytest.mark.parametrize(("lost", "is_torn"), [(300, True), (12, True), (11, False), (1, False)])
+def test_write_may_lose_the_sector_that_it_shares_with_synced_records(tmp_path, lost, is_torn):
+    """Fewer than 12 zeros are refused, because one flipped bit could have caused them."""
+    segment, overhead = tmp_path / f"log-{1:020}", len(pack(1, b"", begins_sync=True))
+    payload = b"x" * (512 - lost - HEADER_BYTES - overhead)
+    synced = segment_header(1) + pack(1, payload, begins_sync=True)
+    torn = bytes(lost) + pack(2, b"y" * 600, begins_sync=True)[lost:]
+    segment.write_bytes(synced + torn)
+    if is_torn:
+        assert last_record(tmp_path) == 1
+        segment.write_bytes(synced + torn + pack(3, b"z", begins_sync=True))
+    with pytest.raises(CorruptStore, match=f"record 2 at byte {512 - lost} is damaged"):
+        last_record(tmp_path)
 
 
 @pytest.mark.slow
