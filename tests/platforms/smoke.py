@@ -27,7 +27,7 @@ from splitbrain._runtime import shell
 SCENARIOS = ("ping-ack", "raft-split-brain", "counter-partition", "two-phase-participant-crash")
 BUGGY = ("two-phase-participant-crash", "--mistake", "vote-not-forced")
 EXTRAS = ("cryptography", "distributed", "google", "grpc", "matplotlib", "numpy", "opentelemetry")
-LINUX_ONLY = r"command\.native\.|external\.ptrace\."  # imported only to trace a process
+LINUX_ONLY = r"programs\.linux\.|runtimes\.ptrace\."  # imported only to trace a process
 # Windows delivers Ctrl-C on a new thread.
 SERVE = """
 import signal, sys, threading, time, os
@@ -86,7 +86,7 @@ def test_modules_lack_nothing_but_extras() -> None:
 
 def test_a_stored_run_can_be_replayed_viewed_and_queried() -> None:
     for _ in range(2):  # the second run replaces the files of the first
-        output = cli("run", "ping-ack", "--out", "my runs/a")
+        output = cli("run", "ping-ack", "--out", "my runs/a", "--verbose")
     (replay,) = re.findall(r"splitbrain replay [^\r\n]+", output)
     subprocess.run(f"{shell.quote(sys.executable)} -m {replay}", shell=True, check=True)
     assert "ping-ack" in Path("my runs/a/view.html").read_text(encoding="utf-8")
