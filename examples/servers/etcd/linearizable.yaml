@@ -6,8 +6,9 @@ nodes: {server: 3, client: 3}  # n1 to n3, and n4 to n6
 parameters:
   server:
     # What you would type on each machine. If you change it, pass --trust from then on.
+    # Without --pre-vote (the default since 3.5), a rejoining member disrupts elections.
     command: >-
-      etcd --name {name} --data-dir /data/etcd
+      etcd --name {name} --data-dir /data/etcd --pre-vote
       --initial-cluster {members:{name}=http://{ip}:2380}
       --listen-peer-urls http://{ip}:2380 --initial-advertise-peer-urls http://{ip}:2380
       --listen-client-urls http://{ip}:2379 --advertise-client-urls http://{ip}:2379
