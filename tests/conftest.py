@@ -88,7 +88,10 @@ def pytest_terminal_summary(terminalreporter) -> None:
 def freeze_garbage_collector() -> Iterator[None]:
     """Keep the runs that a module caches out of later garbage collections."""
     yield
-    gc.collect()
+    # A run of a program unfreezes everything. A collection would then traverse the whole heap,
+    # which takes a second, so leave it to those runs: they collect when the heap has grown.
+    if gc.get_freeze_count():
+        gc.collect()
     gc.freeze()
 
 
