@@ -21,6 +21,9 @@ DEPENDENCY_TESTS := tests/sim/test_engine_conformance.py tests/sim/topology test
   tests/grpc_demo/interceptors tests/api tests/sim/testing tests/testing/test_assertions.py \
   tests/testing/test_pytest_plugin.py
 PARALLEL := -n auto --dist worksteal --ignore=tests/lint $(EXTERNAL:%=--ignore=%)
+# Each run of a program searches all loaded modules for names to patch. These slow tests make
+# thousands of runs, so they get a pytest session that has not imported all the other tests.
+PROGRAMS := tests/sim/programs
 APART := -n 2 --dist loadfile $(EXTERNAL)
 
 .DEFAULT_GOAL := help
@@ -37,7 +40,8 @@ test: .venv/.ready ## run the fast tests
 	$(TESTS) --tier fast --record fast-external $(APART) && exit $$failed
 
 test-slow: .venv/.examples ## run the slow tests
-	$(TESTS) --tier expensive --tier slow --record slow $(PARALLEL); failed=$$?; \
+	$(TESTS) --tier expensive --tier slow --record slow $(PARALLEL) --ignore=$(PROGRAMS); failed=$$?; \
+	$(TESTS) --tier expensive --tier slow --record slow-programs $(PARALLEL) $(PROGRAMS) || failed=1; \
 	$(TESTS) --tier expensive --tier slow --record slow-external $(APART) || failed=1; \
 	$(TESTS) --tier realtime --record realtime && exit $$failed
 
