@@ -55,6 +55,7 @@ def test_automatic_nemesis_finds_the_bug_without_crashing_a_node() -> None:
     assert passed["verdict"] == "ok" and "crash" not in json.dumps(passed["faults"])
 
 
+@pytest.mark.long
 def test_broadcast_without_retransmission_shrinks(go_broadcast: str) -> None:
     maelstrom(f"-w broadcast --bin {go_broadcast} bug --node-count 3 --time-limit 4 {P}", 1)
     assert cli("shrink run").exit_code == 0

@@ -36,6 +36,7 @@ def acknowledged(run, op):
     return [one for one in done if type(one.call).__name__.lower() == op]
 
 
+@pytest.mark.long
 def test_serializable_reads_are_stale_and_default_reads_are_not():
     run = first_violation(STALE_READS, 5)
     assert sb.run(STALE_READS, run.seed).digest == run.digest
@@ -47,6 +48,7 @@ def test_single_member_loses_a_write_only_before_the_fix():
     assert sb.run(ISSUE_14370, run.seed, trace=False, **FIXED_ETCD).passed
 
 
+@pytest.mark.long
 def test_sentinel_loses_writes_unless_they_wait_for_a_replica():
     run = first_violation(SENTINEL, 3)
     added = {one.call.value for one in acknowledged(run, "add")}

@@ -32,7 +32,7 @@ def lost(name, source, *stages, max_seeds=None):
 @pytest.mark.parametrize(
     "path", sorted(SOLUTIONS.glob("*/*.py")), ids=lambda path: f"{path.parent.name}-{path.stem}"
 )
-@pytest.mark.parametrize("max_seeds", [10, pytest.param(None, marks=pytest.mark.long)])
+@pytest.mark.parametrize("max_seeds", [4, pytest.param(None, marks=pytest.mark.long)])
 def test_correct_solution_passes_every_stage(path, max_seeds):
     assert lost(path.parent.name, path.read_text(encoding="utf-8"), max_seeds=max_seeds) == {}
 

@@ -54,7 +54,7 @@ def test_the_key_value_histories_get_their_verdicts() -> None:
         assert analyse_history(history).result.verdict == verdict, path.name
 
 
-@pytest.mark.parametrize("size", ["c01", pytest.param("c10", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("size", ["c01", pytest.param("c10", marks=pytest.mark.long)])
 def test_key_value_verdicts_hold_without_partitioning(size: str) -> None:
     for path, verdict in known(f"kv/{size}"):
         history = read_history(path)

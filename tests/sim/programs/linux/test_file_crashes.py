@@ -282,7 +282,10 @@ def lost_rows(traced, journal, synchronous):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("journal", "synchronous"), [("wal", "full"), ("delete", "extra")])
+@pytest.mark.parametrize(
+    ("journal", "synchronous"),
+    [("wal", "full"), pytest.param("delete", "extra", marks=pytest.mark.long)],
+)
 def test_sqlite_keeps_committed_rows(traced, journal, synchronous):
     lost, committed, _ = first = lost_rows(traced, journal, synchronous)
     assert lost == [0] * 7 and committed > 7
