@@ -167,7 +167,7 @@ def test_zeroed_sector_is_a_torn_write_only_in_the_last_batch(
 
 @pytest.mark.parametrize(("lost", "is_torn"), [(300, True), (12, True), (11, False), (1, False)])
 def test_write_may_lose_the_sector_that_it_shares_with_synced_records(tmp_path, lost, is_torn):
-    """Fewer than 12 zeros are refused, because one flipped bit could have caused them."""
+    """A loss of under 12 bytes counts as corruption, because a flipped bit can look the same."""
     segment, overhead = tmp_path / f"log-{1:020}", len(pack(1, b"", begins_sync=True))
     payload = b"x" * (512 - lost - HEADER_BYTES - overhead)
     synced = segment_header(1) + pack(1, payload, begins_sync=True)
