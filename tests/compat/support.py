@@ -17,7 +17,7 @@ import pytest
 from splitbrain.scenarios.cli import main
 
 HERE = Path(__file__).resolve().parent
-RELEASES = ("baf7fe6", "4b29ed2", "d67757be", "3308a4ea")
+RELEASES = ("baf7fe6", "4b29ed2", "d67757be", "3308a4ea", "75ed3dd2")
 """The commits of all releases, oldest first."""
 
 

@@ -1,4 +1,4 @@
-"""Every failing run that a release stored opens, and gets an explanation."""
+"""Every stored failure gets an explanation; stored explanations and timelines are read whole."""
 
 from __future__ import annotations
 
@@ -7,6 +7,8 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from splitbrain.views.viewer.page_data import page_data
+from splitbrain.views.viewer.run_loading import source_of
 from tests.compat.support import cli, cli_json, read_json, since
 
 
@@ -52,3 +54,21 @@ def test_stored_explanations_of_a_campaign_are_read_whole(stored: Path) -> None:
     first = read_json("campaigns/auto/summary.json")["failures"][0]["explanation"]
     assert first != shrunk
     assert stored_part(cli_json("explain campaigns/auto")["explanation"], first) == first
+
+
+@since("75ed3dd2")
+def test_viewer_gets_every_stored_timeline_whole(stored: Path) -> None:
+    results = {path.parent: read_json(path) for path in Path("runs").glob("*/result.json")}
+    timelines = {run: old for run, result in results.items() if (old := result.get("timeline"))}
+    assert {"bundled", "cut", "server", "slow_heartbeat"} <= {run.name for run in timelines}
+    for run, old in timelines.items():
+        assert stored_part(page_data(run).about["result"]["timeline"], old) == old, run
+
+
+@since("75ed3dd2")
+def test_stored_story_of_a_failure_is_read_whole(stored: Path) -> None:
+    results = {path.parent: read_json(path) for path in Path("runs").glob("*/result.json")}
+    stories = {run: old for run, result in results.items() if (old := result.get("story"))}
+    assert {"auto", "bundled", "slow_phi", "tie"} <= {run.name for run in stories}
+    for run, old in stories.items():
+        assert source_of(run).story == old, run

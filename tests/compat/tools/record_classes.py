@@ -30,21 +30,24 @@ def protocol_classes() -> Iterator[tuple[str, type]]:
 def record_classes() -> Json:
     values, processes = {}, {}
     codecs: dict[frozenset[int], list[str]] = {}
+    former_numbers: set[int] = set()
     for path, cls in protocol_classes():
         if spec := process_spec(cls):
             groups = ("params", "durable", "volatile", "inner")
             processes[path] = {group: " ".join(getattr(spec, group)) for group in groups}
             codecs.setdefault(frozenset(Codec.for_process(cls).names), []).append(path)
         elif is_value_class(cls) or (issubclass(cls, Enum) and len(cls)):
-            (values[path],) = Codec([cls]).names.items()
+            # A class with appended fields also decodes the layout that an earlier release recorded.
+            values[path], *former = Codec([cls]).names.items()
+            former_numbers.update(number for number, _ in former)
     common = frozenset.intersection(*codecs)
-    assert frozenset.union(*codecs) <= {number for number, _ in values.values()}
+    assert frozenset.union(*codecs) - former_numbers <= {number for number, _ in values.values()}
     return {
         "values": values,
         "processes": processes,
-        "common": {"classes": sorted(common)},
+        "common": {"classes": sorted(common - former_numbers)},
         "codecs": [
-            {"processes": paths, "classes": sorted(numbers - common)}
+            {"processes": paths, "classes": sorted(numbers - common - former_numbers)}
             for numbers, paths in codecs.items()
         ],
     }

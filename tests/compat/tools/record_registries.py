@@ -25,12 +25,14 @@ METRIC_TABLES = {
 }
 
 
-def record_commands_and_routes(key_tables: Mapping[str, str]) -> tuple[Json, Json]:
+def record_commands_and_routes(
+    key_tables: Mapping[str, str], metric_tables: Mapping[str, str] = METRIC_TABLES
+) -> tuple[Json, Json]:
     """Add the registries of 0.2 to what `record_commands` and `record_routes` describe."""
     commands = record_commands(
         list(read_documents()),
         prefix=PREFIX,
-        key_tables={**METRIC_TABLES, **key_tables},
+        key_tables={**metric_tables, **key_tables},
         lessons=NAMES,
         roles=lambda protocol: parse_kinds(protocol).roles,
     )

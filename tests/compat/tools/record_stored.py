@@ -7,6 +7,7 @@ import os
 import shutil
 import subprocess
 import sys
+from collections.abc import Container
 from pathlib import Path
 
 from grpc_demo.codec import Codec
@@ -20,12 +21,12 @@ from sim.history import from_records, write_history
 CHECKOUT = Path(__file__).resolve().parents[3]
 
 
-def splitbrain(command: str) -> str:
+def splitbrain(command: str, *, codes: Container[int] = (0, 1)) -> str:
     """Run a command of the release and return its output. A violated check is not an error."""
     args = [sys.executable, "-m", "scenarios.cli", *command.split()]
     env = {**os.environ, "PYTHONPATH": str(CHECKOUT)}
     process = subprocess.run(args, env=env, stdout=subprocess.PIPE, text=True)
-    assert process.returncode in (0, 1), command
+    assert process.returncode in codes, command
     return process.stdout
 
 

@@ -1,0 +1,9 @@
+name: quiet
+title: Elect without faults
+protocol: "election:Elector"
+nodes: 3
+link: 1ms..5ms
+checks: [replicated-log]
+duration: 5.979ms
+faults: []
+seeds: [1]

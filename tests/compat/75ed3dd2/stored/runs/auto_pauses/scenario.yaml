@@ -1,0 +1,22 @@
+name: auto-pauses
+title: Automatic pauses find a detector that never withdraws a suspicion
+protocol: heartbeat
+mistake: never-trusts-again
+parameters:
+  interval: 1s
+  detectors:
+    fixed: {timeout: 3s}
+nodes: 3
+link: {latency: 1ms..20ms}
+checks:
+- eventually-perfect: {bound: 10s}
+duration: 52s
+time_scale: 3s
+faults:
+- {at: 0s, until: 23.529s, link: all, loss: 3.57%, duplicate: 11.9%, duplicate_by: 891ms, reorder: 
+    3.53%, reorder_by: 5.58s, optional: true}
+- {at: 5.28s, until: 11.58s, hold: n1, both: false, optional: true}
+- {at: 9.915s, crash: n3, optional: true}
+- {at: 20.038s, until: 23.758s, pause: n1, optional: true}
+- {at: 22.049s, until: 24.155s, pause: n3, optional: true}
+- {at: 22.151s, until: 30s, pause: n1, optional: true}

@@ -1,0 +1,2 @@
+- {at: 0s, crash: n3}
+- {at: 50ms, crash: n2}

@@ -1,0 +1,1 @@
+- {at: 0s, twin: n1, talks_to: n3}

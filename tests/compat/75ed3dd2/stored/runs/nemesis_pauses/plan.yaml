@@ -1,0 +1,2 @@
+- {at: 9.191s, until: 11.771s, pause: n2}
+- {at: 17.647s, until: 20s, pause: n2}

@@ -1,0 +1,4 @@
+- at: 1s
+  crash: {random: 1}
+- at: 2s
+  crash: {random: 1}

@@ -1,0 +1,2 @@
+- {at: 2s, pause: n1}
+- {at: 4s, crash: n2}

@@ -1,0 +1,2 @@
+- {at: 12s, crash: n2}
+- {at: 17s, until: 18s, crash: n1}

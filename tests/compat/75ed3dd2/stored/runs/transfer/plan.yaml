@@ -1,0 +1,1 @@
+- {at: 500ms, until: 800ms, crash: n2}

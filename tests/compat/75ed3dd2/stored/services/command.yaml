@@ -1,0 +1,14 @@
+name: command
+title: A command that does not sync loses a write in a power loss
+protocol: {server: command, client: "store_client:client"}
+nodes: {server: 1, client: 1}
+parameters:
+  server:
+    command: python store.py
+    ready: listening
+    roles: {leader: became leader}
+    crash: power
+link: {latency: 1ms..10ms}
+faults: [{at: 500ms, for: 100ms, crash: leader}]
+checks: [linearizable]
+duration: 2s

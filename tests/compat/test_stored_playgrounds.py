@@ -1,0 +1,44 @@
+"""A playground's folder resumes, and the scenario that it saved repeats its run."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from splitbrain.scenarios.loader import from_bytes, load
+from tests.compat.support import cli_json, read_json, since
+from tests.compat.tools.classroom import request, serve
+
+pytestmark = [
+    since("75ed3dd2"),
+    pytest.mark.usefixtures("stored"),
+    pytest.mark.parametrize(
+        "name", ["heartbeat", "phi-accrual", "gossip", "raft", "two-phase-commit"]
+    ),
+]
+
+
+@pytest.mark.slow
+def test_playground_resumes_with_its_actions_and_parameters(name: str) -> None:
+    folder = Path("playgrounds", name)
+    branches = read_json(folder / "branches.json")["branches"]
+    expected = {one["name"]: load(folder / one["file"]).raw for one in branches if one["file"]}
+    assert len(expected) == 2  # before and after a parameter changed
+    protocol = "2pc" if name == "two-phase-commit" else name
+    with serve(protocol, "--out", str(folder)) as (address, token):
+        saved = read_json(f"runs/saved-{name}/result.json")
+        reply = request(address, "/do", {"do": "save", "us": saved["simulated_us"]}, token)
+        current = from_bytes(json.loads(reply)["text"].encode())
+        assert current.raw == load(f"playgrounds/{name}.yaml").raw
+        for branch, raw in expected.items():
+            request(address, "/do", {"do": "switch", "branch": branch}, token)
+            resumed = from_bytes(request(address, f"/scenario?token={token}")).raw
+            for key in ("parameters", "faults", "workload", "traffic"):
+                assert resumed.get(key) == raw.get(key), (branch, key)
+
+
+def test_saved_scenario_repeats_its_events(name: str) -> None:
+    cli_json(f"run playgrounds/{name}.yaml --out new")
+    assert cli_json("trace new")["events"] == cli_json(f"trace runs/saved-{name}")["events"]
