@@ -13,7 +13,9 @@ import splitbrain as sb
 from splitbrain.report.run_brief import brief_report
 from splitbrain.report.run_timeline import timeline
 from splitbrain.report.run_timeline.facts import format_nodes
+from splitbrain.report.run_timeline.leaders import leader_facts
 from splitbrain.scenarios.loader import load_scenario
+from splitbrain.sim.check.elections import Leadership
 from splitbrain.views.viewer.run_loading import explained_result
 
 CORE = ("heartbeat", "phi-accrual", "gossip", "raft", "two-phase-commit")
@@ -123,6 +125,19 @@ def said(name, *changes):
 
 def with_faults(name, faults):
     return said(name, f"faults={faults}", "checks=[]")
+
+
+@pytest.mark.parametrize(
+    ("term", "expected"),
+    [
+        (1, "n2 thinks it leads, but n1 leads term 2"),
+        (2, "n2 leads term 2, but n1 still thinks it leads"),
+        (3, "n2 leads term 3, but n1 still thinks it leads"),
+    ],
+)
+def test_a_new_leader_is_stale_only_if_a_rival_has_a_higher_term(term, expected):
+    tenures = [Leadership(2, "n1", 0, 100), Leadership(term, "n2", 50, 100)]
+    assert [fact.text for fact in leader_facts(tenures)] == ["n1 leads term 2", expected]
 
 
 def test_false_suspicion_ends_when_the_suspect_crashes():

@@ -19,6 +19,7 @@ from splitbrain.protocols.commit.messages import (
     Prepare,
     StillInDoubt,
     Vote,
+    VotesDue,
 )
 from splitbrain.protocols.commit.transactions import Transact, Tx, Work, shard_of, split_by_shard
 from splitbrain.protocols.commit.two_phase import TwoPhaseCommit, check_parameters
@@ -30,6 +31,7 @@ from splitbrain.protocols.step import (
     Receive,
     Reply,
     Send,
+    SetTimer,
     Start,
     recovered,
     step,
@@ -247,6 +249,29 @@ def test_a_commit_is_remembered_until_all_have_acknowledged() -> None:
     assert sends(again, Receive("n3", Inquire(TX))) == [Send("n3", Decide(TX, True))]
     step(process, Receive("n3", Ack(TX)))
     assert not process.table
+
+
+@pytest.mark.parametrize(
+    ("presume", "commit"),
+    [("nothing", True), ("nothing", False), ("abort", True), ("commit", False)],
+)
+def test_recovered_coordinator_resends_its_decision_until_all_have_acknowledged(
+    presume: str, commit: bool
+) -> None:
+    """R* §2: recovery keeps sending a logged decision, and then writes the end record."""
+    process = begun(presume=presume)
+    step(process, Receive("n2", Vote(TX, True)))
+    step(process, Receive("n3", Vote(TX, True)) if commit else Fire(VotesDue(TX)))
+    again: TwoPhaseCommit = recovered(process, stored(process))
+    assert SetTimer(AcksDue(TX), 0) in step(again, Start())
+    assert sends(again, Fire(AcksDue(TX))) == [Send(n, Decide(TX, commit)) for n in ("n2", "n3")]
+    step(again, Receive("n2", Ack(TX)))
+    assert step(again, Fire(AcksDue(TX))) == (
+        SetTimer(AcksDue(TX), again.resend_us),
+        Send("n3", Decide(TX, commit)),
+    )
+    step(again, Receive("n3", Ack(TX)))
+    assert not again.table
 
 
 @pytest.mark.parametrize(("presume", "answer"), [("abort", False), ("commit", True)])

@@ -185,6 +185,18 @@ def test_suspected_gap_policy_controls_the_window(policy: str, longest: int) -> 
     assert max(fd.window.samples()) == longest
 
 
+@pytest.mark.parametrize("policy", ["skip", "forget"])
+def test_a_gap_is_suspected_from_the_deadline_on(policy: str) -> None:
+    """The peer is suspected once φ ≥ threshold, so a heartbeat at the deadline is already late."""
+    fd = after(akka(suspected_gap=policy), [0, 1000, 2000])
+    assert fd.due_us is not None
+    assert fd.is_peer_suspected(fd.due_us) and not fd.is_peer_suspected(fd.due_us - 1)
+    in_time, late = (fd.heartbeat(4, at_us).window for at_us in (fd.due_us - 1, fd.due_us))
+    gap_us = fd.due_us - 2 * SECOND
+    assert gap_us - 1 in in_time.samples()
+    assert gap_us not in late.samples()
+
+
 def test_queued_heartbeats_do_not_cause_permanent_suspicion() -> None:
     """§3: the window holds the last arrivals. After our own pause it is full of zeros at first.
 
