@@ -54,7 +54,13 @@ from splitbrain.protocols.commit.messages import Inquire
 from splitbrain.protocols.commit.participant import Participant
 from splitbrain.protocols.commit.transactions import Tx
 
-__all__ = ["TwoPhaseCommit", "check_parameters", "no_conflicts_in_doubt", "shared_parameters"]
+__all__ = [
+    "TwoPhaseCommit",
+    "check_parameters",
+    "no_conflicts_in_doubt",
+    "recovered_transactions_end",
+    "shared_parameters",
+]
 
 
 @process
@@ -130,4 +136,17 @@ def no_conflicts_in_doubt(state: Any) -> str | None:
             for key, _ in writer.writes:
                 if key in other.read or key in dict(other.writes):
                     return f"{node} prepared {writer.tx} and {other.tx}, which conflict on {key}"
+    return None
+
+
+def recovered_transactions_end(state: Any) -> str | None:
+    """No coordinator awaits a live participant for a transaction that it began before a crash.
+
+    For the check `eventually-always`. The participants need no help to decide, since they inquire.
+    But one that has decided is silent, so only a resent decision makes it acknowledge again.
+    """
+    for node, one in state.items():
+        for tx in (tx for tx in one.table if tx[1] < one.boots):
+            if live := sorted(other for other in one.table[tx].waiting if state[other] is not None):
+                return f"{node} still awaits an acknowledgement of {tx} from {', '.join(live)}"
     return None

@@ -9,7 +9,7 @@ from __future__ import annotations
 from splitbrain.protocols.api import Context, NodeId, on_timer, process, volatile
 from splitbrain.protocols.commit.coordinator import Pending
 from splitbrain.protocols.commit.log import Decision, Prepared
-from splitbrain.protocols.commit.messages import StillInDoubt, VotesDue
+from splitbrain.protocols.commit.messages import AcksDue, StillInDoubt, VotesDue
 from splitbrain.protocols.commit.transactions import Pairs, Tx
 from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 
@@ -22,6 +22,7 @@ __all__ = [
     "ForgetsTooEarly",
     "ForgetsWhatItTold",
     "NoLocksAfterRecovery",
+    "NoResendAfterRecovery",
     "ReadsUncommitted",
     "ReadsWithoutLocks",
     "ReadsZeroForNothing",
@@ -218,6 +219,19 @@ class NoLocksAfterRecovery(TwoPhaseCommit):
         super().resume_in_doubt_transactions(ctx)
         for tx in self.prepared:
             self.locks = self.locks.release(tx)
+
+
+@process
+class NoResendAfterRecovery(TwoPhaseCommit):
+    """A recovered coordinator never resends its decision.
+
+    It must resend it until every participant has acknowledged it (R* §2). All nodes still decide,
+    because those in doubt inquire, but the coordinator can never forget the transaction.
+    """
+
+    def resume_transaction(self, ctx: Context, tx: Tx, pending: Pending) -> None:
+        super().resume_transaction(ctx, tx, pending)
+        ctx.cancel_timer(AcksDue(tx))
 
 
 @process

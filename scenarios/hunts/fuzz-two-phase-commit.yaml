@@ -5,8 +5,8 @@ text: |
   timeouts, disk latency and clock drift. Transactions on one to three shards read, write and
   transfer amounts, and some overdraw an account. Decisions must be atomic and be reached once the
   faults end, conflicting transactions must never be prepared together, and the history must be
-  strictly serializable. In some seeds nodes crash for good, which may block only what the
-  termination protocol cannot resolve.
+  strictly serializable. A coordinator that recovers must finish its transactions. In some seeds
+  nodes crash for good, which may block only what the termination protocol cannot resolve.
 protocol: two-phase-commit
 parameters: {vote_timeout: 100ms, inquire: 100ms, resend: 200ms}
 nodes: 3
@@ -55,5 +55,7 @@ checks:
   - atomic-commit: {bound: 2s, may_block: coordinator-down}
   - atomic-transactions
   - always: {that: "splitbrain.protocols.commit.two_phase:no_conflicts_in_doubt"}
+  - eventually-always:
+      {that: "splitbrain.protocols.commit.two_phase:recovered_transactions_end", bound: 2s}
 duration: 5s
 seeds: [1, 2, 3]

@@ -191,6 +191,7 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
         "StoresWithItsVote": ("hunt-isolation",),
         "ReadsZeroForNothing": ("hunt-isolation",),
         "NoLocksAfterRecovery": ("two-phase-restart-in-doubt",),
+        "NoResendAfterRecovery": ("fuzz-two-phase-commit",),
         "RetractsItsVote": ("two-phase-partition",),
         "RepeatsNames": ("two-phase-decision-lost",),
     },
