@@ -10,6 +10,7 @@ from typing import Any, Final, Literal
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.process.factory import ProcessFactories
 from splitbrain.scenarios.process.node_kinds import Kinds, with_seeded_bug
+from splitbrain.scenarios.releases import CURRENT, Release
 from splitbrain.scenarios.traffic.spec import Traffic, WorkItem
 from splitbrain.sim.cluster.inbox_limit import InboxLimit
 from splitbrain.sim.faults.faults import Fault
@@ -96,6 +97,8 @@ class Scenario:
         from_auto_nemesis: Whether ``for_seed`` generated this scenario from one that has
             ``nemesis: auto``.
         simpy: The SimPy processes that run beside the nodes, as ``module:function``.
+        release: The release whose defaults and random draws apply. It is an earlier one only for
+            a scenario that such a release stored with a run or a campaign.
     """
 
     name: str
@@ -132,6 +135,7 @@ class Scenario:
     time_scale_us: int | None = None
     from_auto_nemesis: bool = False
     simpy: tuple[str, ...] = ()
+    release: Release = CURRENT
 
     def for_seed(self, seed: int) -> Scenario:
         """Return the concrete scenario to run with ``seed``.

@@ -77,8 +77,13 @@ def test_lowest_constraints_match_the_declared_lower_bounds() -> None:
 def test_the_version_is_the_same_wherever_it_is_written() -> None:
     cited = (ROOT / "CITATION.cff").read_text(encoding="utf-8")
     changes = (ROOT / "CHANGELOG.md").read_text(encoding="utf-8")
-    assert f"\nversion: {version()}\n" in cited
-    assert re.search(rf"^## \[{re.escape(version())}\]", changes, re.MULTILINE)
+    headings = re.findall(r"^## \[(.+?)\]", changes, re.MULTILINE)
+    if Version(version()).is_devrelease:  # the citation stays that of the last release
+        assert headings.pop(0) == "Unreleased"
+        assert Version(headings[0]) < Version(version())
+    else:
+        assert headings[0] == version()
+    assert f"\nversion: {headings[0]}\n" in cited
 
 
 def test_the_all_extra_includes_every_user_facing_extra() -> None:

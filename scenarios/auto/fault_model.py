@@ -99,6 +99,8 @@ def fault_model(scenario: Scenario, client_kinds: frozenset[str] = frozenset()) 
     """
     make, overrides = scenario.maker(), dict(scenario.assumptions)
     crashes = overrides.pop("crashes", {})
+    if not scenario.release.draws_disk_faults:
+        overrides.setdefault("max_fsync", 0)
     by_kind: dict[str, Assumptions] = {}
     for kind in (kind for kind in scenario.kinds if kind.nodes):
         declared = common_assumptions(map(make, kind.nodes))

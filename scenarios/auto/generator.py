@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from random import Random
 from typing import Any
@@ -10,7 +10,7 @@ from typing import Any
 from splitbrain.scenarios.auto.fault_model import FaultModel, fault_model
 from splitbrain.scenarios.auto.faults import FaultPlanner, possible_kinds
 from splitbrain.scenarios.auto.host_faults import HostFaults
-from splitbrain.scenarios.auto.load import Load, must_stop_traffic
+from splitbrain.scenarios.auto.load import Load
 from splitbrain.scenarios.auto.needs import Needs
 from splitbrain.scenarios.auto.pilot import SCALES_PER_RUN, Pilot, run_pilot
 from splitbrain.scenarios.auto.sampling import Sampler
@@ -178,16 +178,3 @@ def auto_settings(scenario: Scenario) -> AutoSettings:
     draw = scenario.draw
     pilot = draw.pilot(scenario) if isinstance(draw, AutoNemesis) else run_pilot(scenario)
     return AutoSettings(scenario, pilot)
-
-
-def settings_of_release_0_4(scenario: Scenario) -> dict[str, Any]:
-    """Return the overrides under which each seed draws what it drew in release 0.4."""
-    disks = {"assumptions.max_fsync": "0s"} if scenario.kinds.has_asyncio else {}
-    is_drawn = "traffic.until" in (scenario.raw.get("draw") or ())  # an override would replace it
-    stops = must_stop_traffic(scenario) and not is_drawn
-    return {**disks, **({"traffic.until": None} if stops else {})}
-
-
-def is_of_release_0_4(summary: Mapping[str, Any]) -> bool:
-    """Return whether a campaign's summary is from the ``nemesis: auto`` of release 0.4."""
-    return bool(auto := summary.get("auto_nemesis")) and "not_tried" not in (auto or ())

@@ -198,7 +198,8 @@ def must_stop_traffic(scenario: Scenario) -> bool:
     traffic = scenario.traffic
     if traffic is None or traffic.calls or isinstance(traffic, MaelstromTraffic):
         return False
-    return Needs.of(scenario.checks).idle_end and "until" not in scenario.raw["traffic"]
+    is_endless = "until" not in scenario.raw["traffic"]
+    return is_endless and scenario.release.stops_traffic and Needs.of(scenario.checks).idle_end
 
 
 def _call_times(items: Iterable[WorkItem]) -> list[int]:

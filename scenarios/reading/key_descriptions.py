@@ -36,6 +36,8 @@ SCENARIO = {
     "assumptions": "The system model that `nemesis: auto` stays within. Default: the protocol's.",
     "time_scale": "The unit of time of `nemesis: auto`. Default: an estimate.",
     "simpy": "Generator functions that run as SimPy processes beside the cluster.",
+    "release": "An earlier release whose defaults and random draws apply. splitbrain writes this "
+    "key when it repeats what that release stored. Default: the installed release.",
 }
 
 LINK = {

@@ -52,6 +52,7 @@ from splitbrain.scenarios.reading.scalar_fields import (
     parse_text,
     parse_title,
 )
+from splitbrain.scenarios.releases import CURRENT, parse_release
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.custom_machines import servers_machine
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
@@ -73,7 +74,7 @@ KEYS = (
     *("name", "title", "text", "protocol", "parameters", "node_parameters", "nodes", "topology"),
     *("link", "service", "inbox", "disk", "clocks", "workload", "traffic", "faults", "nemesis"),
     *("checks", "metrics", "duration", "seeds", "unavailable_after", "random_ties", "mistake"),
-    *("sometimes", "draw", "drawn", "assumptions", "time_scale", "simpy"),
+    *("sometimes", "draw", "drawn", "assumptions", "time_scale", "simpy", "release"),
 )
 """The top-level keys of a scenario file."""
 REQUIRED_KEYS = ("protocol", "nodes", "duration")
@@ -127,6 +128,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
         "inbox": fields.read_optional("inbox", parse_inbox, None),
         "time_scale_us": fields.read_optional("time_scale", parse_positive_duration, None),
         "simpy": fields.read_optional("simpy", parse_simpy_processes, ()),
+        "release": fields.read_optional("release", parse_release, CURRENT),
         "disk_sync": fields.read_optional("disk", parse_disk, None),
     }
     context = _read_context(fields)

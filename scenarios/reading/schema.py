@@ -148,6 +148,7 @@ def _keys() -> dict[str, Schema]:
         "assumptions": _assumptions(),
         "time_scale": _ref("positive_duration"),
         "simpy": _any(PATH_SCHEMA, _list(PATH_SCHEMA)),
+        "release": {"type": ["string", "number"]},
     }
     nullable = {key: one if key in REQUIRED_KEYS else _any(one, _NULL) for key, one in keys.items()}
     return described(nullable, descriptions.SCENARIO)

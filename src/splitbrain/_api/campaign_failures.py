@@ -13,7 +13,6 @@ from splitbrain._api.campaigns import CampaignResult
 from splitbrain._api.errors import ArgumentError, NoFailureError
 from splitbrain._api.failing_runs import guarded_imports
 from splitbrain._api.loading import load_with
-from splitbrain.scenarios.auto.generator import settings_of_release_0_4
 from splitbrain.scenarios.checks.violation_kinds import current_kind
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.command_executables import warn_of_changed_executables
@@ -92,8 +91,6 @@ def _load(stored: StoredCampaign, overrides: Mapping[str, Any]) -> Scenario:
         sys.path.append(beside)
     raw = with_relocated_directories(stored.raw, Path.cwd()) if at_home else stored.raw
     try:
-        if stored.is_from_0_4:
-            overrides = {**settings_of_release_0_4(load_with(raw, overrides)), **overrides}
         return load_with(raw, overrides)
     except ScenarioError as error:
         if at_home or stored.home is None:

@@ -18,9 +18,10 @@ from splitbrain._api.errors import ArgumentError, NoFailureError
 from splitbrain._api.loading import load_with
 from splitbrain._runtime.hash_seed import pin_hash_seed
 from splitbrain.scenarios.checks.violation_kinds import current_kind, failures
-from splitbrain.scenarios.loader import ScenarioLike, from_value, parse_scenario_plan
+from splitbrain.scenarios.loader import ScenarioLike, from_value, parse_scenario_plan, read_raw
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.command_executables import warn_of_changed_executables
+from splitbrain.scenarios.releases import as_stored_by, release_overrides
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.code_trust import importing_for
 from splitbrain.scenarios.runs.result import RunResult
@@ -78,7 +79,8 @@ def run_inputs(source: ScenarioLike, seed: int | None, overrides: Mapping[str, A
         return RunInputs(with_chosen_runtimes(load_with(source, overrides)), None, seed)
     if (path / SCENARIO).is_file() and (result := read_result(path)) is not None:
         pin_hash_seed(result.get("hash_seed"))
-        scenario = load_with(path / SCENARIO, {})
+        stored = path / SCENARIO
+        scenario = load_with(stored, release_overrides(read_raw(stored), result.get("version")))
         warn_of_changed_executables(result, scenario.raw)
         return RunInputs(scenario, None, int(result["seed"]))
     header = read_run(path).trace.header
@@ -87,7 +89,8 @@ def run_inputs(source: ScenarioLike, seed: int | None, overrides: Mapping[str, A
             f"{path}: the trace contains no scenario, and there is no {RESULT} beside it, "
             "so the run cannot be repeated; pass the run's original folder or its scenario"
         )
-    scenario = load_with(from_value(header["scenario"], path), {})
+    raw = as_stored_by(header["scenario"], header.get("version"))
+    scenario = load_with(from_value(raw, path), {})
     warn_of_changed_executables(header, scenario.raw)
     return RunInputs(scenario, parse_scenario_plan(header["plan"], scenario), int(header["seed"]))
 

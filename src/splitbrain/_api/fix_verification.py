@@ -28,8 +28,10 @@ from splitbrain._api.failing_runs import guarded_imports
 from splitbrain._api.importable_names import interactive_code
 from splitbrain._api.loading import dotted, load_with
 from splitbrain._api.verdicts import CheckedResult
-from splitbrain.scenarios.auto.generator import settings_of_release_0_4
+from splitbrain.scenarios.loader import FOLDERS, find
+from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.overrides import parse_assignment
+from splitbrain.scenarios.releases import release_overrides
 from splitbrain.scenarios.runs.run_directory import check_writable
 from splitbrain.search.campaign.campaign import Campaign, Stop
 from splitbrain.search.campaign.campaign_directory import Folder
@@ -356,11 +358,10 @@ def fix_trial(
                         "folder, which needs your consent"
                     )
                 stack.enter_context(chdir(known.home))
-            name, *words = known.command
-            original = load_with(name, dict(parse_assignment(w) for w in words if w != "--set"))
+            original = _current_scenario(known)
         else:
             raise ArgumentError(f"expected a campaign's result or folder, got {campaign!r}")
-        settings = {**(settings_of_release_0_4(original) if known.is_from_0_4 else {}), **overrides}
+        settings = {**release_overrides(known.raw, known.version), **overrides}
         if known.time_scale_us and original.time_scale_us is None:
             # A new estimate would give the seeds other faults, which may miss the bug.
             settings.setdefault("time_scale", format_duration(known.time_scale_us))
@@ -374,3 +375,11 @@ def fix_trial(
         edits = replace(edits, test=tuple(dict.fromkeys((*edits.test, *overridden, *rewritten))))
         changed = changed or bool(edits.configuration)
         yield FixTrial(known, plan, confidence, changed, bool(edits.test), edits)
+
+
+def _current_scenario(known: KnownFailure) -> Scenario:
+    """Load a stored campaign's scenario from its file, which the user may have edited since."""
+    name, *words = known.command
+    if release_overrides(known.raw, known.version) and find(name).parent in FOLDERS.values():
+        return load_with(known.raw, {})  # a bundled scenario may differ from that release's
+    return load_with(name, dict(parse_assignment(word) for word in words if word != "--set"))

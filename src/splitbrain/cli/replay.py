@@ -92,7 +92,8 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
         found = _divergence(trace, stored.path, events, recorder, end)
     codes = str(trace.header["code"]), str(recorder.header["code"])
     changes = executable_changes(trace.header, recorder.header)
-    outcome = _outcome(found, has_changed=bool(changes) or codes[0] != codes[1])
+    is_other_version = trace.header.get("version") != recorder.header["version"]
+    outcome = _outcome(found, has_changed=bool(changes) or codes[0] != codes[1] or is_other_version)
     data = {
         "schema": SCHEMA,
         "trace": str(stored.path),
@@ -203,6 +204,7 @@ def _replay_shared(path: Path, shared: SharedRun, *, as_json: bool, quiet: bool)
 def rerun(trace: Trace, path: Path, *, quiet: bool = True) -> RunResult:
     """Repeat the run described by a trace's header. Raises ScenarioError if it is invalid."""
     from splitbrain.scenarios.loader import from_value, parse_scenario_plan
+    from splitbrain.scenarios.releases import as_stored_by
     from splitbrain.scenarios.runner import run_scenario
     from splitbrain.sim.programs.lifecycle import NOT_REPLAYABLE
 
@@ -213,7 +215,8 @@ def rerun(trace: Trace, path: Path, *, quiet: bool = True) -> RunResult:
     if header.get("scenario") is None:
         raise CommandError(f"{path}: the trace holds no scenario, so it cannot be replayed")
     recorded = _recordings_folder(trace, path)
-    scenario = replace(from_value(header["scenario"], path), metrics=())  # no part of the trace
+    raw = as_stored_by(header["scenario"], header.get("version"))
+    scenario = replace(from_value(raw, path), metrics=())  # no part of the trace
     plan = parse_scenario_plan(header["plan"], scenario)
     label = f"replay of {scenario.name} seed {header['seed']}"
     with progress(label, quiet=quiet) as report:

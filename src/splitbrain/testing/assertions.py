@@ -21,6 +21,7 @@ from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_bytes
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
+from splitbrain.scenarios.releases import as_stored_by
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import SCENARIO
@@ -167,7 +168,7 @@ def _assert_no_failure(result: RunResult, preface: str = "") -> None:
 
 
 def check_regression(
-    scenario: str, seed: int, *, more_seeds: int = 0, file: str | None = None
+    scenario: str, seed: int, *, more_seeds: int = 0, file: str | None = None, release: str = "0.5"
 ) -> RunResult:
     """Run a minimized scenario and assert that no check is violated. Generated tests call this.
 
@@ -183,6 +184,9 @@ def check_regression(
             protocol may miss a deadline in a minimized scenario.
         file: The test's ``__file__``. If the scenario runs a command, its ``directory`` is resolved
             relative to this file.
+        release: The release that found the failure. The scenario runs with that release's defaults
+            and random draws, so that ``seed`` keeps its events. The default is the last release
+            whose generated tests did not give one.
 
     Returns:
         The run. Its verdict is `Ok` or `Unknown`.
@@ -195,7 +199,7 @@ def check_regression(
     current_tally("check_regression").add()  # an inconclusive run only warns, below
     with remembering_trust():  # the command is part of the test's own code
         raw = from_bytes(scenario.encode(), Path(file) if file else None).raw
-    result = _run_and_assert(raw, seed, None)
+    result = _run_and_assert(as_stored_by(raw, release), seed, None)
     safety = _with_safety_checks(result.scenario)
     for other in range(seed + 1, seed + 1 + more_seeds):
         further = run_scenario(safety, other, trace=False, raises=False)

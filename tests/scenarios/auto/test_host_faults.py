@@ -6,7 +6,7 @@ from asyncio import sleep
 import splitbrain as sb
 from splitbrain.report.campaign import not_tried_lines
 from splitbrain.scenarios.auto.departures import departures
-from splitbrain.scenarios.auto.generator import auto_settings, settings_of_release_0_4
+from splitbrain.scenarios.auto.generator import auto_settings
 from splitbrain.sim.faults.faults import CLOCK_FAULTS, ClockDrift, ClockOffset, Disk
 from tests.scenarios.auto.test_auto_nemesis import RAFT, drawn
 
@@ -95,14 +95,10 @@ def test_clients_finish_before_a_final_check():
         assert one.faults.last_end_us() < one.traffic.until_us <= one.duration_us - sb.SECOND
 
 
-def test_settings_of_release_0_4_draw_no_disk_fault_and_keep_the_traffic():
+def test_release_0_4_draws_no_disk_fault_and_keeps_the_traffic():
     def as_in_0_4(value):
-        settings = settings_of_release_0_4(sb.load(value))
-        scenario = sb.load(value, **{key.replace(".", "__"): v for key, v in settings.items()})
-        return [scenario.for_seed(seed) for seed in range(10)]
+        return [*map(sb.load(value, release="0.4").for_seed, range(10))]
 
     faults = [fault for one in as_in_0_4(PROGRAM) for fault in one.faults]
     assert faults and not any(fault.after or isinstance(fault, Disk) for fault in faults)
     assert {one.traffic.until_us for one in as_in_0_4({**RAFT, "checks": ["converged"]})} == {None}
-    drawing = sb.load({**RAFT, "checks": ["converged"], "draw": {"traffic.until": ["1s", "2s"]}})
-    assert settings_of_release_0_4(drawing) == {}

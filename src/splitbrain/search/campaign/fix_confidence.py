@@ -32,7 +32,6 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime.hash_seed import pin_hash_seed
-from splitbrain.scenarios.auto.generator import is_of_release_0_4
 from splitbrain.scenarios.checks.violation_kinds import current_kind
 from splitbrain.search.campaign.campaign_directory import IDENTITY, SEEDS, SUMMARY
 from splitbrain.search.campaign.errors import CampaignError
@@ -67,7 +66,7 @@ class KnownFailure:
         usual_kinds: The kinds that at least half of the seeds had.
         time_scale_us: The time scale that ``nemesis: auto`` estimated, if it did.
         predicates: The digests of the checks' functions, by ``module:name``.
-        is_from_0_4: Whether the faults came from the ``nemesis: auto`` of release 0.4.
+        version: The version of splitbrain that ran the campaign.
     """
 
     kind: str
@@ -86,7 +85,7 @@ class KnownFailure:
     usual_kinds: Collection[str] = ()
     time_scale_us: int | None = None
     predicates: Mapping[str, str] = field(default_factory=dict, kw_only=True)
-    is_from_0_4: bool = field(default=False, kw_only=True)
+    version: str = field(default="", kw_only=True)
 
     def could_show_in(self, row: Row) -> bool:
         """Return whether a seed would have had this failure if it had triggered the bug.
@@ -168,7 +167,7 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
         tuple(name for name, seeds in places.items() if 2 * len(seeds) >= len(rows)),
         None if auto.get("time_scale_given") else auto.get("time_scale_us"),
         predicates=summary.get("predicates", {}),
-        is_from_0_4=is_of_release_0_4(summary),
+        version=str(identity.get("version")),
     )
 
 

@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime.hash_seed import pin_hash_seed
-from splitbrain.scenarios.auto.generator import is_of_release_0_4
 from splitbrain.scenarios.checks.violation_kinds import current_kind
+from splitbrain.scenarios.releases import as_stored_by
 from splitbrain.search.campaign.campaign_directory import IDENTITY, SEEDS, SUMMARY
 from splitbrain.search.campaign.errors import CampaignError
 from splitbrain.search.campaign.fix_confidence import working_directory
@@ -31,7 +31,6 @@ class StoredCampaign:
         home: The campaign's working directory, if the scenario file is still there.
         scenario_file: That file, relative to ``home``.
         identity: The inputs that determined its results.
-        is_from_0_4: Whether the faults came from the ``nemesis: auto`` of release 0.4.
     """
 
     raw: Mapping[str, Any]
@@ -40,7 +39,6 @@ class StoredCampaign:
     home: Path | None
     scenario_file: str
     identity: Mapping[str, Any] = field(default_factory=dict)
-    is_from_0_4: bool = False
 
 
 def is_campaign_folder(source: object) -> bool:
@@ -54,20 +52,20 @@ def read_campaign(folder: Path) -> StoredCampaign:
     """Read a campaign's folder, finished or not. Raises CampaignError if it is damaged."""
     try:
         identity = json.loads((folder / IDENTITY).read_bytes())
-        raw, lines = dict(identity["raw"]), Rows(folder / SEEDS, "seed").read().values()
+        raw = as_stored_by(dict(identity["raw"]), identity.get("version"))
+        lines = Rows(folder / SEEDS, "seed").read().values()
         failures = seeds_by_kind(map(decode_row, lines))
     except (ValueError, LookupError, TypeError, AttributeError):
         raise CampaignError(
             f"{folder}: {IDENTITY} or {SEEDS} is damaged; run the campaign again"
         ) from None
     pin_hash_seed(identity.get("hash_seed"))
-    home, file, is_from_0_4 = None, "", False
+    home, file = None, ""
     with suppress(OSError, ValueError, LookupError, TypeError):  # a killed campaign has no summary
         summary = json.loads((folder / SUMMARY).read_bytes())
-        is_from_0_4 = is_of_release_0_4(summary)
         file = shlex.split(summary["command"])[0]
         home = working_directory(folder, summary, file)
-    return StoredCampaign(raw, len(lines), failures, home, file, identity, is_from_0_4)
+    return StoredCampaign(raw, len(lines), failures, home, file, identity)
 
 
 def seeds_by_kind(rows: Iterable[Row]) -> dict[str, list[int]]:

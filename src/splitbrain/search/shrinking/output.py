@@ -23,6 +23,7 @@ from splitbrain.scenarios.process.class_loading import protocols_named
 from splitbrain.scenarios.process.command_scenarios import has_commands, with_directories
 from splitbrain.scenarios.reading.yaml import read_yaml, yaml_text
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
+from splitbrain.scenarios.releases import CURRENT
 from splitbrain.scenarios.runs.code_digest import modules_named
 from splitbrain.scenarios.runs.manifest import (
     FileManifest,
@@ -51,7 +52,7 @@ SCENARIO = """\\
 
 def test_minimal() -> None:
 {body}'''
-_BODY = "    check_regression(SCENARIO, SEED, more_seeds=30)\n"
+_BODY = f'    check_regression(SCENARIO, SEED, more_seeds=30, release="{CURRENT}")\n'
 _BODY_OF_COMMAND = _BODY.replace(")", ", file=__file__)")
 _BODY_OF_0_1 = """\
     run = run_scenario(from_bytes(SCENARIO.encode()), SEED, trace=False)

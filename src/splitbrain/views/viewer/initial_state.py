@@ -14,6 +14,7 @@ import msgspec
 
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.process.class_loading import without_user_imports
+from splitbrain.scenarios.releases import as_stored_by
 from splitbrain.scenarios.runner import build
 from splitbrain.scenarios.runs.initial_states import process_states
 from splitbrain.scenarios.runs.run_directory import NODES
@@ -29,7 +30,8 @@ def build_cluster(header: Mapping[str, Any]) -> Cluster | None:
     """Build a trace's cluster without running it or importing user code; None if that fails."""
     try:
         with without_user_imports():
-            scenario = from_value({**header["scenario"], "checks": [], "metrics": []})
+            raw = as_stored_by(header["scenario"], header.get("version"))
+            scenario = from_value({**raw, "checks": [], "metrics": []})
             cluster = build(scenario, int(header["seed"]))
         if scenario.traffic is not None and scenario.traffic.names:
             stream, kinds = cluster.streams["traffic"], scenario.kinds

@@ -1,0 +1,93 @@
+"""Keeps what an earlier release stored reproducible, although a seed now gives other events.
+
+A stored run or campaign names the version that wrote it. `as_stored_by` turns that into the
+scenario key ``release``, which then travels with the scenario: to a campaign's workers, through the
+shrinker, and into the files that they write. Code that changes what a seed produces asks
+``scenario.release`` through a property of its own, so that this module lists all such changes.
+
+Verdicts and metrics never depend on the release, because a wrong result is not worth repeating.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+from splitbrain._version import __version__
+from splitbrain.sim.validation import FieldError
+
+KEY = "release"
+_VERSION = re.compile(r"(\d{1,4})\.(\d{1,4})(\.\w+)*")
+
+
+class Release(NamedTuple):
+    """A minor release of splitbrain, whose defaults and random draws a scenario uses."""
+
+    major: int
+    minor: int
+
+    def __str__(self) -> str:
+        return f"{self.major}.{self.minor}"
+
+    @property
+    def draws_disk_faults(self) -> bool:
+        """Whether ``nemesis: auto`` slows down the disks of programs, and aims crashes at them."""
+        return self >= (0, 5)
+
+    @property
+    def stops_traffic(self) -> bool:
+        """Whether ``nemesis: auto`` stops the clients before a check of the final state."""
+        return self >= (0, 5)
+
+    @property
+    def derives_timing(self) -> bool:
+        """Whether default durations follow other settings, such as the heartbeat interval."""
+        return self >= (0, 6)
+
+    @property
+    def picks_affected_nodes(self) -> bool:
+        """Whether a random target is chosen among the nodes that the fault can affect."""
+        return self >= (0, 6)
+
+    @property
+    def draws_pause_order(self) -> bool:
+        """Whether a generated pause draws whether overdue timers run before queued messages."""
+        return self >= (0, 6)
+
+
+def _release_of(version: object) -> Release | None:
+    found = _VERSION.fullmatch(str(version))
+    return Release(int(found[1]), int(found[2])) if found else None
+
+
+CURRENT = Release(*map(int, __version__.split(".")[:2]))
+
+
+def parse_release(value: object) -> Release:
+    """Parse the scenario key ``release``, or raise FieldError."""
+    release = _release_of(value)
+    if release is None or release > CURRENT:
+        raise FieldError(value, f'a release of splitbrain up to this one, such as "{CURRENT}"')
+    return release
+
+
+def release_overrides(stored: Mapping[str, Any], version: object) -> dict[str, str]:
+    """Return the overrides under which a scenario runs as it did when ``version`` stored it.
+
+    A scenario that names a release keeps it, because that is the one it ran with.
+    """
+    if stored.get(KEY) is not None:
+        return {KEY: stored[KEY]}
+    release = _release_of(version)
+    return {KEY: str(release)} if release is not None and release < CURRENT else {}
+
+
+def as_stored_by(stored: Any, version: object) -> Any:
+    """Return a stored scenario's data with `release_overrides` applied.
+
+    Anything but a mapping is returned unchanged, for the loader to refuse.
+    """
+    if not isinstance(stored, Mapping):
+        return stored
+    return {**stored, **release_overrides(stored, version)}
