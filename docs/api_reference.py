@@ -18,7 +18,7 @@ from typing import NamedTuple
 
 import splitbrain
 import splitbrain.testing
-from docs.markup import code_list
+from docs.markup import code_list, inline
 
 ESSENTIALS = {
     "Write a protocol": """sb.process sb.message sb.timer sb.operation sb.observation sb.durable
@@ -171,11 +171,6 @@ def members(definition: Definition | None) -> dict[str, Definition]:
             inherited |= members(resolve(definition.module, base))
     own = definitions(definition.module, definition.node.body)
     return inherited | {k: v for k, v in own.items() if v.docstring or k not in inherited}
-
-
-def inline(text: str) -> str:
-    """Convert reStructuredText roles and literals to Markdown code spans."""
-    return re.sub(r":[a-z]+:`~?", "`", text).replace("``", "`")
 
 
 def code(text: str, language: str = "python") -> str:

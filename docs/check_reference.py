@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from inspect import getdoc
 
-from docs.api_reference import inline, resolve
-from docs.markup import code_list, table
+from docs.api_reference import resolve
+from docs.markup import code_list, inline, table
 from splitbrain.scenarios.checks import contracts
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS, CHECK_CONTRACTS
 from splitbrain.scenarios.checks.metrics import METRICS

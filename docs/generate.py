@@ -6,19 +6,17 @@ Each replaces the text between ``<!-- NAME: begin -->`` and ``<!-- NAME: end -->
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import asdict, is_dataclass
-from enum import Enum
 from functools import partial
 from inspect import getdoc
 from pathlib import Path
 
 from benchmarks.museum import list_tables, results_table
 from docs import check_reference, command_reference, scenario_reference
-from docs.api_reference import api_page, inline
+from docs.api_reference import api_page
 from docs.excerpts import excerpt
-from docs.markup import table
+from docs.markup import inline, table
 from docs.program_reference import BLOCKS as PROGRAM_BLOCKS
-from splitbrain._runtime.parameters import key_aliases
+from docs.protocol_reference import protocol_sections, with_default
 from splitbrain.classroom.lessons.catalogue import lessons
 from splitbrain.protocols.assumptions import Assumptions, assumptions_of
 from splitbrain.protocols.spec import _MISSING, spec_of
@@ -26,61 +24,12 @@ from splitbrain.reproduce.registry import TARGETS
 from splitbrain.scenarios.checks.metrics import METRICS
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.loader import groups, read_raw
-from splitbrain.scenarios.process.parameters import parameter_names
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.process.system_model import describe_crashes, describe_network
-from splitbrain.scenarios.traffic.workload import operations_of
 from splitbrain.sim.check.replicated_log import RULES
 from splitbrain.sim.programs.linux.syscalls import table as system_calls
-from splitbrain.sim.units import format_duration
 
 DOCS = Path(__file__).resolve().parent
-
-
-def with_default(name: str, default: object) -> str:
-    """Format a parameter in scenario syntax, with its default if that is a simple value."""
-    key = name.removesuffix("_us")
-    match default:
-        case None:
-            text = "null"
-        case bool():
-            text = str(default).lower()
-        case Enum():
-            text = default.name.lower().replace("_", "-")
-        case int() if key != name:
-            text = format_duration(default)
-        case (int(low), int(high)) if key != name:
-            text = f"{format_duration(low)}..{format_duration(high)}"
-        case int() | float() | str():
-            text = str(default)
-        case _:
-            text = ""
-    return f"`{key}` ({text})" if text else f"`{key}`"
-
-
-def protocol_sections() -> str:
-    sections = []
-    for name, protocol in sorted(PROTOCOLS.items()):
-        spec = spec_of(protocol.cls)
-        defaults = {
-            spec.documented_parameter_name(field): value for field, value in spec.params.items()
-        }
-        if is_dataclass(defaults.get("options")):
-            defaults |= asdict(defaults["options"])
-        formatted = {k.removesuffix("_us"): with_default(k, v) for k, v in defaults.items()}
-        facts = {
-            "Summary": protocol.summary,
-            "Source": protocol.paper,
-            "Class": f"`{protocol.path}`",
-            "Parameters": ", ".join(formatted.get(k, f"`{k}`") for k in parameter_names(protocol)),
-            "Also accepted": ", ".join(
-                f"`{key}` for `{alias}`" for alias, key in key_aliases(protocol.cls).items()
-            ),
-            "Operations": ", ".join(f"`{operation}`" for operation in operations_of(protocol.cls)),
-        }
-        items = (f"* {label}: {text}" for label, text in facts.items() if text)
-        sections += [f"## `{name}`", "\n".join(items)]
-    return "\n\n".join(sections)
 
 
 def assumption_table() -> str:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Sequence
+from inspect import cleandoc
 
 
 def table(header: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
@@ -13,5 +15,18 @@ def table(header: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
     return "\n".join([lines[0], "|" + "---|" * len(header), *lines[1:]])
 
 
+def inline(text: str) -> str:
+    """Convert reStructuredText roles and literals to Markdown code spans."""
+    return re.sub(r":[a-z]+:`~?", "`", text).replace("``", "`")
+
+
 def code_list(names: Iterable[str]) -> str:
     return ", ".join(f"`{name}`" for name in names)
+
+
+def described_names(documented: object) -> dict[str, str]:
+    """Return the entries of the sections ``Attributes`` and ``Args`` in an object's docstring."""
+    docstring = cleandoc(documented.__doc__ or "") if documented else ""
+    sections = "".join(re.findall(r"^(?:Attributes|Args):\n((?: .*\n?|\n)*)", docstring, re.M))
+    entries = re.findall(r"^    (\w+): (.*(?:\n        .*)*)", sections, re.MULTILINE)
+    return {name: inline(" ".join(text.split())) for name, text in entries}

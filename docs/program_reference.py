@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ast
 import json
-import re
 import sys
 from collections.abc import Callable, Iterator
 from functools import partial
@@ -12,8 +11,8 @@ from importlib.util import find_spec
 from inspect import getdoc
 from pathlib import Path
 
-from docs.api_reference import inline, markdown
-from docs.markup import code_list, table
+from docs.api_reference import markdown
+from docs.markup import code_list, described_names, inline, table
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.process.client_program import Client
 from splitbrain.scenarios.process.command_program import Command
@@ -39,8 +38,7 @@ def key_table(documented: type, process: type, without: type | None = None) -> s
     Raises:
         ValueError: If those differ from the parameters that it adds to ``without``.
     """
-    section = (getdoc(documented) or "").partition("\nAttributes:\n")[2]
-    texts = dict(re.findall(r"^    (\w+): (.*(?:\n        .*)*)", section, re.MULTILINE))
+    texts = described_names(documented)
     spec = spec_of(process)
     inherited = spec_of(without).params if without else {}
     if unmatched := (spec.params.keys() - inherited - _SET_BY_SPLITBRAIN) ^ texts.keys():
@@ -49,7 +47,7 @@ def key_table(documented: type, process: type, without: type | None = None) -> s
         (
             f"`{spec.documented_parameter_name(field).removesuffix('_us')}`",
             _default(field, spec.params[field]),
-            inline(" ".join(text.split())),
+            text,
         )
         for field, text in texts.items()
     )

@@ -40,7 +40,7 @@ from splitbrain.grpc_demo.codec import Codec
 from splitbrain.grpc_demo.codec.class_discovery import class_named, names_in, value_class_named
 from splitbrain.protocols.canonical import encode, to_json_data
 from splitbrain.protocols.clients.custom_commands import client_class_for_commands
-from splitbrain.protocols.spec import spec_of
+from splitbrain.protocols.process_state import explicit_parameters
 from splitbrain.protocols.step import (
     Effect,
     Event,
@@ -108,7 +108,7 @@ class Recorder:
 
     def begin(self, process: Any) -> None:
         """Record the state with which a node starts or restarts, before it handles any event."""
-        parameters = tuple((n, getattr(process, n)) for n in spec_of(type(process)).params)
+        parameters = explicit_parameters(process)
         self._number = 0
         self._process = process
         commands = [

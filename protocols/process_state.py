@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from typing import Any, cast
+from weakref import WeakValueDictionary
 
 from splitbrain.protocols import canonical
 from splitbrain.protocols.api import ProtocolError
+from splitbrain.protocols.derived_defaults import fix_defaults, is_default
 from splitbrain.protocols.spec import initial_parameters, spec_of
 
 Snapshot = tuple[object, ...]
@@ -57,7 +59,30 @@ def recovered(process: Any, stored: Mapping[str, Any]) -> Any:
     spec = spec_of(type(process))
     new = spec.cls(**dict(zip(spec.params, initial_parameters(process), strict=True)))
     _restore_durable_fields(new, stored)
-    return new
+    return with_fixed_defaults(new) if id(process) in _WITH_FIXED_DEFAULTS else new
+
+
+_WITH_FIXED_DEFAULTS: WeakValueDictionary[int, Any] = WeakValueDictionary()
+"""The results of `with_fixed_defaults` by id, since a recovery builds inner processes anew."""
+
+
+def with_fixed_defaults(process: Any) -> Any:
+    """Give a new process the fixed default durations of release 0.5, also after its crashes."""
+    spec = spec_of(type(process))
+    spec.write_parameters(process, fix_defaults(spec.read_parameters(process)))
+    for part in spec.inner:
+        with_fixed_defaults(getattr(process, part))
+    _WITH_FIXED_DEFAULTS[id(process)] = process
+    return process
+
+
+def explicit_parameters(process: Any) -> tuple[tuple[str, Any], ...]:
+    """Return the names and values from which another interpreter can build the same process.
+
+    A derived default is left out, because it would arrive as an explicit value.
+    """
+    values = ((name, getattr(process, name)) for name in spec_of(type(process)).params)
+    return tuple((name, value) for name, value in values if not is_default(value))
 
 
 def _restore_durable_fields(process: Any, stored: Mapping[str, Any]) -> None:

@@ -15,6 +15,7 @@ from types import CodeType, FunctionType
 from typing import Any, Literal
 
 from splitbrain._compat import members as former_names
+from splitbrain.protocols.derived_defaults import derive_defaults
 
 _MISSING = object()
 _RESERVED = "__splitbrain__"
@@ -68,7 +69,8 @@ class Spec:
 
     ``fields`` names the state fields in declaration order. ``client`` is the process class of its
     clients, or None for the default. ``aliases`` maps a parameter's standard name to its field, for
-    the fields that cannot be renamed because stored data refers to them.
+    the fields that cannot be renamed because stored data refers to them. ``derived_from`` pairs a
+    parameter with the duration that the defaults in it follow.
     """
 
     def __init__(self, cls: type, *, clock: bool, client: type | None) -> None:
@@ -80,6 +82,8 @@ class Spec:
             n: d for n, d in declared.items() if not isinstance(d, FieldDeclaration)
         }
         self.aliases = _parameter_aliases(cls, declared)
+        derived = getattr(cls, "__derived_from__", {}).items()
+        self.derived_from = tuple(pair for pair in derived if self.params.keys() >= {*pair})
         kinds = {n: d.kind for n, d in declared.items() if isinstance(d, FieldDeclaration)}
         self.fields = tuple(n for n, kind in kinds.items() if kind != "inner")
         self.durable = tuple(n for n in self.fields if kinds[n] == "durable")
@@ -401,6 +405,8 @@ def _init_process(self: Any, **given: Any) -> None:
     for name, value in values.items():
         if value is _MISSING:
             raise TypeError(f"{spec.cls.__name__} needs the parameter {name!r}")
+    for name, unit in spec.derived_from:
+        values[name] = derive_defaults(values[name], values[unit])
     spec.write_all(self, (*values.values(), *spec.initial_fields))
     for name in spec.inner:
         part = spec.defaults[name](self)

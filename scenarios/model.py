@@ -178,7 +178,13 @@ class Scenario:
     def maker(self) -> ProcessFactories:
         """Return a factory that creates the process for a given node id."""
         machine = None if self.traffic is None else self.traffic.initial_machine()
-        make = ProcessFactories(self.kinds, self.parameters, self.topology, machine)
+        make = ProcessFactories(
+            self.kinds,
+            self.parameters,
+            self.topology,
+            machine,
+            derives_timing=self.release.derives_timing,
+        )
         for node, changed in self.node_parameters.items():
             make.give(node, changed)
         return make

@@ -30,6 +30,7 @@ from splitbrain.scenarios.startup import (
     report_unready_nodes,
     start_admin_commands,
 )
+from splitbrain.scenarios.timing_warnings import timing_warnings
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.schedule import schedule as add_clients
 from splitbrain.scenarios.traffic.schedule import schedule_on_nodes
@@ -348,6 +349,7 @@ def _complete(
     result = run.result()
     report_unready_nodes(result)
     report_unmatched_roles(result)
+    run.cluster.warnings += timing_warnings(result)
     result.checks = evaluate_checks(result)
     result.situations = coverage_results(result)
     result.metrics = measure(result, _additional_runs(template, further, progress, work_us))

@@ -10,6 +10,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from splitbrain.protocols.api import MS, SECOND
+from splitbrain.protocols.derived_defaults import derive_defaults, derived_default
+
+_DEFAULT_DEADLINE_US = derived_default(5 * SECOND, times=5, is_minimum=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,6 +55,7 @@ class ClientOptions:
     Attributes:
         timeout_us: How long to wait for a response before trying another server.
         deadline_us: The time limit of an operation from its invocation, or None for no limit.
+            Default: the larger of 5 s and five timeouts, so that the client can retry.
         backoff: The delay after each round of attempts. A round has one attempt per server.
         attempts_max: Maximum requests per operation, or None to retry until the deadline.
         hedge_us: The delay before a hedged request to a second server, or None for no hedging.
@@ -68,7 +72,7 @@ class ClientOptions:
     """
 
     timeout_us: int = 500 * MS
-    deadline_us: int | None = 5 * SECOND
+    deadline_us: int | None = _DEFAULT_DEADLINE_US
     backoff: Backoff = field(default_factory=Backoff)
     attempts_max: int | None = None
     hedge_us: int | None = None
@@ -83,6 +87,7 @@ class ClientOptions:
 
     def __post_init__(self) -> None:
         _check_integer("timeout_us", self.timeout_us, 1)
+        object.__setattr__(self, "deadline_us", derive_defaults(self.deadline_us, self.timeout_us))
         _check_integer("queue_limit", self.queue_limit, 0)
         for name in ("deadline_us", "attempts_max", "hedge_us", "queue_us"):
             value = getattr(self, name)

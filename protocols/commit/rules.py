@@ -30,7 +30,10 @@ class CommitNode(WriteAheadLog):
 
     Attributes:
         shards: The nodes that hold data; empty means all members.
-        vote_timeout_us: How long the coordinator waits for votes before aborting.
+        presume: The outcome that the coordinator reports for a transaction that it has forgotten:
+            "abort", "commit" or "nothing". The presumed outcome needs no acknowledgements.
+        vote_timeout_us: How long the coordinator waits for votes before aborting. It must exceed a
+            round trip.
         inquire_us: The interval between an in-doubt participant's inquiries.
         resend_us: The retransmission interval for unacknowledged decisions.
         cooperative: Whether to use cooperative termination, in which in-doubt participants also ask

@@ -25,9 +25,16 @@ Pairs = tuple[tuple[str, Any], ...]
 class Transact:
     """Atomically read keys, write keys and increment counters.
 
-    Returns the (key, previous value) pairs of ``read``, sorted by key, with None for a missing key.
-    ``add`` treats a missing key as 0, and a negative result makes the participant vote no. An
-    aborted transaction fails with "aborted: …".
+    The node at which it is invoked coordinates it. A key such as ``n2/x`` is stored on the shard
+    n2, and any other on a shard that its hash selects. An aborted transaction fails with
+    "aborted: …".
+
+    Attributes:
+        read: The keys to read. The operation returns their (key, previous value) pairs, sorted by
+            key, with None for a missing key.
+        write: The new values by key.
+        add: The increments by key. A missing key counts as 0, and a negative result makes the
+            participant vote no.
     """
 
     read: tuple[str, ...] = ()

@@ -26,7 +26,11 @@ from dataclasses import dataclass
 from math import ceil
 
 from splitbrain.protocols.detectors.chen import expected_arrival_us
-from splitbrain.protocols.detectors.estimator import Estimator, check_parameters_at_least
+from splitbrain.protocols.detectors.estimator import (
+    ONE_INTERVAL,
+    Estimator,
+    check_parameters_at_least,
+)
 from splitbrain.protocols.detectors.window import Window
 
 _EMPTY = Window(1000)
@@ -38,10 +42,18 @@ class Bertier(Estimator):
 
     The deadline is the expected arrival time plus an adaptive margin, ``beta * delay_us + phi *
     variation_us``. ``delay_us`` and ``variation_us`` are moving estimates of how late heartbeats
-    arrive and how much that varies. ``eta_us`` is the heartbeat interval.
+    arrive and how much that varies.
+
+    Attributes:
+        eta_us: η, the time between heartbeats. Default: the interval.
+        gamma: The weight of each new sample in the two moving estimates.
+        beta: The weight of the estimated delay in the margin.
+        phi: The weight of the estimated variation in the margin.
+        first_margin_us: The margin at the first heartbeat, or None for η.
+        window: How many of the last heartbeats the expected arrival is computed from.
     """
 
-    eta_us: int
+    eta_us: int = ONE_INTERVAL
     gamma: float = 0.1
     beta: float = 1.0
     phi: float = 4.0

@@ -11,12 +11,11 @@ from difflib import get_close_matches
 from splitbrain.protocols.detectors import phi_presets
 from splitbrain.protocols.detectors.bertier import Bertier
 from splitbrain.protocols.detectors.chen import NfdE, NfdS
-from splitbrain.protocols.detectors.estimator import Estimator
+from splitbrain.protocols.detectors.estimator import ONE_INTERVAL, Estimator
 from splitbrain.protocols.detectors.phi_accrual import PhiAccrual, PhiOptions
-from splitbrain.protocols.detectors.timeouts import Deadline, FixedTimeout
+from splitbrain.protocols.detectors.timeouts import DEFAULT_TIMEOUT_US, Deadline, FixedTimeout
 from splitbrain.protocols.detectors.window import Window
 
-_REQUIRED = object()
 _PHI: dict[str, object] = {
     name: field.default for name, field in PhiOptions.__dataclass_fields__.items()
 }
@@ -35,9 +34,10 @@ def _windowed_estimator_factory(
     return build_with_window
 
 
-_NFD_E = {"eta_us": _REQUIRED, "alpha_us": _REQUIRED, "window": 32}
+_NFD_E = {"eta_us": ONE_INTERVAL, "alpha_us": ONE_INTERVAL, "window": 32}
+_DEADLINE = {name: getattr(Deadline(), name) for name in ("interval_us", "acceptable_pause_us")}
 _BERTIER = {
-    "eta_us": _REQUIRED,
+    "eta_us": ONE_INTERVAL,
     "gamma": 0.1,
     "beta": 1.0,
     "phi": 4.0,
@@ -46,8 +46,8 @@ _BERTIER = {
 }
 
 KINDS: dict[str, tuple[Callable[..., Estimator], Mapping[str, object]]] = {
-    "fixed": (FixedTimeout, {"timeout_us": _REQUIRED}),
-    "deadline": (Deadline, {"interval_us": 3_000_000, "acceptable_pause_us": 10_000_000}),
+    "fixed": (FixedTimeout, {"timeout_us": DEFAULT_TIMEOUT_US}),
+    "deadline": (Deadline, _DEADLINE),
     "phi": (_build_phi_accrual, _PHI),
     "akka": (phi_presets.akka, _PHI),
     "pekko-remote-watch": (phi_presets.pekko_remote_watch, _PHI),
@@ -55,7 +55,7 @@ KINDS: dict[str, tuple[Callable[..., Estimator], Mapping[str, object]]] = {
     "hazelcast": (phi_presets.hazelcast, _PHI),
     "chitchat": (phi_presets.chitchat, _PHI),
     "greptime": (phi_presets.greptime, _PHI),
-    "nfd-s": (NfdS, {"eta_us": _REQUIRED, "delta_us": _REQUIRED, "origin_us": 0}),
+    "nfd-s": (NfdS, {"eta_us": ONE_INTERVAL, "delta_us": ONE_INTERVAL, "origin_us": 0}),
     "nfd-e": (_windowed_estimator_factory(NfdE, 32), _NFD_E),
     "bertier": (_windowed_estimator_factory(Bertier, 1000), _BERTIER),
 }
@@ -66,7 +66,7 @@ def build_estimator(name: str, **params: object) -> Estimator:
     """Return a fresh estimator of the kind ``name``.
 
     Raises ValueError for an unknown kind or a value out of range. Raises TypeError for a parameter
-    that is unknown, missing, or not a number where a number is required.
+    that is unknown, or not a number where a number is required.
     """
     if name not in KINDS:
         raise ValueError(
@@ -81,9 +81,6 @@ def build_estimator(name: str, **params: object) -> Estimator:
                 f"{_did_you_mean_hint(given, takes)}; "
                 f"it takes: {', '.join(takes)}"
             )
-    missing = [p for p, default in takes.items() if default is _REQUIRED and p not in params]
-    if missing:
-        raise TypeError(f"the detector {name!r} needs {', '.join(missing)}, in microseconds")
     for given, value in params.items():
         _check_parameter_type(name, given, value, takes[given])
     return make(**params)

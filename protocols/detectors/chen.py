@@ -28,7 +28,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from splitbrain.protocols.detectors.estimator import Estimator, check_parameters_at_least
+from splitbrain.protocols.detectors.estimator import (
+    ONE_INTERVAL,
+    Estimator,
+    check_parameters_at_least,
+)
 from splitbrain.protocols.detectors.window import Window
 
 _EMPTY = Window(32)
@@ -41,12 +45,16 @@ class NfdS(Estimator):
     With heartbeat interval η and shift δ, the freshness points are τ_i = i·η + δ. During [τ_i,
     τ_{i+1}) the peer is trusted if and only if heartbeat i or a later heartbeat has arrived.
 
-    ``eta_us`` is η, ``delta_us`` δ, ``origin_us`` the local time at which i·η counts from 0.
-    Suspects until the first beat, as the paper's detector does.
+    It suspects the peer until the first heartbeat, as the paper's detector does.
+
+    Attributes:
+        eta_us: η, the time between heartbeats. Default: the interval.
+        delta_us: δ, how long after its send time a heartbeat may arrive. Default: the interval.
+        origin_us: The local time at which i·η counts from 0.
     """
 
-    eta_us: int
-    delta_us: int
+    eta_us: int = ONE_INTERVAL
+    delta_us: int = ONE_INTERVAL
     origin_us: int = 0
     highest: int = 0
     last_us: int | None = None
@@ -85,12 +93,15 @@ class NfdE(Estimator):
     expected arrival time. Heartbeat k is expected at mean(A_i - η·i) + k·η, where A_i is the
     arrival time of heartbeat i and η is the heartbeat interval ``eta_us``.
 
-    The mean covers the last 32 heartbeats, as in Chen's paper. Pass ``window=Window(n)`` to use the
-    last n instead.
+    Attributes:
+        eta_us: η, the time between heartbeats. Default: the interval.
+        alpha_us: α, how long after its expected arrival a heartbeat may arrive. Default: the
+            interval.
+        window: How many of the last heartbeats the mean covers; in Python, ``Window(n)``.
     """
 
-    eta_us: int
-    alpha_us: int
+    eta_us: int = ONE_INTERVAL
+    alpha_us: int = ONE_INTERVAL
     window: Window = _EMPTY
     highest: int = 0
     last_us: int | None = None

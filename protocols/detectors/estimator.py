@@ -3,15 +3,23 @@
 An estimator is the part of a failure detector that has no clock, no timer and no network: an
 immutable value that is given the arrivals of one peer's heartbeats and says until when the peer
 is to be trusted. A process hosts any of them, and several side by side on the same arrivals.
+It first derives their default durations from its heartbeat interval, with ``derive_defaults``.
 """
 
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
+from functools import lru_cache
 from typing import Self, TypeVar
 
+from splitbrain.protocols.derived_defaults import derived_default
+from splitbrain.protocols.values import SECOND
+
 E = TypeVar("E", bound="Estimator")
+
+ONE_INTERVAL = derived_default(SECOND)
+"""The default of a parameter that is the hosting process's heartbeat interval; 1 s without one."""
 
 
 class Estimator(ABC):
@@ -68,6 +76,21 @@ def feed_heartbeats(estimator: E, arrivals_us: Iterable[int]) -> E:
     for sequence, now_us in enumerate(arrivals_us, start=1):
         estimator = estimator.heartbeat(sequence, now_us)
     return estimator
+
+
+@lru_cache(maxsize=256)
+def first_timeout_us(fresh: Estimator, interval_us: int) -> int | None:
+    """Return the silence that an estimator tolerates once regular heartbeats give it a deadline.
+
+    Return None if it needs more than 100 heartbeats for that.
+    """
+    estimator = fresh
+    for sequence in range(1, 101):
+        now_us = sequence * interval_us
+        estimator = estimator.heartbeat(sequence, now_us)
+        if (deadline_us := estimator.deadline_us()) is not None:
+            return max(0, deadline_us - now_us)
+    return None
 
 
 def check_parameters_at_least(least: float, **given: float | None) -> None:

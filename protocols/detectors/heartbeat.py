@@ -48,6 +48,9 @@ reached had it stayed up.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from typing import ClassVar
+
 from splitbrain.protocols.api import (
     SECOND,
     Context,
@@ -62,9 +65,10 @@ from splitbrain.protocols.api import (
     timer,
     volatile,
 )
-from splitbrain.protocols.detectors.estimator import Estimator
+from splitbrain.protocols.derived_defaults import derive_defaults, derived_default, is_default
+from splitbrain.protocols.detectors.estimator import Estimator, first_timeout_us
 from splitbrain.protocols.detectors.observations import Suspect, SuspicionLevel, Trust
-from splitbrain.protocols.detectors.timeouts import FixedTimeout
+from splitbrain.protocols.detectors.timeouts import DEFAULT_TIMEOUT_US, FixedTimeout
 
 __all__ = ["BeatDue", "Expire", "Heartbeat", "PushHeartbeat", "SampleDue", "Watch"]
 
@@ -112,25 +116,31 @@ class PushHeartbeat:
     """A node that sends heartbeats to ``peers`` and monitors those of other nodes.
 
     Attributes:
-        monitors: The nodes to monitor, or None for ``peers``.
+        monitors: The nodes that this node monitors, not those that monitor it. None means its
+            peers. A node never monitors itself.
         interval_us: The heartbeat interval. Heartbeats keep a fixed schedule, without drift.
-        detectors: Pairs of a name and a fresh estimator.
+        detectors: The estimators by name, which all see the same heartbeats. In Python, pairs of a
+            name and a fresh estimator. Default: one fixed timeout, named "heartbeat".
         first_beat_us: The delay or delay range before the first heartbeat. None draws it from one
             interval, so that nodes that boot together are not synchronized.
         initial_grace_us: The timeout while an estimator has no deadline, as before the first
-            heartbeat. None means that the peer is not suspected meanwhile.
-        max_local_pause_us: The timer lateness that triggers the local pause guard; None disables
-            it.
-        sample_every_us: The interval between SuspicionLevel observations; 0 disables them.
+            heartbeat. None means that the peer is not suspected meanwhile. Default: one interval,
+            or the delay of the first heartbeat if that is longer, plus the detector's timeout.
+        max_local_pause_us: A timer that fires this late shows that the node itself was paused, and
+            it then postpones new suspicions for as long. None disables this guard.
+        sample_every_us: The interval between SuspicionLevel observations, which plots show; 0
+            disables them.
     """
+
+    __derived_from__: ClassVar[Mapping[str, str]] = {"detectors": "interval_us"}
 
     me: NodeId
     peers: tuple[NodeId, ...]
     monitors: tuple[NodeId, ...] | None = None
     interval_us: int = SECOND
-    detectors: tuple[tuple[str, Estimator], ...] = (("heartbeat", FixedTimeout(3 * SECOND)),)
+    detectors: tuple[tuple[str, Estimator], ...] = (("heartbeat", FixedTimeout()),)
     first_beat_us: Delay | None = None
-    initial_grace_us: int | None = 10 * SECOND
+    initial_grace_us: int | None = derived_default(10 * SECOND)
     max_local_pause_us: int | None = None
     sample_every_us: int = 0
 
@@ -233,6 +243,8 @@ class PushHeartbeat:
         # event would ever make this node suspect it.
         if deadline is not None:
             ctx.set_timer(Expire(name, peer), after=deadline - now)
+        elif is_default(self.initial_grace_us):
+            ctx.set_timer(Expire(name, peer), after=_default_grace_us(self, name))
         elif self.initial_grace_us is not None:
             ctx.set_timer(Expire(name, peer), after=self.initial_grace_us)
         else:
@@ -297,3 +309,17 @@ class PushHeartbeat:
                 if level is not None:
                     ctx.observe(SuspicionLevel(name, peer, round(level * 1000)))
         ctx.set_timer(t, after=self.sample_every_us)
+
+
+def _default_grace_us(monitor: PushHeartbeat, name: str) -> int:
+    """Return how long to wait for a peer whose estimator has no deadline yet.
+
+    The peer's first heartbeat may leave a whole interval after both nodes boot. From then on it
+    gets the same patience as any later one, so a timeout that makes no mistakes makes none here.
+    """
+    interval_us, first = monitor.interval_us, monitor.first_beat_us or 0
+    fresh = dict(monitor.detectors).get(name)
+    timeout_us = None if fresh is None else first_timeout_us(fresh, interval_us)
+    if timeout_us is None:
+        timeout_us = derive_defaults(DEFAULT_TIMEOUT_US, interval_us)
+    return max(interval_us, first if isinstance(first, int) else first[1]) + timeout_us

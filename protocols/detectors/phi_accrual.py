@@ -4,7 +4,7 @@ Algorithm
   1. Keep the intervals between the last heartbeats in a sliding window (`PhiAccrual.heartbeat`).
   2. Take them to be normally distributed, with the window's mean and standard deviation.
   3. At a time t after the last heartbeat, φ = -log10(P(an interval is longer than t)) (`phi`).
-  4. Suspect the peer while φ ≥ threshold (`PhiAccrual.suspects`).
+  4. Suspect the peer while φ ≥ threshold (`PhiAccrual.is_peer_suspected`).
 Claim
   If the assumed distribution is right, the false positive probability is 10 % at φ = 1 and 0.1 % at
   φ = 3, on a fast network or a slow one.
@@ -37,7 +37,11 @@ from math import ceil, erfc, inf, log, log1p, log10, pi, sqrt
 from typing import Final, Literal
 
 from splitbrain.protocols.api import message
-from splitbrain.protocols.detectors.estimator import Estimator, check_parameters_at_least
+from splitbrain.protocols.detectors.estimator import (
+    ONE_INTERVAL,
+    Estimator,
+    check_parameters_at_least,
+)
 from splitbrain.protocols.detectors.phi_variants import (
     LOG10_E,
     exponential_phi,
@@ -45,7 +49,7 @@ from splitbrain.protocols.detectors.phi_variants import (
     ratio_phi,
 )
 from splitbrain.protocols.detectors.window import Window
-from splitbrain.protocols.values import MS, SECOND
+from splitbrain.protocols.values import MS
 
 __all__ = [
     "FORMS",
@@ -194,21 +198,24 @@ class PhiAccrual(Estimator):
 class PhiOptions:
     """The configuration of a φ detector. An invalid value raises ValueError.
 
-    ``form``: the distribution (see :mod:`~splitbrain.protocols.detectors.phi_variants`).
-    ``threshold``: the φ at which a peer is suspected. ``window``: the number of intervals kept.
-
-    ``min_std_us``: floor for the standard deviation, never below the 1 µs of the clock;
-    ``acceptable_pause_us``: added to the mean (both for normal and logistic only).
-
-    ``first_heartbeat_estimate_us``: guessed interval, put into the window at the first beat as the
-    two samples estimate ± deviation (a quarter if ``first_heartbeat_deviation_us`` is None; a
-    single sample if it is 0). Without it φ is undefined until the second beat; ``undefined`` says
-    what that means: "alive" (φ = 0) or "dead" (φ = threshold).
-
-    ``max_interval_us``: longer intervals are not recorded. ``suspected_gap``: the interval that
-    ends a suspicion is recorded like any other ("record"), is not ("skip", Akka), or clears the
-    window ("forget", Chitchat). ``prior_us``, ``prior_weight``:
-    mean = (Σ + weight·prior)/(n + weight).
+    Attributes:
+        form: The formula for φ: "normal" (the paper's), "logistic" (Akka's approximation of it),
+            "exponential" (Cassandra's) or "ratio" (Chitchat's).
+        threshold: The φ at which a peer is suspected.
+        window: How many of the last intervals the statistics cover.
+        min_std_us: The floor for the standard deviation. Only the normal and logistic forms use it.
+        acceptable_pause_us: A time that is added to the mean. Only the normal and logistic forms
+            accept it.
+        first_heartbeat_estimate_us: The interval that is assumed until real ones are measured. With
+            None, φ is undefined until the second heartbeat. Default: the interval.
+        first_heartbeat_deviation_us: The estimate enters the window as two samples, this much below
+            and above it. None means a quarter of the estimate, and 0 a single sample.
+        max_interval_us: The longest interval that is recorded, or None for no limit.
+        suspected_gap: What an interval that ends a suspicion does: "record" adds it to the window
+            like any other, "skip" leaves it out (Akka), and "forget" clears the window (Chitchat).
+        undefined: What a peer counts as while φ is undefined: "alive" or "dead".
+        prior_us: An interval that is mixed into the mean, as if it had been measured.
+        prior_weight: How many samples the prior counts as.
     """
 
     form: Form = "normal"
@@ -216,7 +223,7 @@ class PhiOptions:
     window: int = 1000
     min_std_us: int = 100 * MS
     acceptable_pause_us: int = 0
-    first_heartbeat_estimate_us: int | None = SECOND
+    first_heartbeat_estimate_us: int | None = ONE_INTERVAL
     first_heartbeat_deviation_us: int | None = None
     max_interval_us: int | None = None
     suspected_gap: Literal["skip", "record", "forget"] = "record"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from splitbrain.protocols.derived_defaults import derived_default
 from splitbrain.protocols.detectors.phi_accrual import PhiAccrual, PhiOptions
 from splitbrain.protocols.values import MS, SECOND
 
@@ -13,7 +14,6 @@ _AKKA = PhiOptions(
     window=1000,
     min_std_us=100 * MS,
     acceptable_pause_us=3 * SECOND,
-    first_heartbeat_estimate_us=SECOND,
     suspected_gap="skip",
 )
 
@@ -53,15 +53,16 @@ def greptime(**changed: object) -> PhiAccrual:
 def cassandra(**changed: object) -> PhiAccrual:
     """Return Cassandra's exponential detector (gms/FailureDetector.java).
 
-    Recorded intervals are capped at the intended 2 s, twice the gossip interval. The bug
-    CASSANDRA-21025 made the cap 23 days.
+    Its first estimate is two heartbeat intervals, and longer intervals are not recorded. The bug
+    CASSANDRA-21025 made that cap 23 days instead of 2 s.
     """
+    two_intervals = derived_default(2 * SECOND, times=2)
     base = PhiOptions(
         form="exponential",
         threshold=8.0,
-        first_heartbeat_estimate_us=2 * SECOND,
+        first_heartbeat_estimate_us=two_intervals,
         first_heartbeat_deviation_us=0,
-        max_interval_us=2 * SECOND,
+        max_interval_us=two_intervals,
     )
     return _build_preset_detector(base, changed)
 
@@ -71,15 +72,16 @@ def chitchat(**changed: object) -> PhiAccrual:
 
     It suspects a peer until two heartbeats have arrived. Chitchat clears its window of samples when
     it declares a node dead; this preset clears the window when that node's next heartbeat arrives.
+    Its prior of 5 s and its cap of 10 s are raised to one and two heartbeat intervals if shorter.
     """
     base = PhiOptions(
         form="ratio",
         threshold=8.0,
         first_heartbeat_estimate_us=None,
-        max_interval_us=10 * SECOND,
+        max_interval_us=derived_default(10 * SECOND, times=2, is_minimum=True),
         suspected_gap="forget",
         undefined="dead",
-        prior_us=5 * SECOND,
+        prior_us=derived_default(5 * SECOND, is_minimum=True),
         prior_weight=5,
     )
     return _build_preset_detector(base, changed)

@@ -8,15 +8,24 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from splitbrain.protocols.derived_defaults import derived_default
 from splitbrain.protocols.detectors.estimator import Estimator, check_parameters_at_least
 from splitbrain.protocols.values import SECOND
+
+DEFAULT_TIMEOUT_US = derived_default(3 * SECOND, times=3, is_minimum=True)
+_PEKKO_INTERVAL_US = derived_default(3 * SECOND)
 
 
 @dataclass(frozen=True, slots=True)
 class FixedTimeout(Estimator):
-    """An estimator that suspects a peer ``timeout_us`` after its last heartbeat."""
+    """An estimator that suspects a peer ``timeout_us`` after its last heartbeat.
 
-    timeout_us: int
+    Attributes:
+        timeout_us: The silence after which a peer is suspected. Default: the larger of 3 s and
+            three intervals.
+    """
+
+    timeout_us: int = DEFAULT_TIMEOUT_US
     last_us: int | None = None
 
     def __post_init__(self) -> None:
@@ -44,9 +53,13 @@ class Deadline(Estimator):
     This is Akka's and Pekko's DeadlineFailureDetector, with the defaults of Pekko's
     multi-datacenter detector. Akka once omitted the interval, so a configured pause of 3 s
     tolerated only 2 s (akka-core #17567).
+
+    Attributes:
+        interval_us: The expected time between heartbeats. Default: the interval.
+        acceptable_pause_us: How late a heartbeat may be.
     """
 
-    interval_us: int = 3 * SECOND
+    interval_us: int = _PEKKO_INTERVAL_US
     acceptable_pause_us: int = 10 * SECOND
     last_us: int | None = None
 

@@ -18,13 +18,7 @@ Paper
   Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", Xerox PARC CSL-89-1
   (PODC 1987), §1.4 "Complex Epidemics".
 Variants
-  * ``mode``: push, pull or push-pull.
-  * ``removal``: which contacts count towards stopping. "feedback" counts only unnecessary contacts;
-    "blind" counts every contact, even a refused one.
-  * ``counting``: "counter" stops spreading when the count reaches k; "coin" stops with probability
-    1/k each time.
-  * ``connection_limit``: the number of contacts that a site accepts per cycle.
-  * ``hunt_limit``: the number of other partners that a site tries after being refused.
+  The parameters of `RumorMongering` select the paper's variants.
 Cycles
   The paper's cycles are synchronous; here each cycle lasts one period of a site's local clock. A
   site starts spreading a rumor in the cycle after learning it. At the end of a cycle, the rumor's
@@ -127,6 +121,21 @@ class RumorMongering:
 
     It picks partners from ``neighbours`` if given, and otherwise from ``members``, which may
     include ``me``. Invalid parameters raise ValueError at startup.
+
+    Attributes:
+        mode: Who passes a rumor on in a contact: the caller ("push"), its partner ("pull") or both
+            ("push-pull").
+        removal: Which contacts make a site lose interest in a rumor. "feedback" counts only those
+            in which the partner knew it already; "blind" counts every contact, even a refused one.
+        counting: How a site loses interest. "counter" stops spreading after k such contacts, and
+            "coin" stops with probability 1/k at each.
+        k: The persistence of a site; see ``counting``. With None, it never stops spreading.
+        fanout: The number of partners that a site contacts in each cycle.
+        period_us: The length of a cycle.
+        phase: Whether all sites begin their cycles together ("aligned"), as in the paper, or each
+            at its own offset ("random").
+        connection_limit: The number of contacts that a site accepts per cycle, or None for all.
+        hunt_limit: The number of other partners that a site tries after being refused.
     """
 
     me: NodeId

@@ -77,7 +77,11 @@ class PhaseDrawn:
 
 @operation
 class Publish:
-    """A client gives the site a rumor to spread."""
+    """Give a site a rumor to spread.
+
+    Attributes:
+        rumor: The rumor's text, which also identifies it.
+    """
 
     rumor: str
 

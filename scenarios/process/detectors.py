@@ -16,9 +16,11 @@ from copy import copy
 from typing import Any
 
 from splitbrain.protocols.api import Context
-from splitbrain.protocols.detectors.catalogue import _REQUIRED, KINDS, build_estimator
+from splitbrain.protocols.derived_defaults import derive_defaults
+from splitbrain.protocols.detectors.catalogue import KINDS, build_estimator
 from splitbrain.protocols.detectors.estimator import Estimator
 from splitbrain.scenarios.process.parameter_types import read_named, written_name
+from splitbrain.scenarios.releases import CURRENT, as_stored_by, parse_release
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import FieldError, parse_each_value, unknown_name_error
@@ -33,6 +35,22 @@ def parse_detectors(value: object) -> tuple[tuple[str, Estimator], ...]:
         raise FieldError(value, _EXAMPLE)
     named = ((str(name), (str(name), options)) for name, options in value.items())
     return tuple(parse_each_value(named, lambda one: _parse_one(*one)).items())
+
+
+def configured_detectors(header: Mapping[str, Any]) -> tuple[tuple[str, Estimator], ...]:
+    """Return the estimators of a trace's run, with their defaults derived as they were in it.
+
+    Return () if the run has no ``detectors``, or a protocol of the user's reads them its own way.
+    """
+    parameters = header.get("parameters") or {}
+    stored = as_stored_by(header.get("scenario") or {}, header.get("version"))
+    try:
+        detectors = parse_detectors(parameters.get("detectors"))
+        if not parse_release(stored.get("release", CURRENT)).derives_timing:
+            return detectors
+        return derive_defaults(detectors, parse_duration(parameters.get("interval", "1s")))
+    except ValueError:
+        return ()
 
 
 def _parse_one(name: str, options: object) -> Estimator:
@@ -50,8 +68,6 @@ def _parse_one(name: str, options: object) -> Estimator:
             parse_duration(value) if name.endswith("_us") and value is not None else value
         ),
         what=f"the parameters of {kind}",
-        needed=[name for name, default in defaults.items() if default is _REQUIRED],
-        missing=f"a value, {kind} has no default",
     )
     given.pop("use", None)
     return _build_estimator(kind, given, options)

@@ -15,6 +15,7 @@ from functools import partial
 from typing import Any, get_origin
 
 from splitbrain.protocols.machines import Machine
+from splitbrain.protocols.process_state import with_fixed_defaults
 from splitbrain.protocols.spec import _MISSING, Spec, spec_of
 from splitbrain.protocols.step import durable_state
 from splitbrain.protocols.values import Map, NodeId
@@ -173,7 +174,8 @@ class ProcessFactories:
 
     A node kind is a named group of nodes that run the same protocol. In the scenario, a parameter
     nested under a kind's name applies only to that kind. A top-level parameter applies to every
-    kind whose process class declares it.
+    kind whose process class declares it. Without ``derives_timing``, default durations are fixed,
+    as they were up to release 0.5.
     """
 
     def __init__(
@@ -182,7 +184,11 @@ class ProcessFactories:
         parameters: object,
         topology: Topology,
         machine: Machine | None = None,
+        *,
+        derives_timing: bool = True,
     ) -> None:
+        self._derives_timing = derives_timing
+
         def of(kind: Kind, raw: object) -> dict[NodeId, ProcessFactory]:
             make = ProcessFactory(kind.protocol, raw, kind.nodes, topology, machine, kinds.named)
             return dict.fromkeys(kind.nodes, make)
@@ -191,7 +197,8 @@ class ProcessFactories:
 
     def __call__(self, me: NodeId) -> Any:
         """Create the process for a node's first start."""
-        return self._of[me](me)
+        process = self._of[me](me)
+        return process if self._derives_timing else with_fixed_defaults(process)
 
     def give(self, me: NodeId, changed: Mapping[str, Any]) -> None:
         """Override some parameters for one node."""
@@ -199,7 +206,8 @@ class ProcessFactories:
 
     def restarted(self, me: NodeId, changed: Mapping[str, Any]) -> Any:
         """Create the process for a node that restarts with changed parameters."""
-        return self._of[me].restarted(me, changed)
+        process = self._of[me].restarted(me, changed)
+        return process if self._derives_timing else with_fixed_defaults(process)
 
 
 def _with_initial_machine(

@@ -141,7 +141,9 @@ TRAFFIC = {
     "amount": "For `bank`, the largest transfer. Default: 5.",
     "from": "When the clients start. Default: 0.",
     "until": "When they stop invoking operations. Default: the end of the run.",
-    "client": "The clients' timeouts and retries: `{timeout: 100ms, deadline: 2s}`.",
+    "client": "The clients' timeouts and retries: `{timeout: 100ms, deadline: 2s}`. "
+    "`timeout` limits one attempt (default: 500ms), and `deadline` the whole operation (default: "
+    "the larger of 5s and five timeouts).",
     "pinned": "If true, c1 uses only the first server, c2 the second, and so on, as in Jepsen.",
     "calls": "Operations at fixed times, instead of generated ones: "
     "`[{at: 1s, client: c1, put: [k1, v1]}]`.",

@@ -12,6 +12,7 @@ from random import Random
 from typing import Any, Literal
 
 from splitbrain.protocols.clients.custom_commands import client_class_for_commands
+from splitbrain.protocols.derived_defaults import fix_defaults
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.parse import check_names, parse_checks
@@ -133,6 +134,8 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     }
     context = _read_context(fields)
     values["traffic"] = context.traffic
+    if not (values["release"] or CURRENT).derives_timing:
+        values["traffic"] = fix_defaults(context.traffic)
     nodes, duration_us, kinds = context.nodes, context.duration_us, context.kinds
     values["parameters"] = _read_parameters(fields, context)
     values["node_parameters"] = _read_node_parameters(fields, context)

@@ -55,6 +55,10 @@ def message_size(message: object) -> int:
     return HEADER_BYTES + payload
 
 
+NO_LINK = "no link"
+"""The reason for dropping a message between nodes that the topology does not connect."""
+
+
 class Network:
     """A cluster's links, its active network rules, and message counters."""
 
@@ -175,7 +179,7 @@ class Network:
             envelope.by_twin, src = True, self.cluster.nodes[src.alias]
         wire = self.get_or_create_link(src, envelope.dst)
         if wire is None:
-            return self.drop(envelope, "no link")
+            return self.drop(envelope, NO_LINK)
         if wire.plain and not self.rules:  # shortcut for the common case
             if wire.loss and self.rng.random() < wire.loss:
                 return self.drop(envelope, "loss")

@@ -40,5 +40,6 @@ def test_playground_resumes_with_its_actions_and_parameters(name: str) -> None:
 
 
 def test_saved_scenario_repeats_its_events(name: str) -> None:
-    cli_json(f"run playgrounds/{name}.yaml --out new")
+    """A scenario file names no version, so the test does: the first timers have other delays."""
+    cli_json(f"run playgrounds/{name}.yaml --set release=0.5 --out new")
     assert cli_json("trace new")["events"] == cli_json(f"trace runs/saved-{name}")["events"]

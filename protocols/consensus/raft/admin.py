@@ -11,6 +11,9 @@ class TransferLeadership:
     """Transfer leadership to the voter ``to`` (dissertation §3.10).
 
     The operation completes when that voter has become leader.
+
+    Attributes:
+        to: The voter that is to lead.
     """
 
     to: NodeId

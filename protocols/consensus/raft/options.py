@@ -17,45 +17,52 @@ __all__ = ["RaftOptions"]
 class RaftOptions:
     """The options of a Raft server. An invalid value raises ValueError.
 
-    Timing (§3.9, §9)
-      ``election_timeout_us``: range of the randomised election timeout, both ends included.
-      ``heartbeat_us``: the heartbeat interval, well below the minimum election timeout.
-    Elections
-      ``pre_vote`` (§9.6): ask whether an election could be won before starting it.
-      ``check_quorum`` (§6.2): a leader that did not hear from a quorum for the minimum election
-      timeout steps down.
-      ``sticky_leader`` (§4.2.3): disregard requests for votes within the minimum election timeout
-      of hearing from a leader.
-      ``priorities`` (not in the dissertation; raft-rs, Ratis): a server refuses its vote to a
-      candidate of lower priority, unless that one's log is more up-to-date.
-    Replication
-      ``noop`` (§6.4): begin each term with a no-op. Otherwise entries of older terms stay
-      uncommitted until a client writes, or a read or membership change makes the leader append one.
-      ``fast_backup`` (§3.5): backtrack by whole terms instead of single entries.
-      ``pipeline`` (§10.2.1): send AppendEntries without waiting for acknowledgements.
-      ``window``: maximum unacknowledged entries per follower (flow control).
-      ``max_batch`` (§10.2.2): maximum entries per AppendEntries.
-      ``batch_us`` (§10.2.2): how long to batch entries before sending; 0 sends at once.
-    Clients
-      ``max_uncommitted``: uncommitted entries above which requests are refused; 0: no limit.
-      The first entry of a term is exempt.
-      ``forward`` (§6.2): a follower passes requests on to the leader instead of refusing them.
-      ``session_lifetime_us`` (§6.3): the idle log time after which a session expires; 0 means
-      never. ``session_sweep``: the number of entries between sweeps of expired sessions.
-    Reads
-      ``reads``: "log": as entries; "index" (§6.4): after a round of heartbeats; "lease" (§6.4.1):
-      from the leader's clock alone while a lease lasts, else like "index".
-      ``follower_reads`` (§6.4): followers answer reads too, asking the leader for a read index.
-      ``clock_drift_ppm``: the bound on how much faster than the leader's any clock runs. Required
-      for leases.
-    Snapshots (§5)
-      ``snapshot_every``: applied entries between automatic snapshots; 0 disables them.
-      ``trailing``: entries kept before a snapshot, for followers that are a little behind.
-      ``chunk``: items per chunk of InstallSnapshot.
-    Membership (§4)
-      ``catch_up_rounds`` (§4.2.1): maximum replication rounds for a new voter to catch up. The
-      change is rejected if the last round exceeds the minimum election timeout. 0 skips catch-up.
-    ``observe_commits``: emit Committed whenever the commit index advances.
+    Attributes:
+        election_timeout_us: The range from which a follower draws how long it waits for a leader
+            before it stands for election (§3.4). It should be several round trips long, and wide
+            enough that one server usually times out well before the others.
+        heartbeat_us: The interval between the leader's heartbeats, well below the shortest election
+            timeout.
+        pre_vote: Whether a server asks if it could win before it raises its term (§9.6), so that
+            one that was cut off does not depose a healthy leader.
+        check_quorum: Whether a leader steps down if it has not heard from a majority within the
+            shortest election timeout (§6.2).
+        sticky_leader: Whether a server disregards requests for votes within the shortest election
+            timeout of hearing from a leader (§4.2.3).
+        priorities: Whether a server refuses its vote to a candidate of lower ``priority``, unless
+            that one's log is more up-to-date. This comes from raft-rs and Ratis.
+        noop: Whether a leader begins its term with a no-op (§6.4). Otherwise entries of older terms
+            stay uncommitted until a client writes, or a read or a membership change needs one.
+        fast_backup: Whether the leader backtracks by whole terms, instead of single entries, to
+            find where a follower's log matches its own (§3.5).
+        pipeline: Whether the leader sends entries without waiting for the acknowledgement of
+            earlier ones (§10.2.1).
+        window: The maximum number of unacknowledged entries per follower.
+        max_batch: The maximum number of entries in one AppendEntries (§10.2.2).
+        batch_us: How long the leader collects entries before it sends them (§10.2.2); 0 sends them
+            at once.
+        max_uncommitted: The number of uncommitted entries above which the leader refuses requests;
+            0 means no limit. The first entry of a term is exempt.
+        forward: Whether a follower passes requests on to the leader instead of refusing them
+            (§6.2).
+        session_lifetime_us: The idle time, by the log's timestamps, after which a client's session
+            expires (§6.3); 0 means never.
+        session_sweep: The number of entries between two sweeps of expired sessions.
+        reads: How a read avoids stale data. "log" appends it as an entry, "index" waits for a round
+            of heartbeats (§6.4), and "lease" relies on the leader's clock while its lease lasts,
+            and otherwise acts like "index" (§6.4.1).
+        follower_reads: Whether followers answer reads too, after asking the leader for a read index
+            (§6.4).
+        clock_drift_ppm: How much faster than the leader's any clock may run. Leases require it.
+        snapshot_every: The number of applied entries between automatic snapshots (§5); 0 disables
+            them.
+        trailing: The number of entries kept before a snapshot, for followers that are a little
+            behind.
+        chunk: The number of items in each chunk of InstallSnapshot.
+        catch_up_rounds: The maximum number of replication rounds in which a new voter must catch up
+            (§4.2.1); 0 skips this. The change is rejected if the last round takes longer than the
+            shortest election timeout.
+        observe_commits: Whether a server emits Committed whenever its commit index advances.
     """
 
     election_timeout_us: tuple[int, int] = (150 * MS, 300 * MS)

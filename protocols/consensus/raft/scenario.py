@@ -26,7 +26,14 @@ def scenario_start(
 ) -> dict[NodeId, dict[str, Any]]:
     """Return the initial durable fields of the nodes named in ``logs`` or ``terms``.
 
-    Raises ValueError for an unknown node or a state that Raft cannot reach.
+    Args:
+        parameters: The scenario's parameters.
+        nodes: The servers.
+        logs: Each server's initial log, as the terms of its no-op entries: ``{n1: [1, 1, 4]}``.
+        terms: Each server's initial term: ``{n1: 7}``. Default: the term of its last entry.
+
+    Raises:
+        ValueError: For an unknown node or a state that Raft cannot reach.
     """
     for name, node in [*(("logs", node) for node in logs), *(("terms", node) for node in terms)]:
         if node not in nodes:

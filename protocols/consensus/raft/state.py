@@ -92,7 +92,9 @@ class RaftState:
         members: The initial cluster members.
         voters: The initial voters, or None for all members except ``learners``. Servers that start
             together need the same value; a server that joins later takes ``()``.
-        initial: The initial state machine.
+        learners: The initial members that receive the log but do not vote.
+        initial: The state machine that the log's commands are applied to. Default: a key-value
+            store, or the machine that a scenario's ``traffic`` names.
         priority: This server's election priority, used with the ``priorities`` option.
     """
 

@@ -27,7 +27,7 @@ from splitbrain.grpc_demo.protos.splitbrain.v1 import admin_pb2, process_pb2
 from splitbrain.grpc_demo.protos.splitbrain.v1.admin_pb2_grpc import AdminStub
 from splitbrain.grpc_demo.protos.splitbrain.v1.process_pb2_grpc import ProcessStub
 from splitbrain.grpc_runner.network_namespaces import Namespaces
-from splitbrain.protocols.spec import spec_of
+from splitbrain.protocols.process_state import explicit_parameters
 from splitbrain.protocols.step import durable_state, recovered
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.model import Scenario
@@ -132,7 +132,7 @@ class Servers(LocalCluster):
     def command(self, node: str) -> list[str]:
         """Return a node's command line, with its parameters and a unique seed per incarnation."""
         process = self.processes[node]
-        values = {name: getattr(process, name) for name in spec_of(type(process)).params}
+        values = dict(explicit_parameters(process))
         encoded = base64.b64encode(self.codec.encode(tuple(values.items()))).decode()
         classes = names_in(tuple(values.values()))
         self.lives[node] += 1

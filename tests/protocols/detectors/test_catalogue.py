@@ -53,9 +53,9 @@ def test_an_unknown_parameter_lists_the_allowed_ones() -> None:
         build_estimator("fixed", timeout=5)
 
 
-def test_a_missing_parameter_is_named() -> None:
-    with pytest.raises(TypeError, match="'nfd-s' needs eta_us, delta_us"):
-        build_estimator("nfd-s")
+def test_a_duration_that_is_left_out_assumes_an_interval_of_one_second() -> None:
+    estimator = build_estimator("nfd-s")
+    assert (estimator.eta_us, estimator.delta_us) == (1_000_000, 1_000_000)
 
 
 @pytest.mark.parametrize(

@@ -51,8 +51,8 @@ def started(**options) -> PushHeartbeat:
 def test_a_start_waits_for_a_random_phase_and_for_every_peer() -> None:
     assert step(monitor(), Start()) == (
         SetTimer(BeatDue(), (0, SECOND)),
-        SetTimer(Expire("hb", "n2"), 10 * SECOND),
-        SetTimer(Expire("hb", "n3"), 10 * SECOND),
+        SetTimer(Expire("hb", "n2"), 4 * SECOND),
+        SetTimer(Expire("hb", "n3"), 4 * SECOND),
     )
 
 
@@ -99,7 +99,7 @@ def test_the_pace_has_no_drift(late: int, wait: int) -> None:
 
 def test_monitors_may_differ_from_those_who_get_beats() -> None:
     process = monitor(peers=("n2",), monitors=("n3",))
-    assert step(process, Start())[1:] == (SetTimer(Expire("hb", "n3"), 10 * SECOND),)
+    assert step(process, Start())[1:] == (SetTimer(Expire("hb", "n3"), 4 * SECOND),)
     assert step(process, Fire(BeatDue()))[:-1] == (Send("n2", Heartbeat(1, 1)),)
     assert step(process, Receive("n2", Heartbeat(1, 1))) == ()
 
@@ -241,9 +241,9 @@ def test_recovered_monitor_emits_trust_and_starts_a_new_incarnation() -> None:
     assert step(again, Start(), now_us=9 * SECOND) == (
         SetTimer(BeatDue(), 0),
         Observe(Trust("hb", "n2")),
-        SetTimer(Expire("hb", "n2"), 10 * SECOND),
+        SetTimer(Expire("hb", "n2"), 4 * SECOND),
         Observe(Trust("hb", "n3")),
-        SetTimer(Expire("hb", "n3"), 10 * SECOND),
+        SetTimer(Expire("hb", "n3"), 4 * SECOND),
     )
     assert Send("n2", Heartbeat(2, 1)) in step(again, Fire(BeatDue()), now_us=9 * SECOND)
 

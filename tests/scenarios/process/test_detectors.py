@@ -64,8 +64,8 @@ def test_detectors_are_parsed_by_name() -> None:
     assert process.detectors == (
         ("slow", FixedTimeout(9 * SECOND)),
         ("fixed", FixedTimeout(3 * SECOND)),
-        ("akka", akka()),
-        ("phi", akka(threshold=9.5, max_interval_us=None)),
+        ("akka", akka(first_heartbeat_estimate_us=500_000)),
+        ("phi", akka(threshold=9.5, first_heartbeat_estimate_us=500_000)),
     )
 
 

@@ -269,7 +269,7 @@ def _from_trace(trace: Trace, reported: Sequence[Mapping[str, Any]] = ()) -> Run
     raw = header.get("scenario") or {}
     last = trace.events[-1]["t"] if trace.events else 0
     observations, happened, operations = _read(trace)
-    detectors = _configured_detectors(header.get("parameters") or {})
+    detectors = _configured_detectors(header)
     return RunView(
         name=str(header.get("name", "")),
         title=str(raw.get("title", "")),
@@ -351,16 +351,12 @@ def _fault_spans(events: Sequence[Event], reported: Sequence[Mapping[str, Any]])
 
 def thresholds_of(parameters: Mapping[str, Any]) -> dict[str, float]:
     """Return the thresholds of the configured failure detectors, or {} if they do not parse."""
-    return _thresholds([_configured_detectors(parameters)])
+    return _thresholds([_configured_detectors({"parameters": parameters})])
 
 
-def _configured_detectors(parameters: Mapping[str, Any]) -> Sequence[tuple[str, Estimator]]:
-    described = parameters.get("detectors")
-    if not isinstance(described, Mapping):
+def _configured_detectors(header: Mapping[str, Any]) -> Sequence[tuple[str, Estimator]]:
+    if "detectors" not in (header.get("parameters") or {}):
         return ()
-    from splitbrain.scenarios.process.detectors import parse_detectors
+    from splitbrain.scenarios.process.detectors import configured_detectors
 
-    try:
-        return parse_detectors(described)
-    except ValueError:  # custom detectors: their levels are assumed to range from 0 to 1
-        return ()
+    return configured_detectors(header)

@@ -109,13 +109,9 @@ def _coverage(run: RunView) -> dict[str, Any] | None:
 def _fixed_timeouts(parameters: Mapping[str, Any]) -> dict[str, float]:
     """Return the timeout in seconds of each fixed-timeout detector, by detector name."""
     from splitbrain.protocols.detectors.timeouts import FixedTimeout
-    from splitbrain.scenarios.process.detectors import parse_detectors
+    from splitbrain.scenarios.process.detectors import configured_detectors
 
-    described = parameters.get("detectors")
-    try:
-        detectors = parse_detectors(described) if isinstance(described, Mapping) else ()
-    except ValueError:  # custom detectors, whose levels have no unit
-        return {}
+    detectors = configured_detectors({"parameters": parameters})
     return {name: one.timeout_us / 1e6 for name, one in detectors if type(one) is FixedTimeout}
 
 

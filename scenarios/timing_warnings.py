@@ -1,0 +1,157 @@
+"""Warns of timing that cannot work, such as an election timeout below the round trip.
+
+Such a run elects nobody or aborts everything, although it has no fault, and nothing in its events
+points to the setting. It is not refused, because a lesson may want exactly that. The parameters are
+recognized by name, so a user's own Raft or two-phase commit gets the warnings too.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from functools import lru_cache
+from itertools import product
+from random import Random
+from typing import Any
+
+from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
+from splitbrain.protocols.spec import spec_of
+from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.sim.cluster.network import NO_LINK
+from splitbrain.sim.links.latency import Latency
+from splitbrain.sim.topology.topology import Topology
+from splitbrain.sim.units import format_duration
+
+_MAX_NODES = 32  # comparing every pair of a larger cluster could take longer than its run
+_SAMPLES = 200
+_FIELDS = "__dataclass_fields__"
+_TYPICAL, _SLOW = 0.5, 0.95
+
+
+def timing_warnings(run: RunResult) -> list[str]:
+    """Return one line for each setting of the run's scenario that cannot work."""
+    nodes, topology = run.cluster.nodes, run.scenario.topology
+    processes = {
+        node: nodes[node].process for node in run.scenario.nodes[:_MAX_NODES] if node in nodes
+    }
+    found = [*_eta_warnings(processes), *_missing_link_warnings(run)]
+    # A search for bugs may choose hostile timing on purpose. That is fine as long as it gets
+    # some work done.
+    is_search = run.scenario.has_optional_faults or bool(run.scenario.drawn)
+    if not (is_search and any(one.outcome and one.outcome.kind == "ok" for one in run.history)):
+        found += (*_election_warnings(processes, topology), *_vote_warnings(processes, topology))
+    return list(dict.fromkeys(found))
+
+
+def _parameter(process: Any, name: str) -> Any:
+    """Return a parameter of a process or of its ``options``, or None. No property is evaluated."""
+    parameters = spec_of(type(process)).params
+    if name in parameters:
+        return getattr(process, name)
+    has_option = "options" in parameters and name in getattr(process.options, _FIELDS, ())
+    return getattr(process.options, name) if has_option else None
+
+
+def _election_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> Iterator[str]:
+    ranges: dict[NodeId, tuple[int, int]] = {}
+    for node, process in processes.items():
+        match _parameter(process, "election_timeout_us"):
+            case (int(shortest_us), int(longest_us)):
+                ranges[node] = shortest_us, longest_us
+    if len(ranges) < 2:
+        return
+    shortest_us = min(shortest for shortest, _ in ranges.values())
+    if all(one == (shortest_us, shortest_us) for one in ranges.values()):
+        yield (
+            f"election_timeout ({format_duration(shortest_us)}) has no range, so nodes stand for "
+            f"election together and split the vote; set {_election_timeout(shortest_us)}"
+        )
+    heartbeats = (_parameter(processes[node], "heartbeat_us") for node in ranges)
+    heartbeat_us = max((one for one in heartbeats if isinstance(one, int)), default=0)
+    if heartbeat_us >= shortest_us:
+        yield (
+            f"heartbeat ({format_duration(heartbeat_us)}) is not below the shortest "
+            f"election_timeout ({format_duration(shortest_us)}), so followers give up a live "
+            f"leader; set {_election_timeout(5 * heartbeat_us)}"
+        )
+    # A candidate needs the votes of only a majority, which includes its own.
+    to_majority = [
+        trips[len(ranges) // 2 - 1]
+        for node in ranges
+        if len(trips := _round_trips(node, [*ranges], topology, _TYPICAL)) >= len(ranges) // 2
+    ]
+    if (trip_us := max(to_majority, default=0)) > shortest_us:
+        yield (
+            f"the round trip ({format_duration(trip_us)}) exceeds the shortest election_timeout "
+            f"({format_duration(shortest_us)}), so elections time out before the votes arrive; "
+            f"set {_election_timeout(5 * trip_us)}"
+        )
+
+
+def _election_timeout(shortest_us: int) -> str:
+    return f"election_timeout: {format_duration(shortest_us)}..{format_duration(2 * shortest_us)}"
+
+
+def _vote_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> Iterator[str]:
+    for node, process in processes.items():
+        timeout_us = _parameter(process, "vote_timeout_us")
+        if not isinstance(timeout_us, int):
+            continue
+        # One late vote aborts a transaction, so the slow round trips to the farthest node count.
+        trip_us = max(_round_trips(node, [*processes], topology, _SLOW), default=0)
+        if trip_us >= timeout_us:
+            yield (
+                f"a round trip can take {format_duration(trip_us)}, and vote_timeout is only "
+                f"{format_duration(timeout_us)}, so transactions abort without a fault; "
+                f"set vote_timeout: {format_duration(3 * trip_us)}"
+            )
+            return
+
+
+def _round_trips(
+    node: NodeId, peers: Sequence[NodeId], topology: Topology, quantile: float
+) -> list[int]:
+    """Return a quantile of the round-trip time to each peer that can answer, nearest first."""
+    trips = []
+    for peer in peers:
+        there, back = topology.links_on_route(node, peer), topology.links_on_route(peer, node)
+        if there and back:
+            trips.append(_total_delay_us(tuple(link.latency for link in there + back), quantile))
+    return sorted(trips)
+
+
+@lru_cache(maxsize=1024)
+def _total_delay_us(latencies: tuple[Latency, ...], quantile: float) -> int:
+    """Estimate a quantile of the sum of some delays, to two significant digits."""
+    rng = Random(0)
+    samplers = [latency.make_sampler(rng) for latency in latencies]
+    totals = sorted(sum(sample() for sample in samplers) for _ in range(_SAMPLES))
+    total_us = totals[int(quantile * _SAMPLES)]
+    return round(total_us, 2 - len(str(total_us)))
+
+
+def _eta_warnings(processes: Mapping[NodeId, Any]) -> Iterator[str]:
+    """Compare each estimator's η with the intervals of the nodes that it monitors."""
+    for process in processes.values():
+        if not isinstance(process, PushHeartbeat):
+            continue
+        senders = (one for node, one in processes.items() if node in process.monitored_peers)
+        intervals = dict.fromkeys(_parameter(sender, "interval_us") for sender in senders)
+        for (name, estimator), interval_us in product(process.detectors, filter(None, intervals)):
+            eta_us = getattr(estimator, "eta_us", interval_us)
+            if eta_us != interval_us:
+                yield (
+                    f"eta of the detector {name} ({format_duration(eta_us)}) differs from the "
+                    f"interval ({format_duration(interval_us)}), so it expects heartbeats at the "
+                    f"wrong times; set eta: {format_duration(interval_us)}"
+                )
+
+
+def _missing_link_warnings(run: RunResult) -> Iterator[str]:
+    if NO_LINK in run.cluster.network.drop_counts_by_reason():
+        is_routed = getattr(run.scenario.topology, "mode", "") == "hops"
+        cure = "add edges that connect all nodes" if is_routed else "set its `mode: hops`"
+        yield (
+            "messages were dropped because the topology has no link from sender to receiver; "
+            f"to deliver them, {cure}"
+        )
