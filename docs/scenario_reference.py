@@ -27,7 +27,7 @@ def described_example(line: str) -> str:
     """Return a fault under a comment with the description that splitbrain prints for it."""
     nodes = ("n1", "n2", "n3", "n4", "n5")
     value = read_yaml(line.encode()).value
-    (fault,) = parse_plan([value], nodes=nodes, roles=("leader",), racks=("r1",))
+    (fault,) = parse_plan([value], nodes=nodes, roles=("leader", "follower"), racks=("r1",))
     return f"# {describe(fault)}\n- {line}"
 
 

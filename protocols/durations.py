@@ -1,4 +1,4 @@
-"""Parsing of durations such as "150ms", "1.5s" and "1m30s" into microseconds."""
+"""Parsing of durations such as "150ms", "2 seconds" and "1m30s" into microseconds."""
 
 from __future__ import annotations
 
@@ -19,7 +19,14 @@ UNITS: Mapping[str, int] = {
 }
 """Microseconds per unit, largest unit first."""
 NUMBER = r"[0-9]{1,18}(?:\.[0-9]{1,18})?"
-_STEPS = ("d", "h", "min|m", "s", "ms", "us|µs|μs")
+_STEPS = (
+    "d|days?",
+    "h|hrs?|hours?",
+    "m|mins?|minutes?",
+    "s|secs?|seconds?",
+    "ms|msecs?|millis(?:econds?)?",
+    "us|µs|μs|usecs?|micros(?:econds?)?",
+)
 PATTERN = "(?=[0-9])" + "".join(rf"(?:({NUMBER})\s*(?:{units})\s*)?" for units in _STEPS)
 """The duration regex, also used in JSON Schema: units in descending order, each at most once."""
 _DURATION = re.compile(rf"\s*{PATTERN}")

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from functools import partial
+from random import Random
 from typing import Any
 
 from splitbrain._runtime.gc_tuning import rare_gc
+from splitbrain.protocols.contract import kind_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.metrics import further_seeds, measure
 from splitbrain.scenarios.checks.registry import attach, evaluate_checks
@@ -22,6 +24,7 @@ from splitbrain.scenarios.checks.sometimes_assertions import (
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation
 from splitbrain.scenarios.model import Scenario, failure_domains
 from splitbrain.scenarios.process.nondeterminism import NondeterminismMonitor
+from splitbrain.scenarios.runs.fault_targets import target_rules
 from splitbrain.scenarios.runs.result import Observation, RunResult, header
 from splitbrain.scenarios.simpy_processes import attach_simpy_processes
 from splitbrain.scenarios.startup import (
@@ -42,6 +45,7 @@ from splitbrain.sim.cluster.clocks import NodeClock
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.cluster.recorder import Recorder
 from splitbrain.sim.faults.describe import describe_for_trace
+from splitbrain.sim.faults.faults import Fault, Pause
 from splitbrain.sim.faults.inject import Injector
 from splitbrain.sim.faults.nemesis import ENDINGS, draw_future_faults, draw_plan
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
@@ -63,7 +67,21 @@ def full_plan(scenario: Scenario, cluster: Cluster) -> Plan:
         return scenario.faults
     stream, where = cluster.streams["nemesis-plan"], _fault_targets(scenario)
     drawn = draw_plan(scenario.nemesis, scenario.nodes, stream, **where)
-    return Plan((*scenario.faults.faults, *drawn.faults))
+    return Plan((*scenario.faults.faults, *with_drawn_pause_order(scenario, drawn, stream)))
+
+
+def with_drawn_pause_order(scenario: Scenario, faults: Iterable[Fault], rng: Random) -> list[Fault]:
+    """Draw for each generated pause whether overdue timers run before queued messages.
+
+    Call this after all other draws from ``rng``, so that they do not depend on it. A program's own
+    event loop decides its order.
+    """
+    if scenario.kinds.has_programs or not scenario.release.draws_pause_order:
+        return list(faults)
+    return [
+        replace(fault, timers_first=rng.randrange(2) == 1) if isinstance(fault, Pause) else fault
+        for fault in faults
+    ]
 
 
 def _fault_targets(scenario: Scenario) -> dict[str, Any]:
@@ -140,10 +158,11 @@ class ActiveRun:
             for one in injector.started_faults()
             if one.fault_with_actual_times or one.fault in written
         ]
+        stream = cluster.streams["nemesis-plan"]
         drawn = draw_future_faults(
             nemesis,
             self.scenario.nodes,
-            cluster.streams["nemesis-plan"],
+            stream,
             [
                 *(postponed(one.fired, -offset_us) if one.fired else one.fault for one in begun),
                 *kept,
@@ -151,7 +170,7 @@ class ActiveRun:
             cluster.now - offset_us if cluster.startup.is_complete else -1,
             **_fault_targets(self.scenario),
         )
-        coming = (*kept, *drawn.faults)
+        coming = (*kept, *with_drawn_pause_order(self.scenario, drawn, stream))
         injector.replace_upcoming_faults(coming, [describe_for_trace(fault) for fault in coming])
 
     def result(self, error: RunError | None = None) -> RunResult:
@@ -215,6 +234,7 @@ def begin(
         subjects=scenario.nodes,
         restarted=scenario.restarted,
         clients=scenario.kinds.callers,
+        target_rules=target_rules(scenario, partial(_latest_coordinator, observations)),
     )
     start_admin_commands(cluster, scenario)
     attached = attach(cluster, scenario)
@@ -239,6 +259,11 @@ def begin(
             cluster.close()
             raise
     return ActiveRun(scenario, seed, cluster, injector, observations, unstored, attached)
+
+
+def _latest_coordinator(observations: Sequence[Observation]) -> NodeId | None:
+    began = (node for _, node, seen, _ in reversed(observations) if kind_of(seen) == "Began")
+    return next(began, None)
 
 
 def validate_coverage_conditions(scenario: Scenario) -> None:

@@ -9,6 +9,7 @@ check/                           checkers for the properties of a run
 explore/                         explicit-state model checking
 campaign/, testing/              parallel runs; Hypothesis strategies
 rng, units                       RNG streams; parsing of quantities such as "150ms"
+node_lists                       printing and parsing of lists such as "n1, n3–n7"
 validation, notebook_html        errors for invalid input; HTML output for notebooks
 
 Stable: the formats of traces and histories, and what docs/api.md lists.

@@ -29,14 +29,14 @@ class _Quantity(NamedTuple):
     units: Mapping[str, int]
     whole: str
     allowed: str
-    example: str
+    usual: tuple[str, ...]  # the units that a bare number may have meant
 
 
 _DURATION = _Quantity(
     UNITS,
     "µs",
     'a duration with a unit (us, ms, s, m, h, d) such as "150ms", or 0',
-    "ms",
+    ("ms", "s"),
 )
 _SIZE = _Quantity(
     {
@@ -50,7 +50,7 @@ _SIZE = _Quantity(
     },
     "bytes",
     'a size with a unit (B, kB, MB, GB, KiB, MiB, GiB) such as "64KiB", or 0',
-    "B",
+    ("B",),
 )
 _PREFIXES = {"": 1, "k": 10**3, "M": 10**6, "G": 10**9, "T": 10**12}
 _BANDWIDTH = _Quantity(
@@ -60,7 +60,7 @@ _BANDWIDTH = _Quantity(
     "bit/s",
     "a bandwidth with a unit (bit/s, kbit/s, Mbit/s, Gbit/s, B/s, kB/s, MB/s, KiB/s, MiB/s) "
     'such as "10Mbit/s", above 0',
-    "Mbit/s",
+    ("Mbit/s",),
 )
 _WORDS = {  # spelled-out unit names (singular), for hints
     **dict.fromkeys(("microsecond", "micro", "usec"), "us"),
@@ -85,6 +85,17 @@ def parse_duration(value: object, *, allow_negative: bool = False) -> int:
     if us < 0 and not allow_negative:
         raise UnitError(value, _DURATION.allowed, hint="it must not be negative")
     return us
+
+
+def parse_time_in_run(value: object, run_us: int | None) -> int:
+    """Parse a time or a length of time within a run that lasts ``run_us``, if that is known.
+
+    The hint for a bare number suggests seconds if the run is that long.
+    """
+    is_bare = re.fullmatch(NUMBER, str(value)) is not None
+    if is_bare and 0 < Fraction(str(value)) * UNITS["s"] <= (run_us or 0):
+        raise UnitError(value, _DURATION.allowed, hint=f'add a unit: "{value}s"')
+    return parse_duration(value)
 
 
 def parse_positive_duration(value: object) -> int:
@@ -202,6 +213,8 @@ def _duration_hint(text: str) -> str:
     if clock is not None:
         hours, minutes, seconds = (int(part or 0) for part in clock.groups())
         return f'write "{f"{hours}h" if hours else ""}{minutes}m{seconds}s"'
+    if re.search(r"[0-9],[0-9]{3}(?![0-9])", text):  # thousands, or a decimal comma
+        return f'write "{text.replace(",", "")}" or "{text.replace(",", ".")}"'
     found = _PART.findall(text.replace(",", "."))
     if "," not in text and len(found) < 2:
         return ""
@@ -225,13 +238,16 @@ def _duration_hint(text: str) -> str:
 def _parse_unitless_zero(value: object, number: str, kind: _Quantity) -> Fraction:
     if float(number) == 0:
         return Fraction(0)
-    raise UnitError(value, kind.allowed, hint=f'add a unit: "{number}{kind.example}"')
+    choices = " or ".join(f'"{number}{unit}"' for unit in kind.usual)
+    raise UnitError(value, kind.allowed, hint=f"add a unit: {choices}")
 
 
 def _unit_hint(unit: str, kind: _Quantity) -> str:
     if unit in ("KB", "KB/s"):
         slash = unit[2:]
         return f"write kB{slash} for 1,000 bytes or KiB{slash} for 1,024"
+    if bits := re.fullmatch(r"([kKMGT]?)b/s", unit):
+        return f"write {bits[1].replace('K', 'k')}bit/s for bits; B means bytes"
     if unit == "ns":
         return "the smallest unit is us"
     word = unit.lower().removesuffix("s")

@@ -8,7 +8,8 @@ the errors, so that the user can fix them all at once.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Container, Iterable, Mapping
+from itertools import groupby
 from typing import Any, TypeVar, cast
 
 from splitbrain._runtime.text import truncate
@@ -110,6 +111,7 @@ _SYNONYMS = {
     **dict.fromkeys(("duration", "length", "lasts"), ("for", "duration")),
     **dict.fromkeys(("end", "stop", "to"), ("until",)),
     **dict.fromkeys(("delay", "rtt", "ping"), ("latency", "by", "think")),
+    **dict.fromkeys(("latency", "lag"), ("delay", "by")),
     **dict.fromkeys(("drop", "drops", "lost"), ("does", "loss")),
     **dict.fromkeys(("gaussian", "gauss"), ("normal",)),
     **dict.fromkeys(("fixed", "const"), ("constant",)),
@@ -137,9 +139,14 @@ def did_you_mean(name: object, known: Iterable[str]) -> str:
     import difflib
     from itertools import islice
 
-    lowered = {one.lower(): one for one in islice(known, 2_000)}
-    meant = [word for word in _SYNONYMS.get(str(name).lower(), ()) if word in lowered]
-    close = meant or difflib.get_close_matches(str(name).lower(), list(lowered), n=1)
+    given, lowered = str(name).lower(), {one.lower(): one for one in islice(known, 2_000)}
+    meant = [word for word in _SYNONYMS.get(given, ()) if word in lowered]
+    # A slight likeness between words that begin differently, as "timeout" and "amount", is chance.
+    close = meant or [
+        word
+        for word in difflib.get_close_matches(given, list(lowered))
+        if word[:1] == given[:1] or difflib.get_close_matches(given, [word], cutoff=0.66)
+    ]
     return f"did you mean {lowered[close[0]]!r}?" if close else ""
 
 
@@ -247,10 +254,17 @@ class Fields:
 
     Read each key with `read_optional` or `read_required`, then call `raise_errors` or
     `build_or_raise_errors` to raise the collected errors as `FieldErrors`. Until then, an invalid
-    value is returned as None.
+    value is returned as None. ``nested`` gives the keys of inner mappings, for the hint about a key
+    that is one level too high.
     """
 
-    def __init__(self, value: object, known: Iterable[str], what: str) -> None:
+    def __init__(
+        self,
+        value: object,
+        known: Iterable[str],
+        what: str,
+        nested: Mapping[str, Container[str]] = Map(),
+    ) -> None:
         names = tuple(known)
         if not isinstance(value, Mapping):
             allowed = f"a mapping with the keys {', '.join(names)}" if names else "nothing"
@@ -259,15 +273,18 @@ class Fields:
             raise FieldErrors([FieldError(value, allowed, hint=hint)])
         self.value: Mapping[object, object] = value
         self.errors: list[FieldError] = []
-        before: object = None
-        for key, one in value.items():
-            if key not in names:
+        self._cut_short: set[object] = set()  # keys whose value YAML has ended at a comma
+        owner: object = None
+        for is_stray, group in groupby(value, lambda key: key not in names and value[key] is None):
+            keys = list(group)
+            stray_hint = _stray_comma_hint(value.get(owner), keys) if is_stray else ""
+            if stray_hint and any("|" in str(key) for key in keys):
+                self._cut_short.add(owner)
+            for key in (key for key in keys if key not in names):
                 error = unknown_name_error(key, names, f"the keys of {what}", (_path_segment(key),))
-                hint = _valueless_key_hint(str(key), before) if one is None else ""
-                self.errors.append(
-                    FieldError(key, error.allowed, path=error.path, hint=hint or error.hint)
-                )
-            before = one
+                hint = stray_hint or _misplaced_key_hint(str(key), value[key], nested) or error.hint
+                self.errors.append(FieldError(key, error.allowed, path=error.path, hint=hint))
+            owner = keys[-1]
 
     def read_optional(self, key: str, parse: Callable[[object], T], default: D) -> T | D:
         """Parse an optional key, returning `default` if it is absent."""
@@ -288,7 +305,8 @@ class Fields:
         try:
             return parse(self.value[key])
         except FieldError as error:
-            self.errors.append(error.with_path_prefix(key))
+            if key not in self._cut_short:  # advice on a part of the value would mislead
+                self.errors.append(error.with_path_prefix(key))
             return cast(T, None)
 
     def read_or_raise(self, key: str, parse: Callable[[object], T]) -> T:
@@ -314,19 +332,40 @@ class Fields:
             raise FieldErrors([error]) from None
 
 
-def _valueless_key_hint(key: str, before: object) -> str:
-    """Suggest a fix for a YAML key that has no value.
+def _stray_comma_hint(before: object, keys: list[object]) -> str:
+    """Suggest a fix for unknown keys without values that follow the value ``before``.
 
-    Such a key usually comes from a stray comma, or from a missing space after a colon.
+    Inside braces, YAML ends a value at a comma, and reads the rest as further keys.
     """
-    word, colon, rest = key.partition(":")
-    if colon and rest:
-        return f"put a space after the colon: {word}: {rest}"
-    if before is None:
+    items = [str(one) for one in (before, *keys)]
+    if before is None or any(":" in item for item in items[1:]):
         return ""
-    if str(before).isdecimal() and key[:1].isdecimal():
-        return f"use a decimal point: {before}.{key}"
-    return f"put the list in brackets: [{before}, {key}]"
+    if items[0].isdecimal() and items[1][:1].isdecimal():
+        if re.match(r"[0-9]{3}(?![0-9])", items[1]):  # thousands, or a decimal comma
+            return f"remove the comma, or use a decimal point: {items[0]}.{items[1]}"
+        return f"use a decimal point: {items[0]}.{items[1]}"
+    if any("|" in item for item in items):
+        return f'put the whole value in quotes: "{", ".join(items)}"'
+    return f"put the list in brackets: [{', '.join(items)}]"
+
+
+def _misplaced_key_hint(key: str, value: object, nested: Mapping[str, Container[str]]) -> str:
+    word, colon, rest = key.partition(":")
+    if colon and rest and value is None:
+        return f"put a space after the colon: {word}: {rest}"
+    sections = [section for section, keys in nested.items() if key in keys]
+    return f"write {sections[0]}: {{{key}: {format_flow(value)}}}" if sections else ""
+
+
+def format_flow(value: object) -> str:
+    """Format a value as YAML on one line, for a hint that repeats what was given."""
+    if isinstance(value, Mapping):
+        return f"{{{', '.join(f'{key}: {format_flow(one)}' for key, one in value.items())}}}"
+    if isinstance(value, (list, tuple)):
+        return f"[{', '.join(map(format_flow, value))}]"
+    if value is None or isinstance(value, bool):
+        return "null" if value is None else str(value).lower()
+    return f'"{value}"' if "," in str(value) else str(value)
 
 
 def _path_segment(key: object) -> str | int:

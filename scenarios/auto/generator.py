@@ -18,6 +18,7 @@ from splitbrain.scenarios.auto.timeline import draw_timeline
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.reading.drawn_configurations import keep_replaced, read_with_draw
+from splitbrain.scenarios.runner import with_drawn_pause_order
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.links.links import link_mapping
@@ -71,9 +72,11 @@ class AutoSettings:
         raw = {key: value for key, value in scenario.raw.items() if key not in ("nemesis", "draw")}
         if model.assumptions.fifo and not (link := link_mapping(raw.get("link"))).get("reorder"):
             raw["link"] = {**link, "fifo": True}
+        load_settings = load.to_value()
+        faults = with_drawn_pause_order(scenario, faults, rng)
         return {
             **raw,
-            **load.to_value(),
+            **load_settings,
             **({"clocks": clocks} if clocks else {}),
             "time_scale": format_duration(scale_us),
             "faults": serialize_plan(Plan((*scenario.faults, *faults, *host_faults))),

@@ -14,6 +14,7 @@ from splitbrain.scenarios.process.class_loading import hints_of
 from splitbrain.scenarios.process.factory import ProcessFactories
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.value_classes import value_class_names
+from splitbrain.scenarios.runs.fault_targets import inferred_roles
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.faults.faults import Fault, Fire, OneMessage, Restart, Trigger
@@ -29,7 +30,11 @@ def _reject_admin_commands(process: object, fault: Restart) -> None:
     """Raise FieldError for commands that would never run: a run schedules them when it begins."""
     for key in ("bootstrap", "run_at") if isinstance(process, CommandKeys) else ():
         # A driver may have a parameter of its own with this name.
-        if fault.parameters.get(key) and key not in spec_of(type(process)).params:
+        if (
+            fault.parameters
+            and fault.parameters.get(key)
+            and key not in spec_of(type(process)).params
+        ):
             hint = "a restart runs no such command; add it to `run_at` in the scenario's parameters"
             raise FieldError(fault.parameters[key], "nothing", path=(key,), hint=hint)
 
@@ -68,7 +73,7 @@ class FaultContext:
         return parse_plan(
             values,
             nodes=self.nodes,
-            roles=self.roles,
+            roles=self._role_names,
             duration_us=self.duration_us,
             kinds={} if self.kinds is None else self.kinds.named,
             clients=() if self.traffic is None else self.traffic.names,
@@ -86,14 +91,17 @@ class FaultContext:
         racks, zones, regions = (
             tuple(domains.get(key, ())) for key in ("racks", "zones", "regions")
         )
-        roles = None if self.roles is None else tuple(self.roles)
         groups = {} if self.kinds is None else self.kinds.named
-        scope = PlanScope(self.nodes, roles, racks, zones, regions, kinds=groups)
+        scope = PlanScope(self.nodes, self._role_names, racks, zones, regions, kinds=groups)
         spec = parse_nemesis(value, duration_us=self.duration_us, scope=scope)
         for index, options in enumerate(spec.options):
             for trigger in options.after:
                 self._check_trigger(trigger, ("kinds", index, "after"))
         return spec
+
+    @property
+    def _role_names(self) -> tuple[str, ...] | None:
+        return None if self.roles is None else (*self.roles, *inferred_roles(self.kinds))
 
     @property
     def _any_message_type(self) -> bool:
@@ -122,7 +130,7 @@ class FaultContext:
         if isinstance(fault, Restart) and fault.graceful and self._lacks_commands():
             hint = "only a traced command can get SIGTERM, and no node runs a command"
             raise FieldError(True, "false", path=("graceful",), hint=hint)
-        if isinstance(fault, Restart) and self.make is not None:
+        if isinstance(fault, Restart) and fault.parameters is not None and self.make is not None:
             named = [target.name for target in fault.targets if target.kind == "node"]
             try:
                 for node in named or self.nodes[:1]:

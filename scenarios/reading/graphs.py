@@ -20,6 +20,7 @@ from typing import Any
 
 from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios.reading.graph_files import SUFFIXES, read_graph_file
+from splitbrain.scenarios.reading.scalar_fields import expand_node_ranges
 from splitbrain.scenarios.reading.yaml import MAX_BYTES, MAX_VALUES
 from splitbrain.sim.links.links import LINK_KEYS, parse_link
 from splitbrain.sim.topology.topology import DEFAULT_LINK
@@ -102,7 +103,8 @@ def without_node_ids(raw: Mapping[str, Any]) -> dict[str, Any]:
     """Remove the ids from ``nodes``, so that another graph can supply its own."""
     nodes = raw.get("nodes")
     if isinstance(nodes, Mapping):
-        counts = {kind: len(ids) if isinstance(ids, list) else ids for kind, ids in nodes.items()}
+        groups = {kind: expand_node_ranges(ids) for kind, ids in nodes.items()}
+        counts = {kind: len(ids) if isinstance(ids, list) else ids for kind, ids in groups.items()}
         return {**raw, "nodes": counts}
     return {key: value for key, value in raw.items() if key != "nodes"}
 
@@ -237,6 +239,13 @@ def _number_or_text(value: object) -> object:
 def _nodes_value(given: object, labels: Mapping[str, str]) -> object:
     """Return ``nodes`` for a graph. Counts are replaced by its nodes, in its order."""
     ids = list(labels)
+
+    def expand(nodes: object) -> object:
+        # A label may look like several nodes, as "Portland, Oregon" does.
+        are_labels = isinstance(nodes, list) and {*map(str, nodes)} <= {*ids, *labels.values()}
+        return nodes if are_labels else expand_node_ranges(nodes)
+
+    given = {k: expand(v) for k, v in given.items()} if isinstance(given, dict) else expand(given)
     if isinstance(given, list):
         return _ids_of_listed_nodes({"": given}, labels)[""]
     if isinstance(given, dict) and all(isinstance(one, list) for one in given.values()):

@@ -9,7 +9,8 @@ SCENARIO = {
     "protocol": "A bundled protocol, `module:Class` or a program, or one of these per node kind.",
     "parameters": "The protocol's parameters, which may be nested by node kind.",
     "node_parameters": "Parameters of single nodes: `{n3: {heartbeat: 20ms}}`.",
-    "nodes": "A number of nodes, named n1, n2, …, or a list of ids, or one of these per node kind. "
+    "nodes": "A number of nodes, named n1, n2, …, or ids such as `[a, b]` or `s1..s5`, or one of "
+    "these per node kind. "
     "It may be omitted if `topology` is a graph.",
     "topology": "Which nodes are linked. Default: a full mesh.",
     "link": "The properties of every network link. Default: 1 ms and no loss.",

@@ -68,6 +68,10 @@ def parse_rtt_table(data: bytes) -> dict[str, Any]:
     names: dict[str, str] = {}
     for name in (*columns, *labels):
         names.setdefault(name.casefold(), name)
+    if all(len(cells) > 2 and _is_region_name(cells[1]) for _, cells in body):
+        allowed = "a square table, with a row and a column for each region"
+        hint = "this one seems to list pairs; begin with a header such as from,east,west"
+        raise FieldError(",".join(rows[0][1]), allowed, hint=hint)
     has_duplicates = any(len({*map(str.casefold, one)}) < len(one) for one in (columns, labels))
     if has_duplicates or "" in names or len(names) ** 2 > MAX_BYTES:
         allowed = f"at most one row for each column of the table: {', '.join(columns[:20])}"
@@ -78,6 +82,10 @@ def parse_rtt_table(data: bytes) -> dict[str, Any]:
     times = {cells[0].casefold(): _durations(line, cells[1:], columns) for line, cells in body}
     rtt = [[times.get(src, {}).get(dst) for dst in names] for src in names]
     return {"names": [*names.values()], "rtt": rtt}
+
+
+def _is_region_name(cell: str) -> bool:
+    return cell[:1].isalpha() and cell.casefold() not in NOT_MEASURED
 
 
 def table_rows(text: str, separator: str, *, min_cells: int = 2, trim: bool = True) -> list[Row]:

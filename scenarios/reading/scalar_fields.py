@@ -15,6 +15,8 @@ from splitbrain.scenarios.checks.metrics import METRICS
 from splitbrain.scenarios.process.class_loading import import_object
 from splitbrain.sim.cluster.inbox_limit import InboxLimit
 from splitbrain.sim.links.latency_syntax import parse_latency
+from splitbrain.sim.node_lists import MAX_NODES as MAX_NODES
+from splitbrain.sim.node_lists import corrected_range, parse_node_list
 from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import (
     FieldError,
@@ -28,7 +30,6 @@ from splitbrain.sim.validation import (
     unknown_name_error,
 )
 
-MAX_NODES = 100_000
 MAX_SEEDS = 100_000
 NODE_ID = r"[A-Za-z][A-Za-z0-9_-]{0,63}"
 NAME = r"[a-z0-9]+(-[a-z0-9]+)*"
@@ -112,17 +113,18 @@ def _parse_seed_range(value: str) -> tuple[int, ...]:
 
 
 def parse_nodes(value: object, before: Sequence[NodeId] = ()) -> tuple[NodeId, ...]:
-    """Parse a scenario's ``nodes`` value, either a list of node ids or a number of nodes.
+    """Parse a scenario's ``nodes`` value: a number of nodes, or their ids, as in ``n1..n5``.
 
     For a number, the ids n1, n2, ... are generated. ``before`` holds the ids of earlier node
     groups; numbering continues after them.
     """
+    value = expand_node_ranges(value)
     if isinstance(value, (list, tuple)):
         if not 1 <= len(value) <= MAX_NODES:
             raise FieldError(value, f"1 to {MAX_NODES} nodes")
         return _parse_unique(value, _parse_node, "node", before)
     if not isinstance(value, int):
-        allowed = "a number of nodes such as 5, or a list of ids such as [n1, n2]"
+        allowed = "a number of nodes such as 5, or ids such as [n1, n2] or n1..n5"
         raise FieldError(value, allowed, hint=quoted_number_hint(value) or _nodes_hint(value))
     count = parse_integer(value, minimum=1, maximum=MAX_NODES)
     nodes = tuple(f"n{len(before) + at}" for at in range(1, count + 1))
@@ -134,6 +136,27 @@ def parse_nodes(value: object, before: Sequence[NodeId] = ()) -> tuple[NodeId, .
             "explicitly",
         )
     return nodes
+
+
+def expand_node_ranges(value: object) -> object:
+    """Convert ids in a string, or ranges in a list, to a list of ids. Keep any other value.
+
+    In a list, ``n1-n3`` is one id. A string of one word is more likely a mistake than one node.
+    """
+    if isinstance(value, str):
+        ids = parse_node_list(value)
+        return ids if len(ids) > 1 and all(map(_is_node_id, ids)) else value
+    if not isinstance(value, (list, tuple)):
+        return value
+    expanded: list[object] = []
+    for item in value:
+        found = item if _is_node_id(item) or len(expanded) > MAX_NODES else expand_node_ranges(item)
+        expanded += found if isinstance(item, str) and isinstance(found, list) else [item]
+    return expanded
+
+
+def _is_node_id(value: object) -> bool:
+    return isinstance(value, str) and re.fullmatch(NODE_ID, value) is not None and value != "all"
 
 
 def parse_nodes_of(value: object, kinds: Sequence[str]) -> dict[str, tuple[NodeId, ...]]:
@@ -161,20 +184,25 @@ def parse_nodes_of(value: object, kinds: Sequence[str]) -> dict[str, tuple[NodeI
 
 
 def _nodes_hint(value: object) -> str:
-    """Suggest a fix for ``nodes`` given as a mapping, a comma-separated string or "3 nodes"."""
+    """Suggest a fix for ``nodes`` given as a mapping, "n1 to n5", "n1 n2" or "3 nodes"."""
     if isinstance(value, Mapping):
         return f"write [{', '.join(map(str, value))}]; per-node settings go in node_parameters"
-    words = re.findall(r"[\w-]+", value) if isinstance(value, str) else []
-    if words[:1] and words[0].isdecimal():
-        return f"write {words[0]}"
-    return f"write [{', '.join(words)}]" if len(words) > 1 else ""
+    if not isinstance(value, str):
+        return ""
+    if meant := corrected_range(value):
+        return f"write {meant}"
+    if count := re.fullmatch(r"\s*([0-9]+) *[A-Za-z]+\s*", value):
+        return f"write {count[1]}"
+    words = re.split(r"[\s,;]+", value.strip())
+    are_ids = all(_is_node_id(word) and word not in ("to", "nodes") for word in words)
+    return f"write [{', '.join(words)}]" if len(words) > 1 and are_ids else ""
 
 
 def _parse_node(value: object) -> NodeId:
-    if isinstance(value, str) and re.fullmatch(NODE_ID, value) and value != "all":
-        return value
+    if _is_node_id(value):
+        return str(value)
     allowed = "a node id: a letter, then letters, digits, _ and -, not the word all"
-    tried = "-".join(re.findall(r"[A-Za-z0-9_]+", str(value)))
+    tried = corrected_range(str(value)) or "-".join(re.findall(r"[A-Za-z0-9_]+", str(value)))
     hint = f"try {tried if tried[0].isalpha() else f'n{tried}'}" if tried not in ("", "all") else ""
     raise FieldError(value, allowed, hint=hint)
 

@@ -54,6 +54,7 @@ from splitbrain.scenarios.reading.scalar_fields import (
     parse_title,
 )
 from splitbrain.scenarios.releases import CURRENT, parse_release
+from splitbrain.scenarios.runs.fault_targets import inferred_roles
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.custom_machines import servers_machine
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
@@ -64,7 +65,7 @@ from splitbrain.sim.faults.nemesis import draw_plan
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.links.latency_syntax import parse_latency
-from splitbrain.sim.links.links import parse_link
+from splitbrain.sim.links.links import LINK_KEYS, parse_link
 from splitbrain.sim.programs.maelstrom.client import MaelstromClient
 from splitbrain.sim.topology.parse import parse_topology
 from splitbrain.sim.topology.topology import DEFAULT_LINK, DOMAINS, Topology
@@ -112,7 +113,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     if CLIENT in protocols_named(raw.get("protocol")):
         raw = {**raw, "traffic": raw.get("traffic", {})}
     raw = with_absolute_directories(raw, source)
-    fields = Fields(raw, KEYS, "a scenario")
+    fields = Fields(raw, KEYS, "a scenario", {"link": LINK_KEYS})
     values: dict[str, Any] = {
         "name": fields.read_required("name", parse_name, "a name such as my-scenario"),
         "title": fields.read_required("title", parse_title, "a one-line title"),
@@ -439,7 +440,10 @@ def _check_nemesis(spec: NemesisSpec, context: _ParseContext) -> None:
     """Raise FieldError if the nemesis settings are unsatisfiable or extend past the run's end."""
     assert context.nodes is not None and context.topology is not None
     for at, role in enumerate(spec.sole_roles):
-        if context.roles is not None and role not in context.roles:
+        if context.roles is not None and role not in (
+            *context.roles,
+            *inferred_roles(context.kinds),
+        ):
             raise unknown_name_error(
                 role, context.roles, "a role of the protocol", ("sole_roles", at)
             )

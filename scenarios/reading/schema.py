@@ -190,7 +190,9 @@ def _inbox() -> Schema:
 
 def _nodes() -> Schema:
     node = {**_STRING, "pattern": f"^{NODE_ID}$", "not": {"const": "all"}}
-    return _any(_integer(1, maximum=MAX_NODES), _list(node, minItems=1, uniqueItems=True))
+    several = {**_STRING, "pattern": r"^\s*[A-Za-z].*(,| and |[0-9]\s*(\.\.|–|-))\s*[A-Za-z]"}
+    listed = _list(_any(node, several), minItems=1, uniqueItems=True)
+    return _any(_integer(1, maximum=MAX_NODES), listed, several)
 
 
 def _seeds() -> Schema:

@@ -307,7 +307,7 @@ def parse_traffic(value: object, own: Machine | None = None) -> Traffic:
         return value
     if isinstance(value, Mapping) and "maelstrom" in value:
         return _parse_maelstrom(value)
-    fields = Fields(value, _KEYS, "traffic")
+    fields = Fields(value, _KEYS, "traffic", {"client": _CLIENT})
     given = _command_source(fields, own)
     keys = {key: one for key, one in _KEYS.items() if key not in _COMMAND_SOURCE}
     if not fields.errors:
@@ -325,7 +325,7 @@ def parse_node_traffic(value: object, callers: tuple[NodeId, ...]) -> Traffic:
     timeout = {"timeout": _CLIENT["timeout"]}
     keys["client"] = "options", partial(_options, keys=timeout, what="options", make=ClientOptions)
     value = with_defaults(value) if isinstance(value, Mapping) else value
-    fields = Fields(value, keys, "the traffic of `protocol: client`")
+    fields = Fields(value, keys, "the traffic of `protocol: client`", {"client": timeout})
     given = _command_source(fields, None)
     fields.raise_errors()
     commands = {n: partial(_command, c) for n, c in by_name(Commands(**given).commands).items()}

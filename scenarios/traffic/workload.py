@@ -14,7 +14,7 @@ from splitbrain.scenarios.process.parameter_types import check_nodes, parse_as, 
 from splitbrain.scenarios.traffic.spec import COMMANDS, WorkItem
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.roles import nodes_with_role
-from splitbrain.sim.units import format_duration, parse_duration, parse_positive_duration
+from splitbrain.sim.units import format_duration, parse_positive_duration, parse_time_in_run
 from splitbrain.sim.validation import (
     FieldError,
     Fields,
@@ -90,7 +90,8 @@ def _parse_item(
     if not isinstance(value, Mapping):
         raise FieldError(value, _ITEM)
     fields = Fields(value, _KEYS, "a workload entry")
-    at_us = fields.read_required("at", parse_duration, 'a time such as "1s"')
+    parse_time = partial(parse_time_in_run, run_us=duration_us)
+    at_us = fields.read_required("at", parse_time, 'a time such as "1s"')
     every_us = fields.read_optional("every", parse_positive_duration, 0)
     times = fields.read_optional("times", partial(parse_integer, minimum=1, maximum=MAX_CALLS), 1)
     target: WorkloadTarget | None = fields.read_required(

@@ -86,7 +86,8 @@ class Node(NodeState):
             if type(event) is Receive:
                 gone = Envelope(event.src, self.id, event.message, cause, index)
                 self.cluster.network.drop(gone, "crashed before handling it")
-        self.paused = 0  # a pause does not carry over to the next incarnation
+        # A pause does not carry over to the next incarnation.
+        self.paused, self.timers_first = 0, False
         self.work = None
         if self.disk is not None:
             self.held = durable_state(self.process)
@@ -168,9 +169,14 @@ class Node(NodeState):
     def resume(self) -> None:
         """End one of the node's possibly overlapping pauses.
 
-        If no pause remains, handle the queued events in order.
+        If no pause remains, handle the queued events in order, or with `timers_first` the overdue
+        timers before all others.
         """
         self.paused = max(0, self.paused - 1)
+        if self.timers_first and not self.paused:
+            self.timers_first = False
+            # The sort is stable, so a FIFO link stays FIFO.
+            self.inbox = deque(sorted(self.inbox or (), key=lambda work: work[3] is None))
         self.refresh_fast_path_flags()
         if self.stepping is not None and not self.paused:
             self.stepping.resume_sending()

@@ -57,6 +57,7 @@ class NodeState:
     """In-memory values of the durable fields at the last crash, including unsynced writes."""
     up: bool = False
     paused: int = 0
+    timers_first: bool = field(default=False, init=False)  # applies when the current pause ends
     service: Callable[[], int] | None = None  # draws the duration of a step, in µs
     slowdown: int = 1
     step_cause: int = -1  # trace event id of the current step

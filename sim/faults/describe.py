@@ -40,10 +40,17 @@ from splitbrain.sim.faults.faults import (
 from splitbrain.sim.faults.triggers import is_mid_step_crash
 from splitbrain.sim.units import format_duration as t
 
+_ALL = (Target("all"),)
+
 
 def describe(fault: Fault) -> str:
     """Describe a fault in one line, such as "n1 crashes at 5s and recovers at 8s"."""
-    return reword_for_reader(describe_for_trace(fault))
+    text = reword_for_reader(describe_for_trace(fault))
+    if isinstance(fault, Link | Hold) and fault.both and fault.dst == _ALL and len(fault.src) > 1:
+        # "Messages to and from n1 and n2" reads like the one link between them.
+        owners = join_with_and([f"of {_format_target(one)}" for one in fault.src])
+        return text.replace(_format_link_endpoints(fault), f"messages on all links {owners}")
+    return text
 
 
 def reword_for_reader(text: str) -> str:
@@ -118,7 +125,8 @@ def _format_target(target: Target) -> str:
     if target.kind == "all":
         return "every node"
     if target.kind == "random":
-        return "a random node" if target.count == 1 else f"{target.count} random nodes"
+        noun = target.name or "node"
+        return f"a random {noun}" if target.count == 1 else f"{target.count} random {noun}s"
     return f"{target.kind} {target.name}"
 
 
@@ -185,19 +193,24 @@ def _make_start_end_formatter(verb: str, back: str = "") -> Callable[[Any], str]
 
 
 def _describe_restart(fault: Restart) -> str:
-    changed = ", ".join(
-        f"{name}: {_format_parameter(value)}" for name, value in fault.parameters.items()
-    )
-    parameters = f"with {changed}" if changed else "with the parameters of the scenario"
+    parameters = ""
+    if fault.parameters is not None:
+        changed = (f"{name}: {_format_parameter(one)}" for name, one in fault.parameters.items())
+        parameters = f" with {', '.join(changed) or 'the parameters of the scenario'}"
     if fault.graceful:
         stop = f"{_format_targets_with_verb(fault.targets, 'get')} SIGTERM at {t(fault.at_us)}"
         again = _format_fault_end(fault, fault.targets, "restart")
         again = again or f" and then restart{'' if _are_targets_plural(fault.targets) else 's'}"
-        return f"{stop}{again} {parameters}"
+        return f"{stop}{again}{parameters}"
     if fault.until_us is None:
         restart = _format_targets_with_verb(fault.targets, "restart")
-        return f"{restart} at {t(fault.at_us)} {parameters}"
-    return f"{_make_start_end_formatter('stop', 'restart')(fault)} {parameters}"
+        return f"{restart} at {t(fault.at_us)}{parameters}"
+    return f"{_make_start_end_formatter('stop', 'restart')(fault)}{parameters}"
+
+
+def _describe_pause(fault: Pause) -> str:
+    text = _make_start_end_formatter("pause", "resume")(fault)
+    return f"{text} (overdue timers run first)" if fault.timers_first else text
 
 
 def _format_parameter(value: object) -> str:
@@ -328,10 +341,9 @@ _PARTITION_FORMATTERS: Mapping[str, Callable[[Groups], str]] = {
 
 
 def _format_link_endpoints(fault: Link | Hold) -> str:
-    everyone = (Target("all"),)
-    if fault.src == fault.dst == everyone:
+    if fault.src == fault.dst == _ALL:
         return "all messages"
-    if fault.both and fault.dst == everyone:
+    if fault.both and fault.dst == _ALL:
         return f"messages to and from {_format_targets(fault.src)}"
     if fault.both:
         return f"messages between {_format_targets(fault.src)} and {_format_targets(fault.dst)}"
@@ -393,7 +405,7 @@ _FORMATTERS: Mapping[type[Fault], Callable[[Any], str]] = {
     Recover: _make_start_end_formatter("recover"),
     CrashLoop: _describe_crash_loop,
     Restart: _describe_restart,
-    Pause: _make_start_end_formatter("pause", "resume"),
+    Pause: _describe_pause,
     Resume: _make_start_end_formatter("resume"),
     Fire: _describe_early_timer,
     Slow: _describe_slowdown,

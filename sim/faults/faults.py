@@ -25,8 +25,9 @@ class Target:
     """Selects the nodes that a fault affects. It is resolved when the fault starts.
 
     ``node`` selects by id; ``role`` by the ``role`` attribute of the process; ``rack``, ``zone``
-    and ``region`` by topology. ``random`` draws ``count`` nodes from the nemesis RNG stream, and
-    ``all`` selects every node. ``trigger`` is the node whose event started a triggered fault.
+    and ``region`` by topology. ``random`` draws ``count`` nodes from the nemesis RNG stream, among
+    those with the role or node kind ``name`` if that is set. ``all`` selects every node.
+    ``trigger`` is the node whose event started a triggered fault.
     """
 
     kind: TargetKind
@@ -99,6 +100,7 @@ class Crash(Fault):
     Examples:
         {at: 5s, for: 3s, crash: n1}
         {at: 5s, for: 5s, crash: {rack: r1}}
+        {at: 5s, for: 5s, crash: {role: follower, random: 1}}
         {at: 5s, crash: n1, escape: 1}
     """
 
@@ -132,27 +134,30 @@ class CrashLoop(Fault):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Restart(Fault):
-    """The node restarts from its durable state with different parameters.
+    """The node restarts from its durable state, optionally with different parameters.
 
     It stays down until the fault ends, or restarts at once if the fault has no end. Restarting the
     nodes one by one models a rolling upgrade, as in the scenario ``raft-rolling-upgrade``.
 
-    Any parameter that the fault does not list returns to the scenario's value, even if an earlier
-    restart changed it. A restart cannot change ``machine`` or the parameters that define the
-    initial cluster, because the node's durable state depends on them.
+    Without ``parameters``, the node keeps the ones that it has, and the restart also ends any
+    earlier crash, as ``recover`` does. With that key, a node that another fault keeps down stays
+    down, and any parameter that is not listed returns to the scenario's value. A restart cannot
+    change ``machine`` or the parameters that define the initial cluster, because the node's durable
+    state depends on them.
 
     By default, a restart begins with a crash. If the node is a traced command, such as a real
     server, ``graceful: true`` sends it SIGTERM instead, and gives it until the end of the fault to
     exit. If the fault has no end, the command restarts as soon as it has exited.
 
     Examples:
+        {at: 2s, restart: n1}
         {at: 5s, for: 1s, restart: n1, parameters: {heartbeat: 20ms}}
         {at: 8s, restart: n2, parameters: {}}
-        {at: 10s, for: 5s, restart: n3, graceful: true, parameters: {}}
+        {at: 10s, for: 5s, restart: n3, graceful: true}
     """
 
     targets: Targets
-    parameters: Map[str, Any]
+    parameters: Map[str, Any] | None = None
     graceful: bool = False
 
 
@@ -160,16 +165,23 @@ class Restart(Fault):
 class Pause(Fault):
     """The node pauses, as in a GC pause or SIGSTOP. It keeps its state and events queue up.
 
+    On resuming, the node handles them in the order in which they came. With ``timers_first: true``,
+    its overdue timers run before the queued messages, as when a timer thread wakes before the one
+    that reads the sockets. Generated pauses of protocol classes draw either order. The key has no
+    effect on Python programs, on servers or over gRPC, where the process's own event loop decides.
+
     Examples:
         {at: 5s, for: 3s, pause: n1}
+        {at: 5s, for: 3s, pause: n1, timers_first: true}
     """
 
     targets: Targets
+    timers_first: bool = field(default=False, repr=False)  # see `Fault.after`
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Resume(Fault):
-    """A paused node resumes and handles its queued events in order.
+    """A paused node resumes and handles its queued events.
 
     Examples:
         {at: 8s, resume: n1}
@@ -270,6 +282,7 @@ class Partition(Fault):
 
     Examples:
         {at: 5s, until: 15s, partition: [[n1, n2], [n3, n4, n5]]}
+        {at: 5s, until: 15s, partition: "n1, n2 | n3–n5"}
         {at: 5s, for: 10s, partition: [[n1, n2]]}
         {at: 5s, for: 10s, partition: {from: n1, to: [n2, n3]}}
         {at: 5s, for: 10s, partition: {isolate: leader}}
@@ -467,10 +480,12 @@ NAMES: dict[type[Fault], str] = {cls: name for name, cls in FAULTS.items()}
 
 
 def _unpickle(fault: Fault, state: list[Any]) -> None:
-    """Restore a fault. Earlier releases pickled the same fields without ``optional``."""
+    """Restore a fault. Earlier releases pickled it without the fields that came later."""
     names = [one.name for one in fields(fault)]
-    if len(state) < len(names):
-        state.insert(names.index("optional"), False)
+    for added in ("timers_first", "optional"):  # the newest first
+        if added in names and len(state) < len(names):
+            names.remove(added)
+            object.__setattr__(fault, added, False)
     for name, value in zip(names, state, strict=True):
         object.__setattr__(fault, name, value)
 

@@ -17,7 +17,7 @@ from splitbrain.sim.faults.network_effects import NetworkEffects
 from splitbrain.sim.faults.node_effects import NodeEffects
 from splitbrain.sim.faults.node_effects import RestartFactory as RestartFactory
 from splitbrain.sim.faults.plan import Plan, serialize_plan
-from splitbrain.sim.faults.target_resolver import TargetResolver
+from splitbrain.sim.faults.target_resolver import TargetResolver, TargetRules
 from splitbrain.sim.faults.triggers import TriggerMonitor
 from splitbrain.sim.faults.usage import Undo as Undo
 from splitbrain.sim.faults.usage import Usage as Usage
@@ -42,6 +42,7 @@ class Injector:
         subjects: Sequence[NodeId] | None = None,
         restarted: RestartFactory | None = None,
         clients: Sequence[NodeId] = (),
+        target_rules: TargetRules | None = None,
     ) -> None:
         self.cluster = cluster
         self.rng = cluster.streams["nemesis"]
@@ -52,7 +53,7 @@ class Injector:
                 "the plan has a restart fault, so Injector needs the argument restarted=, "
                 "a function that builds the new process"
             )
-        self._targets = TargetResolver(cluster, subjects)
+        self._targets = TargetResolver(cluster, subjects, target_rules)
         self._network = NetworkEffects(cluster, self._targets, self._record_fault_event, clients)
         node_effects = NodeEffects(cluster, self._targets, restarted)
         self._handlers = (
@@ -174,7 +175,7 @@ class Injector:
         """
         if (limit := usage.fault.after.max_down) is not None:
             fault = _with_resolved_targets(
-                fault, self.resolve_targets(getattr(fault, "targets", ()))
+                fault, self._targets.resolve(getattr(fault, "targets", ()), fault)
             )
             others = [
                 _with_resolved_targets(one.fault_with_actual_times, one.targets)

@@ -471,7 +471,7 @@ _ALL_KINDS = (
     Kind("crash_loop", _draw_crash_loop, down=True),
     Kind("pause", _draw_pause, down=True,
         auto=[Auto(4, "pause", "asynchrony", weight=1)],
-        strategy=Strategy(3, Pause)),
+        strategy=Strategy(3, Pause, values={"timers_first": (False, True)})),
     Kind("resume", partial(_draw_start_and_end_faults, Pause, Resume), lines=2, down=True,
         harm=_OPEN_ENDED),
     Kind("slow", _draw_slowdown, strategy=Strategy(12, Slow, values={"factor": range(2, 101)})),

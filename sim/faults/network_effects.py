@@ -80,7 +80,7 @@ class NetworkEffects:
 
     def _start_partition(self, usage: Usage, cause: int) -> Undo:
         fault = usage.fault_with_actual_times
-        groups = [self._targets.resolve_endpoints(targets) for targets in fault.groups]
+        groups = [self._targets.resolve_endpoints(targets, fault) for targets in fault.groups]
         usage.targets = tuple(n for group in groups for n in group)
         nodes = self._targets.targetable_nodes
         servers = [node for node in nodes if node not in self._clients]
@@ -135,8 +135,8 @@ class NetworkEffects:
         """Resolve a fault's links, and record the ends that a role or a random draw selected."""
         fault = usage.fault_with_actual_times
         src, dst = (
-            self._targets.resolve_endpoints(fault.src),
-            self._targets.resolve_endpoints(fault.dst),
+            self._targets.resolve_endpoints(fault.src, fault),
+            self._targets.resolve_endpoints(fault.dst, fault),
         )
         chosen = [
             node
@@ -154,7 +154,7 @@ class NetworkEffects:
         hit, reason = self._targets.resolve(fault.targets), f"twin ({usage.index})"
         usage.targets = tuple(hit)
         second, both = (
-            frozenset(self._targets.resolve_endpoints(x))
+            frozenset(self._targets.resolve_endpoints(x, fault))
             for x in (fault.talks_to, fault.both_talk_to)
         )
         begun = [TwinRouting(node, second, both, reason) for node in hit]

@@ -48,6 +48,10 @@ class NodeEffects:
             f.Disk: self._start_disk_fault,
         }
 
+    def _resolve(self, usage: Usage) -> list[NodeId]:
+        fault = usage.fault_with_actual_times
+        return self._targets.resolve(fault.targets, fault)
+
     # -- nodes ----------------------------------------------------------------------------
 
     # When crashes or pauses overlap, the node comes back once the last of them ends.
@@ -86,7 +90,7 @@ class NodeEffects:
 
     def _start_crash(self, usage: Usage, cause: int) -> Undo:
         fault = usage.fault_with_actual_times
-        hit = self._targets.resolve(fault.targets)
+        hit = self._resolve(usage)
         if fault.escape is None:
             _record_affected_nodes(
                 usage, hit, sum(self._crash_and_keep_down(n, usage, cause) for n in hit)
@@ -107,14 +111,14 @@ class NodeEffects:
         return recover
 
     def _recover_target_nodes(self, usage: Usage, cause: int) -> None:
-        hit = self._targets.resolve(usage.fault_with_actual_times.targets)
+        hit = self._resolve(usage)
         for node in hit:
             self._down.pop(node, None)
         _record_affected_nodes(usage, [n for n in hit if self._try_recover(n, cause)])
 
     def _start_crash_loop(self, usage: Usage, cause: int) -> Undo:
         fault = usage.fault_with_actual_times
-        hit = self._targets.resolve(fault.targets)
+        hit = self._resolve(usage)
         usage.targets = tuple(hit)
         live = [True]
 
@@ -139,14 +143,14 @@ class NodeEffects:
 
     def _restart_target_nodes(self, usage: Usage, cause: int) -> Undo | None:
         fault = usage.fault_with_actual_times
-        hit = self._targets.resolve(fault.targets)
+        hit = self._resolve(usage)
+        for node in hit if fault.parameters is None else ():
+            self._down.pop(node, None)
         if fault.graceful:
             return self._restart_gracefully(hit, usage, cause)
         _record_affected_nodes(usage, hit)
-        assert self._restarted is not None
         for node in hit:
-            self._crash_and_keep_down(node, usage, cause)
-            self.cluster.nodes[node].replace_process(self._restarted(node, fault.parameters))
+            self._crash_for_restart(node, usage, cause)
 
         def boot_nodes(end: int) -> None:
             for node in hit:
@@ -157,6 +161,12 @@ class NodeEffects:
         boot_nodes(cause)
         return None
 
+    def _crash_for_restart(self, node: NodeId, usage: Usage, cause: int) -> None:
+        self._crash_and_keep_down(node, usage, cause)
+        if (parameters := usage.fault.parameters) is not None:
+            assert self._restarted is not None
+            self.cluster.nodes[node].replace_process(self._restarted(node, parameters))
+
     def _restart_gracefully(self, hit: list[NodeId], usage: Usage, cause: int) -> Undo | None:
         fault = usage.fault_with_actual_times
         has_end = fault.until_us is not None
@@ -164,12 +174,10 @@ class NodeEffects:
         _record_affected_nodes(usage, hit, len(hit) if has_end else 0)
 
         def boot(node: NodeId, cause: int) -> None:
-            assert self._restarted is not None
             self._remove_active_fault(self._down.get(node, []), node, usage)
             if node in self.cluster.nodes:
                 usage.touched += not has_end
-                self._crash_and_keep_down(node, usage, cause)
-                self.cluster.nodes[node].replace_process(self._restarted(node, fault.parameters))
+                self._crash_for_restart(node, usage, cause)
                 self._end_crash(node, usage, cause)
 
         for node in hit:
@@ -192,17 +200,14 @@ class NodeEffects:
         return boot_nodes if has_end else None
 
     def _pause_target_nodes(self, usage: Usage, cause: int) -> Undo:
-        hit = [
-            n
-            for n in self._targets.resolve(usage.fault_with_actual_times.targets)
-            if self.cluster.nodes[n].up
-        ]
+        hit = [n for n in self._resolve(usage) if self.cluster.nodes[n].up]
         for node in hit:
             if self.cluster.nodes[node].paused:
                 self._paused.setdefault(node, []).append(usage)
             else:  # any earlier pause was ended by a crash
                 self._paused[node] = [usage]
                 self.cluster.pause(node, cause=cause)
+            self.cluster.nodes[node].timers_first |= usage.fault.timers_first
         _record_affected_nodes(usage, hit)
 
         def resume(end: int) -> None:
@@ -213,14 +218,14 @@ class NodeEffects:
         return resume
 
     def _resume_target_nodes(self, usage: Usage, cause: int) -> None:
-        hit = self._targets.resolve(usage.fault_with_actual_times.targets)
+        hit = self._resolve(usage)
         for node in hit:
             self._paused.pop(node, None)
         _record_affected_nodes(usage, [n for n in hit if self.cluster.resume(n, cause=cause)])
 
     def _fire_timer_early(self, usage: Usage, cause: int) -> None:
         fault = usage.fault_with_actual_times
-        hit = self._targets.resolve(fault.targets)
+        hit = self._resolve(usage)
         _record_affected_nodes(
             usage,
             [n for n in hit if self.cluster.nodes[n].fire_timer_early(fault.type, fault.skip)],
@@ -228,7 +233,7 @@ class NodeEffects:
 
     def _start_slowdown(self, usage: Usage, cause: int) -> Undo:
         fault = usage.fault_with_actual_times
-        hit = self._targets.resolve(fault.targets)
+        hit = self._resolve(usage)
         slowed = [self.cluster.nodes[node] for node in hit]
         for node in slowed:
             node.slow_down(fault.factor)
@@ -246,7 +251,7 @@ class NodeEffects:
 
     def _start_clock_fault(self, usage: Usage, cause: int) -> Undo:
         fault = usage.fault_with_actual_times
-        hit = self._targets.resolve(fault.targets)
+        hit = self._resolve(usage)
         drift = isinstance(fault, f.ClockDrift)
         amount = fault.ppm if drift else fault.by_us
         self._change_clocks(hit, amount, drift, cause)
@@ -271,7 +276,7 @@ class NodeEffects:
 
     def _start_disk_fault(self, usage: Usage, cause: int) -> Undo:
         fault = usage.fault_with_actual_times
-        hit = self._targets.resolve(fault.targets)
+        hit = self._resolve(usage)
         usage.targets = tuple(hit)
         for node in hit:
             disk = self.cluster.nodes[node].ensure_disk()

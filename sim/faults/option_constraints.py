@@ -18,9 +18,10 @@ _REQUIRES = {
 def check_link_options(fields: Fields) -> None:
     """Require an effect, and reject options that modify an absent effect."""
     given = fields.value
-    if not any(effect in given for effect in EFFECTS):
+    has_unknown_key = any(error.path == (error.given,) for error in fields.errors)
+    if not any(effect in given for effect in EFFECTS) and not has_unknown_key:
         allowed = f"a link fault with at least one of {', '.join(EFFECTS)}"
-        fields.errors.append(FieldError(None, allowed, hint="add loss: 10%"))
+        fields.errors.append(FieldError(None, allowed, hint="add loss: 10% or delay: 50ms"))
     for key, others in _REQUIRES.items():
         if key in given and not any(other in given for other in others):
             allowed = f"{key} only with {' or '.join(others)}"

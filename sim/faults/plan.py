@@ -24,12 +24,13 @@ from splitbrain.sim.faults.syntax import FAULT_SYNTAX, FaultSyntax, Option, fiel
 from splitbrain.sim.faults.targets import BARE_SHAPES, KEYED_SHAPES, Parts, PlanScope
 from splitbrain.sim.faults.trigger_syntax import parse_trigger, serialize_trigger
 from splitbrain.sim.faults.usage import postponed
-from splitbrain.sim.units import format_duration, parse_duration
+from splitbrain.sim.units import format_duration, parse_time_in_run
 from splitbrain.sim.validation import (
     FieldError,
     FieldErrors,
     Fields,
     did_you_mean,
+    format_flow,
     parse_each,
     parse_flag,
     unknown_name_error,
@@ -162,13 +163,13 @@ def _should_serialize_option(option: Option, fault: Fault) -> bool:
 
 _WINDOW = ("at", "until", "for", "after")
 _EXPECTED_TIME = 'a time such as "5s"'
-_KEYWORD_HINTS = {
-    "drop": "write link: all, loss: 100%",
+_KEYWORD_HINTS = {  # TARGET stands for the value of the unknown keyword
+    "drop": "write link: TARGET, loss: 100%",
     "heal": "to heal a partition, give it an 'until' time",
     "kill": "did you mean 'crash'?",
     "upgrade": "did you mean 'restart'?",
-    **{shape: f"write partition: {{{shape}: n1}}" for shape in KEYED_SHAPES},
     **{shape: f"write partition: {shape}" for shape in BARE_SHAPES},
+    **{shape: f"write partition: {{{shape}: TARGET}}" for shape in KEYED_SHAPES},
     "start": "did you mean 'recover'?",
     "stop": "did you mean 'crash' or 'pause'?",
 }
@@ -288,7 +289,9 @@ def _misplaced_option_hint(value: object, word: str, form: FaultSyntax) -> str:
 
 def _parse_time_window(fields: Fields, setting: PlanScope) -> dict[str, Any]:
     """Parse a fault's start and end times, recording errors in ``fields``."""
-    at_us = cast("int | None", fields.read_required("at", parse_duration, _EXPECTED_TIME))
+    parse_time = partial(parse_time_in_run, run_us=setting.duration_us)
+    parse_end = partial(_parse_end_time, run_us=setting.duration_us)
+    at_us = cast("int | None", fields.read_required("at", parse_time, _EXPECTED_TIME))
     if at_us is not None and setting.duration_us is not None and at_us > setting.duration_us:
         allowed = f"at most the duration of the run, {format_duration(setting.duration_us)}"
         fields.errors.append(FieldError(fields.value["at"], allowed, path=("at",)))
@@ -297,8 +300,8 @@ def _parse_time_window(fields: Fields, setting: PlanScope) -> dict[str, Any]:
         allowed = "either 'for' or 'until', not both"
         error = FieldError(fields.value["for"], allowed, path=("for",), hint=hint)
         fields.errors.append(error)
-    until_us = fields.read_optional("until", _parse_end_time, None)
-    for_us = fields.read_optional("for", _parse_end_time, None)
+    until_us = fields.read_optional("until", parse_end, None)
+    for_us = fields.read_optional("for", parse_end, None)
     if at_us is not None and until_us is not None and until_us <= at_us:
         allowed = f"a time after 'at' ({format_duration(at_us)})"
         fields.errors.append(FieldError(fields.value["until"], allowed, path=("until",)))
@@ -314,11 +317,11 @@ def _parse_time_window(fields: Fields, setting: PlanScope) -> dict[str, Any]:
     return {"at_us": at_us, "until_us": until_us}
 
 
-def _parse_end_time(value: object) -> int:
+def _parse_end_time(value: object, run_us: int | None) -> int:
     if isinstance(value, str) and value.lower() in ("end", "the end", "forever", "never", "inf"):
         hint = "omit this key to make the fault last until the end of the run"
         raise FieldError(value, 'a duration or a time such as "5s"', hint=hint)
-    return parse_duration(value)
+    return parse_time_in_run(value, run_us)
 
 
 def _raise_fault_type_errors(
@@ -340,14 +343,14 @@ def _missing_fault_type_errors(value: Mapping[object, object]) -> list[FieldErro
     others = [key for key in value if key not in (*_WINDOW, "optional")]
     unknown = [key for key in others if key not in owners]
     if unknown:
-        return [_unknown_fault_error(key) for key in unknown]
+        return [_unknown_fault_error(key, value[key]) for key in unknown]
     hint = "put the time and the fault in the same entry: {at: 5s, crash: n1}"
     if others:
         hint = f"{others[0]} is an option of {owners[str(others[0])]}"
     return [FieldError(dict(value), f"an entry with a fault: {', '.join(FAULT_SYNTAX)}", hint=hint)]
 
 
-def _unknown_fault_error(key: object) -> FieldError:
+def _unknown_fault_error(key: object, value: object) -> FieldError:
     path = (key if isinstance(key, int) else str(key),)
     word, colon, rest = str(key).partition(":")
     if colon and rest:
@@ -355,7 +358,9 @@ def _unknown_fault_error(key: object) -> FieldError:
         return FieldError(key, f"a fault: {', '.join(FAULT_SYNTAX)}", path=path, hint=hint)
     if key in _KEYWORD_HINTS and not did_you_mean(key, FAULT_SYNTAX):
         allowed = f"a fault: {', '.join(FAULT_SYNTAX)}"
-        return FieldError(key, allowed, path=path, hint=_KEYWORD_HINTS[str(key)])
+        target = format_flow(value) if isinstance(value, str | list | Mapping) else "..."
+        hint = _KEYWORD_HINTS[str(key)].replace("TARGET", target)
+        return FieldError(key, allowed, path=path, hint=hint)
     return unknown_name_error(key, FAULT_SYNTAX, "a fault", path)
 
 

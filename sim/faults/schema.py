@@ -171,6 +171,7 @@ def _target_schema_definitions() -> Schema:
     name: Schema = {"type": "string", "minLength": 1}
     named = [_single_key_schema(kind, name) for kind in ("role", "rack", "zone", "region")]
     random = _single_key_schema("random", {"type": "integer", "minimum": 1})
+    random["properties"]["role"] = name
     group = {"type": "array", "items": _schema_ref("target"), "minItems": 1, "uniqueItems": True}
     ends = {
         "type": "object",
@@ -180,9 +181,10 @@ def _target_schema_definitions() -> Schema:
     }
     shapes = [_single_key_schema(shape, _schema_ref("targets")) for shape in KEYED_SHAPES]
     groups = {"type": "array", "items": group, "minItems": 1}
+    sides = {"type": "string", "pattern": r"\|"}
     return {
         "target": {"anyOf": [name, *named, random]},
         "targets": {"anyOf": [_schema_ref("target"), group]},
         "ends": {"anyOf": [_schema_ref("targets"), ends]},
-        "partition": {"anyOf": [groups, ends, *shapes, {"enum": list(BARE_SHAPES)}]},
+        "partition": {"anyOf": [groups, sides, ends, *shapes, {"enum": list(BARE_SHAPES)}]},
     }

@@ -286,8 +286,7 @@ _SOME_PARAMETERS = (
 _PARAMETERS = Option(
     *("parameters", "parameters", _parse_parameters, thaw_data),
     {"type": "object"},
-    f"{_SOME_PARAMETERS} (to end a crash, use recover instead of restart)",
-    needed=True,
+    _SOME_PARAMETERS,
 )
 _FACTOR = _integer_option("factor", 1, "a whole number, at least 1", needed=True)
 _ESCAPE = _integer_option("escape", 0, "a whole number of messages, at least 0")
@@ -322,7 +321,7 @@ FAULT_SYNTAX: Mapping[str, FaultSyntax] = {
     "recover": _make_fault_syntax("recover", lasting=False),
     "crash_loop": _make_fault_syntax("crash_loop", *_UP_DOWN),
     "restart": _make_fault_syntax("restart", _PARAMETERS, _flag_option("graceful")),
-    "pause": _make_fault_syntax("pause"),
+    "pause": _make_fault_syntax("pause", _flag_option("timers_first")),
     "resume": _make_fault_syntax("resume", lasting=False),
     "fire": _make_fault_syntax("fire", *_FIRE_OPTIONS, lasting=False),
     "slow": _make_fault_syntax("slow", _FACTOR),

@@ -2,54 +2,152 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from random import Random
 
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.roles import nodes_with_role
 from splitbrain.sim.faults import faults as f
+from splitbrain.sim.topology.topology import Topology
 
 
-class TargetResolver:
-    """Selects among ``subjects``, or among all nodes if that is None."""
+@dataclass(frozen=True, slots=True)
+class TargetRules:
+    """What a scenario adds to the meaning of targets.
 
-    def __init__(self, cluster: Cluster, subjects: Sequence[NodeId] | None) -> None:
+    Attributes:
+        groups: Finds the current nodes of a name that is no process's role, such as a node kind.
+        picks_affected_nodes: Whether ``random`` and roles prefer the nodes that a fault can affect.
+    """
+
+    groups: Mapping[str, Callable[[], Sequence[NodeId]]] = field(default_factory=dict)
+    picks_affected_nodes: bool = True
+
+
+class TargetSelector(ABC):
+    """The meaning of targets, which simulated and real clusters share."""
+
+    def __init__(self, topology: Topology, rng: Random, rules: TargetRules | None) -> None:
+        self.topology, self.rng, self._rules = topology, rng, rules or TargetRules()
+        self._crashed_as: dict[NodeId, str] = {}  # the role by which a crash selected each node
+
+    @property
+    @abstractmethod
+    def targetable_nodes(self) -> Sequence[NodeId]:
+        """The nodes that faults may target; clients are excluded."""
+
+    @abstractmethod
+    def _is_up(self, node: NodeId) -> bool: ...
+
+    @abstractmethod
+    def _is_paused(self, node: NodeId) -> bool: ...
+
+    @abstractmethod
+    def _live_nodes_with_role(self, role: str) -> Sequence[NodeId]: ...
+
+    def _select(self, targets: f.Targets, fault: f.Fault | None) -> set[NodeId]:
+        selected: set[NodeId] = set()
+        for target in targets:
+            nodes = self._select_target(target, fault)
+            selected.update(nodes)
+            if isinstance(fault, f.Crash):
+                role = target.name if target.kind in ("role", "random") else ""
+                self._crashed_as |= {node: role for node in nodes if self._is_up(node)}
+        return selected
+
+    def _select_target(self, target: f.Target, fault: f.Fault | None) -> Sequence[NodeId]:
+        if target.kind == "node":
+            return [target.name]
+        if target.kind == "all":
+            return self.targetable_nodes
+        if target.kind == "role":
+            return self._nodes_with_role(target.name, fault)
+        if target.kind == "random":
+            pool = (
+                self._nodes_with_role(target.name, fault) if target.name else self.targetable_nodes
+            )
+            if fault is not None and self._rules.picks_affected_nodes:
+                # Before the boot no node is up, and any of them may yet be affected.
+                pool = [node for node in pool if self._can_affect(fault, node)] or pool
+            return self.rng.sample(pool, min(target.count, len(pool)))
+        members = set(self.topology.nodes_in_domain(target.kind, target.name))
+        return [node for node in self.targetable_nodes if node in members]
+
+    def _nodes_with_role(self, role: str, fault: f.Fault | None) -> Sequence[NodeId]:
+        nodes = self.targetable_nodes
+        is_plain_restart = isinstance(fault, f.Restart) and fault.parameters is None
+        ends_crashes = is_plain_restart or isinstance(fault, f.Recover)
+        if ends_crashes and self._rules.picks_affected_nodes:
+            # A node that is down has no role, so `recover: leader` refers to `crash: leader`.
+            crashed = [n for n in nodes if self._crashed_as.get(n) == role and not self._is_up(n)]
+            if crashed:
+                return crashed
+        if role in self._rules.groups:
+            members = set(self._rules.groups[role]())
+            return [node for node in nodes if node in members]
+        return self._live_nodes_with_role(role)
+
+    def _can_affect(self, fault: f.Fault, node: NodeId) -> bool:
+        is_up = self._is_up(node)
+        match fault:
+            case f.Recover():
+                return not is_up
+            case f.Resume():
+                return is_up and self._is_paused(node)
+            case f.Pause():
+                return is_up and not self._is_paused(node)
+            case f.Restart(parameters=None) | f.Disk(kind="wipe" | "corrupt"):
+                return True
+        return is_up
+
+
+class TargetResolver(TargetSelector):
+    """Selects among ``subjects`` of a simulated cluster, or among all nodes if that is None."""
+
+    def __init__(
+        self, cluster: Cluster, subjects: Sequence[NodeId] | None, rules: TargetRules | None = None
+    ) -> None:
+        super().__init__(cluster.topology, cluster.streams["nemesis"], rules)
         self.cluster, self._subjects = cluster, subjects
-        self.rng = cluster.streams["nemesis"]
 
     @property
     def targetable_nodes(self) -> list[NodeId]:
         """The nodes that faults may target; clients are excluded."""
-        present = list(self.cluster.nodes)
-        return present if self._subjects is None else [n for n in self._subjects if n in present]
+        present = self.cluster.nodes
+        return [*present] if self._subjects is None else [n for n in self._subjects if n in present]
 
-    def resolve(self, targets: f.Targets) -> list[NodeId]:
-        """Resolve fault targets, such as a role or a rack, to the nodes that they select now.
+    def resolve(self, targets: f.Targets, fault: f.Fault | None = None) -> list[NodeId]:
+        """Resolve targets of ``fault``, such as a role or a rack, to the nodes they select now.
 
         The nodes are returned in cluster order, without duplicates.
         """
-        wanted: dict[NodeId, None] = {}
-        for target in targets:
-            wanted.update(dict.fromkeys(self._resolve_target(target)))
+        wanted = self._select(targets, fault)
         return [node for node in self.cluster.nodes if node in wanted]
 
-    def resolve_endpoints(self, targets: f.Targets) -> list[NodeId]:
+    def resolve_endpoints(self, targets: f.Targets, fault: f.Fault) -> list[NodeId]:
         """Resolve fault targets to the ids of message senders or receivers.
 
         A client named by its id is included even if it has not joined the cluster yet.
         """
         named = [target.name for target in targets if target.kind == "node"]
-        return [*self.resolve(targets), *(n for n in named if n not in self.cluster.nodes)]
+        return [*self.resolve(targets, fault), *(n for n in named if n not in self.cluster.nodes)]
 
-    def _resolve_target(self, target: f.Target) -> list[NodeId]:
-        nodes = self.targetable_nodes
-        if target.kind == "node":
-            return [target.name] if target.name in self.cluster.nodes else []
-        if target.kind == "all":
-            return nodes
-        if target.kind == "random":
-            return self.rng.sample(nodes, min(target.count, len(nodes)))
-        if target.kind == "role":
-            return nodes_with_role(self.cluster, nodes, target.name)
-        members = set(self.cluster.topology.nodes_in_domain(target.kind, target.name))
-        return [n for n in nodes if n in members]
+    def _is_up(self, node: NodeId) -> bool:
+        return node in self.cluster.nodes and self.cluster.nodes[node].up
+
+    def _is_paused(self, node: NodeId) -> bool:
+        return self.cluster.nodes[node].paused > 0
+
+    def _live_nodes_with_role(self, role: str) -> list[NodeId]:
+        return nodes_with_role(self.cluster, self.targetable_nodes, role)
+
+    def _can_affect(self, fault: f.Fault, node: NodeId) -> bool:
+        hosted = self.cluster.nodes[node]
+        if isinstance(fault, f.Fire):
+            return len(hosted.timers_by_deadline(fault.type)) > fault.skip
+        if isinstance(fault, f.ClockOffset | f.ClockStep):
+            return hosted.spec.clock and (hosted.up or not self.cluster.now)
+        return super()._can_affect(fault, node)

@@ -1,4 +1,4 @@
-"""Parse and serialize fault targets: `n1`, `[n1, n2]`, `leader`, `{rack: r1}`, `all`.
+"""Parse and serialize fault targets: `n1`, `[n1, n2]`, `n1–n3`, `leader`, `{rack: r1}`, `all`.
 
 Also covers partition groups and link endpoints. Each `parse_...` function raises FieldError on
 invalid input and has an inverse `write_...` function. The public entry point is
@@ -8,7 +8,7 @@ invalid input and has an inverse `write_...` function. The public entry point is
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal, cast
 
@@ -22,10 +22,12 @@ from splitbrain.sim.faults.faults import (
     Targets,
     node_targets,
 )
+from splitbrain.sim.node_lists import corrected_range, parse_node_list
 from splitbrain.sim.validation import (
     FieldError,
     Fields,
     did_you_mean,
+    format_flow,
     numbered_node_hint,
     parse_each,
     parse_integer,
@@ -77,6 +79,13 @@ class PlanScope:
         around = (*self.zones, *self.regions)
         return name in known or (inner in known and all(part in around for part in outer))
 
+    def split_names(self, text: str) -> list[str]:
+        """Split a list such as ``n5, n1–n3``. A known name keeps its meaning despite a hyphen."""
+        known = {*self.nodes, *self.clients, *self.kinds, *(self.roles or ())}
+        names = parse_node_list(text, known.__contains__)
+        is_role = self.is_valid_role_name(text) and not known.issuperset(names)
+        return [text] if is_role else names
+
     def is_valid_role_name(self, name: str) -> bool:
         """Return whether ``name`` is a valid role name. Node ids and ``all`` are not."""
         if name == "all" or name in self.nodes or not _WORD.fullmatch(name):
@@ -114,7 +123,13 @@ def parse_targets(value: object, setting: PlanScope) -> Targets:
 
 
 def _parse_target_or_group(value: object, setting: PlanScope) -> Targets:
-    """Parse one target, expanding the name of a node group such as ``worker`` to its nodes."""
+    """Parse one target, expanding a range, a list or a node group such as ``worker``."""
+    is_text = isinstance(value, str) and value not in setting.nodes
+    if is_text and (names := setting.split_names(str(value))) != [value]:
+        targets = tuple(one for name in names for one in _parse_target_or_group(name, setting))
+        if len(set(targets)) < len(targets):
+            raise FieldError(value, "each target once")
+        return targets
     name = value.get("role") if isinstance(value, Mapping) and len(value) == 1 else value
     if isinstance(name, str) and name in setting.kinds and name not in setting.nodes:
         return node_targets(setting.kinds[name])
@@ -127,17 +142,30 @@ def parse_target(value: object, setting: PlanScope) -> Target:
         return _parse_bare_target(value, setting)
     if not isinstance(value, Mapping):
         raise FieldError(value, _TARGET, hint=numbered_node_hint(value, setting.nodes))
+    if value.keys() == {"role", "random"}:
+        return _parse_random_of_role(value, setting)
     if len(value) != 1:
-        raise FieldError(dict(value), f"exactly one of {', '.join(_KEYS)}")
+        raise FieldError(dict(value), f"exactly one of {', '.join(_KEYS)}, or role with random")
     ((key, name),) = value.items()
     if key not in _KEYS:
         error = unknown_name_error(key, _KEYS, "a kind of target")
-        hint = f"write {name}" if key == "node" else error.hint
+        hint = f"write {format_flow(name)}" if key in ("node", "nodes") else error.hint
         raise FieldError(key, error.allowed, hint=hint)
     try:
         return _parse_mapping_target(key, name, setting)
     except FieldError as error:
         raise error.with_path_prefix(key) from None
+
+
+def _parse_random_of_role(value: Mapping[object, object], setting: PlanScope) -> Target:
+    def parse_role(name: object) -> str:
+        is_group = isinstance(name, str) and name in setting.kinds
+        return str(name) if is_group else _parse_mapping_target("role", name, setting).name
+
+    fields = Fields(value, ("role", "random"), "a target")
+    role = fields.read_or_record_error("role", parse_role)
+    drawn = fields.read_or_raise("random", lambda n: _parse_mapping_target("random", n, setting))
+    return replace(drawn, name=role)
 
 
 def _parse_bare_target(word: str, setting: PlanScope) -> Target:
@@ -169,13 +197,13 @@ def _target_syntax_hint(word: str, setting: PlanScope) -> str:
     domains = [kind for kind in _DOMAINS if word in setting.failure_domain_names(kind)]
     if domains:
         return f"write {{{domains[0]}: {word}}}"
-    ends = re.fullmatch(r"(\w+)\s*(?:-|->|→|<->|to|,)\s*(\w+)", word)
+    choices = []
+    ends = re.fullmatch(r"(\w+)\s*(?:[–-]|->|→|<->|to)\s*(\w+)", word)
     if ends is not None and ends[1] in setting.nodes and ends[2] in setting.nodes:
-        return (
-            f"write {{from: {ends[1]}, to: {ends[2]}}} for a link, "
-            f"[{ends[1]}, {ends[2]}] for both nodes"
-        )
-    return ""
+        choices.append(f"{{from: {ends[1]}, to: {ends[2]}}} for a link")
+    if (span := corrected_range(word)) and {*setting.nodes}.issuperset(parse_node_list(span)):
+        choices.append(f"{span} for a range of nodes")
+    return f"write {', or '.join(choices)}" if choices else ""
 
 
 def _parse_mapping_target(key: str, name: object, setting: PlanScope) -> Target:
@@ -208,7 +236,7 @@ def serialize_targets(targets: Targets) -> object:
 
 def _serialize_target(target: Target) -> object:
     if target.kind == "random":
-        return {"random": target.count}
+        return {**({"role": target.name} if target.name else {}), "random": target.count}
     if target.kind in _DOMAINS:
         return {target.kind: target.name}
     return "all" if target.kind == "all" else target.name
@@ -219,8 +247,9 @@ def _serialize_target(target: Target) -> object:
 BARE_SHAPES = ("ring", "halves", "bridge")
 KEYED_SHAPES = ("isolate", "majority", "minority", "bridge")
 _PARTITION = (
-    "groups such as [[n1, n2], [n3, n4, n5]], {from: n1, to: [n2, n3]}, {isolate: leader}, "
-    "{majority: n1}, {minority: n1}, {bridge: n3}, or one of ring, halves, bridge"
+    'groups such as [[n1, n2], [n3, n4, n5]] or "n1, n2 | n3–n5", {from: n1, to: [n2, n3]}, '
+    "{isolate: leader}, {majority: n1}, {minority: n1}, {bridge: n3}, "
+    "or one of ring, halves, bridge"
 )
 Parts = dict[str, Any]
 
@@ -233,15 +262,23 @@ def parse_partition(value: object, setting: PlanScope) -> Parts:
         return _parse_partition_shape(value, setting)
     if isinstance(value, str) and value in BARE_SHAPES:
         return {"shape": value}
+    if isinstance(value, str) and "|" in value:
+        sides = [[side.strip()] for side in value.removesuffix("| the others").split("|")]
+        try:
+            return {"shape": "groups", "groups": _parse_groups(sides, setting)}
+        except FieldError as error:  # a string has no indexes to point to
+            raise FieldError(error.given, error.allowed, hint=error.hint) from None
     hint = did_you_mean(value, BARE_SHAPES)
     if value in KEYED_SHAPES:
         hint = f"write {{{value}: n1}}"
     elif isinstance(value, str) and (value in setting.nodes or setting.is_valid_role_name(value)):
         hint = f"write {{isolate: {value}}}"
+    elif isinstance(value, str) and len(setting.split_names(value)) > 1:
+        hint = f'put | between the sides, as in "{value} | the others"'
     raise FieldError(value, _PARTITION, hint=hint)
 
 
-def _parse_groups(value: list[object] | tuple[object, ...], setting: PlanScope) -> tuple[Any, ...]:
+def _parse_groups(value: Sequence[object], setting: PlanScope) -> tuple[Any, ...]:
     if not value or not all(isinstance(group, (list, tuple)) for group in value):
         hint = "each group is a list; [[n1, n2]] separates n1 and n2 from all other nodes"
         raise FieldError(value, "groups such as [[n1, n2], [n3, n4, n5]]", hint=hint)
@@ -265,7 +302,9 @@ def _parse_partition_shape(value: Mapping[object, object], setting: PlanScope) -
         ends = parse_link_endpoints(value, setting)
         return {"shape": "one_way", "groups": (ends["src"], ends["dst"])}
     if len(value) != 1:
-        raise FieldError(dict(value), _PARTITION)
+        is_target = value.keys() == {"role", "random"}
+        hint = f"write {{isolate: {format_flow(value)}}}" if is_target else ""
+        raise FieldError(dict(value), _PARTITION, hint=hint)
     ((shape, centre),) = value.items()
     if shape not in KEYED_SHAPES:
         error = unknown_name_error(shape, ("from", "to", *KEYED_SHAPES), "a partition shape")
@@ -307,6 +346,12 @@ def parse_link_endpoints(value: object, setting: PlanScope) -> Parts:
     setting = setting.with_clients_allowed()
     if isinstance(value, Mapping) and not {"from", "to", *_KEYS} & value.keys():
         raise FieldError(dict(value), "{from: n1, to: n2}, or n1 for all links of a node")
+    if isinstance(value, str) and re.fullmatch(r"[\w-]+ *[–-] *[\w-]+", value):
+        first, *others = setting.split_names(value)
+        if others:  # here n1-n3 is as likely to mean one link as three nodes
+            hint = f"write {{from: {first}, to: {others[-1]}}} for one link, or "
+            hint += f"{first}..{others[-1]} for all links of these nodes"
+            raise FieldError(value, "endpoints that have only one reading", hint=hint)
     if not isinstance(value, Mapping) or not ("from" in value or "to" in value):
         return {"src": parse_targets(value, setting), "dst": (ALL,)}
     fields = Fields(value, ("from", "to"), "the endpoints")

@@ -83,7 +83,7 @@ def test_validation_error_has_position_value_and_allowed_values() -> None:
         from_bytes(SMALL.replace(b"10s", b"10") + b"sedes: [1]\n", Path("x.yaml"))
     assert str(caught.value).splitlines() == [
         "x.yaml:5:11: duration: given 10, allowed: a duration with a unit (us, ms, s, m, h, d) "
-        'such as "150ms", or 0; add a unit: "10ms"',
+        'such as "150ms", or 0; add a unit: "10ms" or "10s"',
         "x.yaml:6:1: sedes: given 'sedes', allowed: the keys of a scenario: name, title, text, "
         "protocol, parameters, node_parameters, nodes, topology, link, service, inbox, "
         "disk, clocks, workload, traffic, faults, nemesis, checks, metrics, duration, ...; "

@@ -23,6 +23,7 @@ from splitbrain.grpc_runner.wire_rules import client_rule, link_rules
 from splitbrain.protocols.client import Outcome, fail
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.runs.fault_targets import target_rules
 from splitbrain.scenarios.traffic.schedule import schedule as add_clients
 from splitbrain.scenarios.traffic.spec import WorkItem
 from splitbrain.scenarios.traffic.workload import call_of, nodes_handling, operation_class
@@ -54,7 +55,12 @@ class ClusterExecution:
         self.on_complete: list[Completed] = []
         self.failure: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self.conditions = NodeController(servers, self.account, self.engine)
-        self.lookout = NodeMonitor(self.conditions, scenario.topology, self.streams["nemesis"])
+        # Servers' observations are read only after the run, so operations show who coordinates.
+        self._last_invoked: NodeId | None = None
+        rules = target_rules(scenario, lambda: self._last_invoked)
+        self.lookout = NodeMonitor(
+            self.conditions, scenario.topology, self.streams["nemesis"], rules
+        )
         self.injector = Injector(
             self.conditions, plan, self.lookout, self._on_failure, scenario.restarted
         )
@@ -122,6 +128,7 @@ class ClusterExecution:
         if not self.conditions.of[record.node].up:
             self._complete(record, fail(f"{record.node} is down"))
             return
+        self._last_invoked = record.node
         operation = self.servers.codec.encode(record.call)
         request = pb.InvokeRequest(operation=operation, number=record.id)
         with contextlib.suppress(grpc.aio.AioRpcError):

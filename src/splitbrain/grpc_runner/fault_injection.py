@@ -111,7 +111,7 @@ class Injector:
         The nodes are recorded in ``usage``, which tracks what the fault has affected.
         """
         fault: Any = usage.fault
-        hit = await self.lookout.resolve(fault.targets)
+        hit = await self.lookout.resolve(fault.targets, fault)
         usage.targets = tuple(hit)
         return hit
 
@@ -163,8 +163,10 @@ class Injector:
         usage.touched = len(hit)
         assert self._restarted is not None
         for node in hit:
-            process = self._restarted(node, fault.parameters)
-            await self.conditions.exchange(node, process)
+            if fault.parameters is None:
+                self.conditions.of[node].down.clear()
+            else:
+                await self.conditions.exchange(node, self._restarted(node, fault.parameters))
         await self._keep_down(hit, usage)
         if fault.until_us is not None:
             return lambda: self._release_nodes(hit, usage)
@@ -265,7 +267,7 @@ class Injector:
     async def _wire(self, usage: Usage) -> Undo:
         fault: Any = usage.fault
         ends = fault.groups if isinstance(fault, f.Partition) else (fault.src, fault.dst)
-        groups = [await self.lookout.resolve(targets) for targets in ends]
+        groups = [await self.lookout.resolve(targets, fault) for targets in ends]
         if isinstance(fault, f.Partition):
             usage.targets = tuple(node for group in groups for node in group)
         pairs = pairs_of(fault, groups, self.servers.nodes, self.lookout.rng)

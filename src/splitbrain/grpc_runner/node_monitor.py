@@ -11,6 +11,7 @@ from splitbrain.grpc_runner.node_processes import NodeExitError
 from splitbrain.grpc_runner.node_states import NodeController
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.faults import faults as f
+from splitbrain.sim.faults.target_resolver import TargetRules, TargetSelector
 from splitbrain.sim.topology.topology import Topology
 
 HANG_GRACE_S = 20.0
@@ -19,37 +20,44 @@ POLL_INTERVAL_S = 0.5
 """Interval for polling node counters, which would be lost when a node is killed."""
 
 
-class NodeMonitor:
+class NodeMonitor(TargetSelector):
     """Polls the status of real nodes, and uses it to choose the nodes that a fault hits.
 
     Random choices use ``rng``.
     """
 
-    def __init__(self, conditions: NodeController, topology: Topology, rng: Random) -> None:
+    def __init__(
+        self,
+        conditions: NodeController,
+        topology: Topology,
+        rng: Random,
+        rules: TargetRules | None = None,
+    ) -> None:
+        super().__init__(topology, rng, rules)
         self.conditions, self.servers = conditions, conditions.servers
-        self.topology, self.rng = topology, rng
         self._roles: dict[NodeId, str] = {}
         self._counts: dict[tuple[NodeId, int], Mapping[str, int]] = {}  # per node incarnation
 
-    async def resolve(self, targets: f.Targets) -> list[NodeId]:
+    async def resolve(self, targets: f.Targets, fault: f.Fault | None = None) -> list[NodeId]:
         """Return the nodes that ``targets`` currently selects, deduplicated and in node order."""
-        if any(target.kind == "role" for target in targets):
+        if any(target.kind in ("role", "random") and target.name for target in targets):
             await self.poll()
-        wanted = dict.fromkeys(node for target in targets for node in self._resolve_target(target))
+        wanted = self._select(targets, fault)
         return [node for node in self.servers.nodes if node in wanted]
 
-    def _resolve_target(self, target: f.Target) -> Sequence[NodeId]:
-        nodes = self.servers.nodes
-        if target.kind == "node":
-            return (target.name,)
-        if target.kind == "all":
-            return nodes
-        if target.kind == "random":
-            return self.rng.sample(nodes, min(target.count, len(nodes)))
-        if target.kind == "role":
-            up = [node for node in nodes if self.conditions.of[node].up]
-            return [node for node in up if self._roles.get(node) == target.name]
-        return self.topology.nodes_in_domain(target.kind, target.name)
+    @property
+    def targetable_nodes(self) -> Sequence[NodeId]:
+        """The nodes that faults may target."""
+        return self.servers.nodes
+
+    def _is_up(self, node: NodeId) -> bool:
+        return self.conditions.of[node].up
+
+    def _is_paused(self, node: NodeId) -> bool:
+        return bool(self.conditions.of[node].still)
+
+    def _live_nodes_with_role(self, role: str) -> list[NodeId]:
+        return [n for n in self.servers.nodes if self._is_up(n) and self._roles.get(n) == role]
 
     async def poll(self) -> None:
         """Poll the nodes' roles and counters; a paused node keeps its last known role."""

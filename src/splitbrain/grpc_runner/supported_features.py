@@ -125,6 +125,8 @@ def _remarks_on_fault(fault: f.Fault) -> Iterator[str]:
         yield "a real process is killed at an arbitrary point, so the escape option has no effect"
     if isinstance(fault, f.Restart) and fault.until_us is None:
         yield "a node that restarts at once is down for as long as a process needs to start"
+    if isinstance(fault, f.Pause) and fault.timers_first:
+        yield "a real process decides what it handles first after a pause; timers_first is ignored"
     if isinstance(fault, f.Slow):
         yield "a slow node is paused for most of every 20 ms"
     if isinstance(fault, f.Partition) and fault.keep_in_flight:

@@ -1,4 +1,4 @@
-# 8:5 checks[0].strong-completness: given 'strong-completness'; did you mean 'strong-completeness'? || 9:5 checks[1].bound: given nothing; add this key || 10:33 checks[2].eventually-perfect.bound: given 5; add a unit: "5ms" || 10:46 checks[2].eventually-perfect.detector: given 3 || 11:23 checks[3].delivered-to-all.bound: given nothing; add this key || 11:24 checks[3].delivered-to-all.bond: given 'bond'; did you mean 'bound'? || 12:5 checks[4]: given {'converged': None, 'strong-accuracy': None} || 13:5 checks[5]: given 7
+# 8:5 checks[0].strong-completness: given 'strong-completness'; did you mean 'strong-completeness'? || 9:5 checks[1].bound: given nothing; add this key || 10:33 checks[2].eventually-perfect.bound: given 5; add a unit: "5ms" or "5s" || 10:46 checks[2].eventually-perfect.detector: given 3 || 11:23 checks[3].delivered-to-all.bound: given nothing; add this key || 11:24 checks[3].delivered-to-all.bond: given 'bond'; did you mean 'bound'? || 12:5 checks[4]: given {'converged': None, 'strong-accuracy': None} || 13:5 checks[5]: given 7
 name: bad
 title: A scenario with something wrong in it
 protocol: heartbeat

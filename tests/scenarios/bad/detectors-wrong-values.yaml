@@ -1,4 +1,4 @@
-# 9:22 parameters.detectors.phi.threshold: given -1 || 10:30 parameters.detectors.akka.acceptable_pause: given 3; add a unit: "3ms" || 12:17 parameters.detectors.cassandra.treshold: given 'treshold'; did you mean 'threshold'? || 13:41 parameters.detectors.nfd-e.window: given 'many' || 14:15 parameters.detectors.chitchat: given 5
+# 9:22 parameters.detectors.phi.threshold: given -1 || 10:30 parameters.detectors.akka.acceptable_pause: given 3; add a unit: "3ms" or "3s" || 12:17 parameters.detectors.cassandra.treshold: given 'treshold'; did you mean 'threshold'? || 13:41 parameters.detectors.nfd-e.window: given 'many' || 14:15 parameters.detectors.chitchat: given 5
 name: bad
 title: A scenario with something wrong in it
 protocol: heartbeat

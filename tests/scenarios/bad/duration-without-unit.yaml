@@ -1,4 +1,4 @@
-# 6:11 duration: given 30; add a unit: "30ms"
+# 6:11 duration: given 30; add a unit: "30ms" or "30s"
 name: bad
 title: A scenario with something wrong in it
 protocol: heartbeat

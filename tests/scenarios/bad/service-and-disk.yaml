@@ -1,4 +1,4 @@
-# 7:10 service: given 5; add a unit: "5ms" || 8:7 disk.sync: given nothing; add this key || 8:8 disk.synch: given 'synch'; did you mean 'sync'?
+# 7:10 service: given 5; add a unit: "5ms" or "5s" || 8:7 disk.sync: given nothing; add this key || 8:8 disk.synch: given 'synch'; did you mean 'sync'?
 name: bad
 title: A scenario with something wrong in it
 protocol: heartbeat

@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass, fields, is_dataclass
 from typing import TypeVar
 
 from splitbrain.report.number_format import duration
+from splitbrain.sim.node_lists import format_nodes as format_nodes
 
 T = TypeVar("T")
 K = TypeVar("K")
 TEXT_WIDTH = 80
-_MAX_NAMES = 5
 NOTICEABLE = 100
 """A wait is mentioned if it takes more than the run's duration divided by this."""
 
@@ -65,22 +64,6 @@ def first_fitting(*texts: str) -> str:
 def joined(facts: Iterable[Fact]) -> str:
     """Join the texts of some facts."""
     return "; ".join(fact.text for fact in facts)
-
-
-def format_nodes(nodes: Iterable[str]) -> str:
-    """Name nodes with ranges, as in ``n1, n3–n7``; count them if that is still too long."""
-    parts = [re.split(r"([1-9]\d{0,8})$", node) for node in dict.fromkeys(nodes)]
-    ranges: list[list[tuple[str, int]]] = []
-    for stem, number in sorted((one[0], int(one[1]) if one[1:] else -1) for one in parts):
-        if ranges and ranges[-1][-1] == (stem, number - 1):
-            ranges[-1].append((stem, number))
-        else:
-            ranges.append([(stem, number)])
-    words: list[str] = []
-    for one in ranges:
-        names = [stem + (str(number) if number > 0 else "") for stem, number in one]
-        words += [f"{names[0]}–{names[-1]}"] if len(names) > 2 else names
-    return ", ".join(words) if len(words) <= _MAX_NAMES else f"{len(parts)} nodes"
 
 
 def format_value(value: object, depth: int = 3) -> str:

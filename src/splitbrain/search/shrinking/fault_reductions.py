@@ -15,6 +15,7 @@ from splitbrain.sim.faults.faults import (
     Fault,
     Link,
     Partition,
+    Pause,
     Restart,
     Target,
     Targets,
@@ -93,18 +94,20 @@ def _is_one_node(targets: Targets) -> bool:
 def with_fewer_effects(fault: Fault) -> Iterator[Fault]:
     """Yield simpler variants of a fault, each with one detail removed.
 
-    The detail is a link effect such as loss, a parameter that a restart changes, or a peer that a
-    Byzantine node's second copy talks to. For a fault that is triggered by an event, further
-    variants remove the trigger's delay or fire on an earlier occurrence of the event.
+    The detail is a link effect such as loss, a parameter that a restart changes, the order after a
+    pause, or a peer that a Byzantine node's second copy talks to. For a fault that is triggered by
+    an event, further variants remove the trigger's delay or fire on an earlier occurrence of it.
     """
     if fault.after is not None and fault.after.delay_us:
         yield replace(fault, after=replace(fault.after, delay_us=0))
     if fault.after is not None and fault.after.skip:
         for skip in dict.fromkeys((0, fault.after.skip // 2)):
             yield replace(fault, after=replace(fault.after, skip=skip))
-    if isinstance(fault, Restart) and len(fault.parameters) > 1:
+    if isinstance(fault, Restart) and fault.parameters and len(fault.parameters) > 1:
         for name in fault.parameters:
             yield replace(fault, parameters=fault.parameters.delete(name))
+    if isinstance(fault, Pause) and fault.timers_first:
+        yield replace(fault, timers_first=False)
     if isinstance(fault, Twin):
         peers = dict.fromkeys((*fault.talks_to, *fault.both_talk_to))
         for peer in peers if len(peers) > 1 else ():
