@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Any, cast
 
 from splitbrain._runtime.hash_seed import pin_hash_seed
+from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS, core_protocol
 from splitbrain.scenarios.process.registry import PROTOCOLS
@@ -29,6 +30,7 @@ from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
 from splitbrain.scenarios.reading.faults import FaultContext
 from splitbrain.scenarios.reading.graphs import GRAPH_OPTIONS, names_graph, warn_if_disconnected
+from splitbrain.scenarios.reading.likely_mistakes import ambiguous_links, misplaced_keys
 from splitbrain.scenarios.reading.overrides import parse_assignment, with_overrides
 from splitbrain.scenarios.reading.yaml import (
     MAX_BYTES,
@@ -120,14 +122,16 @@ def load(name_or_path: str | Path) -> Scenario:
         ScenarioError: If the scenario is missing or invalid. It lists every validation error.
     """
     path = find(name_or_path)
-    return _warn_of_missing_edges(from_bytes(_content(path), path))
+    return _warn_of_likely_mistakes(from_bytes(_content(path), path))
 
 
-def _warn_of_missing_edges(scenario: Scenario) -> Scenario:
+def _warn_of_likely_mistakes(scenario: Scenario) -> Scenario:
     """Check what the user wrote. `from_value` does not, since a shrinker may cut a graph apart."""
     match scenario.raw:
         case {"topology": {"edges": [*edges]}} if not scenario.raw.get("draw"):
             warn_if_disconnected(scenario.nodes, edges)
+    for message in (*ambiguous_links(scenario), *misplaced_keys(scenario)):
+        warn_user(message)
     return scenario
 
 
@@ -161,7 +165,10 @@ def scenario_of(wanted: ScenarioLike, changes: Mapping[str, Any] | None = None) 
         ScenarioError: If the scenario or an override is invalid.
     """
     if isinstance(wanted, Mapping):
-        return from_value(with_overrides(wanted, changes or {}))
+        scenario = from_value(with_overrides(wanted, changes or {}))
+        for message in misplaced_keys(scenario):
+            warn_user(message)
+        return scenario
     if not changes:
         return wanted if isinstance(wanted, Scenario) else load(wanted)
     if isinstance(wanted, Scenario):
@@ -170,7 +177,7 @@ def scenario_of(wanted: ScenarioLike, changes: Mapping[str, Any] | None = None) 
     raw = read_raw(wanted, inline=not rereads_graph)
     if rereads_graph and isinstance(name := raw.get("topology"), str) and names_graph(name):
         raw["topology"] = {"graph": name}
-    return _warn_of_missing_edges(from_value(with_overrides(raw, changes), find(wanted)))
+    return _warn_of_likely_mistakes(from_value(with_overrides(raw, changes), find(wanted)))
 
 
 def load_scenario(name: str, changes: Sequence[str] = ()) -> Scenario:
