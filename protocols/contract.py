@@ -4,10 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping
 from operator import attrgetter
-from typing import Any, Literal, NamedTuple, TypeVar
+from typing import Any, Literal, NamedTuple, TypeVar, get_args
 
 C = TypeVar("C", bound=type)
 Membership = Literal["fixed", "changing"]
+MayBlock = Literal["any-crash", "coordinator-down", "all-uncertain", "total-failure", "never"]
+"""When a node that is up may stay in doubt because another stays down.
+
+* ``any-crash``: nothing is promised, so the verdict on AC5 is Unknown if a node does.
+* ``coordinator-down``: the transaction's coordinator is down (two-phase commit).
+* ``all-uncertain``: and every surviving participant is in doubt (cooperative termination).
+* ``total-failure``: a node of the transaction is down, and all the others have crashed and
+  recovered undecided (three-phase commit).
+* ``never``: every survivor must decide (Paxos Commit with a majority of acceptors).
+"""
+MAY_BLOCK: tuple[MayBlock, ...] = get_args(MayBlock)
+"""The blocking conditions, from the weakest promise to the strongest."""
+BlockingPromise = MayBlock | Callable[[Any, frozenset[str]], MayBlock]
 
 OBSERVATION_ROLES: Mapping[str, tuple[str, ...]] = {
     "BecameLeader": ("term",),
@@ -56,6 +69,7 @@ class Declaration(NamedTuple):
     membership: Membership | None = None
     fields: Mapping[str, str | None] = {}
     emits: frozenset[str] = frozenset()
+    may_block: BlockingPromise | None = None
 
 
 _UNDECLARED = Declaration()
@@ -67,6 +81,7 @@ def contract(
     *,
     membership: Membership | None = None,
     emits: Iterable[str] = (),
+    may_block: BlockingPromise | None = None,
     **fields: str | None,
 ) -> Callable[[C], C]:
     """Tell the built-in checks which of your names correspond to the ones that they expect.
@@ -83,6 +98,9 @@ def contract(
         emits: For a process class, the documented observations that it always emits when their
             event happens. If a run has no such observation, a check can then conclude that the
             event did not happen, rather than that it went unreported.
+        may_block: For a commit protocol, when a node may stay in doubt because another stays down,
+            such as ``"coordinator-down"``. It is the default for the check ``atomic-commit``. It
+            can also be a function of the process and of the set of nodes that stay down.
         **fields: Maps a documented field name to your own, as in ``current_term="term"``. Pass
             None, as in ``members=None``, if your class uses a documented name for something else.
 
@@ -106,6 +124,8 @@ def contract(
         raise TypeError("contract needs arguments, such as @sb.contract(membership='fixed')")
     if membership not in (None, "fixed", "changing"):
         raise TypeError(f"contract: expected membership 'fixed' or 'changing', got {membership!r}")
+    if may_block is not None and not callable(may_block):
+        _require_documented(may_block, MAY_BLOCK, "a blocking condition")
     emitted = (emits,) if isinstance(emits, str) else tuple(emits)
     for name in (kind, *emitted) if kind else emitted:
         _require_documented(name, OBSERVATION_ROLES, "an observation")
@@ -117,7 +137,7 @@ def contract(
         if is_process and kind:
             raise TypeError(f"contract: {cls.__name__} is a process; did you mean emits={kind!r}?")
         is_observation = not is_process and stands_for in OBSERVATION_ROLES
-        if is_observation and (membership or emitted):
+        if is_observation and (membership or emitted or may_block):
             raise TypeError(f"contract: {cls.__name__} is an observation; expected only its fields")
         roles = OBSERVATION_ROLES[stands_for] if is_observation else _STATE_ROLES
         own = {name for base in cls.__mro__ for name in getattr(base, "__annotations__", ())}
@@ -140,6 +160,7 @@ def contract(
             membership or inherited.membership,
             {**inherited.fields, **fields},
             inherited.emits.union(emitted),
+            may_block or inherited.may_block,
         )
         setattr(cls, "__contract__", declared)  # noqa: B010
         _KINDS.clear()

@@ -2,22 +2,67 @@
 
 from __future__ import annotations
 
+from splitbrain.protocols.api import SECOND
+from splitbrain.scenarios.checks.checker_inputs import stable_from
+from splitbrain.scenarios.checks.deadline_advice import settings_to_reach
 from splitbrain.scenarios.checks.parse import parse_checks
-from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.process.core_protocols import core_protocol
+from splitbrain.scenarios.checks.registry import CHECKS
+from splitbrain.scenarios.model import CheckSpec, Scenario
+from splitbrain.scenarios.process.core_protocols import CoreProtocol, core_protocol
 from splitbrain.scenarios.reading.yaml import read_yaml
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.sim.check.result import Unknown
 
 
-def missing_sections(scenario: Scenario) -> list[str]:
+def missing_sections(scenario: Scenario, *, keep_checks: bool = False) -> list[str]:
     """Return the lines of YAML that would give the scenario some activity and suitable checks."""
     core = core_protocol(scenario.protocol)
     if core is None:
         return []
-    is_idle = not (scenario.workload or scenario.traffic or scenario.simpy)
-    suitable = [check.id for check in parse_checks(read_yaml(core.checks.encode()).value)]
-    lines = [core.activity_for(scenario.duration_us)] if is_idle and core.activity else []
+    lines = [core.activity_for(scenario.duration_us)] if _lacks_activity(scenario, core) else []
     if core.parameters and not scenario.parameters:
         lines.append(f"parameters: {core.parameters}")
-    if not any(check.id in suitable for check in scenario.checks):
+    if not keep_checks and _lacks_checks(scenario, core):
         lines.append(f"checks: {core.checks}")
     return lines
+
+
+def advice_for(run: RunResult) -> list[str]:
+    """Return the `missing_sections` if they are why a run is inconclusive, and the time they need.
+
+    A check that is waiting for a deadline has advice of its own, which keeps the user's checks.
+    """
+    scenario, core = run.scenario, core_protocol(run.scenario.protocol)
+    unknown = [found for _, found in run.checks if isinstance(found, Unknown)]
+    if core is None or run.verdict.verdict != "unknown" or (scenario.checks and not unknown):
+        return []
+    is_waiting = bool(unknown) and all(found.due_us for found in unknown)
+    keep_checks = is_waiting or not _lacks_checks(scenario, core)
+    if keep_checks and not _lacks_activity(scenario, core):
+        return []
+    lines = missing_sections(scenario, keep_checks=keep_checks)
+    checks = scenario.checks if keep_checks else _suitable_checks(core)
+    if bound_us := max(check.parameters.get("bound_us", 0) for check in checks):
+        start_us = SECOND if core.activity else 0  # the suggested operations have begun by then
+        due_us = start_us + bound_us if stable_from(run) < start_us else 0
+        for path, value in settings_to_reach(run, due_us, bound_us).items():
+            lines.append(f"# also set `{path}: {value}`" if "." in path else f"{path}: {value}")
+    return lines
+
+
+def _lacks_activity(scenario: Scenario, core: CoreProtocol) -> bool:
+    return bool(core.activity) and not (scenario.workload or scenario.traffic or scenario.simpy)
+
+
+def _lacks_checks(scenario: Scenario, core: CoreProtocol) -> bool:
+    """Return whether no check is a suitable one, or reads the same observations as one."""
+    suitable = [CHECKS[check.id] for check in _suitable_checks(core)]
+    return not any(
+        check is one or (one.contract is not None and check.contract is one.contract)
+        for check in (CHECKS[spec.id] for spec in scenario.checks)
+        for one in suitable
+    )
+
+
+def _suitable_checks(core: CoreProtocol) -> tuple[CheckSpec, ...]:
+    return parse_checks(read_yaml(core.checks.encode()).value)

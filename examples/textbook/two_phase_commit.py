@@ -134,6 +134,7 @@ class Coordinator:
                 self.decide(ctx, tx, ABORT)
 
 
+@sb.contract(may_block="coordinator-down")  # what termination promises
 @sb.process
 class Participant:
     coordinator: sb.NodeId

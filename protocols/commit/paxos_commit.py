@@ -81,6 +81,7 @@ from splitbrain.protocols.commit.transactions import Tx
 from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.protocols.commit.two_phase import check_parameters as check_two_phase
 from splitbrain.protocols.commit.two_phase import shared_parameters as shared_by_two_phase
+from splitbrain.protocols.contract import MayBlock, contract
 
 __all__ = ["PaxosCommit", "check_parameters", "shared_parameters"]
 
@@ -154,6 +155,13 @@ class Backoff:
     answered: frozenset[NodeId] = frozenset()
 
 
+def _may_block(process: PaxosCommit, down: frozenset[NodeId]) -> MayBlock:
+    """Promise that nobody blocks, provided that a majority of the acceptors stays up."""
+    acceptors, majority = process.acceptors_and_quorum_size()
+    return "never" if sum(node not in down for node in acceptors) >= majority else "any-crash"
+
+
+@contract(may_block=_may_block)
 @process
 class PaxosCommit(TwoPhaseCommit):
     """A Paxos Commit node, acting as coordinator, participant, acceptor and leader.

@@ -62,6 +62,7 @@ from splitbrain.protocols.commit.messages import Decide, Inquire, StillInDoubt, 
 from splitbrain.protocols.commit.transactions import Tx
 from splitbrain.protocols.commit.two_phase import TwoPhaseCommit, shared_parameters
 from splitbrain.protocols.commit.two_phase import check_parameters as check_two_phase
+from splitbrain.protocols.contract import contract
 
 __all__ = ["State", "ThreePhaseCommit", "check_parameters", "shared_parameters"]
 
@@ -126,6 +127,7 @@ class StatesDue:
     tx: Tx
 
 
+@contract(may_block="total-failure")
 @assumes(max_delay=lambda self: (self.answer_timeout_us - 1) // 2)
 @process
 class ThreePhaseCommit(TwoPhaseCommit):

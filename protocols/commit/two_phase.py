@@ -53,6 +53,7 @@ from splitbrain.protocols.commit.coordinator import Coordinator
 from splitbrain.protocols.commit.messages import Inquire
 from splitbrain.protocols.commit.participant import Participant
 from splitbrain.protocols.commit.transactions import Tx
+from splitbrain.protocols.contract import contract
 
 __all__ = [
     "TwoPhaseCommit",
@@ -63,6 +64,7 @@ __all__ = [
 ]
 
 
+@contract(may_block=lambda self, down: "all-uncertain" if self.cooperative else "coordinator-down")
 @process
 class TwoPhaseCommit(Participant, Coordinator):
     """A two-phase commit node: coordinator for its clients, and participant if it is a shard."""

@@ -6,9 +6,10 @@ from collections.abc import Sequence
 from itertools import takewhile
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.scenarios.checks.checker_inputs import stable_from
+from splitbrain.scenarios.checks.checker_inputs import fault_ends, is_part_of_network, stable_from
 from splitbrain.scenarios.checks.failed_operations import describe_failures, has_succeeded
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
+from splitbrain.sim.check.commit import BLOCKING
 from splitbrain.sim.check.linearizable.activity import OBSERVED
 from splitbrain.sim.history.errors import HistoryError
 from splitbrain.sim.history.from_simulation import call_to_op_key_value
@@ -35,6 +36,9 @@ def describe_stall(run: RunResult, results: Results) -> str:
     if len(failing) < _MIN_FAILURES or len(run.unused) == len(run.usage):
         return ""
     healed_us = max([stable_from(run), *(back_us for _, back_us in _outages(run))])
+    # An outage that begins with a lasting fault is no failure to recover.
+    if any(is_part_of_network(fault) and end == healed_us for _, fault, end in fault_ends(run)):
+        return ""
     failed = [one for one in failing if one.outcome and one.invoked_us > healed_us]
     if len(failed) < _MIN_FAILURES or any(end > healed_us for _, end in _answers(run, results)):
         return ""
@@ -50,7 +54,8 @@ def describe_outage(run: RunResult) -> str:
 
     That may be what the scenario is about, so it is a warning and does not change the verdict.
     """
-    if _has_random_faults(run) or not (failing := _last_failures(run)):
+    is_explained = any(BLOCKING.id in result.counts for _, result in run.checks)
+    if is_explained or _has_random_faults(run) or not (failing := _last_failures(run)):
         return ""
     last_us = max((end_us for _, end_us in _answers(run, run.checks)), default=run.end_us)
     began_us = min((at_us for at_us in _fault_starts(run) if at_us > last_us), default=run.end_us)

@@ -272,7 +272,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             "atomic-commit",
             "all nodes commit a transaction or all abort it (AC1 to AC4), within the time bound "
             "if one is set",
-            {"bound_us": 0, "may_block": "any-crash"},
+            {"bound_us": 0, "may_block": ""},
             check_atomic_commit,
             obligations=commit.OBLIGATIONS,
             contract=contracts.COMMIT,

@@ -254,11 +254,12 @@ def correct_nodes(run: RunResult) -> list[NodeId]:
 def stable_from(run: RunResult) -> int:
     """Return the time (µs) at which the last fault ends. Liveness deadlines start at this time.
 
-    A permanent crash counts as ending immediately. A partition, pause or similar fault without a
-    duration lasts until it is explicitly ended, or else until the end of the run. For a fault that
-    is triggered by an event, the times observed in the run are used. A fault that duplicates
-    messages lasts until the last duplicate can arrive, and an optional link fault until the last
-    delayed message can: whoever chose the bounds did not know its delays.
+    A permanent crash counts as ending immediately, and so does a lasting loss, delay or drift. A
+    partition, pause or similar fault without a duration lasts until it is explicitly ended, or else
+    until the end of the run. For a fault that is triggered by an event, the times observed in the
+    run are used. A fault that duplicates messages lasts until the last duplicate can arrive, and an
+    optional link fault until the last delayed message can: whoever chose the bounds did not know
+    its delays.
     """
     ends = (
         end_us + (_longest_added_delay(one) if one.optional and isinstance(one, f.Link) else 0)
@@ -297,20 +298,44 @@ def _longest_added_delay(fault: f.Fault) -> int:
     return fault.by_us if isinstance(fault, f.OneMessage) else 0
 
 
-def _fault_ends(run: RunResult) -> Iterator[tuple[f.Fault, int]]:
-    """Yield each fault that was not left waiting for its trigger, and the time at which it ends."""
+def fault_ends(run: RunResult) -> Iterator[tuple[int, f.Fault, int | None]]:
+    """Yield the index and end time of each fault that was not left waiting for its trigger.
+
+    The time is None if the fault never ends. A fault that `is_part_of_network` ends as it starts.
+    """
     fired = {usage.index: usage.fired for usage in run.usage if usage.fired is not None}
     timed = [fired.get(at, fault) for at, fault in enumerate(run.plan.faults)]
     plan = [fault for fault in timed if fault.after is None]
     ends = {usage.index: usage.used_up_us for usage in run.usage if usage.used_up_us is not None}
     for at, fault in enumerate(timed):
         if fault.after is None and at in ends:
-            yield fault, ends[at] + getattr(fault, "by_us", 0)
+            yield at, fault, ends[at] + getattr(fault, "by_us", 0)
         elif fault.after is None:
-            yield fault, _fault_end(fault, plan, run.end_us)
+            yield at, fault, _fault_end(fault, plan)
 
 
-def _fault_end(fault: f.Fault, plan: Sequence[f.Fault], end_us: int) -> int:
+def is_part_of_network(fault: f.Fault) -> bool:
+    """Return whether a fault is a lasting loss, delay or drift, like the scenario's ``link``.
+
+    Messages still arrive and nodes still act under such a fault, so liveness can be demanded.
+    """
+    if fault.until_us is not None:
+        return False
+    if isinstance(fault, f.Link):
+        return max(fault.loss, fault.corrupt) < 1
+    if isinstance(fault, f.Disk):
+        return fault.kind == "slow"
+    return isinstance(fault, (f.Slow, f.ClockDrift, f.ClockOffset))
+
+
+def _fault_ends(run: RunResult) -> Iterator[tuple[f.Fault, int]]:
+    for _, fault, end_us in fault_ends(run):
+        yield fault, run.end_us if end_us is None else end_us
+
+
+def _fault_end(fault: f.Fault, plan: Sequence[f.Fault]) -> int | None:
+    if is_part_of_network(fault):
+        return fault.at_us
     if fault.until_us is not None:
         return fault.until_us + (fault.duplicate_us if isinstance(fault, f.Link) else 0)
     if isinstance(fault, _INSTANT_FAULTS) or (
@@ -323,7 +348,7 @@ def _fault_end(fault: f.Fault, plan: Sequence[f.Fault], end_us: int) -> int:
     ends = [
         x.at_us for x in plan if opposite and isinstance(x, opposite) and x.at_us >= fault.at_us
     ]
-    return min(ends, default=end_us)
+    return min(ends, default=None)
 
 
 _INSTANT_FAULTS = (f.Crash, f.Recover, f.Restart, f.Resume, f.Fire, f.Release, f.ClockStep, f.Twin)

@@ -12,7 +12,7 @@ from statistics import mean
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.commit.transactions import Transact, Work
-from splitbrain.protocols.contract import kind_of
+from splitbrain.protocols.contract import MAY_BLOCK, MayBlock, declaration_of, kind_of
 from splitbrain.protocols.values import Map
 from splitbrain.scenarios.checks.checker_inputs import is_bundled, stable_from
 from splitbrain.scenarios.checks.search_budget import search_budget
@@ -20,7 +20,6 @@ from splitbrain.sim.check.commit import (
     AC3,
     AC4,
     AC5,
-    MAY_BLOCK,
     OBLIGATIONS,
     check_commit_properties,
     collect_transactions,
@@ -52,12 +51,14 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     """
     byzantine = [name for name in run.scenario.nodes if name in run.cluster.byzantine]
     bound_us = parameters["bound_us"] or None
-    may_block = parameters.get("may_block", "any-crash")
+    down = [name for name in run.scenario.nodes if not run.cluster.nodes[name].up]
+    given = parameters.get("may_block")
+    may_block = given or _promised_blocking(run, frozenset(down))
     crashed = {node for _, node, kind in run.cluster.lifecycle if kind == "crash"}
     found = collect_transactions(run.stream, run.cluster.byzantine)
     failure_free = not run.plan.faults and not run.cluster.network.drop_counts_by_reason()
     evidence = Evidence(*OBLIGATIONS)
-    if may_block != "any-crash" and not bound_us:
+    if given and given != "any-crash" and not bound_us:
         why = "add one, such as bound: 3s, to say how long a node may take to decide"
         evidence.undecided(AC5, f"may_block: {may_block} needs a deadline; {why}")
     if byzantine and bound_us:
@@ -81,12 +82,21 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
         failure_free=failure_free,
         stable_us=stable_from(run),
         bound_us=None if byzantine else bound_us,
-        down=[name for name in run.scenario.nodes if not run.cluster.nodes[name].up],
+        down=down,
         may_block=may_block,
         never_crashed=() if may_block == "any-crash" else set(run.scenario.nodes) - crashed,
         crashes_known=True,
         evidence=evidence,
     )
+
+
+def _promised_blocking(run: RunResult, down: frozenset[str]) -> MayBlock:
+    """Return the weakest promise that a node's class declares, or ``any-crash`` if none does."""
+    promises: list[MayBlock] = []
+    for process in (run.cluster.nodes[name].process for name in run.scenario.nodes):
+        if declared := declaration_of(type(process)).may_block:
+            promises.append(declared(process, down) if callable(declared) else declared)
+    return min(promises, key=MAY_BLOCK.index, default="any-crash")
 
 
 def _apply(state: Map[str, Any], call: Call) -> tuple[Map[str, Any], Any]:

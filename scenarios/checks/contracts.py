@@ -220,8 +220,9 @@ as a no vote. Every node emits ``Decided`` when it makes or learns the decision,
   faults or message loss. Even in such a run, the coordinator may rightly abort because a vote
   arrived after its timeout. The check needs ``Counted`` to see whether that happened, and is
   otherwise ``unknown`` after such an abort.
-* Termination (AC5) is checked only if you set ``bound``. If a node stays down, also set
-  ``may_block``, which says whether the others may wait for it.
+* Termination (AC5) is checked only if you set ``bound``. If a node stays down, ``may_block`` says
+  whether the others may wait for it. Declare what your protocol promises with
+  ``@sb.contract(may_block="coordinator-down")``, or set it on the check.
 * If a node crashes before a step's changes have reached its disk, the check treats that step as
   never having happened.
 """

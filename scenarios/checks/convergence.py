@@ -103,10 +103,10 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
     stable_us = stable_from(run)
     if found is not None and run.end_us <= stable_us:
         why = "the run ended before the last fault did, so convergence cannot be checked"
-        return evidence.undecided(EQUAL_REPLICAS, f"{why}; increase the scenario's duration")
+        return evidence.undecided(EQUAL_REPLICAS, why, due_us=stable_us)
     if run.end_us < stable_us:
         why = "the run ended while a fault was in force, so convergence cannot be checked"
-        return evidence.undecided(EQUAL_REPLICAS, why)
+        return evidence.undecided(EQUAL_REPLICAS, why, due_us=stable_us)
     evidence.count(EQUAL_REPLICAS, len(up))
     if found is not None:
         pair, why = found

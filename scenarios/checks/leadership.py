@@ -103,7 +103,7 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
         )
         found = monitor.surplus.result(due_us)
     if isinstance(found, Unknown):
-        return evidence.undecided(ONE_LEADER, found.why)
+        return evidence.undecided(ONE_LEADER, found.why, due_us=found.due_us)
     evidence.count(ONE_LEADER)
     if isinstance(found, Ok):
         return evidence.verdict(found.why, found.evidence)

@@ -8,6 +8,7 @@ when the last fault ends, and counts from the client's next retry.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from splitbrain.scenarios.checks.checker_inputs import down_times, stable_from
@@ -15,8 +16,9 @@ from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.check.liveness import check_bounded_progress
-from splitbrain.sim.check.result import Result
+from splitbrain.sim.check.result import Result, Unknown
 from splitbrain.sim.cluster import OperationRecord
+from splitbrain.sim.units import format_duration
 
 
 def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
@@ -31,7 +33,7 @@ def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
         # At the very instant of the last recovery the node may not be back yet.
         earlier = [r for r in records if r.invoked_us <= stable_us and r.node not in gone]
         records = [record for record in records if record.invoked_us > stable_us]
-    return check_bounded_progress(
+    found = check_bounded_progress(
         records,
         stable_us=stable_us,
         bound_us=p["bound_us"],
@@ -39,6 +41,12 @@ def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
         earlier=earlier,
         retry_us=_retry_intervals(run),
     )
+    if not isinstance(found, Unknown):
+        return found
+    due_us, traffic, why = stable_us + p["bound_us"], run.scenario.traffic, found.why
+    if type(traffic) is Traffic and traffic.until_us and run.startup_us + traffic.until_us < due_us:
+        why += f" (`traffic.until: {format_duration(due_us - run.startup_us)}`)"
+    return replace(found, why=why, due_us=due_us)
 
 
 def _retry_intervals(run: RunResult) -> dict[str, int]:

@@ -11,6 +11,7 @@ from splitbrain.scenarios.checks.after_faults import describe_stall
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.contracts import evaluate_under
+from splitbrain.scenarios.checks.deadline_advice import with_deadline_advice
 from splitbrain.scenarios.checks.definition import Check, Parameters, display_name, monitor_key
 from splitbrain.scenarios.checks.failed_operations import with_failures
 from splitbrain.scenarios.checks.leadership import ROLE_MONITOR, RoleMonitor
@@ -78,11 +79,13 @@ def _why_untested(run: RunResult) -> tuple[Obligation, str] | None:
 def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
     """Evaluate the scenario's checks in order and return (name, result) pairs."""
     results: list[tuple[str, Result]] = []
+    bounds_us: list[int] = []  # for each result
     for spec in run.scenario.checks:
         check = CHECKS[spec.id]
         if untested := _why_untested(run):
             undecided = Evidence().undecided(*untested)
             results.append((display_name(spec.id, spec.parameters), undecided))
+            bounds_us.append(0)
             continue
         with run.cluster.wrap_timeout_and_exit_errors():
             try:
@@ -97,9 +100,11 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
             results += [(f"{spec.id}[{about}]", result) for about, result in outcome.items()]
         else:
             results.append((display_name(spec.id, spec.parameters), outcome))
+        bounds_us += [_parameters(spec).get("bound_us") or 0] * (len(results) - len(bounds_us))
     run.stall = describe_stall(run, results)
     run.known.clear()  # drop the cache: the run may continue and be checked again
-    return [(name, with_failures(result, run.history)) for name, result in results]
+    results = [(name, with_failures(result, run.history)) for name, result in results]
+    return with_deadline_advice(run, results, bounds_us)
 
 
 def with_deferral(scenario: Scenario, deferral: Deferral) -> Scenario:

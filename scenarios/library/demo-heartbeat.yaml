@@ -11,7 +11,7 @@ nodes: 5  # named n1, n2, ...
 link: {latency: 10ms..50ms}  # add loss: 10% for a lossy network
 faults:
   - {at: 10s, for: 10s, partition: {minority: n1}}  # or name the sides: [[n1, n2], [n3, n4, n5]]
-  - {at: 30s, crash: n3}  # the check needs a node that stays down; with for: 5s, one restarts
+  - {at: 30s, crash: n3}  # completeness needs a node that stays down; with for: 5s, it restarts
 checks:
   # From 5 s after the last fault, the crashed nodes are suspected and no others are.
   - eventually-perfect: {bound: 5s}

@@ -13,7 +13,7 @@ nodes: 5  # named n1, n2, ...
 link: {latency: 10ms..50ms}  # add loss: 10% for a lossy network
 faults:
   - {at: 5s, for: 20s, link: all, jitter: 900ms}
-  - {at: 30s, crash: n3}  # the check needs a node that stays down; with for: 5s, one restarts
+  - {at: 30s, crash: n3}  # completeness needs a node that stays down; with for: 5s, it restarts
   - {at: 40s, for: 10s, partition: {minority: n1}}  # or name the sides: [[n1, n2], [n3, n4, n5]]
 checks:
   # From 5 s after the last fault, phi suspects the crashed nodes and no others. Phi learns to wait

@@ -233,6 +233,7 @@ class RunResult:
         if idle := [u for u in self.unused if self._must_take_effect(u)]:
             texts = "; ".join(describe(u.fault) + u.trigger_status_suffix for u in idle)
             why = f"the checks hold, but a fault had no effect: {texts}"
+            why += "; change it, or give it `optional: true`"
             evidence.undecided(FAULTS_TAKE_EFFECT, why)
         optional = optional_operations(self.scenario)
         if never := [one for one in self.refused if one.always and one.operation not in optional]:

@@ -18,11 +18,14 @@ Coordinators must emit ``Began(tx, participants)`` and ``Counted(tx, participant
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
-from typing import Any, Literal, get_args
+from typing import Any
 
+from splitbrain._runtime.text import join_nodes
+from splitbrain.protocols.contract import MAY_BLOCK as MAY_BLOCK
+from splitbrain.protocols.contract import MayBlock as MayBlock
 from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
@@ -32,28 +35,27 @@ from splitbrain.sim.units import format_duration
 ObservationRecord = tuple[int, str, object, int]
 """An emitted observation: ``(time in µs, node, observation, trace event id or -1)``."""
 
-MayBlock = Literal["any-crash", "coordinator-down", "all-uncertain", "total-failure", "never"]
-"""When a node that is up may stay in doubt because another stays down.
-
-* ``any-crash``: always, so the verdict on AC5 is Unknown.
-* ``coordinator-down``: the transaction's coordinator is down (two-phase commit).
-* ``all-uncertain``: and every surviving participant is in doubt (cooperative termination).
-* ``total-failure``: a node of the transaction is down, and all the others have crashed and
-  recovered undecided (three-phase commit).
-* ``never``: every survivor must decide (Paxos Commit with a majority of acceptors).
-"""
-MAY_BLOCK: tuple[MayBlock, ...] = get_args(MayBlock)
-
-DECISIONS = Obligation("decisions", "decided transactions", "no transaction was ever decided")
-AC1, AC2, AC3, AC4, AC5 = (
-    Obligation(name, unit, title=name, text=text, liveness=name == "AC5")
+DECISIONS = Obligation(
+    "decisions", "decided transactions", "no transaction was ever decided", standalone=True
+)
+BLOCKING = Obligation("blocking", "blocked transactions", standalone=True)
+AC1, AC2, AC3, AC4 = (
+    Obligation(name, unit, title=name, text=text)
     for name, unit, text in (
         ("AC1", "decisions compared", "all nodes that reach a decision reach the same one"),
         ("AC2", "repeated decisions", "no node reverses its decision"),
         ("AC3", "commits", "a node decides commit only if all participants voted yes"),
         ("AC4", "unanimous votes", "without failures, unanimous yes votes lead to commit"),
-        ("AC5", "decisions due", "all nodes decide within the time bound after the last failure"),
     )
+)
+AC5 = Obligation(
+    "AC5",
+    "decisions due",
+    "AC5: no node that stayed up had to decide, so termination was not tested",
+    title="AC5",
+    text="all nodes decide within the time bound after the last failure",
+    liveness=True,
+    standalone=True,
 )
 OBLIGATIONS = (DECISIONS, AC1, AC2, AC3, AC4, AC5)
 
@@ -215,13 +217,17 @@ def check_commit_properties(
         "aborted": len(decided) - committed,
         "open": len(found) - len(decided),
     }
+    survivors = _Survivors(tuple(down), may_block, never_crashed)
     if bound_us is not None and found:
-        survivors = _Survivors(tuple(down), may_block, never_crashed)
         stable_us = max(stable_us or 0, 0)
         slowest_us = _check_termination(evidence, found, stable_us, bound_us, end_us, survivors)
         facts |= {"judged": evidence[AC5], "slowest_us": slowest_us}
     count = "1 transaction was" if len(decided) == 1 else f"{len(decided)} transactions were"
-    return evidence.verdict(f"{count} decided with no disagreement", facts)
+    summary = f"{count} decided with no disagreement"
+    if blocking := _describe_blocking(evidence, found, survivors):
+        facts |= {"blocked": evidence[BLOCKING], "caveat": blocking}
+        summary += f"; {blocking}"
+    return evidence.verdict(summary, facts)
 
 
 def _with_tx(why: str, one: Transaction) -> str:
@@ -318,31 +324,64 @@ def _check_termination(
     survivors: _Survivors,
 ) -> int:
     """Check AC5, and return the longest time that a decision took."""
-    if survivors.down and survivors.may_block == "any-crash":
-        why = (
-            f"AC5 cannot be checked: {', '.join(survivors.down)} is still down at the "
-            "end; set may_block to check the survivors (AC5, termination, otherwise "
-            "applies only once every node has recovered)"
-        )
-        evidence.undecided(AC5, why)
-        return 0
-    slowest = 0
+    slowest, has_reached_deadline = 0, False
+    pending: list[tuple[int, str, Transaction]] = []
     for one in found.values():
         start = max(one.began_us, stable_us)
-        if start + bound_us > end_us or survivors.is_allowed_to_block(one):
-            continue
+        due_us, may_block = start + bound_us, survivors.is_allowed_to_block(one)
         for node in survivors.nodes_required_to_decide(one):
             at = one.durably_decided_us(node)
-            if at is not None and at <= start + bound_us:
+            if at is not None and at <= due_us:  # a decision is final, so the run may end first
                 evidence.count(AC5)
                 slowest = max(slowest, at - start)
-            elif not survivors.may_have_forgotten(one, node):
+                has_reached_deadline |= due_us <= end_us and not may_block
+            elif may_block or survivors.may_have_forgotten(one, node):
+                continue
+            elif survivors.down and survivors.may_block == "any-crash":
+                evidence.undecided(AC5, _describe_missing_promise(one, node, survivors.down))
+            elif due_us > end_us:
+                pending.append((due_us, node, one))
+            else:
                 why = f"{node} had not decided {format_duration(bound_us)} after the failures"
-                evidence.violate(AC5, _with_tx(why, one), (node,), start + bound_us, keys=[one.tx])
-    if not evidence[AC5]:
-        why = "no decision was due before the end of the run, so termination cannot be checked"
-        evidence.undecided(AC5, AC5.render(why))
+                evidence.violate(AC5, _with_tx(why, one), (node,), due_us, keys=[one.tx])
+    # Under steady load, every run ends with some transactions in progress. They are not owed once
+    # the deadline of an earlier one has passed, and with it that of all from before the faults.
+    for due_us, node, one in () if has_reached_deadline else pending:
+        why = f"the run ended before {format_duration(due_us)}, by when {node} must have decided"
+        evidence.undecided(AC5, AC5.render(_with_tx(why, one)), due_us=due_us)
     return slowest
+
+
+def _describe_missing_promise(one: Transaction, node: str, down: Sequence[str]) -> str:
+    why = _with_tx(f"{node} did not decide in time while {_are_down(down)}", one)
+    return (
+        f"AC5 cannot be checked: {why}, and no promise says whether it may wait; set the check's "
+        "`may_block: coordinator-down` or another condition, or end the crash with `for`"
+    )
+
+
+def _are_down(nodes: Sequence[str]) -> str:
+    return f"{join_nodes(nodes)} {'is' if len(nodes) == 1 else 'are'} down"
+
+
+def _describe_blocking(
+    evidence: Evidence, found: Mapping[Any, Transaction], survivors: _Survivors
+) -> str:
+    """Count the transactions that block as the protocol allows, and describe them if any do."""
+    in_doubt: dict[str, None] = {}
+    for one in filter(survivors.is_allowed_to_block, found.values()):
+        up = [node for node in one.yes if node not in survivors.down]
+        if waiting := [node for node in up if one.durably_decided_us(node) is None]:
+            evidence.count(BLOCKING)
+            in_doubt |= dict.fromkeys(sorted(waiting))
+    if not in_doubt:
+        return ""
+    count = evidence[BLOCKING]
+    blocks = "1 transaction blocks" if count == 1 else f"{count} transactions block"
+    return (
+        f"{blocks} while {_are_down(survivors.down)}, leaving {join_nodes([*in_doubt])} in doubt "
+        f"(may_block: {survivors.may_block})"
+    )
 
 
 def in_doubt_periods(

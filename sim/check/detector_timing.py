@@ -25,6 +25,7 @@ DETECTION_TIME = Obligation(
     "no node stayed down for the bound without another fault: detection was not exercised",
     text="a node that is down is suspected within the time bound",
     liveness=True,
+    standalone=True,
 )
 TRUST_TIME = Obligation(
     "trust-time",
@@ -32,6 +33,7 @@ TRUST_TIME = Obligation(
     "monitor and target were never up for long enough without a fault: trust was not exercised",
     text="a node that is up is trusted within the time bound, and until the next fault",
     liveness=True,
+    standalone=True,
 )
 OBLIGATIONS = (DETECTION_TIME, TRUST_TIME)
 
@@ -93,7 +95,28 @@ def check_timely_detection(
         evidence.violate(
             rule, what, nodes, wrong.time_us, events, explanation=what, keys=[record.target]
         )
+    if not evidence[DETECTION_TIME]:
+        due_us = _last_detection_deadline_us(records, bounds, faults, pauses)
+        if records and due_us >= records[0].end_us:
+            why = f"the run ended before a crash had to be detected, at {shown(due_us)}"
+            evidence.undecided(DETECTION_TIME, why, due_us=due_us)
     return evidence.verdict()
+
+
+def _last_detection_deadline_us(
+    records: Sequence[PairRecord],
+    bounds: TimingBounds,
+    faults: Sequence[Span],
+    pauses: Mapping[str, Sequence[Span]],
+) -> int:
+    """Return when the correct monitors must suspect the nodes that stay down; 0 if none does."""
+    deadlines = [0]
+    for record in records:
+        crash_us = record.permanent_crash_us()
+        if crash_us is not None and record.monitor_is_correct():
+            excuses = [*faults, *record.monitor_downs, *pauses.get(record.monitor, ())]
+            deadlines.append(max([crash_us, *(end for _, end in excuses)]) + bounds.detection_us)
+    return max(deadlines)
 
 
 def _detection_periods(

@@ -4,7 +4,7 @@ The properties are from Chandra and Toueg, "Unreliable Failure Detectors for Rel
 Systems", JACM 43(2), 1996, section 2. They are defined for infinite runs, so a deadline replaces
 "eventually": from ``bound_us`` after the relevant event (crash, last recovery, end of the last
 fault), a property must hold until the run ends. The verdict is ``Unknown`` if the run ends before
-the deadline or never exercises the property.
+the deadline or exercises none of the check's properties.
 
 A process is *crashed* if it is down at the end of the run, and *correct* otherwise, even if it has
 recovered from crashes. A recovery of monitor or target gives the pair another ``bound_us``.
@@ -29,7 +29,8 @@ def _property(
     name: str, unit: str, if_none: str, text: str = "", *, liveness: bool = True
 ) -> Obligation:
     rule = name.replace(" ", "-")
-    return Obligation(rule, unit, f"{name}: {if_none}", name, text=text, liveness=liveness)
+    why = f"{name}: {if_none}"
+    return Obligation(rule, unit, why, name, text=text, liveness=liveness, standalone=True)
 
 
 _CRASH = (
@@ -171,8 +172,7 @@ def check_eventually_perfect(
 
     After ``stable_from_us + bound_us``, it must suspect all crashed processes and no others.
 
-    Returns Unknown if no process crashed, because completeness was not exercised. Use
-    :func:`check_eventual_strong_accuracy` to check accuracy alone.
+    If no process crashed, accuracy decides, and the result lists completeness as not tested.
     """
     complete = _completeness_check(bound_us, stable_from_us)
     accurate = _eventual_accuracy_check(stable_from_us, bound_us)
@@ -310,7 +310,8 @@ def _evaluate(records: Sequence[PairRecord], rules: Mapping[Obligation, _PairChe
             summaries.append(_require_some_target(evidence, facts, rule, records, check_pair))
         else:
             summaries.append(_require_every_case(evidence, facts, rule, records, check_pair))
-    return evidence.verdict("; ".join(summaries), facts if len(rules) == 1 else ())
+    held = (text for rule, text in zip(rules, summaries, strict=True) if evidence[rule])
+    return evidence.verdict("; ".join(held), facts if len(rules) == 1 else ())
 
 
 def _results_by_target(
@@ -411,7 +412,6 @@ def _record_failure(
         due = [answer.due_us for answer in answers if isinstance(answer, _Pending)]
         why = (
             f"the run ended at {shown(decisive.record.end_us)}, before the deadline for {len(due)} "
-            f"of {len(answers)} {unit}s (the latest deadline is {shown(max(due))}); run longer or "
-            "give a smaller bound"
+            f"of {len(answers)} {unit}s (the latest deadline is {shown(max(due))})"
         )
-        evidence.undecided(rule, rule.render(why))
+        evidence.undecided(rule, rule.render(why), due_us=max(due))

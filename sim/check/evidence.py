@@ -124,19 +124,24 @@ class Evidence:
         self._keep_earliest(Violated(why, witness, obligation=obligation, detail=detail))
         return self.verdict()
 
-    def undecided(self, obligation: Obligation, why: str, needs: str = "") -> Result:
+    def undecided(
+        self, obligation: Obligation, why: str, needs: str = "", *, due_us: int = 0
+    ) -> Result:
         """Record that an instance arose but could not be evaluated, and return the verdict.
 
         For example, a search ran out of budget, a deadline lies after the end of the run, or a
         node's state could not be read. The verdict is then ``Unknown``, unless there is a
         violation. If an input was missing, describe it in ``needs``; the rule is then also listed
-        in the result's ``skipped``.
+        in the result's ``skipped``. If the run ended before a deadline, pass that as ``due_us``;
+        the report then says how long the run must be.
         """
         self.count(obligation, 0)
         if needs:
             self.skip(obligation, needs)
         if self._undecided is None:
-            self._undecided = Unknown(why, obligation=obligation)
+            self._undecided = Unknown(why, obligation=obligation, due_us=due_us)
+        elif 0 < self._undecided.due_us < due_us:
+            self._undecided = replace(self._undecided, due_us=due_us)
         return self.verdict()
 
     def lacks(self, obligation: Obligation, why: str) -> Result:
@@ -176,9 +181,9 @@ class Evidence:
     def verdict(self, summary: str = "", facts: Facts = ()) -> Result:
         """Derive the verdict from everything that was recorded.
 
-        It is `Violated` if there is a violation. Otherwise it is `Unknown` if an instance was left
-        undecided, if a required obligation has no instance, or if nothing at all was evaluated. In
-        all other cases it is ``Ok``.
+        It is `Violated` if there is a violation. It is ``Ok`` if the check evaluated something and
+        left no instance undecided, and `Unknown` otherwise. To have evaluated something, a check
+        needs an instance of each required rule; of its ``standalone`` rules, any one suffices.
 
         Args:
             summary: What a pass means, in one line. The default lists the counts.
@@ -187,6 +192,8 @@ class Evidence:
         counts = tuple(Evaluated(*pair) for pair in self._counts.items())
         skipped = tuple(Skipped(*pair) for pair in self._skipped.items())
         missing = [one for one, count in counts if one.required and not count]
+        if any(one.standalone and count for one, count in counts):
+            missing = [one for one in missing if not one.standalone]
         result: Result
         if self._violation is not None:
             result = self._violation
@@ -233,6 +240,13 @@ def combine_results(results: Iterable[Result]) -> Result:
     if isinstance(result, Unknown) and given:
         return replace(result, why=f"{share}: {_join_reasons(list(dict.fromkeys(alike)))}")
     return result
+
+
+def untested_required_rules(result: Result) -> list[Obligation]:
+    """Return the required rules that apply to a check which held without testing them."""
+    skipped = {one.invariant for one in result.skipped}
+    untested = result.not_tested if result.verdict == "ok" else ()
+    return [rule for rule in untested if rule.required and rule.id not in skipped]
 
 
 def to_trace_form(value: object) -> Any:

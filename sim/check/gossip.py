@@ -214,7 +214,7 @@ def check_deadlines(
             f"nodes still had time to receive the update ({pending[0]} until "
             f"{shown(due[pending[0]])})"
         )
-        evidence.undecided(rule, rule.render(why))
+        evidence.undecided(rule, rule.render(why), due_us=max(due[node] for node in pending))
 
 
 def _verdict(

@@ -356,6 +356,7 @@ class Always(_PredicateCheck):
                 INVARIANT,
                 f"the run ended before {shown(self.from_us)}: nothing was checked, because "
                 "the invariant applies only from that time on",
+                due_us=self.from_us,
             )
         since = f" from {shown(self.from_us)} on" if self.from_us else ""
         summary = f"the invariant held after each of {self.steps:,} steps{since}"
@@ -388,8 +389,8 @@ class EventuallyAlways(_PredicateCheck):
         if self.cluster.now < due_us:
             return Evidence().undecided(
                 rule,
-                f"the run ended before {shown(due_us)}, when the property must start to "
-                "hold; use a longer run or an earlier deadline",
+                f"the run ended before {shown(due_us)}, when the property must start to hold",
+                due_us=due_us,
             )
         self._after_change((), ())  # there may have been no step since the deadline
         evidence = self._evidence(due_us, rule)

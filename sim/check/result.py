@@ -34,7 +34,7 @@ class Obligation(NamedTuple):
             with their number. Leave it empty if the check records only violations.
         if_none: The reason to report if a run has no instance of this rule, such as
             ``"no operation completed"``. Setting it makes the rule *required*: the verdict of such
-            a run is ``Unknown`` rather than ``Ok``.
+            a run is ``Unknown`` rather than ``Ok``, unless the rule is ``standalone``.
         title: A prefix for the message of a violation, which then reads ``title: detail``.
         kind: If set, campaigns report this rule's violations as a separate kind of failure, under
             this name. Otherwise they group them with the check's other violations.
@@ -43,6 +43,10 @@ class Obligation(NamedTuple):
             run. Even a correct protocol violates such a rule if it gets no input or too little
             time.
         anomaly: Whether ``kind`` names what went wrong, such as ``"lost jobs"``, and not the rule.
+        standalone: Whether the rule is one of several properties that the check combines, each of
+            which is worth a verdict alone. A run that tests one of them can hold, and lists the
+            others as not tested. A campaign or a test must still test each required one in some
+            run.
     """
 
     id: str
@@ -53,10 +57,11 @@ class Obligation(NamedTuple):
     text: str = ""
     liveness: bool = False
     anomaly: bool = False
+    standalone: bool = False
 
     @property
     def required(self) -> bool:
-        """Whether a check that evaluated no instance of this rule is inconclusive."""
+        """Whether a check is inconclusive over runs of which none has an instance of this rule."""
         return bool(self.if_none)
 
     def render(self, detail: str) -> str:
@@ -104,6 +109,11 @@ class _ResultBase:
     def counts(self) -> dict[str, int]:
         """The number of instances evaluated, by rule id."""
         return {obligation.id: instances for obligation, instances in self.evaluated}
+
+    @property
+    def not_tested(self) -> tuple[Obligation, ...]:
+        """The rules of which the run had no instance."""
+        return tuple(obligation for obligation, instances in self.evaluated if not instances)
 
     def _to_json(self, why: str, **more: object) -> dict[str, object]:
         optional = {
@@ -228,7 +238,8 @@ class Ok(_ResultBase):
     def to_json(self) -> dict[str, object]:
         """Return the result as a JSON-serializable dict."""
         facts = {name: _tuples_to_lists(value) for name, value in dict(self.evidence).items()}
-        return self._to_json(self.why, evidence=facts)
+        untested = {"not_tested": [one.id for one in self.not_tested]} if self.not_tested else {}
+        return self._to_json(self.why, evidence=facts, **untested)
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -265,12 +276,14 @@ class Unknown(_ResultBase):
 
     ``vacuous`` is True if the only reason is that too little happened, for example that no
     operation completed. It is False if there was something to check that could not be decided, for
-    example because a search ran out of budget.
+    example because a search ran out of budget. If the check is waiting for a deadline, ``due_us``
+    is that time; otherwise it is 0.
     """
 
     verdict: ClassVar[Verdict] = "unknown"
     why: str
     vacuous: bool = field(default=False, repr=False, compare=False, kw_only=True)
+    due_us: int = field(default=0, repr=False, compare=False, kw_only=True)
 
     def to_json(self) -> dict[str, object]:
         """Return the result as a JSON-serializable dict."""
@@ -287,7 +300,8 @@ def _unpickle(result: Any, state: list[Any]) -> None:
         count = len(result.__match_args__)
         result.__init__(*state[:count], skipped=next(iter(state[count:]), ()))
     else:
-        for one, value in zip(fields(result), state, strict=True):
+        added = [one.default for one in fields(result)[len(state) :]]
+        for one, value in zip(fields(result), [*state, *added], strict=True):
             object.__setattr__(result, one.name, value)
 
 

@@ -113,3 +113,10 @@ def test_advice_after_an_inconclusive_run_leads_to_a_verdict(splitbrain, name):
     lines = [line.strip() for line in advice if line.startswith("  ")]
     file.write_text(MINIMAL.format(name) + "\n".join(lines))
     assert sb.run(file).verdict.verdict == "ok"
+
+
+def test_several_seeds_are_inconclusive_if_none_tests_completeness(splitbrain):
+    words = "run", "demo-heartbeat", "--set", "faults=[]", "--set", "duration=6s", "--no-trace"
+    assert splitbrain(*words).exit_code == 0
+    done = splitbrain(*words, "--num-seeds", "2")
+    assert done.exit_code == 4 and "add a crash" in done.stdout

@@ -38,6 +38,12 @@ def test_scenario_holds(example):
         assert sb.run(TEXTBOOK / f"{example}.yaml", seed, trace=False).passed
 
 
+def test_two_phase_commit_holds_while_it_blocks():
+    # The vote requests take at least 40 ms, so no vote reaches the coordinator.
+    scenario = sb.load(TEXTBOOK / "two_phase_commit.yaml", faults=[{"at": "570ms", "crash": "n1"}])
+    assert sb.run(scenario, trace=False).verdict.facts()["blocked"] == 1
+
+
 @pytest.mark.parametrize(
     ("example", "bug", "checks"),
     [

@@ -117,3 +117,53 @@ class Soloist(Silent):
 def nobody_stays_empty(state):
     """An invariant that holds for none of these protocols, but vacuously without nodes."""
     return all(getattr(process, "data", None) for process in state.processes)
+
+
+@sb.process
+class NeverSuspects:
+    """A failure detector with perfect accuracy and no completeness."""
+
+    detector: str = "trusting"
+
+
+@sb.message
+class Ping:
+    pass
+
+
+@sb.timer
+class Silence:
+    peer: sb.NodeId
+
+
+@sb.observation
+class Suspect:
+    detector: str
+    peer: sb.NodeId
+
+
+@sb.process
+class Pinging:
+    """What `NeverSuspects` should have been: it suspects a peer for good after 50 ms of silence."""
+
+    peers: tuple[sb.NodeId, ...]
+    detector: str = "pings"
+
+    def on_start(self, ctx):
+        self.tick(ctx, Tick())
+        for peer in self.peers:
+            ctx.set_timer(Silence(peer), after=50 * sb.MS)
+
+    @sb.on_timer(Tick)
+    def tick(self, ctx, timer):
+        for peer in self.peers:
+            ctx.send(peer, Ping())
+        ctx.set_timer(Tick(), after=20 * sb.MS)
+
+    @sb.on(Ping)
+    def ping(self, ctx, src, message):
+        ctx.set_timer(Silence(src), after=50 * sb.MS)
+
+    @sb.on_timer(Silence)
+    def suspect(self, ctx, timer):
+        ctx.observe(Suspect(self.detector, timer.peer))

@@ -283,7 +283,7 @@ class FixTrial:
         """Count the new seeds, and those of them that could have shown the failure."""
         new = [row for row in folder.rows() if row["seed"] not in self.known.searched]
         tally = Tally(new)
-        if tally.nemesis_idle or tally.untested_recovery:
+        if tally.nemesis_idle or tally.untested_recovery or tally.rules.gap:
             return len(new), 0
         return len(new), sum(map(self.known.could_show_in, new))
 
@@ -294,7 +294,7 @@ class FixTrial:
         failing = next(filter(self._refutes_fix, folder.rows()), None)
         unusable = (row for row in folder.rows() if not self.known.could_show_in(row))
         untested = Tally(r for r in folder.rows() if r["seed"] not in self.known.searched)
-        reasons = (f"seed {row['seed']}: {row['why']}" for row in unusable)
+        reasons = (f"seed {row['seed']}: {_why_unusable(row)}" for row in unusable)
         return FixResult(
             kind=self.known.kind,
             confidence=self.confidence,
@@ -308,7 +308,7 @@ class FixTrial:
             passes_if_halved=self.known.passes_anyway(self.confidence, 0.5, min_seeds=self.needed),
             known_seeds=self.known.failing_seeds,
             known_seeds_run=sum(seed in folder for seed in self.known.failing_seeds),
-            inconclusive_why=next(reasons, untested.untested_recovery),
+            inconclusive_why=next(reasons, untested.untested_recovery or untested.rules.gap),
             edited_settings=self.edits.test,
         )
 
@@ -320,6 +320,11 @@ class FixTrial:
         """
         kinds = [failure["kind"] for failure in row["failures"]]
         return any(kind == self.known.kind or kind not in self.known.kinds for kind in kinds)
+
+
+def _why_unusable(row: Mapping[str, Any]) -> str:
+    is_untested = row["verdict"] == "ok" and "untested" in row
+    return str(row["untested"][0]["why"] if is_untested else row["why"])
 
 
 @contextmanager

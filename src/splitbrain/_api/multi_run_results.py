@@ -47,9 +47,10 @@ class BatchResult(CheckedResult):
         """The combined verdict of all runs.
 
         It is ``Violated`` if a run violated a check or raised an exception. Otherwise it is
-        `Unknown` if a run was inconclusive, if there are no runs, or if a nemesis never took
-        effect. There is one exception: the faults of ``nemesis: auto`` sometimes leave a run with
-        nothing to check. Such runs are tolerated if they are at most a quarter of all runs.
+        `Unknown` if a run was inconclusive, if there are no runs, if no run tested a required rule,
+        or if a nemesis never took effect. There is one exception: the faults of ``nemesis: auto``
+        sometimes leave a run with nothing to check. Such runs are tolerated if they are at most a
+        quarter of all runs.
         """
         return Tally(self.rows).verdict()
 

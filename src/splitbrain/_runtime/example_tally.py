@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import atexit
 import warnings
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+
+from splitbrain._runtime.rule_coverage import RuleCoverage
 
 
 @dataclass(slots=True)
@@ -22,6 +24,7 @@ class Tally:
         ambiguous: Whether the test verified part of an example, or may have done so undetected.
         unobserved: The state machine runs for which it is unknown which invariants they evaluated.
         simulated: Whether the test ran a simulation or a search, through any interface.
+        rules: Which required rules the examples tested.
     """
 
     examples: int = 0
@@ -30,6 +33,7 @@ class Tally:
     ambiguous: bool = False
     unobserved: int = 0
     simulated: bool = False
+    rules: RuleCoverage = field(default_factory=RuleCoverage)
 
     def add(self, inconclusive: str = "") -> None:
         """Count an example, with the reason if it was inconclusive."""
@@ -39,9 +43,9 @@ class Tally:
 
     @property
     def problem(self) -> str:
-        """Why the test verified nothing; empty if it did, or if it ran no example."""
+        """Why the test is inconclusive; empty if it is not, or if it ran no example."""
         if self.conclusive or not self.examples:
-            return ""
+            return self.rules.gap
         return f"no example was conclusive ({self.examples} ran): {self.reason}"
 
 

@@ -12,6 +12,7 @@ def format_activity(checks: Iterable[tuple[str, Result]]) -> list[str]:
     """List the first count that each check requires for a pass, summed over the results given."""
     totals = Counter[tuple[str, Obligation]]()
     for check, result in checks:
-        for rule, count in [one for one in result.evaluated if one.obligation.required][:1]:
+        tested = [one for one in result.evaluated if one.obligation.required and one.instances]
+        for rule, count in tested[:1]:
             totals[check, rule] += count
     return [f"{check} ({Evaluated(rule, count)})" for (check, rule), count in totals.items()]

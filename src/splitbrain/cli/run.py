@@ -208,9 +208,9 @@ def _run_twice(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> 
 
 
 def _suggest_missing_sections(run: RunResult) -> None:
-    from splitbrain.scenarios.advice import missing_sections
+    from splitbrain.scenarios.advice import advice_for
 
-    if run.verdict.verdict == "unknown" and (lines := missing_sections(run.scenario)):
+    if lines := advice_for(run):
         note("\n  ".join(["\nTo get a verdict, write this in the scenario:", *lines]))
 
 

@@ -21,6 +21,8 @@ from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.overrides import format_settings
+from splitbrain.sim.check.evidence import untested_required_rules
+from splitbrain.sim.check.result import Ok
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
@@ -83,7 +85,7 @@ def _with_main_count(name: str, found: Result) -> str:
     check, _, about = name.partition("[")
     if ":" in about:  # a user's predicate, for which only its evaluations are counted
         return f"{check}[{about.rpartition(':')[2]}"
-    main = next((one for one in found.evaluated if one.obligation.required), None)
+    main = next((one for one in found.evaluated if one.obligation.required and one.instances), None)
     return f"{name} ({main})" if main and check in CHECKS else name
 
 
@@ -91,20 +93,28 @@ def _not_tested(run: RunResult) -> Iterator[str]:
     if (requests := operations_of(run)) and "operations" not in run.metrics:
         succeeded = sum(map(has_succeeded, requests))
         yield f"  {succeeded:,} of {pluralize(len(requests), 'request')} succeeded"
-    unused = {
-        name: [one.obligation for one in found.evaluated if not one.instances]
-        for name, found in run.checks
-        if found.verdict == "ok"
-    }
-    for name, rules in unused.items():
-        if rules:
-            texts = "; ".join(f"“{rule.text}”" if rule.text else rule.id for rule in rules)
-            listed = texts if len(rules) < 3 else f"{len(rules)} rules of {name} (see --json)"
+    held = [(name, found) for name, found in run.checks if isinstance(found, Ok)]
+    for caveat in dict.fromkeys(found.facts().get("caveat") for _, found in held):
+        if caveat:
+            yield from wrapped(str(caveat), "  ")
+    for listed in dict.fromkeys(_list_untested_rules(*one) for one in held):
+        if listed:
             yield from wrapped(f"not tested: {listed}", "  ")
     idle = [format_fault(usage.fault, usage.trigger_status_suffix) for usage in run.unused]
     if idle and run.verdict.rule != "faults-take-effect":
         listed = "; ".join(idle) if len(idle) < 3 else f"{len(idle)} faults (see --verbose)"
         yield from wrapped(f"no effect: {listed}", "  ")
+
+
+def _list_untested_rules(name: str, found: Result) -> str:
+    """Name each required rule that a check did not test, and the others if they are few."""
+    required = untested_required_rules(found)
+    others = [rule for rule in found.not_tested if rule not in required]
+    texts = [f"“{rule.text}”" if rule.text else rule.id for rule in others]
+    if len(others) > 2:
+        texts = [f"{len(others)} rules of {name} (see --json)"]
+    named = [(rule.title or rule.id, rule.text) for rule in required]
+    return "; ".join([*(f"{title} (“{text}”)" if text else title for title, text in named), *texts])
 
 
 def next_commands(result: Mapping[str, Any]) -> Iterator[str]:

@@ -173,14 +173,12 @@ def _evaluated(run: RunResult) -> Iterator[str]:
         yield from ("", "evaluated")
     for name, found in counted[:_MAX_COUNTED_CHECKS]:
         counts = found.evaluated
-        others = [one for one in counts if not one.obligation.required]
+        # A run that holds may lack even a required rule, which is then listed as not exercised.
+        main = [c for c in counts if c.obligation.required and (c.instances or found != "ok")]
+        others = [one for one in counts if one not in main]
         tested = [f"{one.obligation.id} ({one.instances:,})" for one in others if one.instances]
         unused = [one.obligation.id for one in others if not one.instances]
-        parts = [
-            f"{one.obligation.unit} ({one.instances:,})"
-            for one in counts
-            if one.obligation.required
-        ]
+        parts = [f"{one.obligation.unit} ({one.instances:,})" for one in main]
         parts += tested if len(tested) <= _MAX_RULES else [f"{len(tested)} rules"]
         text = f"{name}: {', '.join(parts) or 'nothing'}"
         if isinstance(found, Unknown) and not found.vacuous and found.rule in unused:

@@ -26,6 +26,8 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import SCENARIO
 from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
+from splitbrain.search.campaign.tally import rule_fields
+from splitbrain.sim.check.evidence import untested_required_rules
 from splitbrain.sim.check.protocol_assertions import protocol_can_fail
 from splitbrain.sim.programs.command.keys import remembering_trust
 from splitbrain.testing.messages import (
@@ -75,13 +77,14 @@ def check(scenario: Mapping[str, Any], seed: int = 0, *, target: str | None = No
 
     One inconclusive run does not fail the test, since a generated fault may have no effect;
     ``--hypothesis-show-statistics`` shows how many runs were inconclusive. But if every check is
-    inconclusive in every run, the test has verified nothing, so the pytest plugin fails it.
+    inconclusive in every run, the test has verified nothing, so the pytest plugin fails it. It
+    does the same if no run tested a required rule, such as completeness when no node crashes.
 
-    There are exceptions. A test that reads ``verdict``, ``passed`` or ``checks`` of the returned
+    There are exceptions. A test that reads ``verdict``, ``passed`` or ``checks`` of an inconclusive
     run passes, since it has handled the verdict itself. A test passes with a warning if it reads
-    other attributes, if some checks held, or if the protocol has an ``assert`` or ``raise`` that
-    could have failed a run. Without the pytest plugin, nothing can fail the test afterwards, so you
-    get a warning when Python exits.
+    other attributes, if some checks were tested in full, or if the protocol has an ``assert`` or
+    ``raise`` that could have failed a run. Without the pytest plugin, nothing can fail the test
+    afterwards, so you get a warning when Python exits.
 
     Args:
         scenario: A scenario as a dict, as for `splitbrain.load`.
@@ -117,14 +120,17 @@ def check(scenario: Mapping[str, Any], seed: int = 0, *, target: str | None = No
     except Exception:
         tally.add()  # the test either fails, or expects this
         raise
-    if result.passed:
-        tally.add()
-        return result
+    tally.rules.add(rule_fields(result))
     no_checks = "the scenario has no checks; pass checks=[...], or call run() instead of check()"
-    tally.add(result.verdict.why if result.checks else no_checks)
+    tally.add("" if result.passed else result.verdict.why if result.checks else no_checks)
+    complete = [
+        one.verdict == "ok" and not untested_required_rules(one) for _, one in result.checks
+    ]
+    tally.ambiguous = tally.ambiguous or any(complete)
+    if result.passed and all(complete):
+        return result
     tally.ambiguous = (
         tally.ambiguous
-        or any(one.verdict == "ok" for _, one in result.checks)
         or result.scenario.kinds.has_programs  # they can fail a run by exiting with an error
         or protocol_can_fail(result.cluster)
     )
@@ -135,14 +141,17 @@ class _InconclusiveRun(RunResult):
     """A run that notices whether the test examines it, which makes the example deliberate."""
 
     _tally = Tally()  # for copies, which belong to no test
+    _hidden_gap: RunResult | None = None  # the run, if it holds without testing a required rule
 
     @classmethod
     def of(cls, run: RunResult, tally: Tally) -> _InconclusiveRun:
         watched = cls(**{one.name: getattr(run, one.name) for one in fields(run)})
-        watched._tally = tally
+        watched._tally, watched._hidden_gap = tally, run if run.passed else None
         return watched
 
     def __getattribute__(self, name: str) -> Any:
+        if name in ("verdict", "passed") and self._hidden_gap is not None:
+            return getattr(self._hidden_gap, name)  # "ok" does not tell the test about the gap
         if name in ("verdict", "passed", "checks"):
             self._tally.conclusive += 1
         elif not name.startswith("_"):
@@ -208,7 +217,12 @@ def check_regression(
         if verdict.verdict == "unknown":
             warn_user(
                 f"check {name} is inconclusive, so this run does not confirm the fix: "
-                f"{verdict.why}. Try a longer duration, or fuzz the fix with `splitbrain fixed`"
+                f"{verdict.why}. Fuzz the fix with `splitbrain fixed`"
+            )
+        for rule in untested_required_rules(verdict):
+            warn_user(
+                f"check {name} did not test {rule.id}, so this run may not confirm the fix. "
+                "Fuzz the fix with `splitbrain fixed`"
             )
     return result
 

@@ -181,7 +181,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
     defaults to the mark's. ``changes`` override its values, with ``__`` for dots (``nodes=7``,
     ``link__loss="5%"``). The test fails unless all checks hold; pass ``must_pass=False`` to make
     your own assertions instead. As in a campaign, a quarter of a test's seeds may be inconclusive
-    because the faults left too little activity.
+    because the faults left too little activity, and each required rule must be tested by some seed.
 
     Unless ``seed``, the marker or an option gives seeds, one call checks all of the scenario's own
     seeds, and returns the first run. With ``must_pass=False``, it runs only the first. If the test
@@ -221,8 +221,8 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             if number == seeds[0] or not result.passed:
                 # Like the record_property fixture, which warns under the default junit_family.
                 request.node.user_properties.extend(runs.properties(result).items())
-            if must_pass and seed is None:
-                request.config.stash[_VACUOUS].count_recoveries(request.node, result)
+            if must_pass:
+                request.config.stash[_VACUOUS].add(request.node, result, is_sampled=seed is None)
             if must_pass and seed is None and is_vacuous(result):
                 runs.vacuous.append(number)
                 if len(runs.vacuous) <= tolerated_vacuous_runs(len(seeds)):

@@ -3,7 +3,7 @@
 A case cannot tell whether it is one too many, because under pytest-xdist the others run in other
 processes. So it skips itself and labels its report. The process that receives all reports counts
 the labels, and turns the skips beyond the limit into failures. It also fails the last case if no
-seed had a success after a recovery.
+seed tested a required rule, or had a success after a recovery.
 
 The limit is a quarter of the selected seeds, so a seed without activity fails when it runs alone.
 """
@@ -12,17 +12,19 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Generator
-from itertools import chain
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from splitbrain._runtime.rule_coverage import RuleCoverage
+
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.campaign.result_store import Row
 
 TOO_MANY = "more than a quarter of the test's seeds had too little activity"
 _LABEL = "splitbrain_vacuous"  # pytest-xdist transfers a report's extra attributes
-_SPANS = "splitbrain_spans_crash"
+_ROWS = "splitbrain_rows"
 
 
 class VacuousSeeds:
@@ -33,14 +35,16 @@ class VacuousSeeds:
         self._labels: dict[str, dict[str, Any]] = {}  # by the id of a case
         self._seeds: dict[str, list[int]] = {}  # by the id of a test's first case
         self._cases: dict[object, list[str]] = defaultdict(list)  # by `_apart_from_seed`
-        self._spans: dict[str, list[bool | None]] = defaultdict(list)  # by the id of a case
-        self._reported: dict[str, list[list[bool | None]]] = defaultdict(list)  # by first case
+        self._rows: dict[str, list[Row]] = defaultdict(list)  # by the id of a case
+        self._reported: dict[str, list[list[Row]]] = defaultdict(list)  # by first case
 
-    def count_recoveries(self, item: pytest.Item, run: RunResult) -> None:
-        """Record whether an operation of this run succeeded after a node recovered."""
+    def add(self, item: pytest.Item, run: RunResult, *, is_sampled: bool) -> None:
+        """Record what a run tested. Its recoveries count only if the test did not pick its seed."""
         from splitbrain.scenarios.checks.after_faults import spans_crash
+        from splitbrain.search.campaign.tally import rule_fields
 
-        self._spans[item.nodeid].append(spans_crash(run))
+        spans = spans_crash(run) if is_sampled else None
+        self._rows[item.nodeid].append({**rule_fields(run), "spans_crash": spans})
 
     def skip_if_tolerable(self, item: pytest.Item, run: RunResult) -> None:
         """Skip the case of a vacuous run, unless its test has too few seeds to tolerate one."""
@@ -75,9 +79,11 @@ class VacuousSeeds:
     ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
         """Label the report of a case with its runs, and with whether it was skipped as vacuous."""
         report = yield
-        if spans := self._spans.pop(item.nodeid, None):
-            cases = self._cases_of_test(item)
-            setattr(report, _SPANS, {"test": cases[0], "cases": len(cases), "spans": spans})
+        # Every case reports once, even without a run, so that the last one can be recognized.
+        is_outcome = report.when == "call" or (report.when == "setup" and not report.passed)
+        if is_outcome and self._parameter in getattr(item, "fixturenames", ()):
+            cases, rows = self._cases_of_test(item), self._rows.pop(item.nodeid, [])
+            setattr(report, _ROWS, {"test": cases[0], "cases": len(cases), "rows": rows})
         if (label := self._labels.pop(item.nodeid, None)) and report.skipped:
             setattr(report, _LABEL, label)
             report.longrepr = str(item.path), (item.location[1] or 0) + 1, label["why"]
@@ -93,17 +99,25 @@ class VacuousSeeds:
                 report.outcome = "failed"
                 listed = ", ".join(map(str, sorted(seeds)))
                 report.longrepr = f"{label['why']}\n{TOO_MANY}: {listed}"
-        if label := getattr(report, _SPANS, None):
+        if label := getattr(report, _ROWS, None):
             reported = self._reported[label["test"]]
-            reported.append(label["spans"])
+            reported.append(label["rows"])
             if len(reported) == label["cases"] and not report.failed:
-                _require_tested_recovery(report, Counter(chain(*reported)))
+                _require_coverage(report, [row for rows in reported for row in rows])
 
 
-def _require_tested_recovery(report: pytest.TestReport, spans: Counter[bool | None]) -> None:
+def _require_coverage(report: pytest.TestReport, rows: list[Row]) -> None:
+    if not rows:
+        return
     from splitbrain.search.campaign.tally import describe_untested_recovery
 
-    if why := describe_untested_recovery(spans):
+    rules = RuleCoverage()
+    for row in rows:
+        rules.add(row)
+    if rules.gap:
+        report.outcome = "failed"
+        report.longrepr = f"the test's seeds as a whole: unknown: {rules.gap}"
+    elif why := describe_untested_recovery(Counter(row["spans_crash"] for row in rows)):
         report.outcome = "failed"
         report.longrepr = (
             f"the test's seeds as a whole: unknown: {why}. Lost data would go unnoticed; check "

@@ -20,6 +20,12 @@ from splitbrain.scenarios.runner import run_scenario
         ([{"at": "1s", "partition": [["n1"], ["n2"]]}], 9),
         ([{"at": "1s", "pause": "n1"}, {"at": "4s", "resume": "n1"}], 4),
         ([{"at": "1s", "twin": "n1", "talks_to": "n2"}], 1),
+        ([{"at": "2s", "link": "all", "loss": "99%", "delay": "5ms"}], 2),
+        ([{"at": "2s", "link": "all", "loss": "100%"}], 9),
+        ([{"at": "2s", "link": "all", "corrupt": "100%"}], 9),
+        ([{"at": "2s", "clock_drift": "n1", "ppm": 1}], 2),
+        ([{"at": "2s", "slow": "n1", "factor": 2}], 2),
+        ([{"at": "2s", "pause": "n1"}], 9),
     ],
 )
 def test_a_fault_without_an_end_lasts_unless_another_one_ends_it(
@@ -52,3 +58,16 @@ def test_rumor_need_not_reach_a_byzantine_node() -> None:
     ((_, result),) = run.checks
     assert (result.verdict, dict(result.evidence)["nodes"]) == ("ok", 3)
     assert run.metrics["gossip"]["one"]["residue"] == 0
+
+
+@pytest.mark.parametrize(("loss", "verdict"), [("1%", "ok"), ("90%", "violated")])
+def test_lasting_loss_is_checked_like_the_link(loss: str, verdict: str) -> None:
+    raw = {"protocol": "heartbeat", "nodes": 3, "duration": "20s"}
+    raw["checks"] = [{"eventual-strong-accuracy": {"bound": "4s"}}]
+    for network in (
+        {"link": {"loss": loss}},
+        {"faults": [{"at": "2s", "link": "all", "loss": loss}]},
+    ):
+        faults = [{**one, "optional": True} for one in network.get("faults", ())]
+        scenario = scenario_of({**raw, **network, "faults": faults})
+        assert run_scenario(scenario, 1, trace=False).verdict == verdict

@@ -104,7 +104,8 @@ def test_ac5_ignores_a_decision_lost_in_a_crash() -> None:
 )
 def test_survivors_block_only_as_permitted(events: Any, down: str, weakest_violated: str) -> None:
     for index, may_block in enumerate(MAY_BLOCK):
-        expected = "AC5" if index >= MAY_BLOCK.index(weakest_violated) else "unknown"
+        excused = "unknown" if may_block == "any-crash" else "ok"
+        expected = "AC5" if index >= MAY_BLOCK.index(weakest_violated) else excused
         assert verdict(run(*events), bound_us=50, down=[down], may_block=may_block) == expected
 
 

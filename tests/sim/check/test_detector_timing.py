@@ -12,6 +12,8 @@ DETECTED = ((105, True), (152, False))
 def outcome(transitions=DETECTED, *, downs=(CRASH,), faults=(), pauses=None, **bounds):
     record = PairRecord("m", "t", 0, 200, tuple(sorted(transitions)), downs=downs)
     result = check_timely_detection([record], TimingBounds(10, 5, **bounds), faults, pauses or {})
+    if result.verdict == "ok" and result.not_tested:
+        return f"not tested: {result.not_tested[0].id}"
     return result.rule if result.verdict == "violated" else result.verdict
 
 
@@ -23,8 +25,8 @@ def test_bounds_apply_to_a_crash_with_recovery(suspect, trust, expected):
     assert outcome(((suspect, True), (trust, False))) == expected
 
 
-def test_run_without_a_long_crash_is_unknown():
-    assert outcome((), downs=((100, 110),)) == "unknown"
+def test_run_without_a_long_crash_does_not_test_detection():
+    assert outcome((), downs=((100, 110),)) == "not tested: detection-time"
 
 
 def test_detection_time_runs_from_the_end_of_a_fault():
@@ -58,6 +60,6 @@ def test_guarded_pause_excuses_nothing_unless_another_fault_overlaps():
 
 def test_memory_of_a_fault_ends_with_time_or_a_restart():
     late, faults = ((140, True), (152, False)), [(20, 40)]
-    assert outcome(late, faults=faults, memory_us=61) == "unknown"
+    assert outcome(late, faults=faults, memory_us=61) == "not tested: detection-time"
     assert outcome(late, faults=faults, memory_us=60) == "detection-time"
     assert outcome(late, faults=faults, memory_us=61, downs=((80, 81), CRASH)) == "detection-time"

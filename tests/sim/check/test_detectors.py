@@ -231,8 +231,9 @@ def test_eventually_perfect_waits_for_stability_on_both_sides():
     assert fd.check_eventually_perfect(late, 55, BOUND).verdict == "violated"
 
 
-def test_eventually_perfect_without_a_crash_is_unknown_but_catches_false_suspicions():
-    assert fd.check_eventually_perfect([pair("n1", "n2")], 0, BOUND).verdict == "unknown"
+def test_eventually_perfect_without_a_crash_checks_accuracy_alone():
+    held = fd.check_eventually_perfect([pair("n1", "n2")], 0, BOUND)
+    assert (held.verdict, held.not_tested) == ("ok", (fd.STRONG_COMPLETENESS,))
     wrong = pair("n1", "n2", (50, S))
     assert_violated(fd.check_eventually_perfect([wrong], 0, BOUND), ("n1", "n2"), 50)
 

@@ -20,6 +20,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from splitbrain._runtime.error_attribution import RunError, RunHung, innermost
+from splitbrain._runtime.rule_coverage import RuleCoverage
 from splitbrain.classroom.activity_summary import format_activity
 from splitbrain.classroom.grading.assignment import SPEC_FILE, Limits, Spec, Stage
 from splitbrain.classroom.grading.results import Outcome
@@ -34,6 +35,7 @@ from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.search.campaign.tally import rule_fields
 from splitbrain.search.shrinking.candidates import CandidateRunner, Case, Raw
 from splitbrain.search.shrinking.failing_cases import explicit_scenario
 from splitbrain.search.shrinking.shrink import Shrinker
@@ -60,7 +62,7 @@ class _ScheduleShrinker(Shrinker):
 
 def run_stage(spec: Spec, stage: Stage, source: SpecFile | None = None) -> Iterator[Outcome]:
     """Yield successive outcomes of a stage. The last one counts."""
-    passed = Evidence(_RUNS)
+    passed, rules = Evidence(_RUNS), RuleCoverage()
     checks: list[tuple[str, Result]] = []
     for number, raw in enumerate(spec.scenarios(stage)):
         try:
@@ -83,6 +85,7 @@ def run_stage(spec: Spec, stage: Stage, source: SpecFile | None = None) -> Itera
             outcome = _nondeterminism(run, spec.limits) or _failure(run, spec, stage)
             if outcome is None:
                 passed.count(_RUNS)
+                rules.add(rule_fields(run))
                 checks += run.checks
                 continue
             yield replace(outcome, scenario=text)
@@ -92,7 +95,9 @@ def run_stage(spec: Spec, stage: Stage, source: SpecFile | None = None) -> Itera
                     yield from _shrink_and_explain(run, outcome, spec.limits)
             return
     verdict = passed.verdict()
-    if verdict.verdict == "ok":
+    if rules.gap:
+        yield Outcome("failed", "inconclusive", rules.gap)
+    elif verdict.verdict == "ok":
         yield Outcome("passed", evaluated="; ".join((verdict.why, *format_activity(checks))))
     else:
         yield Outcome("error", "assignment", verdict.why)

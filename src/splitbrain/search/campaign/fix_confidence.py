@@ -67,6 +67,7 @@ class KnownFailure:
         time_scale_us: The time scale that ``nemesis: auto`` estimated, if it did.
         predicates: The digests of the checks' functions, by ``module:name``.
         version: The version of splitbrain that ran the campaign.
+        rule: The rule that failed; empty if the campaign did not store it.
     """
 
     kind: str
@@ -86,13 +87,15 @@ class KnownFailure:
     time_scale_us: int | None = None
     predicates: Mapping[str, str] = field(default_factory=dict, kw_only=True)
     version: str = field(default="", kw_only=True)
+    rule: str = field(default="", kw_only=True)
 
     def could_show_in(self, row: Row) -> bool:
         """Return whether a seed would have had this failure if it had triggered the bug.
 
-        It would not if it ended with an error, or if the check was missing or stopped at another
-        violation. Nor is it evidence if any check was inconclusive or failed: a change that stops
-        the protocol satisfies most invariants. Only the usual failures are excused.
+        It would not if it ended with an error, or if the check was missing, did not test the rule
+        or stopped at another violation. Nor is it evidence if any check was inconclusive or failed:
+        a change that stops the protocol satisfies most invariants. Only the usual failures are
+        excused.
         """
         unusual = any(one["kind"] not in self.usual_kinds for one in row["failures"])
         if row["verdict"] in ("error", "unknown") or row.get("undecided") or unusual:
@@ -101,6 +104,9 @@ class KnownFailure:
             return True
         # Campaigns of earlier releases did not store which of several invariants failed.
         names = [n for n in row.get("evaluated", ()) if self.check in (n, n.partition("[")[0])]
+        untested = [one["rule"] for one in row.get("untested", ()) if one["check"] in names]
+        if any(self.rule in ("", rule) for rule in untested):
+            return False
         return bool(names) and not any(one.get("check") in ("", *names) for one in row["failures"])
 
     def needed(self, confidence: float) -> int:
@@ -168,6 +174,7 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
         None if auto.get("time_scale_given") else auto.get("time_scale_us"),
         predicates=summary.get("predicates", {}),
         version=str(identity.get("version")),
+        rule=firsts[kind].get("rule", ""),
     )
 
 

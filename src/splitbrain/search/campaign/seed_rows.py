@@ -8,6 +8,8 @@ A row is one line of ``seeds.jsonl``, with these keys::
                              and an error has traceback
     evaluated                instances evaluated, by check and rule
     undecided                the check and rule of each inconclusive result, if any
+    untested                 the check, rule and why of each required rule that a check which held
+                             did not test, if any
     deferred                 true if a check is unfinished; counted in the summary's seeds.deferred
     nemesis                  if there is a nemesis, the number of its faults that took effect
     vacuous                  true if the run was unknown only for lack of activity

@@ -47,6 +47,7 @@ _ROW_FIELDS = (
     *(
         "failures",
         "undecided",
+        "untested",
         "evaluated",
         "nemesis",
         "vacuous",

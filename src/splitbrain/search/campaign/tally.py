@@ -3,10 +3,12 @@
 `evidence_fields` reduces a run to a few fields of its row, and a `Tally` adds the rows up. Rows of
 earlier releases have only ``verdict`` and ``why``, so every other field is optional.
 
-The runs are inconclusive if nodes recovered after a success in ten of them, and none had a success
-both before a crash and after the recovery. Runs whose listed crashes end after the last operation
-began do not count. A pass with a history check gets a warning if it had ten such recoveries and
-never read a value back across a crash.
+The runs are inconclusive if none of them tested a required rule (see `RuleCoverage`).
+
+They are also inconclusive if nodes recovered after a success in ten of them, and none had a
+success both before a crash and after the recovery. Runs whose listed crashes end after the last
+operation began do not count. A pass with a history check gets a warning if it had ten such
+recoveries and never read a value back across a crash.
 
 At most 10 distinct Python warnings are kept per seed, and 100 in all.
 """
@@ -18,11 +20,12 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._runtime.rule_coverage import RuleCoverage
 from splitbrain.scenarios.checks.after_faults import checks_history, reads_across_crash, spans_crash
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.failed_admin_operations import optional_successes
 from splitbrain.scenarios.runs.result import FAULTS_TAKE_EFFECT, SERVICE_RESUMES
-from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.evidence import Evidence, untested_required_rules
 from splitbrain.sim.check.result import Obligation, Result, Unknown
 
 if TYPE_CHECKING:
@@ -43,6 +46,7 @@ NEMESIS_ACTS = Obligation(
     if_none="the checks hold, but no fault of the nemesis took effect in any run; "
     "check its kinds and targets, or run more seeds",
 )
+RULES_TESTED = Obligation("rules-tested", "required rules")
 CRASH_SURVIVED = Obligation("success-after-crash", "runs")
 _MIN_CRASH_RUNS = 10  # fewer may all lack later activity by chance
 _NEVER_READ_BACK = (
@@ -52,18 +56,28 @@ _NEVER_READ_BACK = (
 OPERATIONS_ACT = Obligation("optional-operations-succeed", "optional operations")
 
 
-def evidence_fields(run: RunResult) -> Row:
-    """Return the fields of a run's row that a `Tally` reads."""
-    verdict = run.verdict
+def rule_fields(run: RunResult) -> Row:
+    """Return the fields of a run's row that a `RuleCoverage` reads."""
     evaluated: dict[str, dict[str, int]] = {}
-    undecided: list[tuple[str, str]] = []
-    labels = {id(result): _check_label(run, name) for name, result in run.checks}
-    for _, result in run.checks:
-        counts = evaluated.setdefault(label := labels[id(result)], {})
+    untested: dict[tuple[str, str], str] = {}
+    for name, result in run.checks:
+        counts = evaluated.setdefault(label := _check_label(run, name), {})
         for obligation, instances in result.evaluated:
             counts[obligation.id] = counts.get(obligation.id, 0) + instances
         for skipped in result.skipped:
             counts.setdefault(skipped.invariant, 0)
+        untested |= {(label, rule.id): rule.if_none for rule in untested_required_rules(result)}
+    listed = [{"check": check, "rule": rule, "why": why} for (check, rule), why in untested.items()]
+    return {"evaluated": evaluated, **({"untested": listed} if listed else {})}
+
+
+def evidence_fields(run: RunResult) -> Row:
+    """Return the fields of a run's row that a `Tally` reads."""
+    verdict = run.verdict
+    undecided: list[tuple[str, str]] = []
+    labels = {id(result): _check_label(run, name) for name, result in run.checks}
+    for _, result in run.checks:
+        label = labels[id(result)]
         if isinstance(result, Unknown) and (label, result.rule) not in undecided:
             undecided.append((label, result.rule))
     if isinstance(verdict, Unknown) and (run.cluster.inconclusive or not undecided):
@@ -81,7 +95,7 @@ def evidence_fields(run: RunResult) -> Row:
             }
             for kind, result in failures(run)
         ],
-        "evaluated": evaluated,
+        **rule_fields(run),
     }
     if undecided:
         row["undecided"] = [{"check": check, "rule": rule} for check, rule in undecided]
@@ -161,10 +175,12 @@ class Tally:
 
     Attributes:
         verdicts: The number of runs with each of `VERDICTS`.
+        rules: Which required rules the runs tested.
     """
 
     def __init__(self, rows: Iterable[Row] = ()) -> None:
         self.verdicts = dict.fromkeys(VERDICTS, 0)
+        self.rules = RuleCoverage()
         self._first: dict[str, Row] = {}  # the first failing and the first inconclusive row
         self._nemesis: int | None = None
         self._vacuous = 0
@@ -181,6 +197,7 @@ class Tally:
         """Add one run's row."""
         verdict = row["verdict"]
         self.verdicts[verdict] += 1
+        self.rules.add(row)
         self._first.setdefault("failed" if verdict in FAILING_VERDICTS else verdict, row)
         self._vacuous += row.get("vacuous", False)
         if verdict == "unknown" and not row.get("vacuous"):
@@ -238,6 +255,8 @@ class Tally:
         if row := self._first.get("undecided") or (None if is_rare else self._first["unknown"]):
             share = f"{counts['unknown']:,} of {runs:,} runs were inconclusive"
             evidence.undecided(RUNS_PASS, f"{share}; {_describe(row)}")
+        if self.rules.gap:
+            evidence.undecided(RULES_TESTED, f"the checks hold, but {self.rules.gap}")
         if self.untested_recovery:
             evidence.undecided(CRASH_SURVIVED, f"the checks hold, but {self.untested_recovery}")
         if never := sorted(name for name, count in self._optional_successes.items() if not count):

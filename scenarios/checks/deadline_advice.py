@@ -1,0 +1,102 @@
+"""Says which settings let a run reach the deadline that an inconclusive check is waiting for."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from splitbrain._runtime.text import join_with_and
+from splitbrain.scenarios.checks.checker_inputs import fault_ends, stable_from
+from splitbrain.sim.check.result import Result, Unknown
+from splitbrain.sim.faults import faults as f
+from splitbrain.sim.faults.nemesis_spec import NemesisSpec
+from splitbrain.sim.units import format_duration
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+
+def with_deadline_advice(
+    run: RunResult, results: Sequence[tuple[str, Result]], bounds_us: Sequence[int]
+) -> list[tuple[str, Result]]:
+    """Add the cure to each result whose deadline lies after the end of the run.
+
+    ``bounds_us`` has the time bound of each result's check. All results get the same settings,
+    because a run that is long enough for one check may still be too short for the next.
+    """
+    pending = {
+        index: found
+        for index, (_, found) in enumerate(results)
+        if isinstance(found, Unknown) and found.due_us >= run.end_us > 0
+    }
+    # Only a fault that is in force at the end can put a deadline a whole bound after the end.
+    waiting = [i for i, found in pending.items() if found.due_us >= run.end_us + bounds_us[i]]
+    advised = list(results)
+    for index, found in pending.items():
+        never = describe_unending_faults(run) if index in waiting else ""
+        why = f"{never}, so the time bound never starts" if never else found.why
+        settings = settings_to_reach(
+            run,
+            max((one.due_us for i, one in pending.items() if i not in waiting), default=0),
+            max((bounds_us[i] for i in waiting), default=None),
+        )
+        if settings:
+            why += f"; {'give it an end' if never else 'run longer'}: set {_listed(settings)}"
+        advised[index] = results[index][0], replace(found, why=why)
+    return advised
+
+
+def describe_unending_faults(run: RunResult) -> str:
+    """Name the faults that keep every liveness deadline from starting, or return ""."""
+    texts = [
+        f"the {_noun(fault)} at {format_duration(fault.at_us)} never "
+        + ("heals" if isinstance(fault, (f.Partition, f.Link)) else "ends")
+        for _, fault, end_us in fault_ends(run)
+        if end_us is None
+    ]
+    return join_with_and(texts) if texts else ""
+
+
+def settings_to_reach(run: RunResult, due_us: int, bound_us: int | None) -> dict[str, str]:
+    """Return the settings, by dotted path, with which a run passes its deadlines.
+
+    One deadline is ``due_us``. Unless ``bound_us`` is None, another lies that long after the last
+    fault.
+    """
+    scenario, settings = run.scenario, dict[str, str]()
+    nemesis = scenario.nemesis if isinstance(scenario.nemesis, NemesisSpec) else None
+    if bound_us is not None:
+        unending = [(index, fault) for index, fault, end_us in fault_ends(run) if end_us is None]
+        ends = [end_us for *_, end_us in fault_ends(run) if end_us is not None]
+        for index, fault in unending:
+            if index < len(scenario.faults.faults):
+                for_us = _round_up((run.end_us - fault.at_us) // 4, digits=1)
+                settings[f"faults.{index}.for"] = format_duration(for_us)
+                ends.append(fault.at_us + for_us)
+            elif nemesis:
+                settings["nemesis.mode"] = "liveness"
+                ends.append(run.startup_us + nemesis.latest_fault_end_us)
+        due_us = max(due_us, (max(ends, default=0) if unending else stable_from(run)) + bound_us)
+    if due_us >= run.end_us and not scenario.from_auto_nemesis:  # which draws its own duration
+        settings["duration"] = format_duration(_round_up(due_us - run.startup_us, digits=2))
+        if nemesis:  # by default, its faults would spread over the longer run
+            settings["nemesis.stop"] = format_duration(nemesis.stop_us)
+    return settings
+
+
+def _listed(settings: Mapping[str, str]) -> str:
+    return join_with_and([f"`{path}: {value}`" for path, value in settings.items()])
+
+
+def _noun(fault: f.Fault) -> str:
+    if isinstance(fault, f.Link):
+        return "total loss"
+    keyword = f.NAMES[type(fault)]
+    return keyword if isinstance(fault, (f.Partition, f.Pause)) else f"`{keyword}` fault"
+
+
+def _round_up(time_us: int, digits: int) -> int:
+    """Return the next later time that has only this many significant digits."""
+    unit: int = 10 ** max(0, len(str(time_us)) - digits)
+    return (time_us // unit + 1) * unit

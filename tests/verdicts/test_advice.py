@@ -1,0 +1,173 @@
+"""Following the advice of an inconclusive run gives a verdict."""
+
+import re
+from copy import deepcopy
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.scenarios.advice import advice_for
+from splitbrain.scenarios.checks.failed_operations import has_succeeded
+from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
+from splitbrain.scenarios.reading.yaml import read_yaml
+from splitbrain.sim.units import parse_duration
+
+SETTING = re.compile(r"`([\w.]+): ([^`]+)`")
+
+
+def run_of(raw, changes=None):
+    return sb.run(sb.load(raw, **(changes or {})), 1, trace=False)
+
+
+def advised_settings(run):
+    """Read the advice as its user would, and return the changes that it asks for."""
+    settings = {}
+    for path, value in SETTING.findall(run.verdict.why):
+        if path == "optional":
+            settings |= {f"faults.{usage.index}.optional": True for usage in run.unused}
+        else:
+            settings["checks.0.atomic-commit.may_block" if path == "may_block" else path] = value
+    return settings
+
+
+def assert_cured(raw):
+    before = run_of(raw)
+    assert before.verdict == "unknown"
+    settings = advised_settings(before)
+    assert settings, before.verdict.why
+    after = run_of(raw, settings)
+    assert after.verdict != "unknown", (before.verdict.why, after.verdict.why)
+    return before, after
+
+
+def ordinary_edits(starter):
+    """Yield the name and result of each edit that a newcomer might make to a starter."""
+    faults, end_us = starter["faults"], parse_duration(starter["duration"])
+
+    def percent(share):
+        return f"{end_us * share // 100}us"
+
+    def with_fault(kind, *removed, **changes):
+        changed = deepcopy(faults)
+        fault = next(one for one in changed if kind in one)
+        for key in removed:
+            fault.pop(key, None)
+        fault.update(changes)
+        return {**starter, "faults": changed}
+
+    def with_more(**fault):
+        return {**starter, "faults": [*faults, fault]}
+
+    yield "no faults", {**starter, "faults": []}
+    for kind in ("crash", "partition"):
+        yield f"no {kind}", {**starter, "faults": [one for one in faults if kind not in one]}
+        yield f"endless {kind}", with_fault(kind, "for", "until")
+        for share in (0, 30, 70, 95):
+            yield (
+                f"{kind} at {share}%",
+                with_fault(kind, "until", at=percent(share), **{"for": "3s"}),
+            )
+    yield "late permanent crash", with_fault("crash", "for", at=percent(95))
+    yield "second crash", with_more(at=percent(50), crash="n4")
+    yield "endless pause", with_more(at=percent(10), pause="n2")
+    yield "endless hold", with_more(at=percent(10), hold="n2")
+    yield "total loss", with_more(at=percent(10), link="n2", loss="100%")
+    yield "lasting loss", with_more(at=percent(10), link="all", loss="5%")
+    yield "lasting drift", with_more(at=percent(10), clock_drift="n2", ppm=50)
+    yield "shorter", {**starter, "duration": percent(88)}
+    for index, check in enumerate(starter["checks"]):
+        if isinstance(check, dict):
+            checks = deepcopy(starter["checks"])
+            next(iter(checks[index].values()))["bound"] = percent(150)
+            yield "larger bound", {**starter, "checks": checks}
+
+
+STARTERS = {core.short: dict(sb.load(core.demo).raw) for core in CORE_PROTOCOLS}
+RAFT_LIVENESS = [{"eventual-leader": {"bound": "1s"}}, {"progress": {"bound": "1500ms"}}]
+STARTERS["raft-liveness"] = {**STARTERS["raft"], "checks": RAFT_LIVENESS}
+FAST = {("2pc", "endless partition"), ("2pc", "crash at 0%"), ("heartbeat", "larger bound")}
+EDITS = [
+    pytest.param(raw, id=f"{name}: {edit}", marks=() if (name, edit) in FAST else pytest.mark.slow)
+    for name, starter in STARTERS.items()
+    for edit, raw in ordinary_edits(starter)
+]
+
+
+@pytest.mark.parametrize("raw", EDITS)
+def test_edited_starter_is_conclusive_or_its_advice_makes_it_so(raw):
+    run = run_of(raw)
+    if run.verdict != "unknown":
+        return
+    assert not advice_for(run)  # its checks and operations are the right ones
+    if run.history and not any(map(has_succeeded, run.history)) and not advised_settings(run):
+        assert "is down" in run.verdict.why  # the edit crashed the only node that is called
+    else:
+        assert_cured(raw)
+
+
+DETECTOR = {"protocol": "heartbeat", "nodes": 3, "duration": "12s"}
+CRASH = {"at": "9s", "crash": "n3"}
+
+
+def test_one_duration_suffices_for_all_checks():
+    checks = [{"strong-completeness": {"bound": "4s"}}, {"eventually-perfect": {"bound": "20s"}}]
+    before, after = assert_cured({**DETECTOR, "faults": [CRASH], "checks": checks})
+    assert advised_settings(before) == {"duration": "30s"}  # just after 9 s + 20 s
+    assert after.passed
+
+
+def test_partition_that_never_heals_is_named_with_the_time_that_its_end_needs():
+    faults = [{"at": "8s", "partition": [["n1"]]}]
+    raw = {**DETECTOR, "faults": faults, "checks": [{"eventually-perfect": {"bound": "5s"}}]}
+    before, after = assert_cured(raw)
+    assert "the partition at 8s never heals" in before.verdict.why
+    assert advised_settings(before).keys() == {"faults.0.for", "duration"} and after.passed
+
+
+def test_deadline_that_counts_from_a_crash_does_not_blame_a_partition():
+    faults = [{"at": "1s", "partition": [["n1"]]}, CRASH]
+    raw = {**DETECTOR, "faults": faults, "checks": [{"strong-completeness": {"bound": "5s"}}]}
+    assert advised_settings(assert_cured(raw)[0]).keys() == {"duration"}
+
+
+def test_crash_that_need_not_be_detected_yet_is_still_owed():
+    assert_cured({**DETECTOR, "faults": [CRASH], "checks": [{"timely-detection": {"bound": "5s"}}]})
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("mode", ["safety", "liveness"])
+def test_advice_also_holds_back_a_nemesis(mode):
+    nemesis = {"mode": mode, "kinds": ["partition", "pause"], "budget": 20}
+    checks = [{"eventual-strong-accuracy": {"bound": "11s"}}]
+    for seed in range(1, 9):
+        raw = {**DETECTOR, "nemesis": nemesis, "checks": checks}
+        before = sb.run(raw, seed, trace=False)
+        assert before.verdict == "unknown"
+        assert sb.run(sb.load(raw, **advised_settings(before)), seed, trace=False).passed
+
+
+def test_idle_cluster_is_given_operations_and_keeps_its_checks():
+    raw = {"protocol": "raft", "nodes": 3, "duration": "2s", "checks": RAFT_LIVENESS}
+    sections = read_yaml("\n".join(advice_for(run_of(raw))).encode()).value
+    assert "checks" not in sections and run_of({**raw, **sections}).passed
+
+
+def test_commit_protocol_without_a_promise_is_told_to_make_one():
+    checks = [{"atomic-commit": {"bound": "1s", "may_block": "any-crash"}}]
+    faults = [{"at": "5015ms", "crash": "n1"}]
+    assert assert_cured({**STARTERS["2pc"], "faults": faults, "checks": checks})[1].passed
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protocol", [core.name for core in CORE_PROTOCOLS])
+@pytest.mark.parametrize("checks", [[], ["mutual-exclusion"]], ids=["no checks", "wrong check"])
+@pytest.mark.parametrize(
+    "faults",
+    [[], [{"at": "2s", "crash": "n4"}], [{"at": "500ms", "partition": [["n2"]]}]],
+    ids=["calm", "crash", "endless partition"],
+)
+def test_suggested_sections_cure_a_short_run(protocol, checks, faults):
+    raw = {"protocol": protocol, "nodes": 4, "duration": "3s", "faults": faults, "checks": checks}
+    lines = "\n".join(advice_for(run_of(raw)))
+    cured = run_of({**raw, **read_yaml(lines.encode()).value}, dict(SETTING.findall(lines)))
+    assert cured.verdict != "unknown", (lines, cured.verdict.why)
