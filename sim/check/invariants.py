@@ -401,8 +401,9 @@ class EventuallyAlways(_PredicateCheck):
                     f"the property must hold from {shown(due_us)} on, and did not from "
                     f"{shown(one.from_us)} to {until}"
                 )
+                at_us = max(one.from_us, due_us)
                 return evidence.violate(
-                    rule, one.why, one.nodes, one.from_us, one.events, explanation=times
+                    rule, one.why, one.nodes, at_us, one.events, explanation=times
                 )
         since_us = max((one.until_us or 0 for one in self.breaches), default=0)
         summary = f"the property held from {shown(since_us)} until the end"

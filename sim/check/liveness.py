@@ -50,14 +50,14 @@ def check_bounded_progress(
     ]
     evidence = Evidence()
     evidence.count(PROGRESS, len(checked))
-    for record in checked:
-        if failure := _describe_failed_or_late_op(record, bound_us):
-            text = f"{record.node}: {record.call} at {format_duration(record.invoked_us)} {failure}"
-            at_us = min(record.invoked_us + bound_us, end_us)
-            calls = [record] if is_dataclass(record.call) else []
-            return evidence.violate(
-                PROGRESS, text, (record.node,), at_us, operations=calls, roles=[failure]
-            )
+    failed = [record for record in checked if _describe_failed_or_late_op(record, bound_us)]
+    if failed:
+        record = min(failed, key=lambda one: _failure_time_us(one, bound_us))
+        failure = _describe_failed_or_late_op(record, bound_us)
+        text = f"{record.node}: {record.call} at {format_duration(record.invoked_us)} {failure}"
+        at_us = _failure_time_us(record, bound_us)
+        calls = [record] if is_dataclass(record.call) else []
+        evidence.violate(PROGRESS, text, (record.node,), at_us, operations=calls, roles=[failure])
     stable_time = format_duration(stable_us)
     for record in (one for one in earlier if one.node in retry_us):
         due_us = stable_us + retry_us[record.node] + bound_us
@@ -69,6 +69,8 @@ def check_bounded_progress(
             return evidence.violate(
                 PROGRESS, text, (record.node,), due_us, operations=calls, roles=[failure]
             )
+    if failed:
+        return evidence.verdict()
     if not checked and (pending := sum(record.completed_us is None for record in earlier)):
         return evidence.undecided(  # not merely idle: the system may be stuck
             PROGRESS,
@@ -86,6 +88,12 @@ def check_bounded_progress(
     facts = {"operations": len(checked), "slowest_us": took}
     n_operations = f"{len(checked)} operation{'s' * (len(checked) != 1)}"
     return evidence.verdict(f"{n_operations} from {stable_time} on succeeded in time", facts)
+
+
+def _failure_time_us(record: OperationRecord, bound_us: int) -> int:
+    """Return when an operation failed, or its deadline if it was still open then."""
+    due_us = record.invoked_us + bound_us
+    return due_us if record.completed_us is None else min(record.completed_us, due_us)
 
 
 def _describe_failed_or_late_op(record: OperationRecord, bound_us: int) -> str:

@@ -80,6 +80,13 @@ def test_operations_outside_the_checked_window_are_skipped(record: Record) -> No
     assert check_progress(record, Record(10, 11, ok())).verdict == "ok"
 
 
+def test_the_earliest_failure_is_reported_when_it_happens() -> None:
+    stuck, refused = Record(11), Record(12, 12.5, fail("no"), node="c2")
+    for records, expected in [([stuck], ("c1", 14)), ([stuck, refused], ("c2", 12.5))]:
+        shown = check_progress(*records).counterexample
+        assert (*shown.nodes, shown.time_us / SECOND) == expected
+
+
 def test_empty_history_is_unknown() -> None:
     assert check_progress().verdict == "unknown"
 

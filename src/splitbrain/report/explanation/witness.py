@@ -110,7 +110,7 @@ def witness_of(run: RunResult, kind: str, found: Violated, events: LazyEvents) -
         nodes = _distinct([*shown.nodes, *(holders or run.scenario.nodes)])
         # The message of `eventually-always` describes the last state of the breach.
         breaches = monitor.breaches if isinstance(monitor, EventuallyAlways) else ()
-        ends = [b.until_us for b in breaches if b.from_us == shown.time_us]
+        ends = [b.until_us for b in breaches if b.from_us <= shown.time_us][-1:]
         until_us = max((run.end_us if end is None else end - 1 for end in ends), default=0)
         values = witness.values or _quoted_values(witness.happened, run.cluster)
         witness = replace(witness, nodes=nodes, fields=fields, until_us=until_us, values=values)
