@@ -59,7 +59,7 @@ def recovered(process: Any, stored: Mapping[str, Any]) -> Any:
     spec = spec_of(type(process))
     new = spec.cls(**dict(zip(spec.params, initial_parameters(process), strict=True)))
     _restore_durable_fields(new, stored)
-    return with_fixed_defaults(new) if id(process) in _WITH_FIXED_DEFAULTS else new
+    return with_fixed_defaults(new) if has_fixed_defaults(process) else new
 
 
 _WITH_FIXED_DEFAULTS: WeakValueDictionary[int, Any] = WeakValueDictionary()
@@ -74,6 +74,11 @@ def with_fixed_defaults(process: Any) -> Any:
         with_fixed_defaults(getattr(process, part))
     _WITH_FIXED_DEFAULTS[id(process)] = process
     return process
+
+
+def has_fixed_defaults(process: Any) -> bool:
+    """Return whether a process belongs to a run that release 0.5 or an earlier one stored."""
+    return id(process) in _WITH_FIXED_DEFAULTS
 
 
 def explicit_parameters(process: Any) -> tuple[tuple[str, Any], ...]:

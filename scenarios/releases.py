@@ -42,7 +42,10 @@ class Release(NamedTuple):
 
     @property
     def derives_timing(self) -> bool:
-        """Whether default durations follow other settings, such as the heartbeat interval."""
+        """Whether default durations follow other settings, such as the heartbeat interval.
+
+        Otherwise a heartbeat node that is listed in its own ``monitors`` also monitors itself.
+        """
         return self >= (0, 6)
 
     @property

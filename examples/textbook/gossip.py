@@ -33,6 +33,7 @@ class Rumor:
 @sb.message
 class AlreadyKnown:
     rumor: str
+    rumors = ()  # it carries none, so it does not count as traffic
 
 
 @sb.timer

@@ -69,6 +69,7 @@ from splitbrain.protocols.derived_defaults import derive_defaults, derived_defau
 from splitbrain.protocols.detectors.estimator import Estimator, first_timeout_us
 from splitbrain.protocols.detectors.observations import Suspect, SuspicionLevel, Trust
 from splitbrain.protocols.detectors.timeouts import DEFAULT_TIMEOUT_US, FixedTimeout
+from splitbrain.protocols.process_state import has_fixed_defaults
 
 __all__ = ["BeatDue", "Expire", "Heartbeat", "PushHeartbeat", "SampleDue", "Watch"]
 
@@ -169,8 +170,12 @@ class PushHeartbeat:
 
     @property
     def monitored_peers(self) -> tuple[NodeId, ...]:
-        """The peers that are monitored."""
-        return self.peers if self.monitors is None else self.monitors
+        """The peers that are monitored. A node gets no heartbeats from itself, so it is not one."""
+        if self.monitors is None:
+            return self.peers
+        if has_fixed_defaults(self):  # a stored run must replay with its recorded events
+            return self.monitors
+        return tuple(node for node in self.monitors if node != self.me)
 
     @on_timer(BeatDue)
     def send_heartbeats(self, ctx: Context, t: BeatDue) -> None:

@@ -52,6 +52,11 @@ class Feedback:
     needed: tuple[str, ...]
     known: tuple[str, ...]
 
+    @property
+    def rumors(self) -> tuple[str, ...]:
+        """The rumors that this message carries: none, since it only names them."""
+        return ()
+
 
 @message
 class Refused:

@@ -122,7 +122,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
         ),
         Check(
             "strong-accuracy",
-            "no node is ever suspected while it is up",
+            "no suspicion of a live node begins, or outlasts the time bound if one is set",
             {"bound_us": 0, "detector": ""},
             per_detector(
                 detectors.STRONG_ACCURACY,

@@ -105,14 +105,17 @@ def describe_stray_output(run: RunResult, detector: str, checked: Container[str]
     return ""
 
 
-def pair_records(run: RunResult, start_us: int = 0) -> dict[str, list[PairRecord]]:
+def pair_records(
+    run: RunResult, start_us: int = 0, *, silent: bool = True
+) -> dict[str, list[PairRecord]]:
     """Return each failure detector's suspicion history for every (monitor, target) node pair.
 
     The pairs are in node order. If one node runs a detector, all nodes of the same node kind are
-    treated as monitors for that detector.
+    treated as monitors for that detector. Without ``silent``, pairs for which the detector emitted
+    nothing are left out, which spares a large cluster most of its pairs.
     """
     changes, downs, kinds = _changes(run), down_times(run), run.scenario.kinds
-    hosts = dict.fromkeys(_detector_hosts(run, changes))
+    hosts, boots = dict.fromkeys(_detector_hosts(run, changes)), boot_times(run)
     # A restarted monitor has lost its suspicions: it trusts the target until it emits Suspect.
     resets: dict[NodeId, list[Change]] = {node: [] for node in run.cluster.nodes}
     for position, (at, node, seen, _) in enumerate(run.stream):
@@ -124,21 +127,32 @@ def pair_records(run: RunResult, start_us: int = 0) -> dict[str, list[PairRecord
     for name, monitor, target in changes:
         named.setdefault((name, monitor), []).append(target)
 
-    def outputs(pair: Pair) -> list[Change]:
-        return sorted([*resets[pair[1]], *changes.get(pair, ())])
+    def targets(name: str, monitor: NodeId, process: Any) -> Iterable[NodeId]:
+        monitored = _monitored(run, process, name) if silent else ()
+        return dict.fromkeys((*monitored, *named.get((name, monitor), ())))
+
+    def record(name: str, monitor: NodeId, target: NodeId) -> PairRecord:
+        outputs = sorted([*resets[monitor], *changes.get((name, monitor, target), ())])
+        return _record(run, monitor, target, outputs, downs, boots, start_us)
 
     return {
         name: [
-            _record(run, monitor, target, outputs((name, monitor, target)), downs, start_us)
+            record(name, monitor, target)
             for monitor, node in run.cluster.non_byzantine_nodes.items()
             if (node_kinds.get(monitor), name) in hosting
-            for target in dict.fromkeys(
-                (*_monitored(run, node.process, name), *named.get((name, monitor), ()))
-            )
+            for target in targets(name, monitor, node.process)
             if target != monitor and target not in run.cluster.byzantine
         ]
         for name in dict.fromkeys(name for _, name in hosts)
     }
+
+
+def boot_times(run: RunResult) -> dict[NodeId, tuple[int, ...]]:
+    """Return the times at which each node booted."""
+    boots: dict[NodeId, tuple[int, ...]] = dict.fromkeys(run.cluster.nodes, ())
+    for at, node in run.cluster.boots:
+        boots[node] = (*boots.get(node, ()), at)
+    return boots
 
 
 def _monitored(run: RunResult, process: Any, detector: str) -> Sequence[NodeId]:
@@ -219,10 +233,14 @@ def _record(
     target: NodeId,
     changes: list[Change],
     downs: dict[NodeId, list[Span]],
+    boots: dict[NodeId, tuple[int, ...]],
     start_us: int,
 ) -> PairRecord:
     spans = downs.get(target, [])
     crash = spans[-1][0] if spans and spans[-1][1] > run.end_us else None
+    first_boots = (
+        min(boots[node], default=run.end_us) for node in (monitor, target) if node in boots
+    )
     return PairRecord(
         monitor,
         target,
@@ -233,6 +251,8 @@ def _record(
         downs=tuple(spans[:-1] if crash is not None else spans),
         monitor_downs=tuple(downs[monitor]),
         event_ids=tuple(event for *_, event in changes),
+        monitor_boots=boots[monitor],
+        booted_us=max(first_boots),
     )
 
 

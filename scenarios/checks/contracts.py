@@ -152,14 +152,15 @@ that the checks know that the detector exists even in a run without suspicions.
 * The checks need to know which nodes a detector monitors. They use the first of these parameters or
   properties that the process has: ``monitors``, ``peers``, ``neighbours``, ``members``, ``nodes``.
   Without any, they assume all nodes. A node that the detector names in an observation always counts
-  as monitored.
+  as monitored, except that no node monitors itself. If some pairs are not monitored, the verdict
+  says so.
 * The checks do not take the monitored nodes from a ``durable`` or ``volatile`` field. For example,
   a node that removes a crashed peer from its volatile field ``members`` still counts as monitoring
   that peer, and must emit ``Suspect``. If the set of monitored nodes really changes, name its
   field, as in ``@sb.contract(monitors="members")``. The checks then use the field's value at the
   end of the run.
-* The checks ignore a repeated ``Suspect`` or ``Trust``, but the metric ``false-suspicions`` counts
-  every ``Suspect``.
+* A repeated ``Suspect`` or ``Trust`` is ignored. A ``Suspect`` from ``on_start`` is the detector's
+  initial state, and no mistake.
 * If a run has no ``Suspect`` but has observations that the checks do not know, one of those may be
   a suspicion under another name. The verdict is then ``unknown``, unless you declare
   ``emits="Suspect"``.
@@ -175,8 +176,11 @@ that the checks know that the detector exists even in a run without suspicions.
 """
 GOSSIP = Contract({"Learned": {"rumor": _ANY}}, ("Learned",))
 """Every node emits ``Learned`` when it first holds a rumor, and so does the rumor's source.
-``rumor`` is a string or number that identifies it. The metric reports the messages per node only if
-the run has a single rumor.
+``rumor`` is a string or number that identifies it.
+
+The metric's ``traffic`` counts the messages that contain this value in any field. If a message only
+names a rumor, as feedback or a digest does, give it a field or property ``rumors`` with the rumors
+that it carries, which may be ``()``.
 """
 BROADCAST = Contract(
     {

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from splitbrain.scenarios.checks.checker_inputs import (
+    correct_nodes,
     describe_stray_output,
     disturbances,
     pair_records,
@@ -14,11 +16,14 @@ from splitbrain.scenarios.checks.checker_inputs import (
 from splitbrain.scenarios.checks.definition import Checker, Parameters
 from splitbrain.sim.check import detector_timing
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.result import Obligation, Ok, Result, Unknown, Violated
+from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.check.suspicion_timeline import PairRecord
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+
+_MAX_LISTED = 5
 
 
 def per_detector(
@@ -40,9 +45,59 @@ def per_detector(
         for name, found in results.items():
             if found.verdict == "ok" and (why := describe_stray_output(run, name, results)):
                 results[name] = Evidence().undecided(rule, why)
+            elif isinstance(found, Violated):
+                results[name] = _with_crash_events(found, run)
+            else:
+                results[name] = _with_scope(found, run, records[name])
         return results if len(records) > 1 else results.popitem()[1]
 
     return checker
+
+
+def _with_crash_events(found: Violated, run: RunResult) -> Violated:
+    """Blame the crashes for a violation in which the monitor, too, is down for good."""
+    shown = found.counterexample
+    if shown.event_ids or run.cluster.nodes[shown.nodes[0]].up:
+        return found
+    crashes = {
+        node: event
+        for at_us, node, seen, event in run.stream
+        if seen is NodeEvent.CRASH and node in shown.nodes and at_us <= shown.time_us and event >= 0
+    }
+    return replace(found, counterexample=replace(shown, event_ids=tuple(sorted(crashes.values()))))
+
+
+def _with_scope(found: Ok | Unknown, run: RunResult, records: Sequence[PairRecord]) -> Result:
+    """Add to a result which pairs and crashes it does not cover, because nobody monitors them."""
+    nodes = dict.fromkeys(correct_nodes(run))
+    pairs = [(r.monitor, r.target) for r in records if r.monitor in nodes and r.target in nodes]
+    if len(pairs) == len(nodes) * (len(nodes) - 1):
+        return found
+    targets = {one.target for one in records}
+    unmonitored = [node for node in nodes if node not in targets]
+    if isinstance(found, Unknown):
+        if not (found.vacuous and unmonitored):
+            return found
+        why = (
+            f"{found.why}. This leaves out {describe_unmonitored(unmonitored)} (the parameter "
+            "`monitors` lists the nodes that a node watches)"
+        )
+        return replace(found, why=why)
+    neighbours = run.scenario.topology.neighbours
+    links = {(node, other) for node in nodes for other in neighbours(node) if other in nodes}
+    scope = "between neighbours only" if links == set(pairs) else "for monitored pairs only"
+    facts = {**found.facts(), "scope": scope, "unmonitored": unmonitored}
+    why = f"{found.why}, {scope}"
+    if unmonitored:
+        why += f"; not tested: {describe_unmonitored(unmonitored)}"
+    return replace(found, why=why, evidence=facts)
+
+
+def describe_unmonitored(nodes: Sequence[str]) -> str:
+    """Name the nodes about which a verdict on a detector says nothing."""
+    more = len(nodes) - _MAX_LISTED
+    listed = ", ".join(nodes[:_MAX_LISTED]) + (f" and {more} more" if more > 0 else "")
+    return f"{listed}, which no node monitors"
 
 
 def check_timing(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:

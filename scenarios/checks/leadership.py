@@ -16,7 +16,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.contract import field_of, has_role
-from splitbrain.scenarios.checks.checker_inputs import stable_from
+from splitbrain.scenarios.checks.checker_inputs import correct_nodes, stable_from
 from splitbrain.sim.check.elections import (
     BECAME,
     STEPPED,
@@ -190,6 +190,15 @@ class RoleMonitor:
                 self.events.append((node.cluster.now, node.id, BECAME, term))
         elif before is not None:
             self.events.append((node.cluster.now, node.id, STEPPED, before[1]))
+
+
+def final_term(run: RunResult) -> int:
+    """Return the highest term that a server is in at the end of a run, or stored before a crash."""
+    terms = [0]
+    for node in correct_nodes(run):
+        with suppress(Exception):  # a property may not be defined for a node that is down
+            terms.append(term_or_ballot_of(run.cluster.nodes[node].process))
+    return max(terms)
 
 
 def leadership_changes(run: RunResult) -> list[LeaderEvent]:

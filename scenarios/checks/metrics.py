@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from itertools import chain
@@ -12,6 +13,7 @@ from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.scenarios.checks.broadcast import broadcasts
 from splitbrain.scenarios.checks.checker_inputs import (
     correct_nodes,
+    down_times,
     pair_records,
     rumor_arrivals,
 )
@@ -19,8 +21,9 @@ from splitbrain.scenarios.checks.commit import in_doubt
 from splitbrain.scenarios.checks.contracts import is_measurable, skipped_metrics
 from splitbrain.scenarios.checks.goodput import goodput
 from splitbrain.scenarios.checks.histories import operations_of
-from splitbrain.scenarios.checks.leadership import leadership_changes
+from splitbrain.scenarios.checks.leadership import final_term, leadership_changes
 from splitbrain.scenarios.checks.ordering import clocks, critical_sections
+from splitbrain.scenarios.checks.rumor_traffic import RUMOR_TRAFFIC
 from splitbrain.scenarios.checks.training import collectives, training
 from splitbrain.scenarios.checks.user_functions import load_metric
 from splitbrain.scenarios.process.plugins import Registry
@@ -34,7 +37,6 @@ from splitbrain.sim.check.elections import summarize_elections
 from splitbrain.sim.check.gossip import measure_spread
 from splitbrain.sim.check.qos import summarise_pooled_qos
 from splitbrain.sim.check.stale_reads import failed_and_stale_fractions
-from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.check.suspicion_timeline import PairRecord
 
 if TYPE_CHECKING:
@@ -83,19 +85,22 @@ def further_seeds(scenario: Scenario, seed: int) -> list[int]:
 def _qos(run: RunResult) -> dict[str, Any]:
     """Measure each failure detector's quality of service (Chen et al.), pooling all node pairs.
 
-    A *mistake* is a false suspicion. A paused or partitioned node is live, so suspecting it is a
-    mistake. ``run.metrics["qos"][detector]["t_d"]["value"]`` is the mean of T_D, in µs.
+    A *mistake* is a suspicion that begins while its target is up, other than a detector's initial
+    state. A paused or partitioned node is up, and one that has not booted is not.
+    ``run.metrics["qos"][detector]["t_d"]["value"]`` is the mean of T_D, in µs.
 
-    * T_D, the detection time, lasts from a crash to permanent suspicion. Crashes that were never
-      detected are counted separately, in ``undetected``. If there are any, the report adds "if
-      detected" to T_D.
+    * T_D, the detection time, lasts from a crash to permanent suspicion. ``undetected`` counts the
+      crashes that a monitor missed, plus one for each dead node whose monitors are all dead too.
+      ``interrupted`` counts those that a monitor had not yet detected when it crashed itself. If
+      there are any of either, the report adds "if detected" to T_D.
     * T_MR, the mistake recurrence time, is the observed time of all pairs divided by the number of
       mistakes.
     * T_M is the mean duration of a mistake. A mistake that has not ended (``unfinished``) counts
       with its duration so far. T_M is then only a lower bound, and is printed with "≥".
     * P_A, the query accuracy, is the fraction of time that a live target is trusted. If a crashed
       node recovers and is still suspected for a while, that time (``inherited_us``) lowers P_A. It
-      does not count as a mistake, because the suspicion was correct when it began.
+      does not count as a mistake, because the suspicion was correct when it began. The same goes
+      for a detector that suspects its peers when it boots.
 
     A confidence interval needs ten independent samples. All monitors of one target see the same
     crash, so each target counts as one sample. ``splitbrain.sim.check.qos`` describes the
@@ -134,19 +139,14 @@ def _qos_pairs(run: RunResult) -> dict[str, Any]:
 
 
 def _false_suspicions(run: RunResult) -> dict[str, Any]:
-    """Count each node's false suspicions, and list the live peers it suspected most often."""
-    down: set[str] = set()
-    found: dict[str, dict[str, int]] = {}
-    for _, node, seen, _ in run.stream:
-        if seen is NodeEvent.CRASH:
-            down.add(node)
-        elif seen is NodeEvent.RECOVER:
-            down.discard(node)
-        elif kind_of(seen) == "Suspect" and node not in run.cluster.byzantine:
-            peer = field_of(seen, "peer")
-            if peer not in down:
-                accused = found.setdefault(node, {})
-                accused[peer] = accused.get(peer, 0) + 1
+    """Count each node's false suspicions, and list the live peers it suspected most often.
+
+    These are the mistakes of ``qos``, summed over all detectors.
+    """
+    found: dict[str, Counter[str]] = {}
+    for record in chain.from_iterable(pair_records(run, silent=False).values()):
+        if mistakes := len(record.mistakes()):
+            found.setdefault(record.monitor, Counter())[record.target] += mistakes
     return {
         node: {
             "nodes": len(accused),
@@ -160,16 +160,27 @@ def _false_suspicions(run: RunResult) -> dict[str, Any]:
 def _gossip(run: RunResult) -> dict[str, Any]:
     """Measure how well each gossip rumor spread.
 
-    The metrics are the residue (the fraction of nodes never reached), the messages sent per correct
-    node, and the delivery delays in µs.
+    * ``residue`` is the fraction of all nodes that the rumor never reached, and ``live_residue``
+      that fraction of the ``live_nodes``, which are up at the end.
+    * ``traffic`` is the number of messages per node that carry the rumor, as in Demers et al.
+      ``total_traffic`` counts all messages of the run instead, such as requests and feedback.
+    * ``t_ave`` and ``t_last`` are the mean and the longest delay until a node had the rumor, in µs.
     """
-    nodes, sent = len(correct_nodes(run)), run.cluster.network.sent
-    rumors = rumor_arrivals(run)
-    single = sent if len(rumors) == 1 else None
-    return {
-        rumor: measure_spread(informed, nodes, messages=single).to_json()
-        for rumor, informed in rumors.items()
-    }
+    nodes, downs = correct_nodes(run), down_times(run)
+    live = {node for node in nodes if all(end <= run.end_us for _, end in downs[node])}
+    counter, found = run.attached.get(RUMOR_TRAFFIC), {}
+    for rumor, informed in rumor_arrivals(run).items():
+        reached = {node for _, node in informed}
+        messages = None if counter is None else counter.messages[rumor]
+        if not messages and len(reached) > 1:  # it travelled in some encoding
+            messages = None
+        found[rumor] = {
+            **measure_spread(informed, len(nodes), messages=messages).to_json(),
+            "live_residue": len(live - reached) / len(live) if live else 0.0,
+            "live_nodes": len(live),
+            "total_traffic": run.cluster.network.sent / len(nodes),
+        }
+    return found
 
 
 def _operations(run: RunResult) -> dict[str, Any]:
@@ -217,11 +228,11 @@ def _elections(run: RunResult) -> dict[str, Any]:
       ``leaderless_before_us``.
     * ``leaderless`` has ``total_us``, ``longest_us`` and ``spans``, and ``several_leaders`` has
       ``total_us`` and ``spans``.
-    * ``elected`` counts the leaders, ``highest_term`` is the last term, and ``unled_terms`` gives
-      the terms without a winner.
+    * ``elected`` counts the leaders, ``highest_term`` is the last term that any server reached, and
+      ``unled_terms`` counts the terms up to it without a winner.
     """
     held = summarize_elections(leadership_changes(run), (), run.end_us)
-    return {} if held is None else held.to_json()
+    return {} if held is None else replace(held, final_term=final_term(run)).to_json()
 
 
 def _decisions(run: RunResult) -> dict[str, Any]:

@@ -15,6 +15,7 @@ from splitbrain.scenarios.checks.deadline_advice import with_deadline_advice
 from splitbrain.scenarios.checks.definition import Check, Parameters, display_name, monitor_key
 from splitbrain.scenarios.checks.failed_operations import with_failures
 from splitbrain.scenarios.checks.leadership import ROLE_MONITOR, RoleMonitor
+from splitbrain.scenarios.checks.rumor_traffic import RUMOR_TRAFFIC, RumorTraffic
 from splitbrain.scenarios.checks.search_budget import DEFERRAL, Deferral
 from splitbrain.scenarios.checks.user_functions import RunFunction
 from splitbrain.scenarios.process.plugins import Registry
@@ -44,6 +45,8 @@ def attach(cluster: Cluster, scenario: Scenario) -> dict[str, Any]:
     # The timeline of a traced run names leaders too. Campaigns are spared the cost.
     if (is_measured or cluster.recorder is not None) and not is_bundled(scenario):
         monitors[ROLE_MONITOR] = RoleMonitor(cluster, optional=not is_measured)
+    if "gossip" in scenario.metrics:
+        monitors[RUMOR_TRAFFIC] = RumorTraffic(cluster)
     for spec in scenario.checks:
         if (install := CHECKS[spec.id].attach) is not None:
             monitor = install(cluster, _parameters(spec))

@@ -28,7 +28,8 @@ class Observations:
     :mod:`splitbrain.sim.check.qos` defines the names. ``pieces`` split the observed time at the
     start of each suspicion; each is ``(suspected_us, length_us, mistakes)``, and the lengths sum to
     ``observed_us``. ``undetected_us`` holds lower bounds on the detection time of undetected
-    crashes; ``missed_downs`` counts those from which the target recovered.
+    crashes; ``missed_downs`` counts those from which the target recovered. ``interrupted`` counts
+    the crashes that the monitor had not yet detected when it crashed itself.
 
     The other samples are complete periods. The end of a stretch cuts off a mistake
     (``open_mistakes_us``), a good period (``open_good_us``) or a suspicion of a recovered target
@@ -52,6 +53,7 @@ class Observations:
     first_good_us: tuple[int, ...] = ()
     open_recoveries: int = 0
     stretches: int = 0
+    interrupted: int = 0
 
     @property
     def mistakes_us(self) -> tuple[int, ...]:
@@ -62,10 +64,10 @@ class Observations:
 def extract_qos_samples(record: PairRecord) -> Observations:
     """Extract the raw QoS samples from one monitor-target timeline."""
     changes = record.suspicion_changes()
-    tally = _Tally()
+    tally, mistakes = _Tally(), set(record.mistakes())
     for stretch in record.both_up_intervals():
-        _tally_suspicions_in_interval(tally, record, stretch, changes)
-    detected, undetected, missed = _measure_detection_times(record, changes)
+        _tally_suspicions_in_interval(tally, record, stretch, changes, mistakes)
+    detected, undetected, missed, interrupted = _measure_detection_times(record, changes)
     return Observations(
         observed_us=sum(length for _, length, _ in tally.pieces),
         suspected_us=sum(suspected for suspected, _, _ in tally.pieces),
@@ -84,24 +86,31 @@ def extract_qos_samples(record: PairRecord) -> Observations:
         first_good_us=tuple(tally.first_good),
         open_recoveries=tally.open_recoveries,
         stretches=tally.stretches,
+        interrupted=interrupted,
     )
 
 
 def _tally_suspicions_in_interval(
-    tally: _Tally, record: PairRecord, stretch: Stretch, changes: list[Change]
+    tally: _Tally,
+    record: PairRecord,
+    stretch: Stretch,
+    changes: list[Change],
+    mistakes: set[Change],
 ) -> None:
-    low, high = (
-        count_changes_before(changes, stretch.start_us),
-        count_changes_before(changes, stretch.end_us),
-    )
-    suspected = changes[low - 1].suspected if low else record.initially_suspected
-    tally.begin_interval(stretch, suspected)
-    for change in changes[low:high]:
-        if change.suspected:
+    tally.begin_interval(stretch, _suspects_before(record, changes, stretch.start_us))
+    for change in record.changes_during(stretch, changes):
+        if change in mistakes:
             tally.record_suspicion(change.time_us)
+        elif change.suspected:
+            tally.record_initial_suspicion(change.time_us)
         else:
             tally.record_trust(change.time_us)
     tally.end_interval(stretch.end_us)
+
+
+def _suspects_before(record: PairRecord, changes: list[Change], time_us: int) -> bool:
+    count = count_changes_before(changes, time_us)
+    return changes[count - 1].suspected if count else record.initially_suspected
 
 
 class _Tally:
@@ -140,6 +149,9 @@ class _Tally:
         self.piece_mistakes = 1
         self.last_s = self.suspected_since = time_us
 
+    def record_initial_suspicion(self, time_us: int) -> None:
+        self.suspected_since, self.after = time_us, "monitor"
+
     def record_trust(self, time_us: int) -> None:
         assert self.suspected_since is not None, "a change to trusted follows a suspicion"
         lasted = time_us - self.suspected_since
@@ -170,34 +182,44 @@ class _Tally:
 
 def _measure_detection_times(
     record: PairRecord, changes: list[Change]
-) -> tuple[list[int], list[int], int]:
+) -> tuple[list[int], list[int], int, int]:
     """Measure how long the monitor took to detect each crash of the monitored node.
 
-    Return three values: the detection times, how long each undetected crash was observed, and the
-    number of crashes from which the node recovered without being suspected.
+    Return the detection times, how long each undetected crash was observed, the number of crashes
+    from which the node recovered without being suspected, and the number of crashes whose detection
+    the monitor's own crash interrupted.
     """
-    detected, undetected, missed = [], [], 0
+    detected, undetected, missed, interrupted = [], [], 0, 0
     for crash, recovery in record.target_downtimes():
-        until = min(recovery, record.end_us, _next_monitor_crash_us(record, crash))
-        if not record.start_us <= crash < until:
+        if not record.start_us <= crash < record.end_us:
             continue
-        at = count_changes_before(changes, until)
-        if not (changes[at - 1].suspected if at else record.initially_suspected):
-            undetected.append(until - crash)
+        until = min(recovery, _next_monitor_crash_us(record, crash))
+        is_detected = _suspects_before(record, changes, until)
+        if crash < until and is_detected:
+            at = count_changes_before(changes, until)
+            detected.append(max(0, changes[at - 1].time_us - crash) if at else 0)
+        # A correct monitor must suspect a dead node in the end, even if it has restarted since.
+        is_owed = recovery >= record.end_us and record.monitor_is_correct()
+        if is_owed and not _suspects_before(record, changes, min(recovery, record.end_us + 1)):
+            undetected.append(min(until, record.end_us) - crash)
             missed += until == recovery
-        else:
-            since = changes[at - 1].time_us if at else crash
-            detected.append(max(0, since - crash))
-    return detected, undetected, missed
+        elif crash < until and not is_detected:
+            if until == recovery:
+                undetected.append(until - crash)
+                missed += 1
+            else:
+                interrupted += 1
+    return detected, undetected, missed, interrupted
 
 
 def _next_monitor_crash_us(record: PairRecord, time_us: int) -> int:
     """Return the time of the monitor's next crash after ``time_us``.
 
-    If the monitor is already down then, return ``time_us``.
+    If the monitor is already down then, return ``time_us``. If it stays up, return the first time
+    after the run.
     """
     ends = [to for _, to in record.monitor_downs]
     at = bisect_right(ends, time_us)  # the first downtime that ends later
     if at == len(ends):
-        return record.end_us
+        return record.end_us + 1
     return max(time_us, record.monitor_downs[at][0])

@@ -6,7 +6,7 @@ detection time if the target is down, and the time to regain trust if it is up.
 
 A node's pause or recovery excuses a wrong output only where that node is the monitor or the target.
 Other faults, such as a partition, excuse every monitor until the messages that they delayed have
-arrived.
+arrived. A node whose monitors are all down for good is never suspected, which is a violation too.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from dataclasses import dataclass
 
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
-from splitbrain.sim.check.suspicion_timeline import Change, PairRecord, Span
+from splitbrain.sim.check.suspicion_timeline import Change, PairRecord, Span, find_orphans
 from splitbrain.sim.units import format_duration as shown
 
 DETECTION_TIME = Obligation(
@@ -84,6 +84,13 @@ def check_timely_detection(
                 evidence.count(rule)
                 if wrong := _find_wrong_output(record, rule, period, bounds):
                     violations.append((wrong, rule, record, period[0]))
+    for orphan in find_orphans(records):
+        record = orphan.records[0]
+        down = (orphan.since_us + bounds.detection_us, record.end_us)
+        for due_us, _ in _without(down, _extended(faults, bounds.detection_us))[:1]:
+            nodes, keys = (record.monitor, record.target), [record.target]
+            what = orphan.describe()
+            evidence.violate(DETECTION_TIME, what, nodes, due_us, explanation=what, keys=keys)
     if violations:
         wrong, rule, record, due_us = min(violations, key=lambda one: one[0].time_us)
         state, verb = ("down", "trusted") if rule is DETECTION_TIME else ("up", "suspected")
@@ -151,7 +158,7 @@ def _trust_periods(
     record: PairRecord, bounds: TimingBounds, faults: Sequence[Span], own_pauses: Sequence[Span]
 ) -> list[Span]:
     """Return the periods in which the monitor must trust the target."""
-    boot = (record.start_us, record.start_us)
+    boot = (record.start_us, record.observed_from_us())
     excuses = _extended([boot, *faults, *record.target_and_monitor_downtimes()], bounds.trust_us)
     for start, end in own_pauses:
         # A guard prevents new suspicions. It cannot withdraw one that another fault has caused.

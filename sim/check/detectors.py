@@ -10,18 +10,20 @@ A process is *crashed* if it is down at the end of the run, and *correct* otherw
 recovered from crashes. A recovery of monitor or target gives the pair another ``bound_us``.
 
 The checks are pure functions of the records they are given. Pass one record for every
-monitor-target pair of the run.
+monitor-target pair of the run. Only these pairs are checked, with one exception: a crashed process
+whose monitors have all crashed too violates completeness, since no correct process suspects it.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import TypeAlias
 
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
-from splitbrain.sim.check.suspicion_timeline import Change, PairRecord
+from splitbrain.sim.check.suspicion_timeline import Change, PairRecord, Stretch, find_orphans
 from splitbrain.sim.units import format_duration as shown
 
 
@@ -34,11 +36,11 @@ def _property(
 
 
 _CRASH = (
-    "no process with a correct monitor crashed permanently: completeness was not exercised; "
-    "add a crash without `for` or `until`"
+    "no monitored node crashed permanently while another node stayed up: completeness was not "
+    "exercised; add a crash of a monitored node, without `for` or `until`"
 )
-_BOTH_UP = "monitor and target were never up together: accuracy was not exercised"
-_CORRECT_PAIR = "there is no pair of correct processes: accuracy was not exercised"
+_BOTH_UP = "no monitor ever trusted a target while both were up: accuracy was not exercised"
+_CORRECT_PAIR = "no correct node monitors another correct node: accuracy was not exercised"
 STRONG_COMPLETENESS = _property(
     "strong completeness",
     "pairs with a crashed target",
@@ -60,10 +62,14 @@ EVENTUALLY_PERFECT_OBLIGATIONS = (STRONG_COMPLETENESS, EVENTUAL_STRONG_ACCURACY)
 
 @dataclass(frozen=True, slots=True)
 class _Pending:
-    """An inconclusive result: the run ended before the property had to hold for this node pair."""
+    """An inconclusive result: the run ended before the property had to hold for this node pair.
+
+    If there is no deadline, ``why`` says what the monitor still owes.
+    """
 
     record: PairRecord
     due_us: int
+    why: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,6 +94,7 @@ class _PairViolation:
 
 _PairResult: TypeAlias = _Pending | _PairHeld | _PairViolation
 _PairChecker: TypeAlias = Callable[[PairRecord], _PairResult | None]
+_RunChecker: TypeAlias = Callable[[Sequence[PairRecord]], list[_PairResult]]
 
 
 def check_strong_completeness(
@@ -114,9 +121,11 @@ def check_weak_completeness(
 def check_strong_accuracy(records: Sequence[PairRecord], bound_us: int = 0) -> Result:
     """Check that no process is suspected before it crashes.
 
-    With crash recovery, this means that a monitor must not suspect a target while both are up.
-    Suspicions are tolerated for ``bound_us`` after either node recovers, but not after the start of
-    the run.
+    This means that there are no `PairRecord.mistakes`. A suspicion that is no mistake may linger
+    after a boot or recovery, but the verdict is Unknown until it is withdrawn.
+
+    A ``bound_us`` above 0 limits how long it may linger. It also tolerates mistakes for that long
+    after a recovery, when a timeout that the outage began may still expire.
     """
     return _evaluate(records, {STRONG_ACCURACY: _accuracy_check(bound_us)})
 
@@ -124,7 +133,7 @@ def check_strong_accuracy(records: Sequence[PairRecord], bound_us: int = 0) -> R
 def check_weak_accuracy(records: Sequence[PairRecord], bound_us: int = 0) -> Result:
     """Check that some correct process is never suspected, by anyone.
 
-    As in ``check_strong_accuracy``, suspicions are tolerated for ``bound_us`` after a recovery.
+    Suspicions and ``bound_us`` count as in ``check_strong_accuracy``.
     """
     return _evaluate(records, {WEAK_ACCURACY: _accuracy_check(bound_us)})
 
@@ -206,11 +215,23 @@ def check_eventually_weak(
     return _evaluate(records, {WEAK_COMPLETENESS: complete, EVENTUAL_WEAK_ACCURACY: accurate})
 
 
-# --- checks of one monitor-target pair --------------------------------------------------------
+# --- checks of the monitor-target pairs -------------------------------------------------------
 
 
-def _completeness_check(bound_us: int, stable_from_us: int | None) -> _PairChecker:
+def _completeness_check(bound_us: int, stable_from_us: int | None) -> _RunChecker:
     _require_nonnegative_bound(bound_us)
+
+    def check_run(records: Sequence[PairRecord]) -> list[_PairResult]:
+        results = _check_pairs(check_pair, records)
+        for orphan in find_orphans(records):
+            record, crash = orphan.records[0], orphan.crash_us
+            stable = crash if stable_from_us is None else stable_from_us
+            due = max(max(crash, stable) + bound_us, orphan.since_us, record.start_us)
+            if due > record.end_us:
+                results.append(_Pending(record, due))
+            else:
+                results.append(_PairViolation(record, Change(due, False), orphan.describe()))
+        return results
 
     def check_pair(record: PairRecord) -> _PairResult | None:
         crash = record.permanent_crash_us()
@@ -225,10 +246,10 @@ def _completeness_check(bound_us: int, stable_from_us: int | None) -> _PairCheck
             f"crashed at {shown(crash)}, {record.monitor} must suspect it",
         )
 
-    return check_pair
+    return check_run
 
 
-def _eventual_accuracy_check(stable_from_us: int, bound_us: int) -> _PairChecker:
+def _eventual_accuracy_check(stable_from_us: int, bound_us: int) -> _RunChecker:
     _require_nonnegative_bound(bound_us)
 
     def check_pair(record: PairRecord) -> _PairResult | None:
@@ -241,7 +262,11 @@ def _eventual_accuracy_check(stable_from_us: int, bound_us: int) -> _PairChecker
             record, False, due, f"is up, {record.monitor} must trust it"
         )
 
-    return check_pair
+    return partial(_check_pairs, check_pair)
+
+
+def _check_pairs(check_pair: _PairChecker, records: Sequence[PairRecord]) -> list[_PairResult]:
+    return [result for result in map(check_pair, records) if result is not None]
 
 
 def _check_output_after_deadline(
@@ -263,34 +288,67 @@ def _check_output_after_deadline(
     return _PairViolation(record, wrong, what)
 
 
-def _accuracy_check(bound_us: int) -> _PairChecker:
+def _accuracy_check(bound_us: int) -> _RunChecker:
     _require_nonnegative_bound(bound_us)
 
-    def check_pair(record: PairRecord) -> _PairResult | None:
-        watched, downs = 0, record.target_and_monitor_downtimes()
-        for start, end, _ in record.both_up_intervals():
-            recovery = max((to for _, to in downs if to <= start), default=start - bound_us)
-            from_us = max(start, recovery + bound_us)
-            goes_down = any(at == end for at, _ in downs)  # then it is down at ``end`` already
-            last = end - 1 if goes_down else end
-            if from_us > last:
-                continue
-            wrong = record.find_first_output_equal_to(True, from_us, last)
-            if wrong is not None:
-                what = (
-                    f"{record.monitor} suspected {record.target} at {shown(wrong.time_us)} while "
-                    "both were up"
-                )
-                return _PairViolation(record, wrong, what)
-            watched += end - from_us
-        return _PairHeld(record, watched) if watched else None
+    def check_run(records: Sequence[PairRecord]) -> list[_PairResult]:
+        withdraws = any(map(_withdraws_a_suspicion, records))
+        return _check_pairs(partial(_check_accuracy, bound_us, withdraws), records)
 
-    return check_pair
+    return check_run
+
+
+def _withdraws_a_suspicion(record: PairRecord) -> bool:
+    restarts = {to for _, to in record.monitor_downs}  # these only forget it
+    return any(not (one.suspected or one.time_us in restarts) for one in record.suspicion_changes())
+
+
+def _check_accuracy(bound_us: int, withdraws: bool, record: PairRecord) -> _PairResult | None:
+    """Check one pair. ``withdraws`` is whether the detector withdrew any suspicion in the run."""
+    monitor, target, mistakes = record.monitor, record.target, record.mistakes()
+    watched, pending = 0, None
+    for stretch in record.both_up_intervals():
+        start, last = stretch.start_us, record.last_instant_us(stretch)
+        due = start + bound_us
+        tolerated_until = start if stretch.after == "start" else due
+        wrong = next((one for one in mistakes if tolerated_until <= one.time_us <= last), None)
+        lingering = None
+        if bound_us and due <= last:
+            lingering = record.find_first_output_equal_to(True, due, due)
+        if wrong is not None and (lingering is None or wrong.time_us <= due):
+            what = f"{monitor} suspected {target} at {shown(wrong.time_us)} while both were up"
+            return _PairViolation(record, wrong, what)
+        if lingering is not None:
+            what = (
+                f"{monitor} still suspected {target} at {shown(due)}, although both had been up "
+                f"since {shown(start)}"
+            )
+            return _PairViolation(record, lingering, what)
+        trust = record.find_first_output_equal_to(False, _booted_us(record, stretch), last)
+        if trust is not None:
+            watched += stretch.end_us - trust.time_us
+        # A crash makes the suspicion right again. That excuses only a detector that can trust.
+        elif last == record.end_us and bound_us:
+            pending = _Pending(record, due)
+        elif not (bound_us or (withdraws and last < record.end_us)):
+            why = (
+                f"{monitor} never stopped suspecting {target}, although both were up from "
+                f"{shown(start)} to {shown(stretch.end_us)}; set `bound` to limit how long a "
+                "suspicion may linger after a boot, and run for at least that long after it"
+            )
+            pending = _Pending(record, record.end_us, why)
+    return pending or (_PairHeld(record, watched) if watched else None)
+
+
+def _booted_us(record: PairRecord, stretch: Stretch) -> int:
+    """Return when the monitor first has an output in ``stretch``. A restart may take time."""
+    boots = (at for at in record.monitor_boots if stretch.start_us <= at < stretch.end_us)
+    return next(boots, stretch.start_us)
 
 
 def _convergence_deadline_us(record: PairRecord, from_us: int, bound_us: int) -> int:
     recovery = record.last_recovery_us()
-    since = from_us if recovery is None else max(from_us, recovery)
+    since = max(time_us for time_us in (from_us, recovery, record.booted_us) if time_us is not None)
     return max(since + bound_us, record.start_us)
 
 
@@ -302,26 +360,22 @@ def _require_nonnegative_bound(bound_us: int) -> None:
 # --- from pairs to the run --------------------------------------------------------------------
 
 
-def _evaluate(records: Sequence[PairRecord], rules: Mapping[Obligation, _PairChecker]) -> Result:
+def _evaluate(records: Sequence[PairRecord], rules: Mapping[Obligation, _RunChecker]) -> Result:
     evidence, summaries = Evidence(*rules), []
     facts: dict[str, object] = {}
-    for rule, check_pair in rules.items():
+    for rule, check_run in rules.items():
         if rule in (WEAK_ACCURACY, EVENTUAL_WEAK_ACCURACY):
-            summaries.append(_require_some_target(evidence, facts, rule, records, check_pair))
+            summaries.append(_require_some_target(evidence, facts, rule, check_run(records)))
         else:
-            summaries.append(_require_every_case(evidence, facts, rule, records, check_pair))
+            summaries.append(_require_every_case(evidence, facts, rule, check_run(records)))
     held = (text for rule, text in zip(rules, summaries, strict=True) if evidence[rule])
     return evidence.verdict("; ".join(held), facts if len(rules) == 1 else ())
 
 
-def _results_by_target(
-    records: Iterable[PairRecord], check_pair: _PairChecker
-) -> list[list[_PairResult]]:
+def _results_by_target(results: Iterable[_PairResult]) -> list[list[_PairResult]]:
     targets: dict[tuple[str, str], list[_PairResult]] = {}
-    for record in records:
-        answer = check_pair(record)
-        if answer is not None:
-            targets.setdefault((record.run, record.target), []).append(answer)
+    for result in results:
+        targets.setdefault((result.record.run, result.record.target), []).append(result)
     return list(targets.values())
 
 
@@ -356,15 +410,14 @@ def _require_every_case(
     evidence: Evidence,
     facts: dict[str, object],
     rule: Obligation,
-    records: Sequence[PairRecord],
-    check_pair: _PairChecker,
+    results: list[_PairResult],
 ) -> str:
     """Record a property that every pair, or every target, must satisfy; describe a pass."""
     if rule is WEAK_COMPLETENESS:
-        by_target = _results_by_target(records, check_pair)
+        by_target = _results_by_target(results)
         unit, answers = "target", [_combine_requiring_any(answers) for answers in by_target]
     else:
-        unit, answers = "pair", [one for one in map(check_pair, records) if one is not None]
+        unit, answers = "pair", results
     evidence.count(rule, sum(not isinstance(answer, _Pending) for answer in answers))
     if answers:
         worst = _combine_requiring_all(answers)
@@ -377,12 +430,11 @@ def _require_some_target(
     evidence: Evidence,
     facts: dict[str, object],
     rule: Obligation,
-    records: Sequence[PairRecord],
-    check_pair: _PairChecker,
+    results: list[_PairResult],
 ) -> str:
     """Record weak accuracy, for which one unsuspected correct node suffices; describe a pass."""
-    correct = [record for record in records if record.permanent_crash_us() is None]
-    targets = [_combine_requiring_all(one) for one in _results_by_target(correct, check_pair)]
+    correct = [one for one in results if one.record.permanent_crash_us() is None]
+    targets = [_combine_requiring_all(one) for one in _results_by_target(correct)]
     if not targets:
         return ""
     best = _combine_requiring_any(targets)
@@ -408,6 +460,8 @@ def _record_failure(
         evidence.violate(
             rule, prefix + what, nodes, at_us, (event,), explanation=what, keys=[record.target]
         )
+    elif isinstance(decisive, _Pending) and decisive.why:
+        evidence.undecided(rule, rule.render(decisive.why))
     elif isinstance(decisive, _Pending):
         due = [answer.due_us for answer in answers if isinstance(answer, _Pending)]
         why = (

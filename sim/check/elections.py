@@ -48,10 +48,19 @@ class Leadership(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Elections:
-    """The leader tenures of a run that ended at ``end_us``, sorted by start time."""
+    """The leader tenures of a run that ended at ``end_us``, sorted by start time.
+
+    ``final_term`` is the highest term that a server was in at the end, or 0 if that is unknown.
+    """
 
     leaderships: tuple[Leadership, ...]
     end_us: int
+    final_term: int = 0
+
+    @property
+    def highest_term(self) -> int:
+        """The last term that a server reached, whether or not it had a leader."""
+        return max([self.final_term, *(one.term for one in self.leaderships)])
 
     @property
     def leaderless_intervals(self) -> list[Span]:
@@ -73,12 +82,9 @@ class Elections:
 
     @property
     def leaderless_term_count(self) -> int:
-        """The number of terms in which no leader was elected.
-
-        Terms after the last successful election are not counted.
-        """
+        """The number of terms up to `highest_term` in which no leader was elected."""
         terms = {one.term for one in self.leaderships if one.term}  # views begin at 0
-        return max(terms, default=0) - len(terms)
+        return self.highest_term - len(terms)
 
     def tenures_during(self, start_us: int, end_us: int | None = None) -> list[Leadership]:
         """Return the leader tenures that overlap the interval from ``start_us`` to ``end_us``.
@@ -94,7 +100,7 @@ class Elections:
         leaderless = {end: end - start for start, end in spans}
         return {
             "elected": len(self.leaderships),
-            "highest_term": max((one.term for one in self.leaderships), default=0),
+            "highest_term": self.highest_term,
             "unled_terms": self.leaderless_term_count,
             "leaderless": {
                 "total_us": sum(leaderless.values()),

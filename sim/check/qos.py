@@ -23,15 +23,17 @@ Counting and censoring
     observed time for T_MR, the time in mistakes for T_M, and the trusted time for T_G. Theorem 1
     of the paper then holds exactly: T_MR = 1 / λ_M = T_M + T_G = T_M / (1 - P_A).
   * A censored mistake counts with its time so far, which makes T_M a lower bound.
-  * A suspicion inherited from before the window or before a recovery is not a mistake of that
-    stretch, but its time (``inherited_us``) counts against P_A. In the relations above, T_M then
-    stands for T_M + inherited_us / mistakes.
+  * A suspicion inherited from before the window, a boot or a recovery is not a mistake, and nor is
+    a detector's initial state, but their time (``inherited_us``) counts against P_A. In the
+    relations above, T_M then stands for T_M + inherited_us / mistakes.
   * T_FG assumes that a censored good period goes on for another T_FG, which is exact if mistakes
     are memoryless.
-  * A crash that was never permanently suspected is censored: it gives no T_D, so the mean of the
-    others is optimistic. ``t_d.censored`` counts these, and ``missed_downs`` those from which the
-    target recovered unsuspected. A crash is observed until the target recovers, the monitor goes
-    down or the run ends. Crashes before the window, or while the monitor is down, are ignored.
+  * A crash is observed until the target recovers, the monitor goes down or the run ends. If it was
+    not permanently suspected by then, it gives no T_D, so the mean of the others is optimistic;
+    ``t_d.censored`` counts these. Crashes before the window are ignored.
+  * A pair's crash is ``undetected`` if the target recovered unsuspected (``missed_downs``), or
+    stayed down and a correct monitor does not suspect it at the end. A crashed target without any
+    correct monitor counts once. If the monitor crashed too soon, it counts as ``interrupted``.
   * T_R likewise covers only the recoveries that were noticed; ``t_r.censored`` counts the others.
 
 Confidence intervals
@@ -59,7 +61,7 @@ from splitbrain.sim.check.stats import (
     poisson_rate_interval,
     ratio_interval,
 )
-from splitbrain.sim.check.suspicion_timeline import PairRecord
+from splitbrain.sim.check.suspicion_timeline import PairRecord, find_orphans
 
 __all__ = ["Metric", "QosSummary", "summarise_pair_qos", "summarise_pooled_qos"]
 
@@ -105,9 +107,10 @@ class QosSummary:
     A metric is None if it has no samples.
 
     ``observed_us`` is the time both nodes were up, summed over pairs. Times are in µs and ``p_a``
-    is a probability. ``undetected`` counts the crashes without a detection time, ``missed_downs``
-    those of them that ended in recovery, and ``unfinished`` the false suspicions whose end was not
-    observed. ``inherited_us`` is the time in suspicions that began before both nodes were up.
+    is a probability. ``undetected`` counts the crashes that were missed, ``missed_downs`` those of
+    them that ended in recovery, and ``interrupted`` those whose monitor crashed before it could
+    detect them. ``unfinished`` counts the false suspicions whose end was not observed.
+    ``inherited_us`` is the time for which a live target was suspected without a mistake.
     """
 
     pairs: int
@@ -125,6 +128,7 @@ class QosSummary:
     mistake_rate_per_s: Metric | None
     p_a: Metric | None
     inherited_us: int = 0
+    interrupted: int = 0
 
     def to_json(self) -> dict[str, object]:
         """Return the summary as a JSON-serializable dict."""
@@ -154,20 +158,23 @@ def summarise_pooled_qos(
     records of one target in one run (``"target"``, since its monitors see the same crash), or all
     records of one run (``"run"``).
     """
+    records = list(records)
     units = _samples_by_independent_group(records, by)
     every = [one for unit in units for one in unit]
     estimator = _Estimator(units, level, rng, in_time=by == "pair")
     undetected = sum(len(one.undetected_us) for one in every)
+    interrupted = sum(one.interrupted for one in every)
+    orphans = sum(one.crash_us >= one.records[0].start_us for one in find_orphans(records))
     open_mistakes = sum(one.open_mistakes for one in every)
     rate = estimator.estimate_mistake_rate()
     return QosSummary(
         pairs=len(every),
         observed_us=sum(one.observed_us for one in every),
         mistakes=sum(one.mistakes for one in every),
-        undetected=undetected,
+        undetected=undetected + orphans,
         missed_downs=sum(one.missed_downs for one in every),
         unfinished=open_mistakes,
-        t_d=estimator.estimate_mean("t_d_us", undetected),
+        t_d=estimator.estimate_mean("t_d_us", undetected + orphans + interrupted),
         t_mr=estimator.estimate_recurrence(rate),
         t_m=estimator.estimate_mean("mistakes_us", open_mistakes),
         t_g=estimator.estimate_good_period(),
@@ -176,6 +183,7 @@ def summarise_pooled_qos(
         mistake_rate_per_s=rate,
         p_a=estimator.estimate_query_accuracy(),
         inherited_us=sum(one.suspected_us - sum(one.mistakes_us) for one in every),
+        interrupted=interrupted,
     )
 
 

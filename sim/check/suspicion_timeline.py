@@ -12,14 +12,18 @@ Conventions:
   empty downtime is a crash and a recovery in the same microsecond.
 * A transition at time t applies from t on; of several at the same time, the last wins.
 * A monitor's output is ignored while the monitor is down.
+
+`PairRecord.mistakes` is the one definition of a false suspicion, for all checks and metrics.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple, TypeAlias
+
+from splitbrain.sim.units import format_duration
 
 Span: TypeAlias = tuple[int, int]
 
@@ -62,6 +66,9 @@ class PairRecord:
         monitor_downs: The monitor's downtimes, in the same form.
         event_ids: One trace event per transition, for counterexamples; may be empty.
         run: Identifies the run when records of several are pooled.
+        monitor_boots: When the monitor booted, in order. Its output at these times is its initial
+            state.
+        booted_us: When both nodes had booted for the first time, if that is after ``start_us``.
     """
 
     monitor: str
@@ -75,6 +82,8 @@ class PairRecord:
     monitor_downs: tuple[Span, ...] = ()
     event_ids: tuple[int, ...] = ()
     run: str = ""
+    monitor_boots: tuple[int, ...] = ()
+    booted_us: int | None = None
 
     def __post_init__(self) -> None:
         """Raise ValueError if the record is inconsistent."""
@@ -151,10 +160,10 @@ class PairRecord:
         )
 
     def both_up_intervals(self) -> list[Stretch]:
-        """Return the intervals in which monitor and target are both up, in order."""
+        """Return the intervals in which monitor and target have booted and are up, in order."""
         edges = [(*down, "target") for down in self.target_downtimes()]
         edges += [(*down, "monitor") for down in self.monitor_downs]
-        parts, at, after = [], self.start_us, "start"
+        parts, at, after = [], self.observed_from_us(), "start"
         for start, end, who in sorted(edges):
             if at < min(start, self.end_us):
                 parts.append(Stretch(at, min(start, self.end_us), after))
@@ -163,6 +172,35 @@ class PairRecord:
         if at < self.end_us:
             parts.append(Stretch(at, self.end_us, after))
         return parts
+
+    def observed_from_us(self) -> int:
+        """Return the first time in the window at which both nodes have booted."""
+        return self.start_us if self.booted_us is None else max(self.start_us, self.booted_us)
+
+    def last_instant_us(self, stretch: Stretch) -> int:
+        """Return the last instant of ``stretch``. The end of the run is part of the last one."""
+        goes_down = any(at == stretch.end_us for at, _ in self.target_and_monitor_downtimes())
+        return stretch.end_us - 1 if goes_down else stretch.end_us
+
+    def changes_during(self, stretch: Stretch, changes: Sequence[Change]) -> Sequence[Change]:
+        """Return those of the `suspicion_changes` that lie in ``stretch``."""
+        first = count_changes_before(changes, stretch.start_us)
+        return changes[first : count_changes_before(changes, self.last_instant_us(stretch) + 1)]
+
+    def mistakes(self) -> list[Change]:
+        """Return the S-transitions that are mistakes: suspicions that begin while both are up.
+
+        A suspicion of a target that was down or had not booted was right when it began, and does
+        not become a mistake by lingering. Nor is a detector's initial state a mistake: Chen's
+        NFD-S, for example, suspects every peer until its first heartbeat arrives.
+        """
+        changes = self.suspicion_changes()
+        return [
+            change
+            for stretch in self.both_up_intervals()
+            for change in self.changes_during(stretch, changes)
+            if change.suspected and change.time_us not in self.monitor_boots
+        ]
 
     def find_first_output_equal_to(
         self, suspected: bool, from_us: int, to_us: int
@@ -181,6 +219,43 @@ class PairRecord:
         if at < len(changes) and changes[at].time_us <= to_us:
             return changes[at]
         return None
+
+
+class Orphan(NamedTuple):
+    """A permanently crashed target whose monitors have all crashed permanently too.
+
+    No live node can suspect it from ``since_us`` on. ``records`` are those of its monitors.
+    """
+
+    records: tuple[PairRecord, ...]
+    crash_us: int
+    since_us: int
+
+    def describe(self) -> str:
+        """Say which node no live node suspects, and why."""
+        monitors = ", ".join(record.monitor for record in self.records)
+        return (
+            f"{self.records[0].target} crashed at {format_duration(self.crash_us)}, and no live "
+            f"node suspects it: every node that monitors it has crashed ({monitors})"
+        )
+
+
+def find_orphans(records: Iterable[PairRecord]) -> list[Orphan]:
+    """Return the crashed targets without a correct monitor, in runs that have a correct node."""
+    crashed: dict[tuple[str, str, int], list[PairRecord]] = {}
+    runs_with_survivors = set()
+    for record in records:
+        crash_us = record.permanent_crash_us()
+        if crash_us is not None:
+            crashed.setdefault((record.run, record.target, crash_us), []).append(record)
+        if crash_us is None or record.monitor_is_correct():
+            runs_with_survivors.add(record.run)
+    orphans = []
+    for (run, _, crash_us), own in crashed.items():
+        ends = [_permanent_crash_time(one.monitor_downs, one.end_us) for one in own]
+        if run in runs_with_survivors and None not in ends:
+            orphans.append(Orphan(tuple(own), crash_us, max([crash_us, *filter(None, ends)])))
+    return orphans
 
 
 def _change_time(change: Change) -> int:

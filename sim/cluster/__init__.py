@@ -92,6 +92,8 @@ class Cluster:
         self.history: list[OperationRecord] = []
         self.on_complete: list[Completed] = []
         self.lifecycle: list[tuple[int, NodeId, str]] = []
+        # When each `on_start` ran. On a slow, paused or real node, that is after it was started.
+        self.boots: list[tuple[int, NodeId]] = []
         # When each node of `bootstrap` or `run_at` joined, and its command. Its exit is no crash.
         self.admin_nodes: dict[NodeId, tuple[int, str]] = {}
         self.last_admin_exit_us = 0

@@ -75,6 +75,8 @@ class DirectContext(SimContext):
         network, me = self._network, self._me
         if message is not network.checked:
             network.checked = validate_message(message)
+        if network.on_send is not None:
+            network.on_send(message)
         target = network.nodes.get(dst)
         if target is None:
             return network.drop_for_departed_node(self.node, dst, message)

@@ -310,6 +310,8 @@ class InstrumentedContext(SimContext):
             else:
                 validate_message(message)
             self._last = message
+        if network.on_send is not None:
+            network.on_send(message)
         value, number = self._shown, self._number
         effects = self._effects
         index = len(effects)

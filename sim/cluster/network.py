@@ -74,6 +74,7 @@ class Network:
         self.queue = cluster.engine.raw_heap
         self.chance = self.rng.random
         self.sent = 0
+        self.on_send: Callable[[object], None] | None = None  # sees each message of a handler
         self.checked: object = None  # the last validated message, so a broadcast is checked once
         self.lost_plain = 0  # losses on the fast path, counted separately for speed
         self.dropped: dict[str, int] = {}

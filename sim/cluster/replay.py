@@ -127,6 +127,8 @@ class _ReplayContext(InstrumentedContext):
         self._chosen, self._drawn = iter(step.chosen), iter(step.drawn)
         node.clock = NodeClock(step.now_us - self._network.engine.now)
         self._taken = []
+        if isinstance(step.event, Start):
+            node.cluster.boots.append((node.cluster.now, node.id))
         self.run(step.event, self._resolve_step_cause(step), step.index)
         if node.watch is not None:
             node.watch(node)
@@ -156,6 +158,8 @@ class _ReplayContext(InstrumentedContext):
         cluster, number = self.node.cluster, self.node.step_cause
         if isinstance(effect, Send):
             cluster.network.sent += 1
+            if cluster.network.on_send is not None:
+                cluster.network.on_send(effect.message)
             if lost is not None:
                 gone = Envelope(self.node.id, effect.dst, effect.message, number, index)
                 cluster.network.drop(gone, lost)

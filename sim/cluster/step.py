@@ -26,6 +26,7 @@ from splitbrain.protocols.step import (
     Fire,
     Invoke,
     Receive,
+    Start,
     check_attributes_declared,
     dispatch,
 )
@@ -52,6 +53,8 @@ def run_handler(
         return
     if type(event) is Receive:
         node.delivered += 1
+    elif type(event) is Start:
+        node.cluster.boots.append((node.cluster.now, node.id))
     try:
         if node.stepping is not None:
             node.stepping.run(event, cause, index)

@@ -62,8 +62,10 @@ def _qos(_: str, found: Mapping[str, Any]) -> Iterator[str]:
     for name, summary in found.items():
         if summary["undetected"]:
             yield f"  {name}: T_D leaves out the undetected crashes, which are under censored"
+        if interrupted := summary.get("interrupted"):
+            yield f"  {name}: in {count(interrupted)} of the censored, the monitor crashed first"
         if inherited := summary.get("inherited_us"):
-            yield f"  {name}: P_A includes {duration(inherited)} of suspicion after recoveries"
+            yield f"  {name}: P_A includes {duration(inherited)} of suspicion after boots"
     if any(row[3] == NOTHING for row in rows):
         yield f"  {NOTHING}: too few independent samples"
 
@@ -113,7 +115,7 @@ def _mean(key: str, metric: Mapping[str, Any], show: _Formatter) -> str:
 
 def _false_suspicions(_: str, found: Mapping[str, Any]) -> Iterator[str]:
     if not found:
-        yield "false positives: no healthy node was declared failed"
+        yield "false positives: none"
         return
     yield "false positives: healthy nodes that were declared failed"
     rows = [
@@ -143,6 +145,11 @@ def _gossip(_: str, found: Mapping[str, Any]) -> Iterator[str]:
     header = ("rumor", "nodes", "residue", "messages/node", "mean delay", "last", "half", "99%")
     yield from table(header, rows, right=range(1, 8))
     yield "  residue: share of nodes never reached; half, 99%: time to reach that share of nodes"
+    if total := next(iter(found.values())).get("total_traffic"):
+        yield f"  messages/node: those that carry the rumor, out of {total:.2f} in all"
+    for rumor, stats in list(found.items())[:_MAX_PAIRS]:
+        if (live := stats.get("live_residue", stats["residue"])) != stats["residue"]:
+            yield f"  {rumor}: the residue among the nodes that are up at the end is {live:.2%}"
     if any(stats["residue"] for stats in found.values()):
         yield "  mean delay and last cover only the nodes that were reached"
     yield from _truncation_note(found, "rumors", _MAX_PAIRS)

@@ -92,7 +92,13 @@ def _gossip(found: _Found) -> str:
     reached = f"{round(worst['n'] * (1 - worst['residue'])):,} of {pluralize(worst['n'], 'node')}"
     subject = "the rumor" if len(found) == 1 else f"the worst of {len(found):,} rumors"
     text = f"{subject} reached {reached} in {duration(worst['t_last'])}"
-    return text + (f", with {worst['traffic']:.1f} messages per node" if worst["traffic"] else "")
+    if (live := worst.get("live_nodes", worst["n"])) < worst["n"]:
+        text += f" ({round(live * (1 - worst['live_residue'])):,} of {live:,} live)"
+    traffic, total = worst["traffic"], worst.get("total_traffic")
+    if traffic:
+        text += f", in {traffic:.1f} messages per node"
+        return text + (f" ({total:.1f} in all)" if total and total != traffic else "")
+    return text + (f"; {total:.1f} messages per node in all" if total else "")
 
 
 def _operations(found: _Found) -> str:
@@ -131,7 +137,7 @@ def _broadcasts(found: _Found) -> str:
 
 _EMPTY = {
     **dict.fromkeys(("qos", "qos-over-seeds", "qos-pairs"), "no detector was running"),
-    "false-suspicions": "no live node was suspected",
+    "false-suspicions": "none",
     "gossip": "no rumor was published",
     "elections": "no leader was ever elected",
     "in-doubt": "no transaction began",

@@ -17,6 +17,7 @@ from splitbrain.report.run_timeline import timeline
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.failure_detectors import describe_unmonitored
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
@@ -71,7 +72,9 @@ def _verdict(run: RunResult) -> Iterator[str]:
     elif verdict.verdict == "ok":
         names = [_with_main_count(name, found) for name, found in run.checks]
         many = len(names) > _MAX_LISTED
-        yield from labelled("ok", f"all {len(names)} checks" if many else ", ".join(names))
+        scopes = dict.fromkeys(filter(None, (_fact(found, "scope") for _, found in run.checks)))
+        summary = ", ".join([f"all {len(names)} checks", *(f"detectors {one}" for one in scopes)])
+        yield from labelled("ok", summary if many else ", ".join(names))
     else:
         yield from labelled(verdict.verdict, verdict.why)
     for name, found in run.checks:
@@ -86,7 +89,15 @@ def _with_main_count(name: str, found: Result) -> str:
     if ":" in about:  # a user's predicate, for which only its evaluations are counted
         return f"{check}[{about.rpartition(':')[2]}"
     main = next((one for one in found.evaluated if one.obligation.required and one.instances), None)
+    if scope := _fact(found, "scope"):
+        name = f"{name} {scope}"
     return f"{name} ({main})" if main and check in CHECKS else name
+
+
+def _fact(found: Result, name: str) -> Any:
+    """Return a fact about what a passed check of failure detectors covers, or None."""
+    facts = found.facts() if isinstance(found, Ok) else {}
+    return facts.get(name) if "unmonitored" in facts else None
 
 
 def _not_tested(run: RunResult) -> Iterator[str]:
@@ -100,6 +111,8 @@ def _not_tested(run: RunResult) -> Iterator[str]:
     for listed in dict.fromkeys(_list_untested_rules(*one) for one in held):
         if listed:
             yield from wrapped(f"not tested: {listed}", "  ")
+    for nodes in dict.fromkeys(filter(None, (_fact(one, "unmonitored") for _, one in run.checks))):
+        yield from wrapped(f"not tested: {describe_unmonitored(nodes)}", "  ")
     idle = [format_fault(usage.fault, usage.trigger_status_suffix) for usage in run.unused]
     if idle and run.verdict.rule != "faults-take-effect":
         listed = "; ".join(idle) if len(idle) < 3 else f"{len(idle)} faults (see --verbose)"

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.scenarios.checks.metrics import further_seeds, with_single_run_metrics
 from splitbrain.scenarios.loader import load, load_scenario, scenario_of
 from splitbrain.scenarios.runner import run_scenario
@@ -54,3 +56,49 @@ def test_false_suspicions_are_counted_per_node() -> None:
             one["whom"] == ["n1"] for one in run.metrics["false-suspicions"].values()
         )
     assert found["swim"] > found["lifeguard"] == 1
+
+
+def gossip_run(*, trace=True, **more):
+    workload = [
+        {"at": "1s", "node": node, "invoke": "Publish", "with": {"rumor": rumor}}
+        for node, rumor in (("n1", "a"), ("n2", "b"))
+    ]
+    raw = {"name": "x", "title": "X", "protocol": "rumor", "nodes": 8, "duration": "12s"}
+    raw |= {"workload": workload, "metrics": ["gossip"], **more}
+    return run_scenario(scenario_of(raw), 1, trace=trace)
+
+
+@pytest.mark.parametrize("mode", ["push", "pull", "push-pull"])
+def test_traffic_counts_the_messages_that_carry_each_rumor(mode) -> None:
+    run = gossip_run(parameters={"mode": mode})
+    effects = [one for event in run.cluster.recorder.events() for one in event.get("effects", ())]
+    sent = [one["value"] for one in effects if "send" in one]
+    for rumor, found in run.metrics["gossip"].items():
+        carrying = sum(rumor in message.get("rumors", ()) for message in sent)
+        assert 0 < carrying < len(sent)
+        assert (found["traffic"], found["total_traffic"]) == (carrying / 8, len(sent) / 8)
+    assert gossip_run(parameters={"mode": mode}, trace=False).metrics == run.metrics
+
+
+def test_live_residue_leaves_out_dead_nodes() -> None:
+    run = gossip_run(parameters={"k": None}, faults=[{"at": "500ms", "crash": ["n7", "n8"]}])
+    found = run.metrics["gossip"]["a"]
+    assert (found["residue"], found["live_residue"], found["live_nodes"]) == (0.25, 0, 6)
+
+
+def test_terms_after_the_last_leader_count_as_unled() -> None:
+    raw = {"name": "x", "title": "X", "protocol": "raft", "nodes": 3, "duration": "3s"}
+    raw |= {"parameters": {"pre_vote": False}, "metrics": ["elections"]}
+    run = run_scenario(scenario_of({**raw, "faults": [{"at": "1s", "crash": "follower"}]}), 1)
+    term = max(node.process.current_term for node in run.cluster.nodes.values())
+    found = run.metrics["elections"]
+    assert term > 2
+    assert (found["elected"], found["highest_term"], found["unled_terms"]) == (1, term, term - 1)
+
+
+@pytest.mark.parametrize(("crash", "due_s"), [("0s", 1), ("1s", 2)])
+def test_a_missing_leader_is_dated_at_its_deadline(crash, due_s) -> None:
+    raw = {"name": "x", "title": "X", "protocol": "raft", "nodes": 3, "duration": "3s"}
+    raw |= {"faults": [{"at": crash, "crash": ["n1", "n2"]}]}
+    run = run_scenario(scenario_of({**raw, "checks": [{"eventual-leader": {"bound": "1s"}}]}), 1)
+    assert run.verdict.counterexample.time_us == due_s * 1_000_000

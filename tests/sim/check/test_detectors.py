@@ -5,6 +5,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.sim.check import detectors as fd
+from splitbrain.sim.check.qos import summarise_pooled_qos
 from splitbrain.sim.check.result import Ok, Unknown, Violated
 from splitbrain.sim.check.suspicion_timeline import PairRecord
 
@@ -74,10 +75,8 @@ def test_even_a_change_at_the_very_end_counts():
 
 def test_without_a_crash_completeness_was_not_exercised():
     result = fd.check_strong_completeness([pair("n1", "n2")], BOUND)
-    assert result == Unknown(
-        "strong completeness: no process with a correct monitor crashed permanently: "
-        "completeness was not exercised; add a crash without `for` or `until`"
-    )
+    assert isinstance(result, Unknown)
+    assert (result.vacuous, result.rule) == (True, "strong-completeness")
     assert fd.check_strong_completeness([], BOUND).verdict == "unknown"
     recovers = pair("n1", "n2", downs=((40, 60),))
     assert fd.check_strong_completeness([recovers], BOUND).verdict == "unknown"
@@ -122,6 +121,23 @@ def test_weak_completeness_needs_one_monitor_per_crash():
     assert fd.check_weak_completeness([pair("n1", "n2", crash_us=95)], BOUND).verdict == "unknown"
 
 
+@pytest.mark.parametrize(("monitor_crash", "due"), [(10, 50), (40, 50), (70, 70)])
+def test_a_crashed_node_whose_monitors_all_crashed_is_not_suspected(monitor_crash, due):
+    orphan = pair("n2", "n3", (45, S), crash_us=40, monitor_downs=((monitor_crash, 101),))
+    records = [pair("n1", "n2", (monitor_crash + 1, S), crash_us=monitor_crash), orphan]
+    for result in (
+        fd.check_strong_completeness(records, BOUND),
+        fd.check_weak_completeness(records, BOUND),
+        fd.check_perfect_detector(records, BOUND),
+        fd.check_eventually_weak(records, 0, BOUND),
+    ):
+        assert_violated(result, ("n2", "n3"), due, "n3 crashed at 40us, and no live node")
+    assert fd.check_strong_completeness(records, 61).verdict == "unknown"
+    other_monitor = pair("n1", "n3", (45, S), crash_us=40)
+    assert fd.check_strong_completeness([*records, other_monitor], BOUND).verdict == "ok"
+    assert fd.check_strong_completeness([orphan], BOUND).verdict == "unknown"  # nobody is correct
+
+
 # --- accuracy -------------------------------------------------------------------------------------
 
 
@@ -137,8 +153,37 @@ def test_strong_accuracy_catches_a_suspicion_before_the_crash():
     )
     assert_violated(fd.check_strong_accuracy([pair("n1", "n2", (100, S))]), ("n1", "n2"), 100)
     assert fd.check_strong_accuracy([pair("n1", "n2", (100, S), crash_us=100)]).verdict == "ok"
-    suspects_at_once = pair("n1", "n2", initially_suspected=True)
-    assert_violated(fd.check_strong_accuracy([suspects_at_once], BOUND), ("n1", "n2"), 0)
+
+
+@pytest.mark.parametrize(
+    ("suspicion", "more", "up_us"),
+    [
+        ([(45, S)], {"downs": ((40, 60),)}, 60),
+        ([], {"initially_suspected": True}, 0),
+        ([(2, S)], {"monitor_boots": (2,), "booted_us": 2}, 2),
+        ([(5, S)], {"booted_us": 60}, 60),
+        ([(60, T), (60, S)], {"monitor_downs": ((40, 60),), "monitor_boots": (0, 60)}, 60),
+    ],
+    ids=["target was down", "initial state", "at boot", "target not booted", "at a restart"],
+)
+def test_a_suspicion_that_is_no_mistake_must_still_be_withdrawn(suspicion, more, up_us):
+    withdrawn = pair("n1", "n2", *suspicion, (up_us + 5, T), **more)
+    assert withdrawn.mistakes() == []
+    assert fd.check_strong_accuracy([withdrawn]).verdict == "ok"
+    assert fd.check_strong_accuracy([withdrawn], 5).verdict == "ok"
+    assert_violated(fd.check_strong_accuracy([withdrawn], 4), ("n1", "n2"), up_us + 4)
+    kept = [pair("n1", "n2", *suspicion, **more), pair("n2", "n1")]
+    assert fd.check_strong_accuracy(kept).verdict == "unknown"
+    assert fd.check_strong_accuracy(kept, 101).verdict == "unknown"
+    assert_violated(fd.check_strong_accuracy(kept, BOUND), ("n1", "n2"), up_us + BOUND)
+
+
+def test_a_second_crash_excuses_a_lingering_suspicion_only_if_the_detector_can_trust():
+    cut_off = pair("n1", "n2", (15, S), downs=((10, 20),), crash_us=80)
+    forgets = pair("n3", "n2", (15, S), (18, T), downs=((10, 20),), monitor_downs=((17, 18),))
+    trusts = pair("n3", "n2", (15, S), (22, T), downs=((10, 20),))
+    assert fd.check_strong_accuracy([cut_off, forgets]).verdict == "unknown"
+    assert fd.check_strong_accuracy([cut_off, trusts]).verdict == "ok"
 
 
 def test_strong_accuracy_gives_a_recovered_process_the_bound():
@@ -190,7 +235,7 @@ def test_nothing_observed_after_stability_is_unknown():
 def test_no_correct_pair_is_unknown():
     lonely = [pair("n1", "n2", crash_us=40), pair("n2", "n1", monitor_downs=((40, 100),))]
     result = fd.check_eventual_strong_accuracy(lonely, 0, BOUND)
-    assert "no pair of correct processes" in result.why
+    assert "no correct node monitors another" in result.why
     assert fd.check_eventual_weak_accuracy(lonely, 0, BOUND).verdict == "unknown"
 
 
@@ -296,6 +341,23 @@ def test_verdicts_agree_with_the_definition(run, bound, stable):
         assert verdict == "violated"
     else:
         assert verdict == ("ok" if live and after else "unknown")
+
+
+@given(runs())
+def test_strong_accuracy_and_qos_count_the_suspicions_that_begin_between_live_nodes(run):
+    crash, records = run
+
+    def is_up(node, t):
+        return crash[node] is None or t < crash[node]
+
+    mistakes = sum(
+        suspected and is_up(r.monitor, t) and is_up(r.target, t)
+        for r in records
+        for t, suspected in r.transitions
+        if suspected != says(r, t - 1)
+    )
+    assert summarise_pooled_qos(records).mistakes == mistakes
+    assert (fd.check_strong_accuracy(records).verdict == "violated") == (mistakes > 0)
 
 
 @given(runs(), st.integers(0, 30), st.integers(0, 40))

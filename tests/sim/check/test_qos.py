@@ -72,9 +72,7 @@ def test_a_detection_that_the_run_did_not_see_is_censored():
     found = summarise_pair_qos(pair((60, S), (70, T), crash_us=50))
     assert (found.t_d, found.undetected, found.missed_downs) == (None, 1, 0)
     assert extract_qos_samples(pair((60, S), (70, T), crash_us=50)).undetected_us == (50,)
-    assert (
-        summarise_pair_qos(pair((100, S), crash_us=50)).undetected == 1
-    )  # at the very end: not seen
+    assert summarise_pair_qos(pair((100, S), crash_us=50)).undetected == 0  # as for completeness
 
 
 def test_every_crash_of_a_recovering_target_is_measured():
@@ -110,14 +108,19 @@ def test_output_of_a_crashed_monitor_is_ignored():
 
 
 def test_monitor_crash_censors_the_detection_time():
-    # crash 40; monitor down 50-60: lower bound 10. Suspected 45 instead: detected after 5.
-    assert extract_qos_samples(
-        pair((55, S), crash_us=40, monitor_downs=((50, 60),))
-    ).undetected_us == (10,)
+    # crash 40; monitor down 50-60, before it suspects. Suspected 45 instead: detected after 5.
+    found = summarise_pair_qos(pair((65, S), crash_us=40, monitor_downs=((50, 60),)))
+    assert (found.t_d, found.undetected, found.interrupted) == (None, 0, 1)
     assert extract_qos_samples(pair((45, S), crash_us=40, monitor_downs=((50, 60),))).t_d_us == (5,)
     # a crash while the monitor is down is nobody's to detect
     during = extract_qos_samples(pair((70, S), crash_us=55, monitor_downs=((10, 20), (50, 60))))
     assert (during.t_d_us, during.undetected_us) == ((), ())
+
+
+@pytest.mark.parametrize("transitions", [(), ((45, S), (60, T))])
+def test_a_restarted_monitor_that_does_not_suspect_a_dead_node_misses_it(transitions):
+    found = summarise_pair_qos(pair(*transitions, crash_us=40, monitor_downs=((50, 60),)))
+    assert (found.undetected, found.interrupted) == (1, 0)
 
 
 def test_events_before_the_window_are_excluded():

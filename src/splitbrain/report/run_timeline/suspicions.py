@@ -19,6 +19,7 @@ from splitbrain.report.run_timeline.facts import (
 )
 from splitbrain.report.run_timeline.faults import Stop
 from splitbrain.report.run_timeline.observations import documented_kind
+from splitbrain.scenarios.checks.checker_inputs import boot_times
 from splitbrain.sim.check.stream import STOPS
 
 if TYPE_CHECKING:
@@ -34,6 +35,7 @@ def suspicion_facts(run: RunResult, stops: Sequence[Stop]) -> Iterator[Fact]:
     cuts = [usage for usage in run.usage if usage.touched and (usage.groups or usage.blocked)]
     cuts.sort(key=lambda usage: -usage.start_time_us)
     active: list[Usage] = []
+    boots = boot_times(run)
 
     def is_down(node: str, at: int) -> bool:
         own = down.get(node, ())
@@ -52,13 +54,16 @@ def suspicion_facts(run: RunResult, stops: Sequence[Stop]) -> Iterator[Fact]:
             continue
         peer, own = str(seen.peer), held.setdefault(node, {})
         detector = str(field_of(seen, "detector")) if len(detectors) > 1 else ""
-        if kind == "Suspect" and (peer, detector) not in own:
+        if kind == "Suspect" and peer != node and (peer, detector) not in own:
             while cuts and cuts[-1].start_time_us <= at:
                 active.append(cuts.pop())
             active = [u for u in active if at < (u.fault_with_actual_times.until_us or at + 1)]
             is_apart = any(_separates(cut, node, peer) for cut in active)
             apart = _describe_apart if is_apart else _describe_false
             describe = _describe_down if is_down(peer, at) else apart
+            is_early = at in boots.get(node, ()) or at < min(boots.get(peer, ()), default=0)
+            if is_early and describe is not _describe_down:
+                describe = _describe_initial
             own[peer, detector] = Fact(at, "suspicion", describe, (node,), peer, label=detector)
             if describe is _describe_false:
                 false.setdefault(peer, []).append(own[peer, detector])
@@ -103,6 +108,10 @@ def _describe_down(facts: Sequence[Fact]) -> str:
     down = f", who {'are' if len(peers) > 1 else 'is'} down"
     # After several clauses, the relative clause would seem to apply only to the last.
     return _describe(down, facts, by_name=len(pairs) == len(peers) * len(nodes_of(facts)))
+
+
+def _describe_initial(facts: Sequence[Fact]) -> str:
+    return _describe(" at boot", facts, by_name=True)
 
 
 def _describe_apart(facts: Sequence[Fact]) -> str:

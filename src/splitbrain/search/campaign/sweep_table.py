@@ -18,7 +18,7 @@ from splitbrain.sim.check.stats import Interval, mean, ratio_interval, student_i
 
 MIN_RELIABLE_SEEDS = 10
 _FRESHNESS_METRICS = ("refused", "stale", "siblings")
-_PROPORTIONS = ("p_a", "residue", "share", "goodput", *_FRESHNESS_METRICS)
+_PROPORTIONS = ("p_a", "residue", "live_residue", "share", "goodput", *_FRESHNESS_METRICS)
 _MAX_LISTED = 12
 _DEFAULT_METRICS = (
     "t_d",
