@@ -31,7 +31,7 @@ SEEDS = {  # of Raft: where seed 1 does not catch it, the first that does
     ("votes-for-any-log", "hunt-elections"): 9,
     ("votes-twice", "hunt-elections"): 2,
     ("votes-for-others-too", "hunt-elections"): 2,
-    ("no-consistency-check", "hunt-bare-raft"): 4,
+    ("no-consistency-check", "hunt-bare-raft"): 14,
     ("commits-past-verified", "hunt-bare-raft"): 10,
     ("keeps-truncated-configuration", "hunt-members"): 4,
     ("only-voters-stand", "hunt-leaderless"): 4,
