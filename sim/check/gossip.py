@@ -199,8 +199,10 @@ def check_deadlines(
     """Record whether each node in ``due`` got an update in time; ``have`` says when it did."""
     waiting = {node: at for node, at in due.items() if _lacks_update(have, node, start_us)}
     pending = [node for node, at in waiting.items() if at > end_us and node not in have]
-    # A sole correct node that had the update from the start is its source.
-    evidence.count(rule, len(due) - len(pending) if waiting or len(due) > 1 else 0)
+    # A sole correct node cannot disagree with another, and tests delivery unless it is the source.
+    arrivals = [have[node] for node in due if node in have]
+    has_received = rule is DELIVERY and any(at > min(have.values()) for at in arrivals)
+    evidence.count(rule, len(due) - len(pending) if waiting or has_received or len(due) > 1 else 0)
     late = [(at, n) for n, at in waiting.items() if at <= end_us and _lacks_update(have, n, at)]
     if late:
         at, node = min(late)
