@@ -1,0 +1,70 @@
+"""A run as the oracles see it: its scenario and trace, and what splitbrain reported about it.
+
+This is the only module of the oracles that imports splitbrain, and it only runs scenarios.
+"""
+
+import json
+import math
+import warnings
+from dataclasses import dataclass
+
+import splitbrain as sb
+
+NEVER = math.inf
+
+
+@dataclass(frozen=True)
+class Observation:
+    time: int
+    node: str
+    kind: str
+    fields: dict
+
+
+def observations(events, *kinds):
+    """Yield the observations of the given kinds, in the order of the trace."""
+    for event in events:
+        for effect in event.get("effects", ()):
+            fields = effect.get("observe")
+            if fields and fields["$"] in kinds:
+                yield Observation(event["t"], event["node"], fields["$"], fields)
+
+
+def periods(events, node, begins, ends):
+    """Return the periods [from, to) between the events of two kinds, such as pause and resume."""
+    found = []
+    for event in events:
+        if event["node"] == node and event["kind"] == begins:
+            found.append((event["t"], NEVER))
+        elif event["node"] == node and event["kind"] == ends:
+            found[-1] = (found[-1][0], event["t"])
+    return found
+
+
+class Run:
+    """One run of an `Experiment`. It drops the events, because a test holds hundreds of runs."""
+
+    def __init__(self, experiment):
+        self.experiment = experiment
+        self.nodes = experiment.nodes
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")  # random settings may deserve a warning
+            result = sb.run(experiment.scenario, seed=experiment.seed)
+        events = list(result.cluster.recorder.events())
+        self.end = result.end_us
+        self.downtimes = {node: periods(events, node, "crash", "recover") for node in self.nodes}
+        self.correct = [node for node in self.nodes if self.is_up(node, self.end)]
+        self.crashed = [node for node in self.nodes if node not in self.correct]
+        self.checks = dict(result.checks)
+        self.metrics = result.metrics
+        self.read(events, result)
+
+    def read(self, events, result):
+        """Keep what the oracles need from the trace's events."""
+
+    def is_up(self, node, time):
+        return not any(crash <= time < recovery for crash, recovery in self.downtimes[node])
+
+    def __str__(self):
+        """Return the scenario as JSON, which `splitbrain run` accepts as a YAML file."""
+        return json.dumps({**self.experiment.scenario, "seeds": [self.experiment.seed]})

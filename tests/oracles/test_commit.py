@@ -1,0 +1,229 @@
+"""The check and the metric of atomic commit, against the conditions AC1 to AC5.
+
+Bernstein, Hadzilacos and Goodman, "Concurrency Control and Recovery in Database Systems", 1987,
+§7.3. A participant that votes no thereby decides to abort, and one that votes yes is in doubt until
+it decides.
+"""
+
+import re
+from collections import defaultdict
+from dataclasses import dataclass, field
+from statistics import fmean
+
+import pytest
+
+from tests.oracles.comparison import (
+    Finding,
+    assert_dates,
+    assert_figures,
+    assert_none,
+    assert_verdicts,
+    seed_ranges,
+)
+from tests.oracles.experiments import MS, SECOND, Experiment, duration
+from tests.oracles.runs import NEVER, Run, observations
+
+BUGS = [
+    *("decides-before-all-votes", "counts-silence-as-yes", "aborts-in-doubt", "vote-not-forced"),
+    *("decision-not-forced", "forgets-too-early", "retracts-its-vote"),
+]
+BOUND = 2 * SECOND
+
+
+def generate(seed):
+    shapes = ["full", "full", "full", "star", "ring"]
+    experiment = Experiment(seed, "2pc", bugs=BUGS, shapes=shapes)
+    random, nodes = experiment.random, experiment.nodes
+    # A commit takes about 40 ms, so the faults hit the first two transactions in any phase.
+    experiment.add_faults(first=SECOND, last=SECOND + 70 * MS, longest=2 * SECOND)
+    starts = [SECOND, SECOND + 20 * MS, random.randrange(SECOND, 4 * SECOND)]
+    workload = []
+    for number, start in enumerate(starts):
+        shards = random.sample(nodes, random.choice([1, 2, 3, 3]))
+        # A shard votes no if its key would become negative.
+        amounts = {f"{node}/k{number}": random.choice([1, 1, 1, 1, 1, -1]) for node in shards}
+        transact = {"invoke": "Transact", "with": {"add": amounts}}
+        workload.append({"at": duration(start), "node": random.choice(nodes[:2]), **transact})
+    experiment.end_around(max(experiment.stable_from, *starts) + BOUND, margin=BOUND)
+    experiment.may_block = random.choice(["coordinator-down", "coordinator-down", "never"])
+    experiment.scenario |= {
+        "parameters": {
+            "presume": random.choice(["abort", "commit", "nothing"]),
+            "cooperative": random.choice([False, True]),
+            "vote_timeout": "500ms",
+        },
+        "link": "5ms..15ms",
+        "workload": workload,
+        "metrics": ["in-doubt"],
+        "checks": [
+            {"atomic-commit": {"bound": duration(BOUND), "may_block": experiment.may_block}}
+        ],
+    }
+    return experiment
+
+
+@dataclass
+class Transaction:
+    began: int = 0
+    coordinator: str = ""
+    participants: tuple = ()
+    yes: dict = field(default_factory=dict)  # node: the time of its vote
+    no: dict = field(default_factory=dict)
+    decisions: list = field(default_factory=list)  # (time, node, whether to commit)
+    recovered_in_doubt: dict = field(default_factory=dict)  # node: the last such time
+
+    def decided_at(self, node, since=0):
+        times = (time for time, who, _ in self.decisions if who == node and time >= since)
+        return min(times, default=NEVER)
+
+    @property
+    def outcomes(self):
+        """Each (time, whether to commit), with the no votes, in order."""
+        no_votes = [(time, False) for time in self.no.values()]
+        return sorted([*no_votes, *((time, commit) for time, _, commit in self.decisions)])
+
+
+class CommitRun(Run):
+    """A run with the votes and decisions of each transaction, in the order in which they began."""
+
+    def read(self, events, result):
+        found = defaultdict(Transaction)
+        for one in observations(events, "Began", "Voted", "Decided", "InDoubt"):
+            transaction = found[tuple(one.fields["tx"])]
+            if one.kind == "Began":
+                transaction.began, transaction.coordinator = one.time, one.node
+                transaction.participants = one.fields["participants"]
+            elif one.kind == "Voted":
+                votes = transaction.yes if one.fields["yes"] else transaction.no
+                votes.setdefault(one.node, one.time)
+            elif one.kind == "Decided":
+                transaction.decisions.append((one.time, one.node, one.fields["commit"]))
+            else:
+                transaction.recovered_in_doubt[one.node] = one.time
+        self.transactions = list(found.values())
+        self.is_failure_free = not any(event["kind"] in ("fault", "drop") for event in events)
+        self.timeline = result.timeline.entries
+
+
+@pytest.fixture(scope="module", params=seed_ranges(sample=30, ci=300))
+def runs(request):
+    return [CommitRun(generate(seed)) for seed in request.param]
+
+
+def safety(run, transaction):
+    finding, outcomes = Finding(), transaction.outcomes
+    last_yes = max(transaction.yes.get(node, NEVER) for node in transaction.participants)
+    for time, commit in outcomes:
+        disagrees = commit != outcomes[0][1]  # AC1, or AC2 if it is the same node
+        lacks_a_vote = commit and time < last_yes  # AC3
+        needless_abort = not commit and run.is_failure_free and last_yes < NEVER  # AC4
+        is_wrong = disagrees or lacks_a_vote or needless_abort
+        finding += Finding([time]) if is_wrong else Finding(held=1)
+    return finding
+
+
+def termination(run, transaction):
+    """AC5: once the failures are repaired, every correct node that takes part decides."""
+    finding = Finding()
+    deadline = max(run.experiment.stable_from, transaction.began) + BOUND
+    may_block = run.experiment.may_block != "never" and transaction.coordinator in run.crashed
+    for node in transaction.yes.keys() & run.correct:
+        # A crash may erase a decision that was not forced, which the node must then learn again.
+        since = transaction.recovered_in_doubt.get(node, 0)
+        if may_block or transaction.decided_at(node, since) <= deadline:
+            finding += Finding(held=1)
+        else:
+            finding += Finding([deadline]) if deadline <= run.end else Finding(owed=1)
+    return finding
+
+
+def atomic_commitment(run):
+    findings = (safety(run, one) + termination(run, one) for one in run.transactions)
+    return sum(findings, Finding())
+
+
+def test_atomic_commit_gives_the_verdict_of_ac1_to_ac5(runs):
+    assert_verdicts(runs, "atomic-commit", atomic_commitment)
+
+
+def test_atomic_commit_dates_a_violation_at_the_wrong_decision_or_the_deadline(runs):
+    assert_dates(runs, "atomic-commit", atomic_commitment)
+
+
+def reported(*names):
+    return lambda run: [run.metrics["in-doubt"][name] for name in names]
+
+
+def test_doubt_lasts_from_a_yes_vote_until_the_decision(runs):
+    def doubts(run):
+        return [
+            (voted, transaction.decided_at(node))
+            for transaction in run.transactions
+            for node, voted in transaction.yes.items()
+        ]
+
+    def oracle(run):
+        lengths = [min(decided, run.end) - voted for voted, decided in doubts(run)]
+        still_open = sum(decided == NEVER for _, decided in doubts(run))
+        return [len(lengths), still_open, max(lengths), round(fmean(lengths))]
+
+    with_doubts = [run for run in runs if doubts(run)]
+    assert_figures(with_doubts, oracle, reported("doubts", "still", "longest_us", "mean_us"))
+
+
+@pytest.fixture
+def atomic(runs):
+    """The runs with transactions, each of which has at most one outcome."""
+    return [
+        run
+        for run in runs
+        if run.transactions and not any(safety(run, one).violations for one in run.transactions)
+    ]
+
+
+def test_transactions_are_counted_by_outcome(atomic):
+    """A no vote alone does not count: until it is on disk, a crash could turn it into a yes."""
+
+    def oracle(run):
+        outcomes = [one.decisions[0][2] for one in run.transactions if one.decisions]
+        return [len(run.transactions), outcomes.count(True), outcomes.count(False)]
+
+    assert_figures(atomic, oracle, reported("transactions", "committed", "aborted"))
+
+
+def timeline_outcomes(runs, verb):
+    """Return (run, transaction, entry) for each line of a timeline that tells just one outcome."""
+    found = [
+        (run, run.transactions[int(match[1]) - 1], entry)
+        for run in runs
+        for entry in run.timeline
+        if (match := re.fullmatch(rf"T(\d) {verb}[^;]*", entry.text))
+    ]
+    assert found
+    return found
+
+
+@pytest.mark.parametrize(
+    "verb",
+    [
+        "commits",
+        pytest.param(
+            "aborts",
+            marks=pytest.mark.xfail(reason="the timeline dates an abort after the no vote"),
+        ),
+    ],
+)
+def test_timeline_dates_an_outcome_at_the_first_decision(atomic, verb):
+    assert_none(
+        [
+            (run, f"expected {transaction.outcomes[0][0]}, reported {entry}")
+            for run, transaction, entry in timeline_outcomes(atomic, verb)
+            if entry.from_us != transaction.outcomes[0][0]
+        ]
+    )
+
+
+@pytest.mark.xfail(reason="the timeline gives no reason for an abort without a no vote")
+def test_timeline_gives_the_reason_for_an_abort(atomic):
+    aborts = timeline_outcomes(atomic, "aborts")
+    assert_none([(run, entry.text) for run, _, entry in aborts if ":" not in entry.text])

@@ -1,0 +1,398 @@
+"""The checks and metrics of failure detectors, against the definitions in two papers.
+
+Chandra and Toueg, JACM 43(2), 1996, §2.3 define completeness and accuracy on infinite runs. Here a
+node is correct if it is up at the end, and "eventually" means from a deadline until the end. Chen,
+Toueg and Aguilera, IEEE Trans. Computers 51(5), 2002, §2 define the quality of service.
+
+Both papers let every process monitor every other. Where the topology does not, the properties are
+those of the pairs that it connects, and a crashed node must still be suspected by somebody.
+"""
+
+from dataclasses import dataclass, replace
+from itertools import groupby, pairwise, permutations, takewhile
+from statistics import fmean
+
+import pytest
+
+from tests.oracles.comparison import (
+    Finding,
+    assert_dates,
+    assert_figures,
+    assert_verdicts,
+    seed_ranges,
+)
+from tests.oracles.experiments import MS, SECOND, Experiment, Fault, duration
+from tests.oracles.runs import NEVER, Run, observations, periods
+
+DETECTORS = [
+    {"use": "fixed", "timeout": "1500ms"},
+    {"use": "fixed", "timeout": "3s"},
+    {"use": "phi"},
+    {"use": "akka", "acceptable_pause": "1s"},
+    {"use": "nfd-e", "eta": "1s", "alpha": "500ms"},
+    {"use": "nfd-s", "eta": "1s", "delta": "1500ms"},
+    {"use": "chitchat", "threshold": 2},
+]
+
+
+def generate(seed):
+    bugs = ["never-trusts-again", "timer-not-rearmed", "stale-counted"]
+    shapes = ["full", "full", "ring", "line", "star"]
+    experiment = Experiment(seed, "heartbeat", bugs=bugs, shapes=shapes, sizes=(3, 4, 5))
+    choice = experiment.random.choice
+    if experiment.random.random() < 0.1:  # a node that boots late, or never
+        experiment.add_fault(Fault("crash", "n2", 0, choice([None, 1900 * MS])))
+    experiment.add_faults(first=2 * SECOND, last=10 * SECOND, longest=6 * SECOND)
+    experiment.bound = choice([2, 4, 6]) * SECOND
+    experiment.trust_bound = choice([900 * MS, 1100 * MS, 3 * SECOND])
+    experiment.max_mistake = choice([0, 0, 600 * MS])
+    experiment.end_around(experiment.stable_from + experiment.bound, margin=3 * SECOND)
+    bound = {"bound": duration(experiment.bound)}
+    timing = {"trust": duration(experiment.trust_bound)}
+    if experiment.max_mistake:
+        timing["max_mistake"] = duration(experiment.max_mistake)
+    experiment.scenario |= {
+        "parameters": {"interval": "1s", "detectors": {"d": choice(DETECTORS)}},
+        "link": {"latency": "10ms..50ms", "loss": choice([0, 0, 0.05])},
+        "metrics": ["qos", "false-suspicions"],
+        "checks": [
+            {"strong-completeness": bound},
+            {"eventual-strong-accuracy": bound},
+            {"eventually-perfect": bound},
+            {"timely-detection": bound | timing},
+            "strong-accuracy",
+        ],
+    }
+    return experiment
+
+
+@dataclass(frozen=True)
+class State:
+    """The state of a monitor and its target from `start` to `end`, which may be equal."""
+
+    start: int = 0
+    end: int = 0
+    monitor_up: bool = True
+    target_up: bool = True
+    suspected: bool = False
+    is_initial: bool = False  # whether the output is the one with which the monitor booted
+
+    @property
+    def both_up(self):
+        return self.monitor_up and self.target_up
+
+
+class DetectorRun(Run):
+    """A run with the successive states of each (monitor, target) pair."""
+
+    def read(self, events, result):
+        self.pauses = {node: periods(events, node, "pause", "resume") for node in self.nodes}
+        self.withdraws = any(observations(events, "Trust"))
+        pairs = [pair for pair in permutations(self.nodes, 2) if self.experiment.can_send(*pair)]
+        self.states = {pair: [State()] for pair in pairs}
+        for event in events:
+            if event["kind"] in ("crash", "recover"):
+                is_up = event["kind"] == "recover"
+                for monitor, target in pairs:
+                    if monitor == event["node"]:  # a monitor's suspicions die with it
+                        self._change(monitor, target, event["t"], monitor_up=is_up, suspected=False)
+                    elif target == event["node"]:
+                        self._change(monitor, target, event["t"], target_up=is_up)
+            for output in observations([event], "Suspect", "Trust"):
+                self._change(
+                    output.node,
+                    output.fields["peer"],
+                    output.time,
+                    suspected=output.kind == "Suspect",
+                    is_initial=event["kind"] == "start",
+                )
+        for states in self.states.values():
+            states[-1] = replace(states[-1], end=self.end)
+
+    def _change(self, monitor, target, time, **changes):
+        states = self.states[monitor, target]
+        states[-1] = replace(states[-1], end=time)
+        states.append(replace(states[-1], start=time, **changes))
+
+    def correct_monitors(self, target):
+        return [node for node in self.correct if (node, target) in self.states]
+
+    def first_output(self, pair, suspected, since):
+        """Return the first time from `since` on at which the monitor has this output, or None."""
+        for state in self.states[pair]:
+            if state.suspected == suspected and (state.end > since or state.start >= since):
+                return max(state.start, since)
+        return None
+
+    @property
+    def qos(self):
+        return self.metrics["qos"]["d"]
+
+
+@pytest.fixture(scope="module", params=seed_ranges(sample=24, ci=200))
+def runs(request):
+    return [DetectorRun(generate(seed)) for seed in request.param]
+
+
+# -- Chandra and Toueg -------------------------------------------------------------------------
+
+
+def permanent_output(run, pair, suspected, deadline):
+    """Judge that a monitor has one output from the deadline until the end."""
+    if deadline > run.end:
+        return Finding(owed=1)
+    wrong = run.first_output(pair, not suspected, deadline)
+    return Finding(held=1) if wrong is None else Finding([wrong])
+
+
+def completeness(run, stable_from=0):
+    """Eventually every process that crashes is permanently suspected by every correct process."""
+    finding, bound = Finding(), run.experiment.bound
+    for target in run.crashed:
+        since = max(stable_from, run.downtimes[target][-1][0])
+        for monitor in run.correct_monitors(target):
+            restarts = [recovery for _, recovery in run.downtimes[monitor]]
+            deadline = max([since, *restarts]) + bound
+            finding += permanent_output(run, (monitor, target), True, deadline)
+    return finding + crashes_without_a_monitor(run, stable_from)
+
+
+def crashes_without_a_monitor(run, stable_from=0):
+    """Judge the crashed nodes whose monitors are gone too, and with them every suspicion."""
+    finding = Finding()
+    for target in run.crashed:
+        if run.correct and not run.correct_monitors(target):
+            since = max(stable_from, run.downtimes[target][-1][0])
+            last_crash = max(run.downtimes[p][-1][0] for p, q in run.states if q == target)
+            deadline = max(since + run.experiment.bound, last_crash)
+            finding += Finding([deadline]) if deadline <= run.end else Finding(owed=1)
+    return finding
+
+
+def eventual_accuracy(run):
+    """There is a time after which correct processes are not suspected by any correct process."""
+    finding, deadline = Finding(), run.experiment.stable_from + run.experiment.bound
+    for target in run.correct:
+        for monitor in run.correct_monitors(target):
+            finding += permanent_output(run, (monitor, target), False, deadline)
+    return finding
+
+
+def eventual_perfection(run):
+    return completeness(run, run.experiment.stable_from) + eventual_accuracy(run)
+
+
+def strong_accuracy(run):
+    """No process is suspected before it crashes.
+
+    A suspicion may outlast a boot, but its withdrawal is then owed. Another crash excuses it,
+    provided that the detector has shown that it can withdraw a suspicion.
+    """
+    finding = Finding([start for start, _ in mistakes(run)])
+    for states in run.states.values():
+        lasting = [state for state in states if state.end > state.start]
+        for both_up, group in groupby(lasting, lambda state: state.both_up):
+            period = list(group)
+            if both_up and not all(state.suspected for state in period):
+                finding += Finding(held=1)
+            elif both_up and (period[-1].end == run.end or not run.withdraws):
+                finding += Finding(owed=1)
+    return finding
+
+
+# -- Time bounds throughout a run ----------------------------------------------------------------
+
+
+def disturbances(run, pair):
+    """Return the periods in which a pair cannot be expected to communicate in time."""
+    network = [
+        (fault.start, fault.end or fault.start)
+        for fault in run.experiment.faults
+        if fault.kind not in ("crash", "pause")
+    ]
+    monitor, target = pair
+    return [*network, *run.pauses[monitor], *run.pauses[target], *run.downtimes[monitor]]
+
+
+def timely_output(run, pair, suspected, excuses, bound, tolerated):
+    """Judge that a monitor has an output whenever no excuse has applied for the last `bound`.
+
+    A wrong output is tolerated if it is shorter than `tolerated`. It can only begin to count when
+    the output changes or an excuse expires, so it suffices to look at those instants.
+    """
+
+    def is_required(start, end):
+        excused = any(begin < end and start < until + bound for begin, until in excuses)
+        return end <= run.end and not excused
+
+    instants = {until + bound for _, until in excuses} | {one.start for one in run.states[pair]}
+    finding = Finding()
+    for start in sorted(instants):
+        if not is_required(start, start + 1):
+            continue
+        is_wrong = run.first_output(pair, not suspected, start) == start
+        if is_wrong and tolerated:
+            corrected = run.first_output(pair, suspected, start + 1) or run.end
+            is_wrong = corrected - start >= tolerated and is_required(start, start + tolerated)
+        finding += Finding([start]) if is_wrong else Finding(held=1)
+    return finding
+
+
+def timely_detection(run):
+    """Between faults, a node that is down is suspected and one that is up is trusted."""
+    detection, trust, settings = Finding(), Finding(), run.experiment
+    for pair in run.states:
+        down = run.downtimes[pair[1]]
+        edges = [0, *(time for period in down for time in period), NEVER]
+        up = list(zip(edges[::2], edges[1::2], strict=True))
+        others = disturbances(run, pair)
+        detection += timely_output(run, pair, True, [*up, *others], settings.bound, 0)
+        excuses = [(0, 0), *down, *others]
+        trust += timely_output(
+            run, pair, False, excuses, settings.trust_bound, settings.max_mistake
+        )
+    # The check has no last deadline, so a run need not outlast every crash: only one, if any.
+    is_undetected = not detection.held and any(map(run.correct_monitors, run.crashed))
+    return detection + trust + crashes_without_a_monitor(run) + Finding(owed=int(is_undetected))
+
+
+PROPERTIES = {
+    "strong-completeness": completeness,
+    "eventual-strong-accuracy": eventual_accuracy,
+    "eventually-perfect": eventual_perfection,
+    "strong-accuracy": strong_accuracy,
+    "timely-detection": timely_detection,
+}
+
+
+@pytest.mark.parametrize("check", PROPERTIES)
+def test_detector_check_gives_the_verdict_of_its_definition(runs, check):
+    assert_verdicts(runs, check, PROPERTIES[check])
+
+
+@pytest.mark.parametrize("check", PROPERTIES)
+def test_detector_check_dates_a_violation_when_the_output_is_first_wrong(runs, check):
+    assert_dates(runs, check, PROPERTIES[check])
+
+
+# -- Chen, Toueg and Aguilera --------------------------------------------------------------------
+
+
+def mistakes(run):
+    """Return the (start, end) of each suspicion that began while its target was up.
+
+    A detector's initial state is no mistake. One ends with the suspicion, or if a node crashes.
+    """
+    found = []
+    for states in run.states.values():
+        for index, (before, state) in enumerate(pairwise(states), 1):
+            if state.suspected and not before.suspected and state.both_up and not state.is_initial:
+                ends = (one.start for one in states[index:] if not (one.suspected and one.both_up))
+                found.append((state.start, next(ends, run.end)))
+    return found
+
+
+def time_up_together(run, *, only_trusted=False):
+    states = [state for states in run.states.values() for state in states if state.both_up]
+    return sum(one.end - one.start for one in states if not (only_trusted and one.suspected))
+
+
+def crashes(run):
+    """Yield, for each crash and each monitor that was up, its states while the target was down."""
+    for states in run.states.values():
+        for index, (before, state) in enumerate(pairwise(states), 1):
+            if before.both_up and not state.target_up:
+                yield list(takewhile(lambda one: not one.target_up, states[index:]))
+
+
+def until_monitor_crashes(states):
+    return list(takewhile(lambda state: state.monitor_up, states))
+
+
+def detection_times(run):
+    """Return T_D for each crash and monitor: the time until the suspicion that is not withdrawn."""
+    times = []
+    for states in map(until_monitor_crashes, crashes(run)):
+        if last_suspicion := list(takewhile(lambda state: state.suspected, reversed(states))):
+            times.append(last_suspicion[-1].start - states[0].start)
+    return times
+
+
+def missed_crashes(run):
+    """Count the correct monitors that trust a crashed node, and such nodes that have none left."""
+    missed = 0
+    for target in run.crashed:
+        monitors = run.correct_monitors(target)
+        missed += sum(not run.states[monitor, target][-1].suspected for monitor in monitors)
+        if run.correct and not monitors:
+            missed += 1
+    return missed
+
+
+def interrupted_detections(run):
+    """Count the crashes that a monitor did not yet suspect when it crashed itself.
+
+    A crash that it still does not suspect at the end counts as missed instead.
+    """
+    count = 0
+    for states in crashes(run):
+        watched, last = until_monitor_crashes(states), states[-1]
+        is_missed = last.end == run.end and last.monitor_up and not last.suspected
+        count += watched != states and not watched[-1].suspected and not is_missed
+    return count
+
+
+def mean(values):
+    return fmean(values) if values else None
+
+
+def estimate(run, name):
+    return run.qos[name] and run.qos[name]["value"]
+
+
+def test_qos_counts_the_suspicions_of_live_nodes_as_mistakes(runs):
+    assert_figures(runs, lambda run: len(mistakes(run)), lambda run: run.qos["mistakes"])
+
+
+def test_false_suspicions_add_up_to_the_mistakes(runs):
+    def reported(run):
+        return sum(node["times"] for node in run.metrics["false-suspicions"].values())
+
+    assert_figures(runs, lambda run: len(mistakes(run)), reported)
+
+
+def test_mistake_duration_is_the_mean_length_of_a_mistake(runs):
+    def oracle(run):
+        return mean([end - start for start, end in mistakes(run)])
+
+    assert_figures(runs, oracle, lambda run: estimate(run, "t_m"))
+
+
+def test_mistake_recurrence_time_is_the_observed_time_per_mistake(runs):
+    def oracle(run):
+        return time_up_together(run) / len(mistakes(run))
+
+    with_mistakes = [run for run in runs if mistakes(run)]
+    assert_figures(with_mistakes, oracle, lambda run: estimate(run, "t_mr"))
+
+
+def test_query_accuracy_is_the_share_of_time_that_a_live_node_is_trusted(runs):
+    def oracle(run):
+        return time_up_together(run, only_trusted=True) / time_up_together(run)
+
+    assert_figures(runs, oracle, lambda run: estimate(run, "p_a"))
+
+
+def test_detection_time_lasts_from_the_crash_to_the_permanent_suspicion(runs):
+    assert_figures(runs, lambda run: mean(detection_times(run)), lambda run: estimate(run, "t_d"))
+
+
+def test_qos_counts_a_permanent_crash_as_missed_if_it_is_unsuspected_at_the_end(runs):
+    def reported(run):
+        return run.qos["undetected"] - run.qos["missed_downs"]
+
+    assert_figures(runs, missed_crashes, reported)
+
+
+def test_qos_counts_a_detection_as_interrupted_if_the_monitor_crashes_first(runs):
+    assert_figures(runs, interrupted_detections, lambda run: run.qos["interrupted"])

@@ -1,0 +1,135 @@
+"""The check and the metric of gossip, against Demers et al., PODC 1987, §1.4."""
+
+from statistics import fmean
+
+import pytest
+
+from tests.oracles.comparison import (
+    Finding,
+    assert_dates,
+    assert_figures,
+    assert_verdicts,
+    seed_ranges,
+)
+from tests.oracles.experiments import MS, SECOND, Experiment, duration
+from tests.oracles.runs import NEVER, Run, observations
+
+RUMOR = "news"
+PUBLISHED = 3 * SECOND
+
+
+def generate(seed):
+    shapes = ["full", "full", "ring", "line", "star"]
+    experiment = Experiment(seed, "gossip", bugs=["silence-is-no-need"], shapes=shapes)
+    choice = experiment.random.choice
+    experiment.add_faults(first=500 * MS, last=8 * SECOND, longest=6 * SECOND)
+    experiment.bound = choice([4, 8, 12]) * SECOND
+    deadline = max(experiment.stable_from, PUBLISHED) + experiment.bound
+    experiment.end_around(deadline, margin=3 * SECOND)
+    publish = {"invoke": "Publish", "with": {"rumor": RUMOR}}
+    experiment.scenario |= {
+        "parameters": {
+            "mode": choice(["push", "pull", "push-pull"]),
+            "k": choice([None, None, 1, 3]),
+            "phase": choice(["random", "aligned"]),
+        },
+        "link": "10ms..50ms",
+        "workload": [{"at": duration(PUBLISHED), "node": choice(experiment.nodes), **publish}],
+        "metrics": ["gossip"],
+        "checks": [{"delivered-to-all": {"bound": duration(experiment.bound)}}],
+    }
+    return experiment
+
+
+class GossipRun(Run):
+    """A run with the time at which each node learned the rumor, and the messages sent."""
+
+    def read(self, events, result):
+        self.learned = {}
+        for one in observations(events, "Learned"):
+            self.learned.setdefault(one.node, one.time)
+        effects = [effect for event in events for effect in event.get("effects", ())]
+        messages = [effect["value"] for effect in effects if "send" in effect]
+        self.messages = len(messages)
+        self.updates = sum(RUMOR in message.get("rumors", ()) for message in messages)
+
+    @property
+    def spread(self):
+        return self.metrics["gossip"][RUMOR]
+
+
+@pytest.fixture(scope="module", params=seed_ranges(sample=20, ci=200))
+def runs(request):
+    return [GossipRun(generate(seed)) for seed in request.param]
+
+
+@pytest.fixture
+def published(runs):
+    """The runs in which the source was up to publish the rumor."""
+    return [run for run in runs if run.learned]
+
+
+def delivery(run):
+    """Every correct node learns the rumor within the bound after it appears and the faults end."""
+    finding = Finding()
+    if not run.learned:
+        return finding
+    source, published = next(iter(run.learned.items()))
+    deadline = max(run.experiment.stable_from, published) + run.experiment.bound
+    for node in run.correct:
+        if run.learned.get(node, NEVER) <= deadline:
+            finding += Finding(held=int(node != source))  # the source cannot fail to know it
+        else:
+            finding += Finding([deadline]) if deadline <= run.end else Finding(owed=1)
+    return finding
+
+
+def test_delivered_to_all_gives_the_verdict_of_its_definition(runs):
+    assert_verdicts(runs, "delivered-to-all", delivery)
+
+
+def test_delivered_to_all_dates_a_violation_at_the_deadline(runs):
+    assert_dates(runs, "delivered-to-all", delivery)
+
+
+def test_residue_is_the_share_of_sites_that_never_learn_the_rumor(published):
+    def oracle(run):
+        return 1 - len(run.learned) / len(run.nodes)
+
+    assert_figures(published, oracle, lambda run: run.spread["residue"])
+
+
+def test_live_residue_leaves_out_the_sites_that_are_down_for_good(published):
+    def oracle(run):
+        return fmean(node not in run.learned for node in run.correct)
+
+    with_survivors = [run for run in published if run.correct]
+    assert_figures(with_survivors, oracle, lambda run: run.spread["live_residue"])
+
+
+def test_traffic_is_the_number_of_updates_sent_per_site(published):
+    def oracle(run):
+        return run.updates / len(run.nodes)
+
+    assert_figures(published, oracle, lambda run: run.spread["traffic"])
+
+
+def test_total_traffic_is_the_number_of_messages_sent_per_site(published):
+    def oracle(run):
+        return run.messages / len(run.nodes)
+
+    assert_figures(published, oracle, lambda run: run.spread["total_traffic"])
+
+
+def test_average_delay_is_over_the_sites_that_learn_the_rumor(published):
+    def oracle(run):
+        return fmean(run.learned.values()) - min(run.learned.values())
+
+    assert_figures(published, oracle, lambda run: run.spread["t_ave"])
+
+
+def test_last_delay_is_that_of_the_last_site_to_learn_the_rumor(published):
+    def oracle(run):
+        return max(run.learned.values()) - min(run.learned.values())
+
+    assert_figures(published, oracle, lambda run: run.spread["t_last"])
