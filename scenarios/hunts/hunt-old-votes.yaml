@@ -3,7 +3,7 @@ title: Raft elections time out before their votes arrive
 text: |
   A round trip takes about as long as an election timeout, so candidates restart repeatedly and
   often receive votes from an earlier election. No faults are injected. Targets servers that count
-  votes granted in another term or for another request.
+  votes granted in another term or for another request. The warning about this timing is expected.
 protocol: raft
 parameters:
   election_timeout: [30ms, 90ms]
