@@ -16,7 +16,9 @@ from typing import Any
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.cluster.network import NO_LINK
 from splitbrain.sim.links.latency import Latency
 from splitbrain.sim.topology.topology import Topology
@@ -38,8 +40,11 @@ def timing_warnings(run: RunResult) -> list[str]:
     # A search for bugs may choose hostile timing on purpose. That is fine as long as it gets
     # some work done.
     is_search = run.scenario.has_optional_faults or bool(run.scenario.drawn)
-    if not (is_search and any(one.outcome and one.outcome.kind == "ok" for one in run.history)):
+    has_success = any(one.outcome and one.outcome.kind == "ok" for one in run.history)
+    if not (is_search and has_success):
         found += (*_election_warnings(processes, topology), *_vote_warnings(processes, topology))
+    if processes and run.history and not has_success:
+        found += _client_warnings(run.scenario, [*processes])
     return list(dict.fromkeys(found))
 
 
@@ -106,6 +111,19 @@ def _vote_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> Itera
                 f"set vote_timeout: {format_duration(3 * trip_us)}"
             )
             return
+
+
+def _client_warnings(scenario: Scenario, nodes: Sequence[NodeId]) -> Iterator[str]:
+    if type(scenario.traffic) is not Traffic:
+        return
+    # A request goes to a server, which usually consults others before it answers.
+    trip_us = max(_round_trips(nodes[0], nodes, scenario.topology, _TYPICAL), default=0)
+    if (timeout_us := scenario.traffic.options.timeout_us) < 2 * trip_us:
+        yield (
+            f"the clients' timeout ({format_duration(timeout_us)}) is shorter than two round trips "
+            f"({format_duration(2 * trip_us)}), so they give up before an answer arrives; "
+            f"set traffic.client.timeout: {format_duration(4 * trip_us)}"
+        )
 
 
 def _round_trips(

@@ -14,6 +14,13 @@ RAFT = {
     "metrics": ["elections"],
     "duration": "8s",
 }
+DISTANT_RAFT = {
+    **RAFT,
+    "parameters": {"election_timeout": "13s..26s", "heartbeat": "1s"},
+    "link": "1300ms",
+    "traffic": {"clients": 1, "think": "1s", "from": "60s"},
+    "duration": "100s",
+}
 WRITE = {"write": {"n2/x": 1, "n3/y": 1}}
 COMMIT = {
     "protocol": "2pc",
@@ -50,6 +57,7 @@ def works(run):
         (RAFT, {"link": "100ms"}, "parameters.election_timeout"),
         (RAFT, {"parameters": {"election_timeout": "1s"}}, "parameters.election_timeout"),
         (RAFT, {"parameters": {"heartbeat": "400ms"}}, "parameters.election_timeout"),
+        (DISTANT_RAFT, {}, "traffic.client.timeout"),
         (COMMIT, {"link": "300ms"}, "parameters.vote_timeout"),
         (COMMIT, {"link": "150ms..350ms"}, "parameters.vote_timeout"),
         (COMMIT, {"topology": {"ring": {}}}, "topology.mode"),
