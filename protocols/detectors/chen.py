@@ -45,7 +45,9 @@ class NfdS(Estimator):
     With heartbeat interval η and shift δ, the freshness points are τ_i = i·η + δ. During [τ_i,
     τ_{i+1}) the peer is trusted if and only if heartbeat i or a later heartbeat has arrived.
 
-    It suspects the peer until the first heartbeat, as the paper's detector does.
+    It suspects the peer until the first heartbeat, as the paper's detector does. The paper's
+    sender has ``first_beat_us`` = η. One that begins earlier gains that much more margin, and its
+    crash is detected that much later.
 
     Attributes:
         eta_us: η, the time between heartbeats. Default: the interval.

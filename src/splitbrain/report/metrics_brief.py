@@ -57,7 +57,7 @@ def _straggler(metric: Mapping[str, Any]) -> str:
 def _detector_table(found: _Found) -> Iterator[str]:
     seeds = max(one.get("seeds", 1) for one in found.values())
     first = "detector" if seeds == 1 else f"detector ({seeds} seeds)"
-    rows = [(first, "detects a crash in", "false suspicions", "each lasts")]
+    rows = [(first, "detects a crash in", "false suspicions", "mean length")]
     for name, one in found.items():
         lasts = duration(one["t_m"] and one["t_m"]["value"])
         lasts = f"≥ {lasts} ({one['unfinished']:,} unfinished)" if one["unfinished"] else lasts
