@@ -321,7 +321,8 @@ def _longest_added_delay(fault: f.Fault) -> int:
 def fault_ends(run: RunResult) -> Iterator[tuple[int, f.Fault, int | None]]:
     """Yield the index and end time of each fault that was not left waiting for its trigger.
 
-    The time is None if the fault never ends. A fault that `is_part_of_network` ends as it starts.
+    The time is None if the fault never ends. A listed fault that `is_part_of_network` ends as it
+    starts. A generated one does not, because whoever chose the bounds did not choose that network.
     """
     fired = {usage.index: usage.fired for usage in run.usage if usage.fired is not None}
     timed = [fired.get(at, fault) for at, fault in enumerate(run.plan.faults)]
@@ -331,7 +332,10 @@ def fault_ends(run: RunResult) -> Iterator[tuple[int, f.Fault, int | None]]:
         if fault.after is None and at in ends:
             yield at, fault, ends[at] + getattr(fault, "by_us", 0)
         elif fault.after is None:
-            yield at, fault, _fault_end(fault, plan)
+            is_lasting = (
+                is_part_of_network(fault) and run.plan.faults[at] in run.scenario.faults.faults
+            )
+            yield at, fault, fault.at_us if is_lasting else _fault_end(fault, plan)
 
 
 def is_part_of_network(fault: f.Fault) -> bool:
@@ -354,8 +358,6 @@ def _fault_ends(run: RunResult) -> Iterator[tuple[f.Fault, int]]:
 
 
 def _fault_end(fault: f.Fault, plan: Sequence[f.Fault]) -> int | None:
-    if is_part_of_network(fault):
-        return fault.at_us
     if fault.until_us is not None:
         return fault.until_us + (fault.duplicate_us if isinstance(fault, f.Link) else 0)
     if isinstance(fault, _INSTANT_FAULTS) or (

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import join_with_and
 from splitbrain.scenarios.checks.checker_inputs import fault_ends, stable_from
+from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.check.result import Result, Unknown
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
@@ -78,6 +79,10 @@ def settings_to_reach(run: RunResult, due_us: int, bound_us: int | None) -> dict
                 settings["nemesis.mode"] = "liveness"
                 ends.append(run.startup_us + nemesis.latest_fault_end_us)
         due_us = max(due_us, (max(ends, default=0) if unending else stable_from(run)) + bound_us)
+        until_us = scenario.traffic.until_us if type(scenario.traffic) is Traffic else None
+        needs_load = any(check.id == "progress" for check in scenario.checks)
+        if unending and needs_load and until_us and run.startup_us + until_us < due_us:
+            settings["traffic.until"] = format_duration(due_us - run.startup_us)
     if due_us >= run.end_us and not scenario.from_auto_nemesis:  # which draws its own duration
         settings["duration"] = format_duration(_round_up(due_us - run.startup_us, digits=2))
         if nemesis:  # by default, its faults would spread over the longer run
@@ -90,7 +95,7 @@ def _listed(settings: Mapping[str, str]) -> str:
 
 
 def _noun(fault: f.Fault) -> str:
-    if isinstance(fault, f.Link):
+    if isinstance(fault, f.Link) and fault.loss >= 1:
         return "total loss"
     keyword = f.NAMES[type(fault)]
     return keyword if isinstance(fault, (f.Partition, f.Pause)) else f"`{keyword}` fault"

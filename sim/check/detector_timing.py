@@ -7,6 +7,7 @@ detection time if the target is down, and the time to regain trust if it is up.
 A node's pause or recovery excuses a wrong output only where that node is the monitor or the target.
 Other faults, such as a partition, excuse every monitor until the messages that they delayed have
 arrived. A node whose monitors are all down for good is never suspected, which is a violation too.
+If a wrong output is still excused when the run ends, the verdict is ``Unknown``.
 """
 
 from __future__ import annotations
@@ -77,13 +78,15 @@ def check_timely_detection(
     for record in records:
         own, others = pauses.get(record.monitor, ()), [*faults, *pauses.get(record.target, ())]
         for rule, periods in (
-            (DETECTION_TIME, _detection_periods(record, bounds, [*others, *own])),
+            (DETECTION_TIME, [*_detection_periods(record, bounds, [*others, *own])]),
             (TRUST_TIME, _trust_periods(record, bounds, others, own)),
         ):
             for period in periods:
                 evidence.count(rule)
                 if wrong := _find_wrong_output(record, rule, period, bounds):
                     violations.append((wrong, rule, record, period[0]))
+            if _ends_wrong(record, rule) and all(end < record.end_us for _, end in periods):
+                _owe_correction(evidence, record, rule, bounds, [*others, *own])
     for orphan in find_orphans(records):
         record = orphan.records[0]
         down = (orphan.since_us + bounds.detection_us, record.end_us)
@@ -108,6 +111,34 @@ def check_timely_detection(
             why = f"the run ended before a crash had to be detected, at {shown(due_us)}"
             evidence.undecided(DETECTION_TIME, why, due_us=due_us)
     return evidence.verdict()
+
+
+def _ends_wrong(record: PairRecord, rule: Obligation) -> bool:
+    """Return whether a live monitor's last output is the one that ``rule`` forbids."""
+    is_down = record.permanent_crash_us() is not None
+    if not record.monitor_is_correct() or is_down != (rule is DETECTION_TIME):
+        return False
+    return record.find_first_output_equal_to(not is_down, record.end_us, record.end_us) is not None
+
+
+def _owe_correction(
+    evidence: Evidence,
+    record: PairRecord,
+    rule: Obligation,
+    bounds: TimingBounds,
+    faults: Sequence[Span],
+) -> None:
+    """Record that the run ended while a wrong output was excused, so its correction is owed."""
+    ends = [record.last_recovery_us() or 0, *(end for _, end in faults)]
+    if (crash_us := record.permanent_crash_us()) is None:
+        due_us = max(record.observed_from_us(), *ends) + bounds.trust_us
+        why = f"the run ended while {record.monitor} still suspected {record.target}, which is up"
+    else:
+        due_us = max(crash_us, *ends) + bounds.detection_us
+        why = f"the run ended before {record.monitor} had detected the crash of {record.target}"
+    if due_us < record.end_us:
+        why += ", which `memory` excuses; crash it later, or lower `memory`"
+    evidence.undecided(rule, why, due_us=due_us)
 
 
 def _last_detection_deadline_us(

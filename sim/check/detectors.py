@@ -16,7 +16,7 @@ whose monitors have all crashed too violates completeness, since no correct proc
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from typing import TypeAlias
@@ -238,7 +238,9 @@ def _completeness_check(bound_us: int, stable_from_us: int | None) -> _RunChecke
         if crash is None or not record.monitor_is_correct():
             return None
         stable = crash if stable_from_us is None else stable_from_us
-        due = _convergence_deadline_us(record, max(crash, stable), bound_us)
+        # The target need not have booted: a node that crashes before its first step is crashed.
+        since = max(crash, stable, *record.monitor_boots[:1])
+        due = _convergence_deadline_us(record, since, bound_us)
         return _check_output_after_deadline(
             record,
             True,
@@ -255,7 +257,8 @@ def _eventual_accuracy_check(stable_from_us: int, bound_us: int) -> _RunChecker:
     def check_pair(record: PairRecord) -> _PairResult | None:
         if record.permanent_crash_us() is not None or not record.monitor_is_correct():
             return None
-        due = _convergence_deadline_us(record, stable_from_us, bound_us)
+        since = max(stable_from_us, record.booted_us or 0)
+        due = _convergence_deadline_us(record, since, bound_us)
         if due == record.end_us:  # one moment proves nothing
             return _Pending(record, due)
         return _check_output_after_deadline(
@@ -292,19 +295,26 @@ def _accuracy_check(bound_us: int) -> _RunChecker:
     _require_nonnegative_bound(bound_us)
 
     def check_run(records: Sequence[PairRecord]) -> list[_PairResult]:
-        withdraws = any(map(_withdraws_a_suspicion, records))
-        return _check_pairs(partial(_check_accuracy, bound_us, withdraws), records)
+        longest_us = max((us for one in records for us in _times_to_trust(one)), default=0)
+        return _check_pairs(partial(_check_accuracy, bound_us, longest_us), records)
 
     return check_run
 
 
-def _withdraws_a_suspicion(record: PairRecord) -> bool:
-    restarts = {to for _, to in record.monitor_downs}  # these only forget it
-    return any(not (one.suspected or one.time_us in restarts) for one in record.suspicion_changes())
+def _first_trust(record: PairRecord, stretch: Stretch) -> Change | None:
+    last_us = record.last_instant_us(stretch)
+    return record.find_first_output_equal_to(False, _booted_us(record, stretch), last_us)
 
 
-def _check_accuracy(bound_us: int, withdraws: bool, record: PairRecord) -> _PairResult | None:
-    """Check one pair. ``withdraws`` is whether the detector withdrew any suspicion in the run."""
+def _times_to_trust(record: PairRecord) -> Iterator[int]:
+    """Yield how long after each boot the monitor trusted its target, if it did."""
+    for stretch in record.both_up_intervals():
+        if (trust := _first_trust(record, stretch)) is not None:
+            yield trust.time_us - stretch.start_us
+
+
+def _check_accuracy(bound_us: int, longest_us: int, record: PairRecord) -> _PairResult | None:
+    """Check one pair. ``longest_us`` is the longest of the detector's `_times_to_trust`."""
     monitor, target, mistakes = record.monitor, record.target, record.mistakes()
     watched, pending = 0, None
     for stretch in record.both_up_intervals():
@@ -324,13 +334,15 @@ def _check_accuracy(bound_us: int, withdraws: bool, record: PairRecord) -> _Pair
                 f"since {shown(start)}"
             )
             return _PairViolation(record, lingering, what)
-        trust = record.find_first_output_equal_to(False, _booted_us(record, stretch), last)
+        trust = _first_trust(record, stretch)
+        # A crash makes the suspicion right again. That excuses it only if the crash came sooner
+        # than this detector has elsewhere taken to trust a node.
+        is_cut_short = last < record.end_us and stretch.end_us - start <= longest_us
         if trust is not None:
             watched += stretch.end_us - trust.time_us
-        # A crash makes the suspicion right again. That excuses only a detector that can trust.
         elif last == record.end_us and bound_us:
             pending = _Pending(record, due)
-        elif not (bound_us or (withdraws and last < record.end_us)):
+        elif not (bound_us or is_cut_short):
             why = (
                 f"{monitor} never stopped suspecting {target}, although both were up from "
                 f"{shown(start)} to {shown(stretch.end_us)}; set `bound` to limit how long a "
@@ -348,7 +360,7 @@ def _booted_us(record: PairRecord, stretch: Stretch) -> int:
 
 def _convergence_deadline_us(record: PairRecord, from_us: int, bound_us: int) -> int:
     recovery = record.last_recovery_us()
-    since = max(time_us for time_us in (from_us, recovery, record.booted_us) if time_us is not None)
+    since = from_us if recovery is None else max(from_us, recovery)
     return max(since + bound_us, record.start_us)
 
 

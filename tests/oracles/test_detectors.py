@@ -87,7 +87,6 @@ class DetectorRun(Run):
 
     def read(self, events, result):
         self.pauses = {node: periods(events, node, "pause", "resume") for node in self.nodes}
-        self.withdraws = any(observations(events, "Trust"))
         pairs = [pair for pair in permutations(self.nodes, 2) if self.experiment.can_send(*pair)]
         self.states = {pair: [State()] for pair in pairs}
         for event in events:
@@ -186,18 +185,22 @@ def strong_accuracy(run):
     """No process is suspected before it crashes.
 
     A suspicion may outlast a boot, but its withdrawal is then owed. Another crash excuses it,
-    provided that the detector has shown that it can withdraw a suspicion.
+    provided that the detector has withdrawn one that lasted as long.
     """
     finding = Finding([start for start, _ in mistakes(run)])
+    withdrawn, never_trusted = [0], []
     for states in run.states.values():
         lasting = [state for state in states if state.end > state.start]
         for both_up, group in groupby(lasting, lambda state: state.both_up):
             period = list(group)
             if both_up and not all(state.suspected for state in period):
                 finding += Finding(held=1)
-            elif both_up and (period[-1].end == run.end or not run.withdraws):
-                finding += Finding(owed=1)
-    return finding
+                trusted = next(state.start for state in period if not state.suspected)
+                withdrawn.append(trusted - period[0].start)
+            elif both_up:
+                never_trusted.append((period[0].start, period[-1].end))
+    owed = sum(end == run.end or end - start > max(withdrawn) for start, end in never_trusted)
+    return finding + Finding(owed=owed)
 
 
 # -- Time bounds throughout a run ----------------------------------------------------------------
@@ -251,7 +254,13 @@ def timely_detection(run):
         trust += timely_output(
             run, pair, False, excuses, settings.trust_bound, settings.max_mistake
         )
-    # The check has no last deadline, so a run need not outlast every crash: only one, if any.
+        last = run.states[pair][-1]
+        if last.monitor_up and last.suspected and last.target_up:
+            is_excused = any(run.end <= until + settings.trust_bound for _, until in excuses)
+            trust += Finding(owed=int(is_excused))
+        elif last.monitor_up and not (last.suspected or last.target_up):
+            detection += Finding(owed=1)  # or violated, which takes precedence
+    # A run need not outlast the bound of every crash that it has detected: only one, if any.
     is_undetected = not detection.held and any(map(run.correct_monitors, run.crashed))
     return detection + trust + crashes_without_a_monitor(run) + Finding(owed=int(is_undetected))
 

@@ -178,12 +178,14 @@ def test_a_suspicion_that_is_no_mistake_must_still_be_withdrawn(suspicion, more,
     assert_violated(fd.check_strong_accuracy(kept, BOUND), ("n1", "n2"), up_us + BOUND)
 
 
-def test_a_second_crash_excuses_a_lingering_suspicion_only_if_the_detector_can_trust():
-    cut_off = pair("n1", "n2", (15, S), downs=((10, 20),), crash_us=80)
+def test_a_second_crash_excuses_a_lingering_suspicion_only_if_it_was_short():
+    cut_off = pair("n1", "n2", (15, S), downs=((10, 20),), crash_us=21)
+    kept = pair("n1", "n2", (15, S), downs=((10, 20),), crash_us=80)
     forgets = pair("n3", "n2", (15, S), (18, T), downs=((10, 20),), monitor_downs=((17, 18),))
     trusts = pair("n3", "n2", (15, S), (22, T), downs=((10, 20),))
     assert fd.check_strong_accuracy([cut_off, forgets]).verdict == "unknown"
     assert fd.check_strong_accuracy([cut_off, trusts]).verdict == "ok"
+    assert fd.check_strong_accuracy([kept, trusts]).verdict == "unknown"
 
 
 def test_strong_accuracy_gives_a_recovered_process_the_bound():
