@@ -66,6 +66,21 @@ def test_nodes_start_from_the_initial_durable_state_of_the_scenario():
 
 @pytest.mark.slow
 @pytest.mark.realtime
+def test_default_grace_detects_a_real_node_that_crashes_at_once():
+    """The grace is 600 ms here. As a fixed default of 10 s, it would miss the bound."""
+    scenario = {
+        "protocol": "heartbeat",
+        "parameters": {"interval": "200ms", "detectors": {"fixed": {"timeout": "400ms"}}},
+        "nodes": 2,
+        "faults": [{"at": "0s", "crash": "n2"}],
+        "checks": [{"strong-completeness": {"bound": "2500ms"}}],
+        "duration": "3s",
+    }
+    assert sb.run(scenario, on="grpc").passed
+
+
+@pytest.mark.slow
+@pytest.mark.realtime
 def test_the_same_scenario_runs_on_real_processes(splitbrain: Splitbrain, folder: Path) -> None:
     """Isolate the leader, kill its successor, and apply the simulator's checks."""
     (folder / "short.yaml").write_text(SHORT)

@@ -106,12 +106,16 @@ def replay_run(
     Raises:
         ValueError: If the files are invalid or have an unsupported schema.
     """
-    account = RunLog.read(folder, codec_of(processes_of(scenario)))
+    processes = processes_of(scenario)
+    account = RunLog.read(folder, codec_of(processes))
     timeline = read_timeline(folder, account)
     cluster = Cluster(seed=account.seed, topology=scenario.topology)
     for line in timeline.lines:
         if isinstance(line.record, IncarnationRecord) and line.node not in cluster.nodes:
             cluster.add(line.node, line.record.process)
+    for node, process in processes.items():
+        if node not in cluster.nodes:  # it crashed before its first step, and recorded nothing
+            cluster.add(node, process)
     if trace:
         head = {**header(scenario, account.seed, plan), "on": "grpc"}
         cluster.attach_recorder(Recorder(head))
