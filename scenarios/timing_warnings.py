@@ -13,7 +13,10 @@ from itertools import product
 from random import Random
 from typing import Any
 
-from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
+from splitbrain.protocols.contract import field_of, kind_of
+from splitbrain.protocols.derived_defaults import is_default
+from splitbrain.protocols.detectors.estimator import Estimator
+from splitbrain.protocols.detectors.heartbeat import PushHeartbeat, default_grace_us
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.model import Scenario
@@ -36,13 +39,13 @@ def timing_warnings(run: RunResult) -> list[str]:
     processes = {
         node: nodes[node].process for node in run.scenario.nodes[:_MAX_NODES] if node in nodes
     }
-    found = [*_eta_warnings(processes), *_missing_link_warnings(run)]
+    found = [*_detector_warnings(processes, topology), *_missing_link_warnings(run)]
     # A search for bugs may choose hostile timing on purpose. That is fine as long as it gets
     # some work done.
     is_search = run.scenario.has_optional_faults or bool(run.scenario.drawn)
     has_success = any(one.outcome and one.outcome.kind == "ok" for one in run.history)
     if not (is_search and has_success):
-        found += (*_election_warnings(processes, topology), *_vote_warnings(processes, topology))
+        found += (*_election_warnings(processes, topology), *_vote_warnings(run, processes))
     if processes and run.history and not has_success:
         found += _client_warnings(run.scenario, [*processes])
     return list(dict.fromkeys(found))
@@ -97,13 +100,18 @@ def _election_timeout(shortest_us: int) -> str:
     return f"election_timeout: {format_duration(shortest_us)}..{format_duration(2 * shortest_us)}"
 
 
-def _vote_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> Iterator[str]:
+def _vote_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Iterator[str]:
     for node, process in processes.items():
         timeout_us = _parameter(process, "vote_timeout_us")
         if not isinstance(timeout_us, int):
             continue
+        begun = (
+            seen for _, by, seen, _ in run.observations if by == node and kind_of(seen) == "Began"
+        )
+        asked = dict.fromkeys(one for seen in begun for one in field_of(seen, "participants") or ())
         # One late vote aborts a transaction, so the slow round trips to the farthest node count.
-        trip_us = max(_round_trips(node, [*processes], topology, _SLOW), default=0)
+        participants = [one for one in processes if one in asked]
+        trip_us = max(_round_trips(node, participants, run.scenario.topology, _SLOW), default=0)
         if trip_us >= timeout_us:
             yield (
                 f"a round trip can take {format_duration(trip_us)}, and vote_timeout is only "
@@ -148,21 +156,38 @@ def _total_delay_us(latencies: tuple[Latency, ...], quantile: float) -> int:
     return round(total_us, 2 - len(str(total_us)))
 
 
-def _eta_warnings(processes: Mapping[NodeId, Any]) -> Iterator[str]:
-    """Compare each estimator's η with the intervals of the nodes that it monitors."""
-    for process in processes.values():
-        if not isinstance(process, PushHeartbeat):
+def _detector_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> Iterator[str]:
+    """Compare what each estimator expects with the nodes that it monitors."""
+    for node, monitor in processes.items():
+        if not isinstance(monitor, PushHeartbeat):
             continue
-        senders = (one for node, one in processes.items() if node in process.monitored_peers)
-        intervals = dict.fromkeys(_parameter(sender, "interval_us") for sender in senders)
-        for (name, estimator), interval_us in product(process.detectors, filter(None, intervals)):
-            eta_us = getattr(estimator, "eta_us", interval_us)
-            if eta_us != interval_us:
+        senders = [one for one in processes if one != node and one in monitor.monitored_peers]
+        intervals = dict.fromkeys(_parameter(processes[one], "interval_us") for one in senders)
+        latency_us = max(_round_trips(node, senders, topology, _SLOW), default=0) // 2
+        for (name, fresh), interval_us in product(monitor.detectors, filter(None, intervals)):
+            for key, expected_us in _expected_intervals(fresh, monitor).items():
+                if expected_us != interval_us:
+                    yield (
+                        f"{key} of the detector {name} ({format_duration(expected_us)}) differs "
+                        f"from the interval ({format_duration(interval_us)}), so it expects "
+                        f"heartbeats at the wrong times; set {key}: {format_duration(interval_us)}"
+                    )
+            if not is_default(monitor.initial_grace_us) or fresh.deadline_us() is not None:
+                continue
+            grace_us, first_us = default_grace_us(monitor, name), interval_us + latency_us
+            if first_us > grace_us:
                 yield (
-                    f"eta of the detector {name} ({format_duration(eta_us)}) differs from the "
-                    f"interval ({format_duration(interval_us)}), so it expects heartbeats at the "
-                    f"wrong times; set eta: {format_duration(interval_us)}"
+                    f"the first heartbeat can take {format_duration(first_us)} to arrive, so live "
+                    "nodes are suspected after a boot; set initial_grace: "
+                    f"{format_duration(2 * first_us)}"
                 )
+
+
+def _expected_intervals(fresh: Estimator, monitor: PushHeartbeat) -> dict[str, int]:
+    """Return the heartbeat interval that an estimator takes for granted, by parameter."""
+    if is_default(getattr(getattr(fresh, "options", None), "first_heartbeat_estimate_us", None)):
+        return {"first_heartbeat_estimate": monitor.interval_us}
+    return {"eta": fresh.eta_us} if hasattr(fresh, "eta_us") else {}
 
 
 def _missing_link_warnings(run: RunResult) -> Iterator[str]:
@@ -171,5 +196,5 @@ def _missing_link_warnings(run: RunResult) -> Iterator[str]:
         cure = "add edges that connect all nodes" if is_routed else "set its `mode: hops`"
         yield (
             "messages were dropped because the topology has no link from sender to receiver; "
-            f"to deliver them, {cure}"
+            f"to deliver them along a path, {cure}"
         )

@@ -249,7 +249,7 @@ class PushHeartbeat:
         if deadline is not None:
             ctx.set_timer(Expire(name, peer), after=deadline - now)
         elif is_default(self.initial_grace_us):
-            ctx.set_timer(Expire(name, peer), after=_default_grace_us(self, name))
+            ctx.set_timer(Expire(name, peer), after=default_grace_us(self, name))
         elif self.initial_grace_us is not None:
             ctx.set_timer(Expire(name, peer), after=self.initial_grace_us)
         else:
@@ -316,11 +316,11 @@ class PushHeartbeat:
         ctx.set_timer(t, after=self.sample_every_us)
 
 
-def _default_grace_us(monitor: PushHeartbeat, name: str) -> int:
+def default_grace_us(monitor: PushHeartbeat, name: str) -> int:
     """Return how long to wait for a peer whose estimator has no deadline yet.
 
     The peer's first heartbeat may leave a whole interval after both nodes boot. From then on it
-    gets the same patience as any later one, so a timeout that makes no mistakes makes none here.
+    gets the same patience as any later one, which suffices unless the latency exceeds the timeout.
     """
     interval_us, first = monitor.interval_us, monitor.first_beat_us or 0
     fresh = dict(monitor.detectors).get(name)

@@ -301,11 +301,6 @@ class PhiOptions:
                 "supports no pause allowance for late heartbeats. Set acceptable_pause_us to 0 "
                 'and raise the threshold instead, or set form to "normal" or "logistic"'
             )
-        if estimate is not None and deviation is not None and deviation > estimate:
-            raise ValueError(
-                f"first_heartbeat_deviation_us = {deviation} is invalid, expected: "
-                f"at most {estimate} µs, the estimated first heartbeat interval"
-            )
 
 
 FORMS: Final[dict[Form, Callable[[float], float]]] = {

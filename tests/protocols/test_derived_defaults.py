@@ -53,6 +53,11 @@ def test_explicit_value_wins_even_if_it_equals_the_default():
     assert ClientOptions(timeout_us=6 * SECOND, deadline_us=None).deadline_us is None
 
 
+def test_explicit_deviation_may_exceed_the_derived_estimate():
+    window = hosted(akka(first_heartbeat_deviation_us=250 * MS), 100 * MS).heartbeat(1, 0).window
+    assert (window.total / window.count, window.variance) == (100 * MS, (250 * MS) ** 2)
+
+
 def test_client_deadline_is_the_larger_of_five_seconds_and_five_timeouts():
     assert ClientOptions(timeout_us=100 * MS).deadline_us == 5 * SECOND
     patient = ClientOptions(timeout_us=6 * SECOND)

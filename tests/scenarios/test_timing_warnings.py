@@ -31,6 +31,7 @@ COMMIT = {
     "checks": ["atomic-commit"],
     "duration": "25s",
 }
+FREQUENT = {"interval": "50ms", "detectors": {"fixed": {"timeout": "120ms"}}}
 NFD_E = {
     "protocol": "heartbeat",
     "parameters": {"interval": "2s", "detectors": {"nfd-e": {"eta": "1s", "alpha": "500ms"}}},
@@ -61,6 +62,11 @@ def works(run):
         (COMMIT, {"link": "300ms"}, "parameters.vote_timeout"),
         (COMMIT, {"link": "150ms..350ms"}, "parameters.vote_timeout"),
         (COMMIT, {"topology": {"ring": {}}}, "topology.mode"),
+        (
+            NFD_E,
+            {"parameters": FREQUENT, "link": "150ms", "duration": "1s"},
+            "parameters.initial_grace",
+        ),
         (NFD_E, {}, "parameters.detectors.nfd-e.eta"),
     ],
 )
@@ -90,6 +96,11 @@ def test_timing_that_works_gets_no_warning(changes):
     run, found = run_and_warnings(sb.load(RAFT, **changes))
     assert works(run)
     assert not found
+
+
+def test_distant_node_that_takes_no_part_gets_no_warning():
+    edges = [["n1", "n2"], ["n1", "n3"], ["n1", "n4", {"latency": "2s"}]]
+    assert not run_and_warnings(sb.load(COMMIT, topology={"edges": edges}))[1]
 
 
 def test_search_warns_only_if_no_operation_succeeds():

@@ -245,7 +245,6 @@ def test_state_is_immutable_and_has_a_digest() -> None:
         ({"undefined": "maybe"}, "alive, dead"),
         ({"suspected_gap": "drop"}, "skip, record, forget"),
         ({"form": "ratio", "acceptable_pause_us": 5}, "supports no pause"),
-        ({"first_heartbeat_deviation_us": 2 * SECOND}, "at most 1000000"),
     ],
 )
 def test_invalid_options_are_rejected(changed: dict[str, object], message: str) -> None:
