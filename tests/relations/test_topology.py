@@ -85,8 +85,11 @@ def cases(protocol):
     regions = {"matrix": "ibm-cloud-2024", "place": dict(zip(nodes, cycle(REGIONS)))}
     yield case("five regions", {"topology.regions": regions, "link": REMOVED}, has_faults=False)
     for latency in LATENCIES:
-        yield case(f"latency {latency}", {"link.latency": latency}, has_faults=False)
-        yield case(f"latency {latency}", {"link.latency": latency}, has_faults=True)
+        changes = {"link.latency": latency}
+        if protocol == "raft":  # the clients' short timeout would get a warning of its own
+            changes["traffic.client.timeout"] = "3s"
+        yield case(f"latency {latency}", changes, has_faults=False)
+        yield case(f"latency {latency}", changes, has_faults=True)
     if timeouts := PATIENT_TIMEOUTS.get(protocol):
         changes = {"link.latency": "300ms", **timeouts}
         yield case("latency 300ms and longer timeouts", changes, has_faults=False)
