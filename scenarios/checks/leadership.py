@@ -79,6 +79,9 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
     """
     monitor: _LeaderMonitor = run.attached["eventual-leader"]
     evidence, due_us = Evidence(ONE_LEADER), stable_from(run) + parameters["bound_us"]
+    if not any(node in run.scenario.nodes for node, _ in monitor.present.items()):
+        why = "no node is up when the run ends, so none can lead; end the crashes with `for`"
+        return evidence.undecided(ONE_LEADER, why)
     if not any(map(_can_lead, monitor.present.processes)):
         needs = 'a field `role`: the string "leader", or an enum with the member LEADER'
         why = (

@@ -51,3 +51,11 @@ def test_short_run_or_missing_role_is_unknown() -> None:
 def test_byzantine_leader_is_unknown(node: str, expected: str) -> None:
     faults = [{"at": "1s", "until": "2s", "twin": node, "talks_to": ["n3"]}]
     assert verdict("pbft", nodes=4, faults=faults).verdict == expected
+
+
+def test_a_cluster_that_is_down_is_not_blamed_for_lacking_a_role() -> None:
+    crash = {"at": "2s", "crash": "all"}
+    down = verdict("raft", faults=[crash])
+    assert down.verdict == "unknown"
+    assert "`for`" in down.why and "role" not in down.why
+    assert verdict("raft", faults=[crash | {"for": "1s"}]).verdict == "ok"
