@@ -122,24 +122,31 @@ def safety(run, transaction):
     return finding
 
 
-def termination(run, transaction):
+def termination(run):
     """AC5: once the failures are repaired, every correct node that takes part decides."""
-    finding = Finding()
-    deadline = max(run.experiment.stable_from, transaction.began) + BOUND
-    may_block = run.experiment.may_block != "never" and transaction.coordinator in run.crashed
-    for node in transaction.yes.keys() & run.correct:
-        # A crash may erase a decision that was not forced, which the node must then learn again.
-        since = transaction.recovered_in_doubt.get(node, 0)
-        if may_block or transaction.decided_at(node, since) <= deadline:
-            finding += Finding(held=1)
-        else:
-            finding += Finding([deadline]) if deadline <= run.end else Finding(owed=1)
+    finding, has_met_a_deadline = Finding(), False
+    for transaction in run.transactions:
+        deadline = max(run.experiment.stable_from, transaction.began) + BOUND
+        may_block = run.experiment.may_block != "never" and transaction.coordinator in run.crashed
+        takers = set(transaction.yes)
+        if not run.downtimes[transaction.coordinator]:  # or it may have no record of it
+            takers.add(transaction.coordinator)
+        for node in takers.intersection(run.correct):
+            # A crash may erase a decision that was not forced, which must then be learned again.
+            since = transaction.recovered_in_doubt.get(node, 0)
+            if may_block or transaction.decided_at(node, since) <= deadline:
+                finding += Finding(held=1)
+                has_met_a_deadline |= not may_block and deadline <= run.end
+            else:
+                finding += Finding([deadline]) if deadline <= run.end else Finding(owed=1)
+    if has_met_a_deadline:
+        # What is still open began after the faults. Under load, every run ends with such work.
+        finding.owed = 0
     return finding
 
 
 def atomic_commitment(run):
-    findings = (safety(run, one) + termination(run, one) for one in run.transactions)
-    return sum(findings, Finding())
+    return sum((safety(run, one) for one in run.transactions), termination(run))
 
 
 def test_atomic_commit_gives_the_verdict_of_ac1_to_ac5(runs):

@@ -153,19 +153,15 @@ def completeness(run, stable_from=0):
             restarts = [recovery for _, recovery in run.downtimes[monitor]]
             deadline = max([since, *restarts]) + bound
             finding += permanent_output(run, (monitor, target), True, deadline)
-    return finding + crashes_without_a_monitor(run, stable_from)
-
-
-def crashes_without_a_monitor(run, stable_from=0):
-    """Judge the crashed nodes whose monitors are gone too, and with them every suspicion."""
-    finding = Finding()
-    for target in run.crashed:
         if run.correct and not run.correct_monitors(target):
-            since = max(stable_from, run.downtimes[target][-1][0])
-            last_crash = max(run.downtimes[p][-1][0] for p, q in run.states if q == target)
-            deadline = max(since + run.experiment.bound, last_crash)
+            # Its monitors are gone, and with them every suspicion of it.
+            deadline = max(since + bound, last_crash_of_a_monitor(run, target))
             finding += Finding([deadline]) if deadline <= run.end else Finding(owed=1)
     return finding
+
+
+def last_crash_of_a_monitor(run, target):
+    return max(run.downtimes[monitor][-1][0] for monitor, other in run.states if other == target)
 
 
 def eventual_accuracy(run):
@@ -206,15 +202,37 @@ def strong_accuracy(run):
 # -- Time bounds throughout a run ----------------------------------------------------------------
 
 
+def network_faults(run):
+    faults = [fault for fault in run.experiment.faults if fault.kind not in ("crash", "pause")]
+    return [(fault.start, fault.end or fault.start) for fault in faults]
+
+
 def disturbances(run, pair):
     """Return the periods in which a pair cannot be expected to communicate in time."""
-    network = [
-        (fault.start, fault.end or fault.start)
-        for fault in run.experiment.faults
-        if fault.kind not in ("crash", "pause")
-    ]
     monitor, target = pair
-    return [*network, *run.pauses[monitor], *run.pauses[target], *run.downtimes[monitor]]
+    return [
+        *network_faults(run),
+        *run.pauses[monitor],
+        *run.pauses[target],
+        *run.downtimes[monitor],
+    ]
+
+
+def unmonitored_crashes(run):
+    """Judge the crashed nodes that nobody can suspect, because their monitors have crashed too."""
+    finding, bound = Finding(), run.experiment.bound
+    for target in run.crashed:
+        if run.correct and not run.correct_monitors(target):
+            since = max(run.downtimes[target][-1][0], last_crash_of_a_monitor(run, target))
+            excuses = [(0, since), *network_faults(run)]
+            instants = [until + bound for _, until in excuses]
+            due = min(
+                time
+                for time in instants
+                if not any(begin <= time < until + bound for begin, until in excuses)
+            )
+            finding += Finding([due] if due < run.end else [])
+    return finding
 
 
 def timely_output(run, pair, suspected, excuses, bound, tolerated):
@@ -262,7 +280,7 @@ def timely_detection(run):
             detection += Finding(owed=1)  # or violated, which takes precedence
     # A run need not outlast the bound of every crash that it has detected: only one, if any.
     is_undetected = not detection.held and any(map(run.correct_monitors, run.crashed))
-    return detection + trust + crashes_without_a_monitor(run) + Finding(owed=int(is_undetected))
+    return detection + trust + unmonitored_crashes(run) + Finding(owed=int(is_undetected))
 
 
 PROPERTIES = {
@@ -389,7 +407,8 @@ def test_query_accuracy_is_the_share_of_time_that_a_live_node_is_trusted(runs):
     def oracle(run):
         return time_up_together(run, only_trusted=True) / time_up_together(run)
 
-    assert_figures(runs, oracle, lambda run: estimate(run, "p_a"))
+    observed = [run for run in runs if time_up_together(run)]
+    assert_figures(observed, oracle, lambda run: estimate(run, "p_a"))
 
 
 def test_detection_time_lasts_from_the_crash_to_the_permanent_suspicion(runs):

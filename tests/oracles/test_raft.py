@@ -105,12 +105,11 @@ class RaftRun(Run):
             for (start, leaders), (end, _) in pairwise([*changes, (self.end, None)])
         ]
 
-    def has_replicated_a_command(self):
-        """Return whether two servers have applied a client's command, and so can be compared."""
-        return any(
-            len(self.appliers[index]) > 1 and command["$"] != "Noop"
-            for index, (_, command) in self.applied.items()
-        )
+    def has_tested_safety(self):
+        """Return whether an entry committed, and two servers applied a command if one did."""
+        commands = [index for index, (_, one) in self.applied.items() if one["$"] != "Noop"]
+        can_compare = any(len(self.appliers[index]) > 1 for index in commands)
+        return bool(self.committed) and (can_compare or not commands)
 
     def _current_leaders(self):
         return {node for node, server in self.servers.items() if server.role == "leader"}
@@ -191,10 +190,10 @@ def test_replicated_log_names_a_property_of_figure_3_only_when_it_is_violated(sa
     assert named
 
 
-def test_replicated_log_holds_for_a_safe_run_that_replicates_a_command(safety_results):
+def test_replicated_log_holds_for_a_safe_run_that_commits(safety_results):
     """Only a seeded bug may break one of the check's further invariants."""
     safe = [
-        (run, "ok" if run.has_replicated_a_command() else "unknown", result)
+        (run, "ok" if run.has_tested_safety() else "unknown", result)
         for run, result in safety_results
         if not run.violations and not (run.experiment.bug and result.verdict == "violated")
     ]
@@ -211,6 +210,8 @@ def test_replicated_log_holds_for_a_safe_run_that_replicates_a_command(safety_re
 def eventual_leader(run):
     """From the deadline until the end, one and the same node is the only leader."""
     deadline = run.experiment.stable_from + run.experiment.bound
+    if not run.correct:
+        return Finding()  # no protocol could elect a leader
     if deadline > run.end:
         return Finding(owed=1)
     late = [(start, leaders) for start, end, leaders in run.leadership if end > deadline]
