@@ -135,6 +135,7 @@ def test_timeout_grows_only_if_a_majority_answers(answers: int, factor: int) -> 
     assert SetTimer(StillInDoubt(TX), (least, 2 * least)) in step(made, Fire(StillInDoubt(TX)))
 
 
+@pytest.mark.filterwarnings("ignore:a round trip can take 800ms")
 @pytest.mark.parametrize("latency", ["70ms", "400ms"])
 @pytest.mark.parametrize(
     ("mistake", "verdict"), [(None, "ok"), ("fixed-ballot-periods", "violated")]

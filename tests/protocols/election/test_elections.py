@@ -124,11 +124,12 @@ def test_ring_has_a_leader_after_a_restart(node: str) -> None:
 # -- Ω --------------------------------------------------------------------------------------------
 
 
-def test_omega_follows_itself_when_every_member_is_suspected() -> None:
+def test_omega_follows_itself_when_every_other_member_is_suspected() -> None:
     made = Omega(me="n2", peers=("n1", "n3", "n4"), members=NODES, monitors=NODES)
     step(made, Start())
-    for node in NODES:
+    for node in made.peers:
         step(made, Fire(Expire("heartbeat", node)))
+    assert made.monitored_peers == made.peers
     assert made.leader == "n2"
 
 
