@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from math import log
 
+from splitbrain.protocols.derived_defaults import fix_defaults
 from splitbrain.protocols.detectors.estimator import Estimator
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.protocols.detectors.observations import Suspect
@@ -47,7 +48,12 @@ def star(
     cluster.add("s", sender)
     for name in names:
         monitor = PushHeartbeat(
-            me=name, peers=(), monitors=("s",), detectors=detectors, interval_us=1 << 50
+            me=name,
+            peers=(),
+            monitors=("s",),
+            detectors=fix_defaults(detectors),  # those for the sender's interval, not this one
+            interval_us=1 << 50,
+            initial_grace_us=10 * SECOND,
         )
         cluster.add(name, monitor)
     return cluster, names
