@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from copy import copy
 from dataclasses import dataclass, replace
 from random import Random
 from typing import Any
@@ -68,15 +69,15 @@ class AutoSettings:
         )
         faults = planner.plan(permanent_crash=needs.permanent_crash)
         # These come last, so that a seed's other faults and its load do not depend on them.
+        # The order of pauses draws from a copy, so that it does not depend on them either.
+        faults = with_drawn_pause_order(scenario, faults, copy(rng))
         clocks, host_faults = HostFaults(scenario, model, pilot).plan(line, draw)
         raw = {key: value for key, value in scenario.raw.items() if key not in ("nemesis", "draw")}
         if model.assumptions.fifo and not (link := link_mapping(raw.get("link"))).get("reorder"):
             raw["link"] = {**link, "fifo": True}
-        load_settings = load.to_value()
-        faults = with_drawn_pause_order(scenario, faults, rng)
         return {
             **raw,
-            **load_settings,
+            **load.to_value(),
             **({"clocks": clocks} if clocks else {}),
             "time_scale": format_duration(scale_us),
             "faults": serialize_plan(Plan((*scenario.faults, *faults, *host_faults))),
