@@ -76,9 +76,9 @@ def _election_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> I
         )
     heartbeats = (_parameter(processes[node], "heartbeat_us") for node in ranges)
     heartbeat_us = max((one for one in heartbeats if isinstance(one, int)), default=0)
-    if heartbeat_us >= shortest_us:
+    if heartbeat_us > shortest_us:
         yield (
-            f"heartbeat ({format_duration(heartbeat_us)}) is not below the shortest "
+            f"heartbeat ({format_duration(heartbeat_us)}) exceeds the shortest "
             f"election_timeout ({format_duration(shortest_us)}), so followers give up a live "
             f"leader; set {_election_timeout(5 * heartbeat_us)}"
         )
