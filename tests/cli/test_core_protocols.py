@@ -74,6 +74,7 @@ def test_protocol_name_means_its_demo_unless_a_scenario_or_file_has_it():
     assert find("raft") == Path("raft")
 
 
+@pytest.mark.filterwarnings("ignore:the key 'n4/z' goes to")  # three nodes have no n4
 @pytest.mark.parametrize("name", [*NAMES, "2pc"])
 def test_starter_passes_with_other_node_counts_and_seeds(splitbrain, name):
     done = splitbrain("new", "scenario", name)

@@ -265,6 +265,7 @@ def test_counterexamples_with_crashes_and_partitions_replay(
     assert splitbrain("replay", folder / "found").exit_code == 0
 
 
+@pytest.mark.filterwarnings("ignore:the key 'n4/z' goes to")  # three nodes have no n4
 def test_timeouts_can_be_bounded_per_node(splitbrain: Splitbrain, folder: Path) -> None:
     words = ("explore", "three-phase-split", "--nodes", "3", "--set", "parameters.shards=[n2,n3]")
     more = ("--calls", "1", "--drops", "1", "--timeouts", "n1=1,n2=2", "--out", folder / "found")

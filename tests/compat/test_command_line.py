@@ -62,6 +62,8 @@ def test_json_output_keeps_its_keys() -> None:
             expected.setdefault(command, set()).update(keys)
     # Its 8 s outage now calls for fixing the network, which gives `recommended: null`.
     more = {"tune ping.txt --for etcd": " --detect-within 30s"}
+    # Its bound suits only the former default timeout, and a violation has other keys.
+    more["run slow_heartbeat.yaml"] = " --set release=0.5"
     lost = {
         command: missing(sorted(keys), {*key_paths(cli_json(command + more.get(command, "")))})
         for command, keys in expected.items()

@@ -60,20 +60,30 @@ def test_classroom_serves_its_routes() -> None:
                 assert request(address, path.replace("TOKEN", token) + query)
         request(address, "/answer", {"page": "7k2", "answers": {"Chapter": 1}}, token)
         actions: Json = {
-            "act": {"act": {"crash": "n1"}, "after": None, "seen": None, "run": 0},
+            "act": {
+                "act": {"crash": "n1"},
+                "after": None,
+                "seen": None,
+                "run": 0,
+                "us": None,
+                "until": None,
+            },
             "rename": {"branch": Session(load("ping-ack")).current, "to": "first"},
             "switch": {"branch": "first"},
             "look": {"us": 1_000_000, "chapter": None, "view": None},
             "run": {"until": "1s"},
             "replay": {},
+            "save": {"us": 1_000_000},
+            "set": {"path": "parameters.retries", "value": 3},
             "reveal": {"title": "Chapter", "show": "tally"},
         }
         assert actions.keys() == routes["POST /do"].keys()
         for action, values in actions.items():
             body = {key: values[key] for key in routes["POST /do"][action]}
-            if action == "reveal":  # reads its keys, but this scenario has no questions
+            # These two read their keys, but this scenario has no questions and is no playground.
+            if refused := {"reveal": "title", "set": "path"}.get(action):
                 refusal = json.loads(request(address, "/do", {"do": action, **body}, token, 400))
-                assert refusal["mistakes"][0]["given"] == repr(body["title"])
+                assert refusal["mistakes"][0]["given"] == repr(body[refused])
             else:
                 assert request(address, "/do", {"do": action, **body}, token)
 
