@@ -58,6 +58,11 @@ class Release(NamedTuple):
         """Whether a generated pause draws whether overdue timers run before queued messages."""
         return self >= (0, 6)
 
+    @property
+    def sizes_shapes_over_servers(self) -> bool:
+        """Whether a partition such as ``minority`` leaves out the nodes of ``protocol: client``."""
+        return self >= (0, 6)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

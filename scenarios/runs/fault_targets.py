@@ -40,4 +40,5 @@ def target_rules(
     }
     if inferred_roles(scenario.kinds):
         groups[COORDINATOR] = find_coordinator
-    return TargetRules(groups, scenario.release.picks_affected_nodes)
+    release = scenario.release
+    return TargetRules(groups, release.picks_affected_nodes, release.sizes_shapes_over_servers)

@@ -21,6 +21,8 @@ from splitbrain.sim.faults.network_faults import (
 from splitbrain.sim.faults.target_resolver import TargetResolver
 from splitbrain.sim.faults.usage import StartHandler, Undo, Usage, sort_groups
 
+_SIZED_SHAPES = ("minority", "majority", "halves", "bridge", "ring")
+
 
 class NetworkEffects:
     """Applies faults to the network. ``record(usage, kind, **fields)`` writes a trace event."""
@@ -87,6 +89,10 @@ class NetworkEffects:
         # Groups that divide exactly the servers would leave the clients in a group of their own,
         # from which they could observe nothing.
         if len(groups) > 1 and fault.shape == "groups" and {*usage.targets} == {*servers}:
+            nodes = servers
+        # Clients do not vote. If they counted, a "minority" could hold most of the servers.
+        is_sized = fault.shape in _SIZED_SHAPES and self._targets.rules.sizes_shapes_over_servers
+        if is_sized and len(servers) > 1 and {*usage.targets} <= {*servers}:
             nodes = servers
         cut = PartitionRule.from_shape(fault.shape, groups, nodes, self.rng)
         cut.reason = f"partition ({usage.index})"

@@ -21,17 +21,19 @@ class TargetRules:
     Attributes:
         groups: Finds the current nodes of a name that is no process's role, such as a node kind.
         picks_affected_nodes: Whether ``random`` and roles prefer the nodes that a fault can affect.
+        sizes_shapes_over_servers: Whether a shape such as ``minority`` leaves out the clients.
     """
 
     groups: Mapping[str, Callable[[], Sequence[NodeId]]] = field(default_factory=dict)
     picks_affected_nodes: bool = True
+    sizes_shapes_over_servers: bool = True
 
 
 class TargetSelector(ABC):
     """The meaning of targets, which simulated and real clusters share."""
 
     def __init__(self, topology: Topology, rng: Random, rules: TargetRules | None) -> None:
-        self.topology, self.rng, self._rules = topology, rng, rules or TargetRules()
+        self.topology, self.rng, self.rules = topology, rng, rules or TargetRules()
         self._crashed_as: dict[NodeId, str] = {}  # the role by which a crash selected each node
 
     @property
@@ -69,7 +71,7 @@ class TargetSelector(ABC):
             pool = (
                 self._nodes_with_role(target.name, fault) if target.name else self.targetable_nodes
             )
-            if fault is not None and self._rules.picks_affected_nodes:
+            if fault is not None and self.rules.picks_affected_nodes:
                 # Before the boot no node is up, and any of them may yet be affected.
                 pool = [node for node in pool if self._can_affect(fault, node)] or pool
             return self.rng.sample(pool, min(target.count, len(pool)))
@@ -80,13 +82,13 @@ class TargetSelector(ABC):
         nodes = self.targetable_nodes
         is_plain_restart = isinstance(fault, f.Restart) and fault.parameters is None
         ends_crashes = is_plain_restart or isinstance(fault, f.Recover)
-        if ends_crashes and self._rules.picks_affected_nodes:
+        if ends_crashes and self.rules.picks_affected_nodes:
             # A node that is down has no role, so `recover: leader` refers to `crash: leader`.
             crashed = [n for n in nodes if self._crashed_as.get(n) == role and not self._is_up(n)]
             if crashed:
                 return crashed
-        if role in self._rules.groups:
-            members = set(self._rules.groups[role]())
+        if role in self.rules.groups:
+            members = set(self.rules.groups[role]())
             return [node for node in nodes if node in members]
         return self._live_nodes_with_role(role)
 

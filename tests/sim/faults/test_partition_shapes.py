@@ -1,0 +1,43 @@
+"""The sizes of a partition's sides, in a cluster whose clients are nodes too."""
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.scenarios.runner import build
+from splitbrain.sim.faults.inject import Injector
+from splitbrain.sim.faults.target_resolver import TargetRules
+
+SERVERS, CLIENTS = ("n1", "n2", "n3"), ("n4", "n5")
+
+
+@sb.process
+class Idle:
+    me: sb.NodeId
+
+
+def sides(shape, seed, rules=None):
+    fault = {"at": "1s", "partition": shape}
+    scenario = sb.load({"protocol": Idle, "nodes": 5, "duration": "2s", "faults": [fault]})
+    cluster, plan = build(scenario, seed), scenario.faults
+    injector = Injector(cluster, plan.faults, [""], clients=CLIENTS, target_rules=rules)
+    cluster.start()
+    cluster.run_until(2 * sb.SECOND)
+    return [set(group) for group in injector.collect_fault_usage()[0].groups]
+
+
+@pytest.mark.parametrize(("shape", "size"), [({"minority": "n1"}, 1), ({"majority": "n1"}, 2)])
+def test_shape_is_sized_over_the_servers(shape, size):
+    for seed in range(10):
+        found = sides(shape, seed)
+        assert set().union(*found) == {*SERVERS}
+        assert [len(side) for side in found if "n1" in side] == [size]
+
+
+def test_halves_always_separate_servers():
+    for seed in range(10):
+        assert sorted(map(len, sides("halves", seed))) == [1, 2]
+
+
+def test_shape_of_an_earlier_release_counts_the_clients():
+    found = sides({"minority": "n1"}, 1, TargetRules(sizes_shapes_over_servers=False))
+    assert sorted(map(len, found)) == [2, 3]
