@@ -31,6 +31,7 @@ from splitbrain.scenarios.startup import (
     await_startup,
     report_unmatched_roles,
     report_unready_nodes,
+    report_unused_network,
     start_admin_commands,
 )
 from splitbrain.scenarios.timing_warnings import timing_warnings
@@ -374,6 +375,7 @@ def _complete(
     result = run.result()
     report_unready_nodes(result)
     report_unmatched_roles(result)
+    report_unused_network(result)
     run.cluster.warnings += timing_warnings(result)
     result.checks = evaluate_checks(result)
     result.situations = coverage_results(result)

@@ -20,12 +20,14 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.roles import LoggedRoles
+from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.programs.command.keys import CommandKeys
-from splitbrain.sim.programs.lifecycle import AsyncioNode, ProgramNode
+from splitbrain.sim.programs.lifecycle import AsyncioNode, LinkUsage, ProgramNode
 from splitbrain.sim.units import format_duration
 
 _MIN_RESTART_US = 5 * SECOND
+_NETWORK_FAULTS = (f.Partition, f.Link, f.Hold, f.OneMessage)
 
 
 def await_startup(cluster: Cluster, scenario: Scenario, plan: Plan) -> None:
@@ -93,6 +95,21 @@ def report_unready_nodes(run: RunResult) -> None:
             cluster.warnings.append(
                 f"{node} was not ready again by the end of the run: {describe()}"
             )
+
+
+def report_unused_network(run: RunResult) -> None:
+    """Warn if programs were given an unreliable network, but sent nothing over it."""
+    if not all(isinstance(node.process, AsyncioNode) for node in run.cluster.nodes.values()):
+        return
+    if run.cluster.get_or_create_shared_state(LinkUsage).is_used:
+        return
+    link = run.scenario.topology.common_link_spec
+    is_unreliable = link and (link.loss or link.burst or link.duplicate or link.corrupt)
+    if is_unreliable or any(isinstance(one, _NETWORK_FAULTS) for one in run.plan):
+        run.cluster.warnings.append(
+            "no message crossed a link, so the network's faults tested nothing. Traffic within one "
+            "node is always reliable; if a program starts several servers, give each its own node"
+        )
 
 
 def report_unmatched_roles(run: RunResult) -> None:

@@ -84,6 +84,13 @@ class AsyncioNode(ProgramNode):
     """Base of the programs that run in this interpreter, and so depend on its hash seed."""
 
 
+class LinkUsage:
+    """Whether any of a run's hosts has sent a packet to another node."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.is_used = False
+
+
 class AppUsage:
     """What a run's programs did that bears on its invariants.
 

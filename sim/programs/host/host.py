@@ -269,6 +269,8 @@ class Host:
         if self.ctx is not None:
             self.threads.busy_loops.note_activity()
             self.machine.record_payload(dst, message)
+            if dst != self.name:
+                self.world.links.is_used = True
             self.ctx.send(dst, message)
 
     def observe(self, observation: object) -> None:

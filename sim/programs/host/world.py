@@ -17,7 +17,7 @@ from splitbrain.sim.programs.host.net.packets import Udp
 from splitbrain.sim.programs.host.net.port_history import PortHistory
 from splitbrain.sim.programs.host.net.ports import PortStack
 from splitbrain.sim.programs.host.net.stack import host_of_node
-from splitbrain.sim.programs.lifecycle import AppUsage
+from splitbrain.sim.programs.lifecycle import AppUsage, LinkUsage
 
 _STEPS_PER_COLLECTION = 4000
 
@@ -37,6 +37,7 @@ class World:
         self.unmodelled: dict[str, None] = {}  # an ordered set of what the simulation has ignored
         self.collector: MachineHost | None = None  # a dead host, in which finalizers have no effect
         self.port_history = PortHistory()
+        self.links = cluster.get_or_create_shared_state(LinkUsage)
         # If any node has `localhost: cluster`, all nodes share one localhost. Clients can then
         # reach the servers there without having the setting themselves.
         self.shares_localhost = any(
