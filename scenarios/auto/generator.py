@@ -49,6 +49,13 @@ class AutoSettings:
         traffic = self.scenario.traffic
         return bool(traffic and traffic.names) and not isinstance(traffic, MaelstromTraffic)
 
+    @property
+    def _lacks_permanent_crash(self) -> bool:
+        """Whether the user's own liveness property may be about a crash that no seed draws."""
+        needs, model = Needs.of(self.scenario.checks), self.model
+        all_recover = bool(model.nodes_that("recover")) and not model.nodes_that("stop")
+        return needs.own_liveness and all_recover and not needs.permanent_crash
+
     def generate(self, rng: Random, *, vary_load: bool = True) -> dict[str, Any]:
         """Draw an ordinary scenario, as plain data, that lists its faults and needs no pilot."""
         scenario, pilot, model, scale_us = self.scenario, self.pilot, self.model, self.time_scale_us
@@ -99,6 +106,7 @@ class AutoSettings:
             "assumptions": model.to_value(),
             "faults": [*possible_kinds(model, self._has_fallible_clients), *host.kinds()],
             "not_tried": host.not_tried(),
+            **({"no_permanent_crash": True} if self._lacks_permanent_crash else {}),
         }
 
     def lines(self) -> list[str]:

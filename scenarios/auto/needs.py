@@ -24,6 +24,7 @@ class Needs:
         idle_end: Whether that check expects the clients to have finished.
         late_operations: Whether operations must be invoked after the last fault.
         permanent_crash: Whether a node must crash for good.
+        own_liveness: Whether a property of the user's must hold in the end.
         same_calls: Whether the user's code checks the run, and so may count on its operations.
         same_times: Whether a check counts on the scenario's own times.
     """
@@ -35,6 +36,7 @@ class Needs:
     permanent_crash: bool
     same_calls: bool
     same_times: bool
+    own_liveness: bool = False
 
     @classmethod
     def of(cls, specs: Iterable[CheckSpec]) -> Needs:
@@ -55,6 +57,7 @@ class Needs:
             permanent_crash=STRONG_COMPLETENESS in obligations or DETECTION_TIME in obligations,
             same_calls=opaque or any("that" in parameters for parameters in given),
             same_times=opaque or any(parameters.get("from_us") for parameters in given),
+            own_liveness=any(check.id in ("eventually-always", "finally") for check, _ in checks),
         )
 
 

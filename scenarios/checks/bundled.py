@@ -16,7 +16,7 @@ from splitbrain.scenarios.checks.commit import (
     parse_may_block,
 )
 from splitbrain.scenarios.checks.convergence import converged, watch_field
-from splitbrain.scenarios.checks.definition import Check, Checker, display_name, monitor_key
+from splitbrain.scenarios.checks.definition import Check, Checker, monitor_key
 from splitbrain.scenarios.checks.failure_detectors import check_timing, per_detector
 from splitbrain.scenarios.checks.histories import PARAMETERS as HISTORY_PARAMETERS
 from splitbrain.scenarios.checks.histories import (
@@ -31,6 +31,7 @@ from splitbrain.scenarios.checks.isolation import isolation_checker
 from splitbrain.scenarios.checks.leadership import check_eventual_leader, watch_leaders
 from splitbrain.scenarios.checks.maelstrom_isolation import parse_consistency_models
 from splitbrain.scenarios.checks.ordering import check_snapshots
+from splitbrain.scenarios.checks.own_liveness import check_eventually_always, check_finally
 from splitbrain.scenarios.checks.progress import check_progress
 from splitbrain.scenarios.checks.rumors import check_delivery
 from splitbrain.scenarios.process.class_loading import invariant_of
@@ -202,9 +203,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             f"{CUSTOM_INVARIANT} holds permanently once the time bound after the last fault has "
             "passed",
             {"that": None, "bound_us": None},
-            lambda run, p: run.attached[display_name("eventually-always", p)].result(
-                stable_from(run) + p["bound_us"]
-            ),
+            check_eventually_always,
             lambda cluster, p: invariants.EventuallyAlways(cluster, invariant_of(p["that"])),
             obligations=invariants.OBLIGATIONS,
         ),
@@ -212,7 +211,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             "finally",
             f"{CUSTOM_INVARIANT} holds at the end of the run",
             {"that": None},
-            _from_monitor("finally"),
+            check_finally,
             lambda cluster, p: invariants.Finally(cluster, invariant_of(p["that"])),
             obligations=invariants.OBLIGATIONS,
         ),

@@ -12,6 +12,7 @@ from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import evidence_lines
 from splitbrain.report.number_format import label_with_unit, percent, statistic, unit_of
 from splitbrain.report.table import coloured, table
+from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.sim.units import format_duration
 
@@ -68,6 +69,8 @@ def not_tried_lines(summary: Mapping[str, Any]) -> Iterator[str]:
         keys = dict.fromkeys(key for some in lacking.values() for key in some)
         what = join_with_and([*dict.fromkeys(names)])
         yield f"not tried: {what} faults; add assumptions {', '.join(keys)}"
+    if summary.get("auto_nemesis", {}).get("no_permanent_crash") and not summary["failures"]:
+        yield f"not tried: {NO_PERMANENT_CRASH}"
 
 
 def explanation_lines(heading: str, stored: Mapping[str, Any], indent: str) -> Iterator[str]:
