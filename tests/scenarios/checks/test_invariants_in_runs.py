@@ -152,6 +152,16 @@ def test_the_model_checker_has_durable_fields_but_no_memory():
         sb.explore(counters(never_decreases), timeouts=1)
 
 
+@sb.process
+class OnlyBoots:
+    count: int = sb.durable(0)
+
+
+def test_an_idle_system_is_inconclusive_unless_it_has_no_handlers():
+    assert sb.run(counters(below_two), duration="5ms").verdict.verdict == "unknown"
+    assert sb.run(counters(below_two), protocol=OnlyBoots).passed
+
+
 def both_count(state):
     return len(state.processes) == 2
 
