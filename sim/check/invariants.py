@@ -215,8 +215,8 @@ class _PredicateCheck:
                 return None
             if self._half_updates.excuses(why, self.cluster.now):
                 return None
-        if why is not None and self._real_clock.problem:  # the violation may not be real
-            self.cluster.warn(self._real_clock.problem)
+        if self._real_clock.problem:  # the answer means nothing, and `_evidence` says so
+            why = None
         self._has_read |= state._received or state._missed
         if state._received or not state._missed:
             self._evaluations.append(self.cluster.engine.now)

@@ -70,11 +70,18 @@ def test_an_invariant_that_reads_the_real_clock_is_inconclusive(invariant):
     assert "test_invariants_in_runs.py" in run.verdict.why
 
 
-def test_a_violation_that_read_the_real_clock_stands_with_a_warning():
-    with pytest.warns(UserWarning, match="real clock"):
-        run = run_leases(fails_on_time)
-    assert run.verdict.verdict == "violated"
-    assert "real clock" in run.to_json()["warnings"][0]["message"]
+@pytest.mark.parametrize(
+    "check",
+    [
+        {"always": {"that": fails_on_time}},
+        {"eventually-always": {"that": fails_on_time, "bound": "50ms"}},
+        {"finally": {"that": fails_on_time}},
+    ],
+)
+def test_an_invariant_that_fails_on_the_real_clock_is_inconclusive(check):
+    run = sb.run({}, protocol=serve, nodes=2, checks=[check], duration="100ms")
+    assert run.verdict.verdict == "unknown"
+    assert "real clock" in run.verdict.why
 
 
 def test_an_invariant_may_log_and_read_a_nodes_clock():
