@@ -74,6 +74,7 @@ class ClusterState:
         # A predicate that asked for nodes or operations and received nothing holds vacuously.
         self._missed = self._received = False
         self._has_read_durable = False
+        self._unsynced: dict[NodeId, bool] = {}  # when `durable` last read each node's memory
         self.memory: dict[Any, Any] = {}
 
     @property
@@ -82,12 +83,24 @@ class ClusterState:
         return tuple(self._nodes)
 
     def durable(self, node: NodeId) -> dict[str, Any]:
-        """Return a node's durable fields by name. While it is down, read them from its disk."""
+        """Return a node's durable fields by name, including the changes that are not yet synced.
+
+        While the node is down, read them from its disk.
+        """
         now = self._nodes[node]
         self._received = self._has_read_durable = True
+        if now.disk is not None and now.up:
+            self._unsynced[node] = bool(now.disk.unsynced or now.disk.acknowledged)
         if now.up or now.disk is None or now.held is None:
             return durable_state(now.process)
-        # A fault may have changed the disk since the crash.
+        return self.stored(node)  # a fault may have changed the disk since the crash
+
+    def stored(self, node: NodeId) -> dict[str, Any]:
+        """Return the durable fields on a node's disk by name, without the unsynced changes."""
+        now = self._nodes[node]
+        self._received = self._has_read_durable = True
+        if now.disk is None:  # every write is durable at once
+            return durable_state(now.process)
         return durable_state(recovered(now.process, now.disk.stored))
 
     @property
@@ -257,6 +270,16 @@ class _PredicateCheck:
         call = partial(evaluate_predicate, self.predicate, state, warn=self.cluster.warn)
         return self._real_clock.call(call)
 
+    def _hint_on_unsynced_changes(self) -> str:
+        """Point out `ClusterState.stored`, if the predicate may have mistaken memory for disk."""
+        nodes = [node for node, is_unsynced in self.present._unsynced.items() if is_unsynced]
+        if not nodes:
+            return ""
+        return (
+            f"the invariant read changes that {', '.join(nodes)} had not synced; if it is about "
+            "what is on disk, use state.stored(node) instead of state.durable(node)"
+        )
+
     def _hint_on_crashed_nodes(self) -> str:
         """Point out unseen durable state, if a violation coincides with a crash or recovery."""
         state = self.present
@@ -340,8 +363,9 @@ class Always(_PredicateCheck):
         if self.broken is None and now >= self.from_us:
             why = self.evaluate_predicate()
             if why is not None:
+                hint = self._hint_on_crashed_nodes() or self._hint_on_unsynced_changes()
                 self.broken = self._evidence(0).violate(
-                    INVARIANT, why, nodes, now, events, explanation=self._hint_on_crashed_nodes()
+                    INVARIANT, why, nodes, now, events, explanation=hint
                 )
 
     def result(self) -> Result:

@@ -72,6 +72,10 @@ class State:
             return dict(local.images[0])
         return durable_state(self[node])
 
+    def stored(self, node: NodeId) -> dict[str, Any]:
+        """Return the same as `durable`, because a step of the model includes its fsync."""
+        return self.durable(node)
+
     @property
     def messages(self) -> list[Envelope]:
         """The messages in flight, in the order they were sent."""

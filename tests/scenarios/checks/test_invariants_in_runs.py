@@ -148,6 +148,39 @@ def test_memory_lasts_for_one_run():
     assert (run.verdict.verdict, run.verdict.counterexample.time_us) == ("violated", 70 * sb.MS)
 
 
+def stored_never_decreases(state):
+    for node in state.nodes:
+        if (count := state.stored(node)["count"]) < state.memory.get(node, 0):
+            return f"{node} went back to {count}"
+        state.memory[node] = count
+    return True
+
+
+def test_a_crash_undoes_durable_changes_but_not_stored_ones():
+    # The count of 5, from 50 ms, would be on disk at 58 ms.
+    slow = {"faults": [CRASH], "disk": {"sync": "8ms"}}
+    undone = sb.run(counters(never_decreases, **slow)).verdict
+    assert undone.verdict == "violated" and "state.stored" in undone.counterexample.explanation
+    assert sb.run(counters(stored_never_decreases, **slow)).passed
+
+
+@pytest.mark.parametrize("invariant", [never_decreases, stored_never_decreases])
+def test_a_loss_of_synced_data_is_not_blamed_on_unsynced_changes(invariant):
+    faults = [CRASH, {"disk": "n1", "fault": "wipe", "at": "62ms"}]
+    found = sb.run(counters(invariant, faults=faults)).verdict
+    assert found.verdict == "violated" and "state.stored" not in found.counterexample.explanation
+
+
+def stores_below_two(state):
+    return all(state.stored(node)["count"] < 2 for node in state.nodes)
+
+
+def test_stored_fields_follow_each_step_without_a_disk():
+    assert sb.run(counters(stores_below_two)).verdict.counterexample.time_us == 20 * sb.MS
+    assert sb.explore(counters(stores_below_two), timeouts=1, crashes=1).passed
+    assert not sb.explore(counters(stores_below_two), timeouts=2, crashes=1).passed
+
+
 def below_two(state):
     return all(state.durable(node)["count"] < 2 for node in state.nodes)
 
