@@ -3,16 +3,33 @@
 A thread may be preempted between ``term += 1`` and ``role = "candidate"``. No other node can see
 that state, so reporting it would be a false positive. A failure is therefore in doubt for as long
 as a thread that was preempted when it began has not finished.
+
+Nor may a predicate remember such a state, so its writes to ``state.memory`` are discarded while a
+thread is preempted. It repeats them afterwards if the state was real and has lasted.
 """
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterator, Mapping
+from copy import copy
 from dataclasses import dataclass
+from typing import Any
 
 from splitbrain.sim.units import format_duration
 
 _MAX_UPDATE_US = 50_000  # ten times the longest preemption
+
+
+def copy_containers(value: Any) -> Any:
+    """Copy nested containers, but not the objects in them, which may be a program's own."""
+    if not isinstance(value, dict | list | set | deque):
+        return value
+    copied: Any = copy(value)
+    if not isinstance(value, set):
+        for key, item in value.items() if isinstance(value, dict) else enumerate(value):
+            copied[key] = copy_containers(item)
+    return copied
 
 
 @dataclass(slots=True)
@@ -36,16 +53,36 @@ class HalfUpdates:
         self._stalls: dict[object, object] = {}  # at the previous evaluation
         self._doubt: _Doubt | None = None
         self._unresolved: list[_Doubt] = []
+        self._discarding_from_us: int | None = None
+        self._forgotten_us: int | None = None  # when a state that may have been real was discarded
+
+    def note_writes(self, *, are_discarded: bool, now_us: int) -> None:
+        """Record whether an evaluation's writes were discarded. Call this before `excuses`."""
+        from_us = self._discarding_from_us
+        if are_discarded:
+            self._discarding_from_us = now_us if from_us is None else from_us
+        elif from_us is not None:
+            self._discarding_from_us = None
+            if not self._has_completed_update(from_us, now_us):
+                self._forgotten_us = from_us
+
+    def _current_stalls(self) -> dict[object, object]:
+        return {t: stall for node in self._preempted.values() for t, stall in node.items()}
+
+    def _has_completed_update(self, from_us: int, now_us: int) -> bool:
+        # Only the thread that was interrupted can have completed its update.
+        stalls = self._current_stalls()
+        has_resumed = any(stalls.get(thread) is not stall for thread, stall in self._stalls.items())
+        return has_resumed and now_us - from_us <= _MAX_UPDATE_US
 
     def excuses(self, why: str | None, now_us: int) -> bool:
         """Record an evaluation, a failure unless ``why`` is None; return whether to ignore it."""
         before, doubt = self._stalls, self._doubt
-        stalls = self._stalls = {t: s for node in self._preempted.values() for t, s in node.items()}
+        is_complete = doubt is not None and self._has_completed_update(doubt.from_us, now_us)
+        stalls = self._stalls = self._current_stalls()
         new = {thread: stall for thread, stall in stalls.items() if before.get(thread) is not stall}
         if why is None:
-            has_resumed = any(stalls.get(thread) is not stall for thread, stall in before.items())
-            # Only the thread that was interrupted can have completed its update.
-            if doubt and not (has_resumed and now_us - doubt.from_us <= _MAX_UPDATE_US):
+            if doubt and not is_complete:
                 doubt.until_us = now_us
                 self._unresolved.append(doubt)
             self._doubt = None
@@ -70,4 +107,13 @@ class HalfUpdates:
                 f"the invariant failed at {format_duration(doubt.from_us)} ({doubt.why}), but only "
                 "while a thread was preempted, perhaps halfway through an update; if this is "
                 "frequent, lower the parameter `preemption`"
+            )
+        forgotten_us, last_us = self._forgotten_us, self._discarding_from_us
+        if last_us is not None and now_us - last_us > _MAX_UPDATE_US:
+            forgotten_us = last_us
+        if forgotten_us is not None:
+            yield (
+                f"what the invariant wrote to state.memory at {format_duration(forgotten_us)} was "
+                "discarded, because a thread was preempted, perhaps halfway through an update; if "
+                "this is frequent, lower the parameter `preemption`"
             )

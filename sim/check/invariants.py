@@ -31,7 +31,7 @@ from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.step import durable_state, recovered
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.half_updates import HalfUpdates
+from splitbrain.sim.check.half_updates import HalfUpdates, copy_containers
 from splitbrain.sim.check.predicates import Pairs, evaluate_predicate
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.step_watchers import add_after_step_callback
@@ -221,7 +221,7 @@ class _PredicateCheck:
             why = self._call_predicate()
         else:
             try:
-                why = self._call_predicate()
+                why = self._call_among_threads()
             except Exception as error:
                 if not self._half_updates.excuses(describe_error(error), self.cluster.now):
                     raise
@@ -236,6 +236,20 @@ class _PredicateCheck:
         elif why is not None and not any(node.up for node in state._nodes.values()):
             why += " (no node is up; if that is allowed, return True for an empty state)"
         return why
+
+    def _call_among_threads(self) -> str | None:
+        """Call the predicate. While a thread is preempted, it gets only a copy of its memory."""
+        state, memory = self.present, self.present.memory
+        is_preempted = any(self._apps.preempted.values())
+        if is_preempted:
+            state.memory = copy_containers(memory)
+        try:
+            return self._call_predicate()
+        finally:
+            are_discarded = is_preempted and state.memory != memory
+            self._half_updates.note_writes(are_discarded=are_discarded, now_us=self.cluster.now)
+            if is_preempted:
+                state.memory = memory
 
     def _call_predicate(self) -> str | None:
         """Call the predicate. If it cannot read a starting command, its last answer stands."""

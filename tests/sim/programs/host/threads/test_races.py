@@ -192,6 +192,50 @@ def test_preemption_on_other_nodes_does_not_hide_a_short_violation():
     assert {run.verdict.verdict for run in runs} == {"violated", "unknown"}
 
 
+def take_turns(node, period: int = 2):
+    node.app = state = {"turn": 0, "mine": False}
+    threading.Timer(60, int).start()
+    for turn in range(1, 12):
+        time.sleep(0.05)
+        state["turn"] = turn
+        state["mine"] = turn % period == int(node.name[1:]) % period
+
+
+def each_turn_has_one_owner(state):
+    owners = state.memory.setdefault("owners", {})
+    mine = [(p.app["turn"], node) for node, p in state.items() if p.app and p.app["mine"]]
+    return all(owners.setdefault(turn, node) == node for turn, node in mine)
+
+
+TURNS = {**MONEY, "nodes": 2, "checks": [{"always": {"that": each_turn_has_one_owner}}]}
+
+
+@pytest.mark.parametrize(("period", "verdict"), [(2, "ok"), (1, "violated")])
+def test_invariant_remembers_only_finished_updates(period, verdict):
+    scenario = {**TURNS, "protocol": take_turns, "duration": "1s"}
+    runs = [sb.run(scenario, seed, parameters__period=period, trace=False) for seed in range(5)]
+    assert {run.verdict.verdict for run in runs} == {verdict}
+
+
+def own_briefly_beside_a_busy_node(node):
+    node.app = state = {"turn": 1, "mine": False}
+    if node.name == "n3":
+        threading.Timer(60, int).start()
+        while True:
+            time.sleep(0.001)
+    time.sleep(0.03 if node.name == "n1" else 0.06)
+    state["mine"] = True
+    time.sleep(0.0001)
+    state["mine"] = False
+
+
+@pytest.mark.slow
+def test_preemption_on_another_node_does_not_make_an_invariant_forget_silently():
+    scenario = {**TURNS, "protocol": own_briefly_beside_a_busy_node, "nodes": 3}
+    runs = [sb.run(scenario, seed, duration="100ms", trace=False) for seed in range(12)]
+    assert {run.verdict.verdict for run in runs} == {"violated", "unknown"}
+
+
 def test_run_that_ends_during_an_update_passes():
     assert all(sb.run(MONEY, duration=f"{ms}ms", trace=False).passed for ms in range(40, 60))
 
