@@ -108,3 +108,20 @@ def test_shrinking_keeps_the_nodes_that_an_invariant_counts_on():
     minimal = sb.shrink(sb.run(scenario))
     assert len(sb.load(minimal.raw).nodes) == 2
     assert len(minimal.raw["faults"]) == 1
+
+
+def two_are_uninformed(state):
+    return sum(not process.informed for process in state.processes) >= 2
+
+
+def test_shrinking_a_failure_without_faults_keeps_the_nodes_that_boot_needs():
+    scenario = {
+        "protocol": Announcer,
+        "nodes": 4,
+        "duration": "2s",
+        "workload": [{"at": "100ms", "node": "n1", "invoke": "Announce"}],
+        "checks": [{"always": {"that": two_are_uninformed}}],
+    }
+    minimal = sb.shrink(sb.run(scenario))
+    assert len(sb.load(minimal.raw).nodes) == 2
+    assert minimal.run().verdict.counterexample.time_us >= 100 * sb.MS

@@ -22,6 +22,7 @@ from splitbrain.protocols.api import ProtocolError
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.auto.departures import departures
+from splitbrain.scenarios.checks.checker_inputs import boot_times
 from splitbrain.scenarios.checks.violation_kinds import current_kind, failures
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.reading.errors import ScenarioError
@@ -101,6 +102,12 @@ def _without_link_faults(value: Any) -> Any:
     return [*map(_without_link_faults, value)] if isinstance(value, list | tuple) else value
 
 
+def _boot_end_us(run: RunResult) -> int:
+    """Return the time by which every node had started for the first time."""
+    first_boots = (min(times) for times in boot_times(run).values() if times)
+    return max(run.startup_us, max(first_boots, default=0))
+
+
 def _is_liveness_failure(run: RunResult | None, kind: str) -> bool:
     """Return whether a run violates a liveness rule, or a check of its final state."""
     if run is None or run.error is not None:
@@ -139,7 +146,8 @@ class CandidateRunner:
             its faults must do as well as this case does without its own. Otherwise the search could
             remove a write, or the time to replicate it, and a correct protocol would fail too.
             Any check may count on the size of the cluster, so a candidate that removes nodes must
-            not fail without faults either, unless the case that it came from does.
+            not fail without faults either, unless the case that it came from does. Nor may it fail
+            at boot, if that case fails later.
     """
 
     def __init__(
@@ -224,6 +232,8 @@ class CandidateRunner:
         if larger is not None and fails(raw, seed) and not fails(larger.raw, larger.seed):
             return None
         assert run is not None
+        if larger is not None and at_us <= _boot_end_us(run) < larger.time_us:
+            return None
         if self._departures is not None and departures(run.scenario) - self._departures:
             return None
         self._last_failure = raw, seed, run
