@@ -12,6 +12,7 @@ unnoticed.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
@@ -25,6 +26,7 @@ from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.history.operations import stable_repr
+from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
@@ -107,6 +109,9 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
     if run.end_us < stable_us:
         why = "the run ended while a fault was in force, so convergence cannot be checked"
         return evidence.undecided(EQUAL_REPLICAS, why, due_us=stable_us)
+    if found is not None and (cure := _advice_on_endless_traffic(run)):
+        why = f"{found[1]}, but operations went on until then, so updates may be in flight; {cure}"
+        return evidence.undecided(EQUAL_REPLICAS, why)
     evidence.count(EQUAL_REPLICAS, len(up))
     if found is not None:
         pair, why = found
@@ -116,6 +121,24 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
         )
     verified = "" if problems is None else ", which matches the acknowledged updates"
     return evidence.verdict(f"{len(values)} nodes hold the same {field}{verified}")
+
+
+def _advice_on_endless_traffic(run: RunResult) -> str:
+    """Say how to stop traffic that ran to the end; return "" if there is none."""
+    scenario, traffic = run.scenario, run.scenario.traffic
+    end_us = scenario.duration_us
+    if traffic is None or traffic.calls or traffic.from_us >= end_us:
+        return ""
+    # By default, the load of `protocol: client` stops in time for its final reads.
+    is_endless = (
+        not scenario.kinds.callers if traffic.until_us is None else traffic.until_us >= end_us
+    )
+    made, limit = Counter(one.node for one in run.history), traffic.operations
+    clients = scenario.kinds.callers or traffic.names
+    if not is_endless or (limit is not None and all(made[name] >= limit for name in clients)):
+        return ""
+    until = format_duration((traffic.from_us + end_us) // 2)
+    return f"end them earlier: set `traffic.until: {until}`"
 
 
 def _describe_inactivity(

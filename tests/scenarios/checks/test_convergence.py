@@ -79,3 +79,32 @@ def test_custom_data_type_has_no_value_check(cls: Any) -> None:
     replica = cls(me="n1", peers=())
     replica.data = frozenset({4})
     assert value_problems(replica, "data", [], ["n1"]) is None
+
+
+BUSY_RAFT = {
+    "protocol": "raft",
+    "workload": [],
+    "link": {"latency": "5ms"},
+    "checks": [{"converged": {"field": "machine"}}],
+    "duration": "1500ms",
+}
+WRITES = {"clients": 3, "think": "0ms..9ms", "mix": {"append": "100%"}}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("limit", [{}, {"until": "1500ms"}, {"operations": 1_000}])
+@pytest.mark.parametrize("faults", [{}, {"nemesis": {"stop": "500ms"}}])
+def test_updates_in_flight_at_the_end_are_inconclusive(limit: Any, faults: Any) -> None:
+    verdict, why = verdict_of(**BUSY_RAFT, **faults, traffic={**WRITES, **limit})
+    assert verdict == "unknown" and "`traffic.until: 750ms`" in why
+
+
+def test_replicas_converge_once_the_traffic_stops_as_advised() -> None:
+    assert verdict_of(**BUSY_RAFT, traffic={**WRITES, "until": "750ms"})[0] == "ok"
+
+
+@pytest.mark.parametrize("limit", [{"until": "750ms"}, {"operations": 5}])
+def test_difference_after_the_traffic_has_stopped_is_a_violation(limit: Any) -> None:
+    cut_off = [{"at": "0s", "until": "1499ms", "partition": {"isolate": "n3"}}]
+    traffic = {**WRITES, "client": {"timeout": "100ms"}, **limit}
+    assert verdict_of(**BUSY_RAFT, faults=cut_off, traffic=traffic)[0] == "violated"
