@@ -254,6 +254,9 @@ BUNDLED_CHECKS: dict[str, Check] = {
                 stable_from(run),
                 p["grace_us"],
                 once=p["once"],
+                is_grace_given=any(
+                    one.id == "jobs" and "grace_us" in one.parameters for one in run.scenario.checks
+                ),
             ),
             obligations=jobs.OBLIGATIONS,
             parsers={"once": parse_flag},

@@ -144,7 +144,8 @@ def run_queue_that_drops_jobs(folder):
     )
     parameters = {"command": "python dropping.py", "directory": str(folder)}
     scenario = {"protocol": "client", "nodes": 1, "parameters": parameters, "duration": "6s"}
-    return sb.run({**scenario, "traffic": {"workload": "jobs"}, "checks": ["jobs"]})
+    checks = [{"jobs": {"grace": "1s"}}]
+    return sb.run({**scenario, "traffic": {"workload": "jobs"}, "checks": checks})
 
 
 @pytest.mark.slow

@@ -42,6 +42,31 @@ def test_job_is_not_lost_while_its_worker_may_be_paused():
     assert verdict((10, "", ""), (30, "", ""), healed=20) == "unknown"
 
 
+def two_jobs(*rounds, is_grace_given):
+    """Check the jobs "a" and "b", added at 0 and 2, and rounds of (time, finished jobs)."""
+    history = [Operation(n, "c", 2 * n, 2 * n + 1, "ok", "add", None, "ab"[n]) for n in (0, 1)]
+    for time, finished in rounds:
+        for at, name, jobs in ((time, "pending", ()), (time + 2, "read", (*finished,))):
+            history.append(Operation(len(history), "c", at, at + 1, "ok", name, None, None, jobs))
+    return check_jobs(history, 0, 10, once=False, is_grace_given=is_grace_given)
+
+
+@pytest.mark.parametrize(
+    ("rounds", "by_default", "if_given"),
+    [
+        ([(10, "a"), (30, "a")], "violated", "violated"),  # "a" took at most 13
+        ([(10, ""), (30, "")], "unknown", "violated"),  # no job shows how long one takes
+        ([(50, "a"), (70, "a")], "unknown", "violated"),  # "a" may have taken 53
+        ([(10, ""), (30, ""), (35, "a")], "unknown", "unknown"),  # "a" was missing for 19 too
+        ([(10, ""), (30, ""), (35, "a"), (60, "a")], "violated", "violated"),
+    ],
+)
+def test_job_is_not_lost_if_other_jobs_may_take_as_long(rounds, by_default, if_given):
+    default, given = (two_jobs(*rounds, is_grace_given=flag) for flag in (False, True))
+    assert (default.verdict, given.verdict) == (by_default, if_given)
+    assert "`grace`" in default.why
+
+
 def test_job_that_was_not_accepted_need_not_run():
     assert verdict((10, "", ""), (30, "", ""), accepted="info") == "unknown"
 

@@ -311,6 +311,16 @@ def test_grpc_client_of_a_traced_server_is_traced_too(scenario, project):
     assert sb.run(raw, nodes__client=1).passed
 
 
+@pytest.mark.parametrize(("given", "verdict"), [({}, "unknown"), ({"grace": "1s"}, "violated")])
+def test_default_grace_does_not_convict_a_queue_whose_jobs_may_all_be_slow(
+    scenario, given, verdict
+):
+    client = "connect = add = read = pending = lambda queue=0, job=0: []"
+    traffic = {"workload": "jobs", "until": "200ms"}
+    run = sb.run(scenario(client, traffic=traffic, checks=[{"jobs": given}], duration="2s"))
+    assert run.verdict.verdict == verdict
+
+
 def test_crashed_client_resumes(scenario):
     run = sb.run(scenario(faults=[{"at": "200ms", "for": "100ms", "crash": "n2"}]))
     assert run.passed and any(op.node == "n2" and op.invoked_us > 500_000 for op in run.history)
