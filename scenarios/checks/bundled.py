@@ -24,10 +24,10 @@ from splitbrain.scenarios.checks.histories import (
     check_linearizability,
     consistency_checker,
     consistency_obligations,
-    operations_of,
 )
 from splitbrain.scenarios.checks.isolation import PARAMETERS as ISOLATION_PARAMETERS
 from splitbrain.scenarios.checks.isolation import isolation_checker
+from splitbrain.scenarios.checks.job_queues import check_job_queue
 from splitbrain.scenarios.checks.leadership import check_eventual_leader, watch_leaders
 from splitbrain.scenarios.checks.maelstrom_isolation import parse_consistency_models
 from splitbrain.scenarios.checks.ordering import check_snapshots
@@ -53,7 +53,6 @@ from splitbrain.sim.check.consistency_models import MODELS, weaker_models
 from splitbrain.sim.check.liveness import PROGRESS
 from splitbrain.sim.check.transactions.checker import isolation_obligations
 from splitbrain.sim.check.workloads import jobs
-from splitbrain.sim.history.from_simulation import history_from_records
 from splitbrain.sim.units import parse_probability
 from splitbrain.sim.validation import parse_flag
 
@@ -249,15 +248,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             "jobs",
             "every job that a queue accepted runs and, if `once` is set, runs only once",
             {"once": False, "grace_us": 1_000_000},
-            lambda run, p: jobs.check_jobs(
-                history_from_records(operations_of(run)).operations,
-                stable_from(run),
-                p["grace_us"],
-                once=p["once"],
-                is_grace_given=any(
-                    one.id == "jobs" and "grace_us" in one.parameters for one in run.scenario.checks
-                ),
-            ),
+            check_job_queue,
             obligations=jobs.OBLIGATIONS,
             parsers={"once": parse_flag},
         ),

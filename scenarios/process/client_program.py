@@ -79,6 +79,10 @@ class _Calls:
             return line
         host, (number, command) = self._host, self._unanswered.popleft()
         kind, value = json.loads(reply)
+        if kind == client_script.OK_SET:
+            kind = "ok"
+            settings = host.machine.node.cluster.get_or_create_shared_state(ClientSettings)
+            settings.has_read_set |= isinstance(command, grow_only_set.Read)
         if kind == "ok" and (wrong := _describe_wrong_result(command, value)):
             kind, value = "bug", wrong
         if kind == "bug":

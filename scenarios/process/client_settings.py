@@ -22,8 +22,10 @@ class ClientSettings:
         timeout_us: The limit for one operation, and separately for connecting.
         is_pinned: Whether each client keeps to one server.
         reconnecting: The clients whose next operation must not use an earlier connection.
+        has_read_set: Whether a script's ``read`` has returned a set, which hides duplicates.
     """
 
     def __init__(self, cluster: Cluster) -> None:
         self.timeout_us, self.is_pinned = 0, False
         self.reconnecting: set[str] = set()
+        self.has_read_set = False

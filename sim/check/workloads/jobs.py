@@ -34,6 +34,7 @@ def check_jobs(
     grace_us: int,
     *,
     once: bool,
+    hides_repeats: bool = False,
     is_grace_given: bool = True,
 ) -> Result:
     """Check a history that is ordered by invocation.
@@ -43,6 +44,7 @@ def check_jobs(
         healed_us: The end of the last fault. Until then, a worker may be paused or cut off.
         grace_us: The longest time for which a healthy worker has a job that the broker does not.
         once: Whether a job must not run twice.
+        hides_repeats: Whether ``read`` returned sets, so that ``once`` cannot be tested.
         is_grace_given: Whether the user chose ``grace_us``. If not, it is a guess, so a job is lost
             only if another one has run in less time than it has been missing.
     """
@@ -61,6 +63,9 @@ def check_jobs(
         if once and (twice := [job for job, runs in Counter(read.result).items() if runs > 1]):
             found = build_finding(_REPEATED, format_elements(twice), read)
             return found.about(twice[0], roles=(f"has {twice[0]} twice",)).record(evidence)
+    if once and hides_repeats:
+        evidence.count(_REPEATED, 0)
+        once = False
     finished = {job for read in reads for job in read.result}
     missing = [add for add in adds if add.value not in finished]
     absences = [_absence_us(add, reads, pendings, healed_us) for add in missing]

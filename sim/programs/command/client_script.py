@@ -13,6 +13,7 @@ import sys
 import threading
 import traceback
 from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Set as AbstractSet
 from contextlib import suppress
 from importlib import import_module
 from inspect import isawaitable, iscoroutinefunction, signature
@@ -21,6 +22,9 @@ from typing import Any
 
 MARKER = "\x1ereply "
 """Precedes a reply, to tell it from the script's own output."""
+
+OK_SET = "set"
+"""The kind of a successful reply whose value was a set, which JSON cannot express."""
 
 Reply = tuple[str, Any]
 """The kind and value of an outcome, or ``("bug", message)``."""
@@ -113,10 +117,10 @@ class _Connection:
                 wait = (lambda: future) if isawaitable(future) else future.result
                 result = self.script.call(wait, self.timeout)  # only this acknowledges the write
             if type(result).__name__ == "Outcome" and hasattr(result, "kind"):
-                return result.kind, _plain(result.value)
+                return _reply_with(result.kind, result.value)
             if result is False and not has_result:  # how some libraries report a failed write
                 return "info", "returned False"
-            return "ok", _plain(result) if has_result else None
+            return _reply_with("ok", result if has_result else None)
 
         return self._submit(name, perform)
 
@@ -142,6 +146,10 @@ class _Connection:
                 # An RPC proxy has every attribute, and would send the call to the server.
                 name = next(name for name in ("aclose", "close") if name in dir(part))
                 self.script.call(getattr(part, name), self.timeout, self.script.is_async)
+
+
+def _reply_with(kind: str, value: Any) -> Reply:
+    return OK_SET if kind == "ok" and isinstance(value, AbstractSet) else kind, _plain(value)
 
 
 def _plain(value: Any) -> Any:
@@ -193,7 +201,7 @@ def _answer(script: _Script, connections: dict[str, _Connection], request: dict[
             # The operation's function is never called, so it certainly has no effect.
             return (kind, reason) if kind == "bug" else ("fail", f"{reason} in connect")
     reply = connection.perform(request["name"], request["arguments"], request["has_result"])
-    if reply[0] == "ok":
+    if reply[0] in ("ok", OK_SET):
         connections[key] = connection
     else:
         connection.abandon()

@@ -145,6 +145,19 @@ def test_final_reads_find_the_writes_that_a_crash_lost(scenario, workload):
     assert sb.run(scenario(traffic=traffic, faults=CRASH)).verdict.verdict == "violated"
 
 
+@pytest.mark.slow
+def test_once_is_not_tested_if_read_returns_a_set(scenario):
+    twice = CLIENT.replace('ask(file, f"set {value}")', '[ask(file, f"set {value}") for _ in "12"]')
+    twice += "def pending(file): return set()"
+    fields = {"traffic": {"workload": "jobs"}, "checks": [{"jobs": {"once": True}}]}
+    with pytest.warns(UserWarning, match="returned a set"):
+        ((_, found),) = sb.run(scenario(twice, **fields)).checks
+    assert found.verdict == "ok" and "once" not in found.why
+    assert [rule.text for rule in found.not_tested] == ["no job runs twice"]
+    listing = twice.replace("set(ask", "list(ask")
+    assert sb.run(scenario(listing, **fields)).verdict.verdict == "violated"
+
+
 def test_timeline_names_the_check_and_then_the_anomaly(scenario):
     traffic = {"workload": "set", "mix": {"add": "100%"}, "until": "400ms"}
     run = sb.run(scenario(traffic=traffic, faults=CRASH, checks=[{"eventual": {"within": "1ms"}}]))
