@@ -5,7 +5,8 @@ scenario key ``release``, which then travels with the scenario: to a campaign's 
 shrinker, and into the files that they write. Code that changes what a seed produces asks
 ``scenario.release`` through a property of its own, so that this module lists all such changes.
 
-Verdicts and metrics never depend on the release, because a wrong result is not worth repeating.
+Verdicts and metrics do not depend on the release, because a wrong result is not worth repeating.
+The exception is a check that has become more lenient, and would let a stored failure pass.
 """
 
 from __future__ import annotations
@@ -61,6 +62,11 @@ class Release(NamedTuple):
     @property
     def sizes_shapes_over_servers(self) -> bool:
         """Whether a partition such as ``minority`` leaves out the nodes of ``protocol: client``."""
+        return self >= (0, 6)
+
+    @property
+    def allows_for_unfinished_work(self) -> bool:
+        """Whether ``converged`` and ``jobs`` are inconclusive if work may still be in progress."""
         return self >= (0, 6)
 
 

@@ -109,7 +109,8 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
     if run.end_us < stable_us:
         why = "the run ended while a fault was in force, so convergence cannot be checked"
         return evidence.undecided(EQUAL_REPLICAS, why, due_us=stable_us)
-    if found is not None and (cure := _advice_on_endless_traffic(run)):
+    is_lenient = run.scenario.release.allows_for_unfinished_work
+    if found is not None and is_lenient and (cure := _advice_on_endless_traffic(run)):
         why = f"{found[1]}, but operations went on until then, so updates may be in flight; {cure}"
         return evidence.undecided(EQUAL_REPLICAS, why)
     evidence.count(EQUAL_REPLICAS, len(up))

@@ -27,13 +27,12 @@ def check_job_queue(run: RunResult, p: Mapping[str, Any]) -> Result:
             "`once` was not tested, because `read` returned a set; return a list with one entry "
             "for each time that a job ran"
         )
+    is_given = any(one.id == "jobs" and "grace_us" in one.parameters for one in run.scenario.checks)
     return check_jobs(
         operations,
         stable_from(run),
         p["grace_us"],
         once=p["once"],
         hides_repeats=hides_repeats,
-        is_grace_given=any(
-            one.id == "jobs" and "grace_us" in one.parameters for one in run.scenario.checks
-        ),
+        is_grace_given=is_given or not run.scenario.release.allows_for_unfinished_work,
     )

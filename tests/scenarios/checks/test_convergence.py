@@ -108,3 +108,7 @@ def test_difference_after_the_traffic_has_stopped_is_a_violation(limit: Any) -> 
     cut_off = [{"at": "0s", "until": "1499ms", "partition": {"isolate": "n3"}}]
     traffic = {**WRITES, "client": {"timeout": "100ms"}, **limit}
     assert verdict_of(**BUSY_RAFT, faults=cut_off, traffic=traffic)[0] == "violated"
+
+
+def test_failure_that_an_earlier_release_stored_still_fails() -> None:
+    assert verdict_of(**BUSY_RAFT, traffic=WRITES, release="0.5")[0] == "violated"
