@@ -87,7 +87,9 @@ def test_refusal_by_an_object_of_an_earlier_seed_ends_the_current_run(install):
 def test_fork_hook_does_not_outlast_the_run(install):
     script = "import os, library; os.register_at_fork(before=library.calls.clear)"
     install("calls = ['kept']", script).run()
-    subprocess.run(["true"], preexec_fn=os.getpid, check=True)  # this calls the hooks
+    # This calls the hooks before it forks. The child's fate does not matter: if an earlier test
+    # has started gRPC's threads, gRPC's own fork handler may abort it.
+    subprocess.run(["true"], preexec_fn=os.getpid, check=False)
     assert sys.modules["library"].calls == ["kept"]
 
 
