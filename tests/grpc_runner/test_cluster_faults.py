@@ -183,7 +183,8 @@ def is_shown(shown, printed):
     """Compare outputs, ignoring the numbers, the alignment and the order of lines."""
 
     def lines(text):
-        return {" ".join(re.sub(r"\d+", "0", line).split()) for line in text.splitlines()}
+        released = re.sub(r"\.dev\d+", "", text)  # the manual shows a release's version
+        return {" ".join(re.sub(r"\d+", "0", line).split()) for line in released.splitlines()}
 
     return lines(shown) <= lines(printed)
 
