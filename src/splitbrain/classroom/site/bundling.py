@@ -35,6 +35,7 @@ _EXCLUDED_STDLIB = (
     *("doctest.py", "pdb.py", "profile.py", "pstats.py", "pydoc.py", "pyclbr.py", "trace.py"),
     *("ftplib.py", "imaplib.py", "mailbox.py", "poplib.py", "smtplib.py", "socketserver.py"),
     *("_pydatetime.py", "_pyio.py", "compileall.py", "modulefinder.py", "optparse.py", "wave.py"),
+    *("http/", "bdb.py", "cmd.py", "pickletools.py", "plistlib.py", "tarfile.py"),
 )
 """Large standard library packages that are omitted from the browser bundle.
 
