@@ -1,7 +1,7 @@
 """Default durations that follow another setting, as a timeout follows the heartbeat interval.
 
 Such a default is an ordinary ``int``, so code that reads it, traces and the wire format need no
-special case. Like any sentinel, it is told from an explicit value by its identity: a timeout of
+special case. Like any sentinel, it is recognized by its identity: a timeout of
 ``3 * SECOND`` that the user wrote is equal to the default, but is another object and always wins.
 
 A process class names the parameters that hold such defaults, and the duration that they follow, in

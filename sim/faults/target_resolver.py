@@ -16,7 +16,7 @@ from splitbrain.sim.topology.topology import Topology
 
 @dataclass(frozen=True, slots=True)
 class TargetRules:
-    """What a scenario adds to the meaning of targets.
+    """A scenario's rules for resolving fault targets to nodes.
 
     Attributes:
         groups: Finds the current nodes of a name that is no process's role, such as a node kind.

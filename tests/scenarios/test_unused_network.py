@@ -1,4 +1,4 @@
-"""A run says so if its programs never used the network that it made unreliable."""
+"""A run warns if its links are unreliable but no program sends a message over one."""
 
 import asyncio
 
