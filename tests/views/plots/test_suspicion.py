@@ -72,5 +72,23 @@ def test_the_ghost_members_plot_shows_the_violated_pair(written: Written) -> Non
     run = sb.run("gossip-ghost-member", trace=False, duration="46s")
     monitor, target = run.checks[0][1].counterexample.nodes
     shown = written(run, "suspicion")
-    assert f"{monitor} → {target}" in shown and "2 of 132 pairs" in shown
+    assert f"{monitor} → {target}" in shown and shown.count(f" → {target}") == 2
     assert "no levels" not in shown
+
+
+def test_a_few_suspicions_are_all_drawn_and_many_are_a_selection() -> None:
+    def drawn(nodes):
+        deaf = {"at": "2s", "for": "6s", "partition": [["n1"]]}
+        raw = {"protocol": "heartbeat", "nodes": nodes, "faults": [deaf], "duration": "10s"}
+        run = sb.run(raw, trace=False)
+        suspicions = {
+            f"{seen.detector}: {node} suspects {seen.peer}"
+            for _, node, seen, _ in run.observations
+            if type(seen).__name__ == "Suspect"
+        }
+        axes = sb.figure(run, "suspicion").axes[0]
+        rows = {label.get_text() for label in axes.get_yticklabels()}
+        return len(suspicions), len(suspicions & rows), axes.get_title("right")
+
+    assert drawn(5) == (8, 8, "every suspicion is shown")
+    assert drawn(10) == (18, 3, "3 of 90 pairs, 3 of 18 suspicions")

@@ -38,12 +38,15 @@ if TYPE_CHECKING:
 
 Pair = tuple[str, str]
 MAX_PANELS = 6
+MAX_SUSPICION_LANES = 16
+_WITHOUT_CURVE = "#5A5A5A"
 
 
 def suspicion_figure(run: RunView, pairs: Sequence[Pair] = ()) -> Figure:
     """Plot suspicion levels for the (monitor, target) ``pairs``, one panel per failure detector.
 
     By default up to three pairs are chosen: the violation's, then crashed or suspected targets.
+    The suspicions of all other pairs are drawn too, if they fit `MAX_SUSPICION_LANES` rows.
 
     Raises:
         PlotError: If there is no detector output at all, or none for a requested pair.
@@ -60,8 +63,15 @@ def suspicion_figure(run: RunView, pairs: Sequence[Pair] = ()) -> Figure:
     def panel(detector: str) -> Panel:
         return 1.45, lambda axes: _draw_levels(axes, run, detector, chosen, sampled)
 
-    lanes = [*_suspect_lanes(suspicions, detectors, chosen, run), *fault_lanes(run)]
-    selection = _describe_selection(run, chosen, suspicions)
+    others = [] if pairs else _other_suspicions(run, chosen, suspicions)
+    drawn = list(dict.fromkeys([*chosen, *(key[1:] for key in others)]))
+    keys = [*((detector, *pair) for detector in detectors for pair in chosen), *others]
+    lanes = [
+        *_suspect_lanes(run, suspicions, keys, chosen if shown else []),
+        *_stop_lanes(run, drawn),
+        *fault_lanes(run),
+    ]
+    selection = _describe_selection(run, drawn, suspicions)
     notes = ["choose other pairs with --pair"] * bool(selection)
     if not shown:
         notes.append("no levels: the detector has none, or sample_every is not set")
@@ -76,7 +86,7 @@ def suspicion_figure(run: RunView, pairs: Sequence[Pair] = ()) -> Figure:
     for number, axes in enumerate(panels_of(figure)):
         if number < len(shown):
             shade(axes, run, letters=number == 0)
-        _mark_crashes(axes, run, chosen, text=number == 0 and bool(shown))
+        _mark_crashes(axes, run, drawn, text=number == 0 and bool(shown))
     if shown:
         _legend(panels_of(figure)[0], chosen, selection)
     elif selection:
@@ -84,15 +94,27 @@ def suspicion_figure(run: RunView, pairs: Sequence[Pair] = ()) -> Figure:
     return figure
 
 
+def _other_suspicions(
+    run: RunView, chosen: Sequence[Pair], suspicions: dict[Key, list[Span]]
+) -> list[Key]:
+    """Return the suspicions in the window that ``chosen`` omits; none if there are too many."""
+    visible = [key for key, times in suspicions.items() if clip_spans(times, run.span)]
+    if len(visible) > MAX_SUSPICION_LANES:
+        return []
+    return [key for key in visible if key[1:] not in chosen]
+
+
 def _describe_selection(
     run: RunView, chosen: Sequence[Pair], suspicions: dict[Key, list[Span]]
 ) -> str:
-    """Say how many of the pairs and of their suspicions are shown; "" if that is all of them."""
+    """Say how many of the pairs and of their suspicions are shown; "" if no pair is left out."""
     nodes = len({*run.nodes, *(node for key in suspicions for node in key[1:])})
     if len(chosen) >= nodes * (nodes - 1):
         return ""
     visible = [(key[1:], len(clip_spans(times, run.span))) for key, times in suspicions.items()]
     shown, total = sum(n for pair, n in visible if pair in chosen), sum(n for _, n in visible)
+    if total and shown == total:
+        return "every suspicion is shown"
     text = f"{len(chosen)} of {nodes * (nodes - 1):,} pairs"
     return f"{text}, {shown:,} of {total:,} suspicions" if total else text
 
@@ -165,17 +187,30 @@ def _legend(axes: Axes, pairs: Sequence[Pair], selection: str) -> None:
 
 
 def _suspect_lanes(
-    suspicions: dict[Key, list[Span]], detectors: Sequence[str], pairs: Sequence[Pair], run: RunView
+    run: RunView, suspicions: dict[Key, list[Span]], keys: Sequence[Key], curves: Sequence[Pair]
 ) -> list[Lane]:
-    lanes = [
+    """Return a row for each key, by detector and target. A pair with a curve has its colour."""
+    colours = {pair: curve_style(number)["color"] for number, pair in enumerate(curves)}
+    plain = _WITHOUT_CURVE if curves else curve_style(0)["color"]
+    detectors = [key[0] for key in keys]
+    places = {node: place for place, node in enumerate(run.nodes)}
+
+    def order(key: Key) -> tuple[int, int, int]:
+        detector, monitor, target = key
+        return detectors.index(detector), places.get(target, 0), places.get(monitor, 0)
+
+    return [
         Lane(
-            f"{detector}: {pair[0]} suspects {pair[1]}",
-            suspicions.get((detector, *pair), []),
-            curve_style(number)["color"],
+            f"{detector}: {monitor} suspects {target}",
+            suspicions.get((detector, monitor, target), []),
+            colours.get((monitor, target), plain),
         )
-        for detector in detectors
-        for number, pair in enumerate(pairs)
+        for detector, monitor, target in sorted(keys, key=order)
     ]
+
+
+def _stop_lanes(run: RunView, pairs: Sequence[Pair]) -> list[Lane]:
+    lanes = []
     for node in dict.fromkeys(node for pair in pairs for node in reversed(pair)):
         if run.downs(node):
             lanes.append(Lane(f"{node} down", run.downs(node), BLACK))
