@@ -68,3 +68,15 @@ def test_plot_shows_the_coordinator_and_each_outcome(run: RunResult) -> None:
     assert {("a committed", 15), ("b aborted", 9), ("c split", 20), ("d undecided", 3)} <= labels
     marks = {line.get_label(): list(line.get_ydata()) for line in axes.lines}
     assert marks == {"commit": [1, 1], "abort": [1, 2]}
+
+
+def test_no_vote_is_marked_as_an_abort_when_it_is_cast(run: RunResult) -> None:
+    seen = (
+        TraceObservation(1_000_000, "n1", "Began", {"tx": "a"}),
+        TraceObservation(2_000_000, "n2", "Voted", {"tx": "a", "yes": True}),
+        TraceObservation(3_000_000, "n3", "Voted", {"tx": "a", "yes": "no"}),
+        TraceObservation(9_000_000, "n2", "Decided", {"tx": "a", "commit": False}),
+    )
+    axes = sb.figure(replace(view(run), observations=seen), "in-doubt").axes[0]
+    marks = {line.get_label(): line.get_xydata().tolist() for line in axes.lines}
+    assert marks == {"votes no": [[3, 2]], "abort": [[9, 1], [3, 2]]}

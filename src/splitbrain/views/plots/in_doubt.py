@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.sim.check.commit import parse_vote_or_decision
-from splitbrain.views.plots.canvas import font_scale
+from splitbrain.views.plots.canvas import font_scale, paper
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.single_run_results import RunView, Span, spans
 from splitbrain.views.plots.style import (
@@ -36,6 +36,7 @@ DOUBT_COLOUR = COLOURS[1]
 _DECISIONS = {True: ("commit", "o", COLOURS[2]), False: ("abort", "X", VIOLATION_COLOUR)}
 _OUTCOMES = {(): "undecided", (True,): "committed", (False,): "aborted", (False, True): "split"}
 _CHAR_WIDTH = 0.0095  # width of a character, as a fraction of the axis
+_Decision = tuple[int, str, str, bool]
 
 
 class TransactionOutcome(NamedTuple):
@@ -51,7 +52,7 @@ class TransactionOutcome(NamedTuple):
     outcome_us: int = 0
 
 
-def _decisions(run: RunView) -> list[tuple[int, str, str, bool]]:
+def _decisions(run: RunView) -> list[_Decision]:
     """Return the time, node, transaction and value of each decision, omitting repeats."""
     first: dict[tuple[str, str, bool], int] = {}
     for t, node, _, fields in run.of_kind("Decided"):
@@ -138,14 +139,28 @@ def in_doubt_figure(run: RunView) -> Figure:
 
 
 def _draw_decisions(axes: Axes, run: RunView, nodes: Sequence[str]) -> list[Artist]:
-    """Mark each node's decisions, and return the legend entries."""
-    shown = [one for one in _decisions(run) if one[0] >= run.begin_us and one[1] in nodes]
-    lines: list[Artist] = []
-    look: Any = {"mec": "white", "mew": 0.5, "ms": 7 * font_scale(), "zorder": 3}
+    """Mark each node's decisions and no votes, and return the legend entries."""
+    no_votes = [
+        (t, node, repr(fields["tx"]), False)
+        for t, node, _, fields in run.of_kind("Voted")
+        if "tx" in fields and parse_vote_or_decision(fields.get("yes")) is False
+    ]
+    # A node that votes no has aborted, whether or not it emits Decided.
+    decisions = [*_decisions(run), *no_votes]
+
+    def mark(events: Iterable[_Decision], marker: str, **look: Any) -> list[Artist]:
+        shown = [(t, node) for t, node, *_ in events if t >= run.begin_us and node in nodes]
+        if not shown:
+            return []
+        x, y = [seconds(t) for t, _ in shown], [nodes.index(node) for _, node in shown]
+        return [*axes.plot(x, y, marker, zorder=3, **look)]
+
+    diamond = {"mec": VIOLATION_COLOUR, "mew": 1.2, "ms": 9 * font_scale()}
+    lines = mark(no_votes, "D", color=paper(), label="votes no", **diamond)
+    look = {"mec": "white", "mew": 0.5, "ms": 7 * font_scale()}
     for commit, (label, marker, colour) in _DECISIONS.items():
-        if at := [(seconds(t), nodes.index(node)) for t, node, _, c in shown if c == commit]:
-            x, y = zip(*at, strict=True)
-            lines += axes.plot(x, y, marker, color=colour, label=label, **look)
+        same = (one for one in decisions if one[3] == commit)
+        lines += mark(same, marker, color=colour, label=label, **look)
     return lines
 
 
