@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import random
+
 import pytest
 
 import splitbrain as sb
@@ -74,3 +76,21 @@ def test_faults_that_simpy_injects_are_shown(tmp_path) -> None:
     run = sb.run({**BASE, "simpy": f"{__name__}:crash_twice"}, out=tmp_path)
     assert [fault.start_us for fault in view(run).faults] == [SECOND, 2_200_000]
     assert view(tmp_path).faults == view(run).faults
+
+
+@pytest.mark.parametrize("size", [(7.5, 4), (4, 4), (13, 4)])
+def test_fault_labels_stay_clear_of_the_bars(size) -> None:
+    rng = random.Random(1)
+    faults = []
+    for _ in range(8):
+        start = rng.randrange(2000)
+        window = {"at": f"{start}ms", "until": f"{rng.randrange(start + 100, 4000)}ms"}
+        faults.append({**window, "link": "all", "loss": "1%", "delay": "2ms"})
+    figure = sb.figure({**BASE, "faults": faults}, "timeline", size=size)
+    figure.draw_without_rendering()
+    lanes = figure.axes[1]
+    bars = [
+        path.get_extents(lanes.transData) for one in lanes.collections for path in one.get_paths()
+    ]
+    assert len(bars) == len(lanes.texts) == 8
+    assert [text for text in lanes.texts if text.get_window_extent().count_overlaps(bars)] == []

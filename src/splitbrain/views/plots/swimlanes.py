@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import textwrap
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import islice
@@ -12,7 +11,14 @@ from typing import TYPE_CHECKING, Any
 from splitbrain.sim.faults.usage import format_chosen_nodes
 from splitbrain.views.plots.canvas import current_canvas, font_scale, ink, paper
 from splitbrain.views.plots.single_run_results import FaultSpan, RunView, Span
-from splitbrain.views.plots.style import BLACK, Panel, annotate, seconds, text_magnification
+from splitbrain.views.plots.style import (
+    BLACK,
+    Panel,
+    annotate,
+    seconds,
+    text_magnification,
+    truncate_label,
+)
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -22,6 +28,7 @@ FAULT = "#808080A0"
 BAND = "#80808040"  # translucent, so that overlapping faults are darker
 _BAND_EDGE = "#808080"
 MAX_FAULTS = 8
+_THICK = 0.64  # of a bar, as a fraction of its row
 _CHARS_PER_ROW = 124  # characters of a lane's label and text that fit across a default plot
 
 
@@ -57,11 +64,13 @@ def draw_lanes(axes: Axes, lanes: Sequence[Lane], span: Span) -> None:
     margin = max([12, *(len(lane.label) for lane in lanes)])  # other panels have labels too
     columns = max(20, int(_CHARS_PER_ROW / text_magnification(axes)) - margin)
     for row, lane in enumerate(lanes):
-        draw_bars(axes, row, lane, span)
+        height, thick = float(row), _THICK
+        if lane.text and not _annotate_beside(axes, row, lane, span, columns):
+            _annotate_above(axes, row, lane, span, columns)
+            height, thick = row + 0.3, 0.22
+        draw_bars(axes, height, lane, span, thick)
         for at in lane.marks:
-            axes.plot([seconds(at)], [row], marker="v", markersize=5, color=ink(), clip_on=False)
-        if lane.text:
-            _annotate_lane(axes, row, lane, span, columns)
+            axes.plot([seconds(at)], [height], marker="v", markersize=5, color=ink(), clip_on=False)
     axes.set_ylim(len(lanes) - 0.4, -0.6)
     axes.set_yticks(range(len(lanes)), [lane.label for lane in lanes], fontsize=7.5 * font_scale())
     axes.tick_params(axis="y", length=0)
@@ -70,7 +79,7 @@ def draw_lanes(axes: Axes, lanes: Sequence[Lane], span: Span) -> None:
 
 
 def draw_bars(
-    axes: Axes, row: int, lane: Lane, span: Span, thick: float = 0.64, **more: Any
+    axes: Axes, row: float, lane: Lane, span: Span, thick: float = _THICK, **more: Any
 ) -> None:
     """Draw one lane's bars. ``thick`` is a fraction of the row height.
 
@@ -90,18 +99,36 @@ def clip_spans(bars: Iterable[Span], span: Span) -> list[Span]:
     return [(start, end) for start, end in cut_off if start < end]
 
 
-def _annotate_lane(axes: Axes, row: int, lane: Lane, span: Span, columns: int) -> None:
-    """Place the lane's text beside its bars, or across them if there is no space."""
+def _extent(lane: Lane, span: Span) -> tuple[float, float]:
+    """Return where a lane's bars and marks begin and end, as fractions of the axis."""
     places = [*lane.marks, *(at for bar in lane.bars for at in bar)]
-    first, last = ((at - span[0]) / (span[1] - span[0]) for at in (min(places), max(places)))
-    text = textwrap.fill(lane.text, columns, max_lines=2, placeholder="…")
+    length = span[1] - span[0]
+    return (min(places) - span[0]) / length, (max(places) - span[0]) / length
+
+
+def _annotate_beside(axes: Axes, row: int, lane: Lane, span: Span, columns: int) -> bool:
+    """Write the lane's text after or before its bars, and return whether there was space."""
+    first, last = _extent(lane, span)
     width, gap = (len(lane.text) + 2) / columns, 3 if lane.bars else 7
-    after = width <= 1 - last
-    before = not after and width <= first
-    x = last if after else first if before else max(0, min(first, 1 - width))
-    place = {"xytext": (-gap if before else gap, 0), "ha": "right" if before else "left"}
-    look = {"va": "center", "linespacing": 0.95, "in_layout": False}
-    annotate(axes, text, (x, row), xycoords=axes.get_yaxis_transform(), **place, **look)
+    if width <= 1 - last:
+        _annotate_lane(axes, lane.text, (last, row), xytext=(gap, 0))
+    elif width <= first:
+        _annotate_lane(axes, lane.text, (first, row), xytext=(-gap, 0), ha="right")
+    else:
+        return False
+    return True
+
+
+def _annotate_above(axes: Axes, row: int, lane: Lane, span: Span, columns: int) -> None:
+    """Write the lane's text in the upper part of its row."""
+    text = truncate_label(lane.text, columns)
+    x = max(0, min(_extent(lane, span)[0], 1 - len(text) / columns))
+    _annotate_lane(axes, text, (x, row - 0.19), xytext=(1, 0))
+
+
+def _annotate_lane(axes: Axes, text: str, at: tuple[float, float], **place: Any) -> None:
+    look = {"va": "center", "in_layout": False, "boxed": True}
+    annotate(axes, text, at, xycoords=axes.get_yaxis_transform(), **look, **place)
 
 
 # -- faults -----------------------------------------------------------------------------------
