@@ -151,6 +151,13 @@ def format_duration(us: int) -> str:
     return f"{sign}{whole}{fraction}{unit}"
 
 
+def format_seconds(us: int) -> str:
+    """Format like `format_duration`, but whole minutes as seconds, to match timestamps."""
+    if us % UNITS["m"] == 0 and us % UNITS["h"]:
+        return f"{us // UNITS['s']}s"
+    return format_duration(us)
+
+
 def format_size(size_bytes: int) -> str:
     """Format a size in the largest unit that divides it exactly: "64KiB", "1400B"."""
     return _format_in_largest_unit(size_bytes, _SIZE, ("GiB", "MiB", "KiB", "GB", "MB", "kB", "B"))

@@ -27,6 +27,7 @@ from splitbrain.sim.cluster.network_rules import (
 from splitbrain.sim.links.latency import Constant, Latency
 from splitbrain.sim.links.link_state import Wire
 from splitbrain.sim.links.links import LinkSpec
+from splitbrain.sim.reasons import decode_drop_reason
 from splitbrain.sim.topology.topology import DEFAULT_LINK
 
 if TYPE_CHECKING:
@@ -386,6 +387,6 @@ class Network:
 
     def drop(self, envelope: Envelope, reason: str) -> None:
         """Count and record a message that will never arrive."""
-        kind = reason.partition(" (")[0]
+        kind = decode_drop_reason(reason).kind
         self.dropped[kind] = self.dropped.get(kind, 0) + 1
         self.cluster.trace_message("drop", envelope, reason=reason)

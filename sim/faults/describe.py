@@ -6,9 +6,8 @@ covered by the trace digest. Changing their wording makes stored traces replay a
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any
 
 from splitbrain._runtime.text import join_with_and
@@ -38,77 +37,84 @@ from splitbrain.sim.faults.faults import (
     Twin,
 )
 from splitbrain.sim.faults.triggers import is_mid_step_crash
-from splitbrain.sim.units import format_duration as t
+from splitbrain.sim.units import format_duration, format_seconds
 
 _ALL = (Target("all"),)
 
 
-def describe(fault: Fault) -> str:
-    """Describe a fault in one line, such as "n1 crashes at 5s and recovers at 8s"."""
-    text = reword_for_reader(describe_for_trace(fault))
-    if isinstance(fault, Link | Hold) and fault.both and fault.dst == _ALL and len(fault.src) > 1:
-        # "Messages to and from n1 and n2" reads like the one link between them.
-        owners = join_with_and([f"of {_format_target(one)}" for one in fault.src])
-        return text.replace(_format_link_endpoints(fault), f"messages on all links {owners}")
-    return text
+@dataclass(frozen=True, slots=True)
+class _Style:
+    """How to word a fault: for a trace or for a reader, and with or without its times."""
+
+    for_trace: bool = False
+    times: bool = True
+    duration: Callable[[int], str] = format_duration
+
+    def timed(self, fault: Fault, text: str) -> str:
+        """Put a lasting fault's period before its description."""
+        return f"{self.window(fault)} {text}" if self.times else text
+
+    def instant(self, fault: Fault, text: str) -> str:
+        """Put the time at which a fault begins before its description."""
+        return f"at {self.duration(fault.at_us)} {text}" if self.times else text
+
+    def at(self, fault: Fault) -> str:
+        return f" at {self.duration(fault.at_us)}" if self.times else ""
+
+    def window(self, fault: Fault) -> str:
+        until = "on" if fault.until_us is None else f"to {self.duration(fault.until_us)}"
+        return f"from {self.duration(fault.at_us)} {until}"
 
 
-def reword_for_reader(text: str) -> str:
-    """Rewrite a text of `describe_for_trace`. There a node "stops" when a restart crashes it."""
-    pattern = r" stop(s?)(?= at \S+ and restart)"
-    return reword_drift(re.sub(pattern, lambda found: " crashes" if found[1] else " crash", text))
+def describe(fault: Fault, *, times: bool = True, seconds: bool = False) -> str:
+    """Describe a fault in one line, such as "n1 crashes at 5s and recovers at 8s".
+
+    Args:
+        fault: The fault.
+        times: Whether to say when it begins and ends, and what triggers it.
+        seconds: Whether to write whole minutes as seconds, like the timestamps of a report.
+    """
+    duration = format_seconds if seconds else format_duration
+    return _describe(fault, _Style(times=times, duration=duration))
+
+
+def describe_for_trace(fault: Fault) -> str:
+    """Describe a fault in the fixed wording of traces."""
+    return _describe(fault, _Style(for_trace=True))
 
 
 def format_drift(ppm: int) -> str:
     """Describe a clock's rate: in ppm, or as a factor if it is off by a tenth or more."""
     if abs(ppm) < 100_000:
-        return f"{abs(ppm)} ppm too {'fast' if ppm >= 0 else 'slow'}"
+        return _format_ppm(ppm)
     factor = max(1, 1_000_000 + ppm) / 1_000_000  # overlapping drifts never stop a clock
     return f"{factor:f}".rstrip("0").rstrip(".") + " times as fast"
 
 
-def reword_drift(text: str) -> str:
-    """Rewrite the drift in a text of `describe_for_trace`, which always gives it in ppm."""
-    return re.sub(
-        r"(\d+) ppm too (fast|slow)",
-        lambda found: format_drift(int(found[1]) * (1 if found[2] == "fast" else -1)),
-        text,
-    )
+def _format_ppm(ppm: int) -> str:
+    return f"{abs(ppm)} ppm too {'fast' if ppm >= 0 else 'slow'}"
 
 
-def describe_for_trace(fault: Fault) -> str:
-    """Describe a fault in the fixed wording of traces."""
-    if fault.after is not None:
-        return (
-            f"{_format_trigger(fault, fault.after)}, {_format_triggered_action(fault, fault.after)}"
-        )
-    return _FORMATTERS[type(fault)](fault)
+def _describe(fault: Fault, style: _Style) -> str:
+    if not style.times:
+        return _FORMATTERS[type(fault)](replace(fault, until_us=None), style)
+    if fault.after is None:
+        return _FORMATTERS[type(fault)](fault, style)
+    action = _describe(fault, replace(style, times=False))
+    text = f"{_format_trigger(fault, fault.after, style)}, {action}"
+    if fault.after.for_us is not None:
+        limit = "" if fault.until_us is None else "up to "
+        return f"{text}, for {limit}{style.duration(fault.after.for_us)}"
+    return text if fault.until_us is None else f"{text}, until {style.duration(fault.until_us)}"
 
 
-# -- triggered faults -----------------------------------------------------------------------------
-
-
-def _format_trigger(fault: Fault, after: Trigger) -> str:
-    nodes = " or ".join(_format_target(one).replace("every ", "any ") for one in after.nodes)
+def _format_trigger(fault: Fault, after: Trigger, style: _Style) -> str:
+    nodes = " or ".join(_format_target(one, every="any") for one in after.nodes)
     until_us = fault.until_us if after.within_us is None else fault.at_us + after.within_us
-    armed = _format_window(replace(fault, until_us=until_us))
-    when = f"{t(after.delay_us)} after" if after.delay_us else "when"
+    armed = style.window(replace(fault, until_us=until_us))
+    when = f"{style.duration(after.delay_us)} after" if after.delay_us else "when"
     event = f"{nodes or 'a node'} {after.event} {after.type}{_format_skip_count(after.skip)}"
     return f"{when} {event} ({armed})"
-
-
-def _format_triggered_action(fault: Fault, after: Trigger) -> str:
-    """Describe what an event-triggered fault does, without mentioning a start time."""
-    text = describe_for_trace(replace(fault, at_us=0, until_us=None, after=None))
-    text = re.sub(rf" ?\b(at {t(0)}|from {t(0)} on)\b", "", text, count=1).strip()
-    text = text.replace(
-        "the first step", "that step" if is_mid_step_crash(fault) else "its next step"
-    )
-    if after.type == "UnsyncedSend":  # `escape` counts from the event, which follows a message
-        text = text.replace(", when no message has left", ", after the send")
-    if after.for_us is not None:
-        return f"{text}, for {'' if fault.until_us is None else 'up to '}{t(after.for_us)}"
-    return text if fault.until_us is None else f"{text}, until {t(fault.until_us)}"
 
 
 # -- targets and times ----------------------------------------------------------------------------
@@ -117,15 +123,15 @@ _SINGLETON_ROLES = ("coordinator", "leader", "primary")
 """Roles that normally only one node holds at a time."""
 
 
-def _format_target(target: Target) -> str:
+def _format_target(target: Target, every: str = "every") -> str:
     if target.kind == "node":
         return target.name
     if target.kind == "role":
-        return f"{'the' if target.name in _SINGLETON_ROLES else 'every'} {target.name}"
+        return f"{'the' if target.name in _SINGLETON_ROLES else every} {target.name}"
     if target.kind == "trigger":
         return "that node"
     if target.kind == "all":
-        return "every node"
+        return f"{every} node"
     if target.kind == "random":
         noun = target.name or "node"
         return f"a random {noun}" if target.count == 1 else f"{target.count} random {noun}s"
@@ -149,15 +155,11 @@ def _format_targets_with_verb(targets: Targets, verb: str) -> str:
     return f"{_format_targets(targets)} {verb}{ending}"
 
 
-def _format_window(fault: Fault) -> str:
-    until = " on" if fault.until_us is None else f" to {t(fault.until_us)}"
-    return f"from {t(fault.at_us)}{until}"
-
-
-def _format_fault_end(fault: Fault, targets: Targets, verb: str) -> str:
+def _format_fault_end(fault: Any, verb: str, style: _Style) -> str:
     if fault.until_us is None:
         return ""
-    return f" and {verb}{'' if _are_targets_plural(targets) else 's'} at {t(fault.until_us)}"
+    ending = "" if _are_targets_plural(fault.targets) else "s"
+    return f" and {verb}{ending} at {style.duration(fault.until_us)}"
 
 
 def _format_skip_count(skip: int) -> str:
@@ -167,51 +169,59 @@ def _format_skip_count(skip: int) -> str:
 # -- nodes ----------------------------------------------------------------------------------------
 
 
-def _describe_crash(fault: Crash) -> str:
+def _describe_crash(fault: Crash, style: _Style) -> str:
     if fault.escape is None:
-        return _make_start_end_formatter("crash", "recover")(fault)
-    back = _format_fault_end(fault, fault.targets, "recover")
-    left = "no message has left"
+        return _make_start_end_formatter("crash", "recover")(fault, style)
+    if style.times:
+        step = f"the first step from {style.duration(fault.at_us)} on"
+    else:
+        step = "that step" if is_mid_step_crash(fault) else "its next step"
     if fault.escape:
-        left = f"{fault.escape} message{' has' if fault.escape == 1 else 's have'} left"
-    step = f"inside the first step from {t(fault.at_us)} on, when {left}"
-    return f"{_format_targets_with_verb(fault.targets, 'crash')} {step}{',' if back else ''}{back}"
+        when = f"when {fault.escape} message{' has' if fault.escape == 1 else 's have'} left"
+    elif fault.after is not None and fault.after.type == "UnsyncedSend":
+        when = "after the send"  # `escape` counts from the event, which follows a message
+    else:
+        when = "when no message has left"
+    text = f"{_format_targets_with_verb(fault.targets, 'crash')} inside {step}, {when}"
+    back = _format_fault_end(fault, "recover", style)
+    return f"{text},{back}" if back else text
 
 
-def _describe_crash_loop(fault: CrashLoop) -> str:
-    rhythm = f"{t(fault.down_us)} down, {t(fault.up_us)} up"
+def _describe_crash_loop(fault: CrashLoop, style: _Style) -> str:
+    rhythm = f"{style.duration(fault.down_us)} down, {style.duration(fault.up_us)} up"
     crash = _format_targets_with_verb(fault.targets, "crash")
-    return f"{_format_window(fault)} {crash} again and again: {rhythm}"
+    return style.timed(fault, f"{crash} again and again: {rhythm}")
 
 
-def _make_start_end_formatter(verb: str, back: str = "") -> Callable[[Any], str]:
+def _make_start_end_formatter(verb: str, back: str = "") -> Callable[[Any, _Style], str]:
     """Return a formatter for descriptions such as ``n1 pauses at 5s and resumes at 8s``."""
 
-    def format_fault(fault: Any) -> str:
-        then = _format_fault_end(fault, fault.targets, back)
-        return f"{_format_targets_with_verb(fault.targets, verb)} at {t(fault.at_us)}{then}"
+    def format_fault(fault: Any, style: _Style) -> str:
+        then = _format_fault_end(fault, back, style)
+        return f"{_format_targets_with_verb(fault.targets, verb)}{style.at(fault)}{then}"
 
     return format_fault
 
 
-def _describe_restart(fault: Restart) -> str:
+def _describe_restart(fault: Restart, style: _Style) -> str:
     parameters = ""
     if fault.parameters is not None:
         changed = (f"{name}: {_format_parameter(one)}" for name, one in fault.parameters.items())
         parameters = f" with {', '.join(changed) or 'the parameters of the scenario'}"
     if fault.graceful:
-        stop = f"{_format_targets_with_verb(fault.targets, 'get')} SIGTERM at {t(fault.at_us)}"
-        again = _format_fault_end(fault, fault.targets, "restart")
+        stop = f"{_format_targets_with_verb(fault.targets, 'get')} SIGTERM{style.at(fault)}"
+        again = _format_fault_end(fault, "restart", style)
         again = again or f" and then restart{'' if _are_targets_plural(fault.targets) else 's'}"
         return f"{stop}{again}{parameters}"
     if fault.until_us is None:
         restart = _format_targets_with_verb(fault.targets, "restart")
-        return f"{restart} at {t(fault.at_us)}{parameters}"
-    return f"{_make_start_end_formatter('stop', 'restart')(fault)}{parameters}"
+        return f"{restart}{style.at(fault)}{parameters}"
+    verb = "stop" if style.for_trace else "crash"
+    return _make_start_end_formatter(verb, "restart")(fault, style) + parameters
 
 
-def _describe_pause(fault: Pause) -> str:
-    text = _make_start_end_formatter("pause", "resume")(fault)
+def _describe_pause(fault: Pause, style: _Style) -> str:
+    text = _make_start_end_formatter("pause", "resume")(fault, style)
     return f"{text} (overdue timers run first)" if fault.timers_first else text
 
 
@@ -224,7 +234,7 @@ def _format_parameter(value: object) -> str:
     return "null" if value is None else str(value).lower() if value in (True, False) else str(value)
 
 
-def _describe_twin(fault: Twin) -> str:
+def _describe_twin(fault: Twin, style: _Style) -> str:
     both = (
         f"{_format_targets_with_verb(fault.both_talk_to, 'talk')} to both"
         if fault.both_talk_to
@@ -235,76 +245,67 @@ def _describe_twin(fault: Twin) -> str:
     )
     have = "each have" if _are_targets_plural(fault.targets) else "has"
     sides = ", ".join(filter(None, (second, both)))
-    return f"{_format_window(fault)} {_format_targets(fault.targets)} {have} a twin: {sides}"
+    return style.timed(fault, f"{_format_targets(fault.targets)} {have} a twin: {sides}")
 
 
-def _describe_early_timer(fault: Fire) -> str:
+def _describe_early_timer(fault: Fire, style: _Style) -> str:
     kind = f" {fault.type}" if fault.type else ""
     each = "each of " if _are_targets_plural(fault.targets) else ""
-    whose = each + _format_targets(fault.targets)
-    return (
-        f"at {t(fault.at_us)} the next{kind} "
-        f"timer{_format_skip_count(fault.skip)} of {whose} goes off early"
-    )
+    timer = f"the next{kind} timer{_format_skip_count(fault.skip)}"
+    return style.instant(fault, f"{timer} of {each}{_format_targets(fault.targets)} goes off early")
 
 
-def _describe_slowdown(fault: Slow) -> str:
+def _describe_slowdown(fault: Slow, style: _Style) -> str:
     if fault.threads:
         how = f"{fault.factor} times as often and as long"
         whose = _format_targets(fault.targets)
-        return f"{_format_window(fault)} the threads of {whose} are preempted {how}"
+        return style.timed(fault, f"the threads of {whose} are preempted {how}")
     takes = _format_targets_with_verb(fault.targets, "take")
-    return f"{_format_window(fault)} {takes} {fault.factor} times as long for every step"
+    return style.timed(fault, f"{takes} {fault.factor} times as long for every step")
 
 
 # -- clocks and disks -----------------------------------------------------------------------------
 
 
-def _describe_clock_offset(fault: ClockOffset) -> str:
-    direction = "ahead" if fault.by_us >= 0 else "behind"
-    return (
-        f"{_format_window(fault)} the clock of "
-        f"{_format_targets(fault.targets)} is {t(abs(fault.by_us))} {direction}"
-    )
+def _describe_clock_offset(fault: ClockOffset, style: _Style) -> str:
+    offset = f"{style.duration(abs(fault.by_us))} {'ahead' if fault.by_us >= 0 else 'behind'}"
+    return style.timed(fault, f"the clock of {_format_targets(fault.targets)} is {offset}")
 
 
-def _describe_clock_drift(fault: ClockDrift) -> str:
-    pace = "fast" if fault.ppm >= 0 else "slow"
-    return (
-        f"{_format_window(fault)} the clock of "
-        f"{_format_targets(fault.targets)} runs {abs(fault.ppm)} ppm too {pace}"
-    )
+def _describe_clock_drift(fault: ClockDrift, style: _Style) -> str:
+    rate = _format_ppm(fault.ppm) if style.for_trace else format_drift(fault.ppm)
+    return style.timed(fault, f"the clock of {_format_targets(fault.targets)} runs {rate}")
 
 
-def _describe_clock_step(fault: ClockStep) -> str:
+def _describe_clock_step(fault: ClockStep, style: _Style) -> str:
     direction = "ahead" if fault.by_us >= 0 else "back"
-    jump = f"jumps {t(abs(fault.by_us))} {direction}"
-    return f"at {t(fault.at_us)} the clock of {_format_targets(fault.targets)} {jump}"
+    jump = f"jumps {style.duration(abs(fault.by_us))} {direction}"
+    return style.instant(fault, f"the clock of {_format_targets(fault.targets)} {jump}")
 
 
-def _describe_disk_fault(fault: Disk) -> str:
+def _describe_disk_fault(fault: Disk, style: _Style) -> str:
     disk = f"the disk of {_format_targets(fault.targets)}"
     if fault.kind == "wipe":
-        return f"at {t(fault.at_us)} {disk} loses everything"
+        return style.instant(fault, f"{disk} loses everything")
     if fault.kind == "corrupt":
         noticed = "recovery finds it" if fault.detected else "nobody notices"
-        until = "" if fault.until_us is None else f" until {t(fault.until_us)}"
-        return f"at {t(fault.at_us)} {disk} damages one stored field and {noticed}{until}"
+        until = "" if fault.until_us is None else f" until {style.duration(fault.until_us)}"
+        return style.instant(fault, f"{disk} damages one stored field and {noticed}{until}")
     does = {
         "lose-unsynced": "acknowledges syncs that it doesn't do",
         "torn": "leaves the last write half done at a crash",
         "full": "is full: storing something crashes the node",
-        "slow": f"takes {t(fault.delay_us)} more for each sync",
+        "slow": f"takes {style.duration(fault.delay_us)} more for each sync",
     }
-    return f"{_format_window(fault)} {disk} {does[fault.kind]}"
+    return style.timed(fault, f"{disk} {does[fault.kind]}")
 
 
 # -- the network ----------------------------------------------------------------------------------
 
 
-def _describe_partition(fault: Partition) -> str:
+def _describe_partition(fault: Partition, style: _Style) -> str:
     kept = " (messages in flight still arrive)" if fault.keep_in_flight else ""
-    return f"{_format_window(fault)} {_PARTITION_FORMATTERS[fault.shape](fault.groups)}{kept}"
+    return style.timed(fault, f"{_PARTITION_FORMATTERS[fault.shape](fault.groups)}{kept}")
 
 
 Groups = tuple[Targets, ...]
@@ -346,67 +347,73 @@ _PARTITION_FORMATTERS: Mapping[str, Callable[[Groups], str]] = {
 }
 
 
-def _format_link_endpoints(fault: Link | Hold) -> str:
+def _format_link_endpoints(fault: Link | Hold, style: _Style) -> str:
+    src, dst = _format_targets(fault.src), _format_targets(fault.dst)
     if fault.src == fault.dst == _ALL:
         return "all messages"
-    if fault.both and fault.dst == _ALL:
-        return f"messages to and from {_format_targets(fault.src)}"
-    if fault.both:
-        return f"messages between {_format_targets(fault.src)} and {_format_targets(fault.dst)}"
-    return f"messages from {_format_targets(fault.src)} to {_format_targets(fault.dst)}"
+    if not fault.both:
+        return f"messages from {src} to {dst}"
+    if len(fault.src) > 1 and not style.for_trace:
+        if fault.src == fault.dst:
+            return f"messages between {src}"
+        if fault.dst == _ALL:  # "to and from n1 and n2" would read like the link between them
+            owners = join_with_and([f"of {_format_target(one)}" for one in fault.src])
+            return f"messages on all links {owners}"
+    if fault.dst == _ALL:
+        return f"messages to and from {src}"
+    return f"messages between {src} and {dst}"
 
 
-def _describe_link_effects(fault: Link) -> list[str]:
+def _describe_link_effects(fault: Link, style: _Style) -> list[str]:
     corrupt = "damaged and dropped" if fault.corrupt_mode == "drop" else "damaged and delivered"
-    late = f" up to {t(fault.duplicate_us)} later" if fault.duplicate_us else ""
+    late = f" up to {style.duration(fault.duplicate_us)} later" if fault.duplicate_us else ""
     shares = [
         (fault.loss, "lost"),
         (fault.duplicate, f"doubled{late}"),
         (fault.corrupt, corrupt),
-        (fault.reorder, f"delayed by up to {t(fault.reorder_us)} to be overtaken"),
+        (fault.reorder, f"delayed by up to {style.duration(fault.reorder_us)} to be overtaken"),
     ]
     effects = [f"{share * 100:.6g}% {what}" for share, what in shares if share]
     if fault.delay_us:
-        effects.append(f"delayed by {t(fault.delay_us)}")
+        effects.append(f"delayed by {style.duration(fault.delay_us)}")
     if fault.jitter_us:
         more = "by up to {} more" if fault.delay_us else "delayed by up to {}"
-        effects.append(more.format(t(fault.jitter_us)))
+        effects.append(more.format(style.duration(fault.jitter_us)))
     return effects or ["nothing changes"]
 
 
-def _describe_link_fault(fault: Link) -> str:
-    effects = ", ".join(_describe_link_effects(fault))
-    return f"{_format_window(fault)} {_format_link_endpoints(fault)}: {effects}"
+def _describe_link_fault(fault: Link, style: _Style) -> str:
+    effects = ", ".join(_describe_link_effects(fault, style))
+    return style.timed(fault, f"{_format_link_endpoints(fault, style)}: {effects}")
 
 
-def _describe_message_hold(fault: Hold) -> str:
-    return f"{_format_window(fault)} {_format_link_endpoints(fault)} are held back"
+def _describe_message_hold(fault: Hold, style: _Style) -> str:
+    return style.timed(fault, f"{_format_link_endpoints(fault, style)} are held back")
 
 
-def _describe_message_fault(fault: OneMessage) -> str:
+def _describe_message_fault(fault: OneMessage, style: _Style) -> str:
     kind = f" {fault.type}" if fault.type else ""
     many = fault.times != 1
     order = "first" if fault.in_flight else "next"
     first = f"the {order}{f' {fault.times}' if many else ''}{kind} message{'s' if many else ''}"
     does = {
         "drop": f"{'are' if many else 'is'} lost",
-        "delay": f"{'are' if many else 'is'} {t(fault.by_us)} late",
+        "delay": f"{'are' if many else 'is'} {style.duration(fault.by_us)} late",
         "deliver": f"arrive{'' if many else 's'} at once",
-        "duplicate": f"come{'' if many else 's'} twice, {t(fault.by_us)} apart",
+        "duplicate": f"come{'' if many else 's'} twice, {style.duration(fault.by_us)} apart",
     }[fault.does]
     ends = f"from {_format_targets(fault.src)} to {_format_targets(fault.dst)}"
+    which = first + _format_skip_count(fault.skip)
     if fault.in_flight:
-        return (
-            f"at {t(fault.at_us)} {first}{_format_skip_count(fault.skip)} in flight {ends} {does}"
-        )
-    return f"{_format_window(fault)} {first}{_format_skip_count(fault.skip)} {ends} {does}"
+        return style.instant(fault, f"{which} in flight {ends} {does}")
+    return style.timed(fault, f"{which} {ends} {does}")
 
 
-def _describe_message_release(fault: Release) -> str:
-    return f"at {t(fault.at_us)} everything held back is delivered"
+def _describe_message_release(fault: Release, style: _Style) -> str:
+    return style.instant(fault, "everything held back is delivered")
 
 
-_FORMATTERS: Mapping[type[Fault], Callable[[Any], str]] = {
+_FORMATTERS: Mapping[type[Fault], Callable[[Any, _Style], str]] = {
     Crash: _describe_crash,
     Recover: _make_start_end_formatter("recover"),
     CrashLoop: _describe_crash_loop,

@@ -214,14 +214,15 @@ def parse_plan(
         raise FieldErrors([FieldError(values, "a list of faults, one per line", hint=hint)])
 
     def parse_and_check_fault(value: object) -> Fault:
-        fault = _parse_fault(value, setting)
+        fault = parse_fault(value, setting)
         check(fault)
         return fault
 
     return Plan(parse_each(values or (), parse_and_check_fault))
 
 
-def _parse_fault(value: object, setting: PlanScope) -> Fault:
+def parse_fault(value: object, setting: PlanScope) -> Fault:
+    """Parse one entry of a plan, or raise FieldError."""
     if not isinstance(value, Mapping):
         raise FieldError(value, "a mapping such as {at: 5s, crash: n1}")
     words = [word for word in FAULT_SYNTAX if word in value]

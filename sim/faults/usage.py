@@ -8,7 +8,7 @@ from typing import Any, TypeVar
 
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.faults import faults as f
-from splitbrain.sim.units import format_duration
+from splitbrain.sim.units import format_seconds
 
 F = TypeVar("F", bound=f.Fault)
 NodeGroups = tuple[tuple[NodeId, ...], ...]
@@ -64,8 +64,8 @@ class Usage:
         """A suffix for the description of a triggered or postponed fault, saying when it began."""
         if self.fired is not None:
             if self.fault.after:
-                return f" (triggered at {format_duration(self.start_time_us)})"
-            return f" (counted from the end of start-up at {format_duration(self.offset_us)})"
+                return f" (triggered at {format_seconds(self.start_time_us)})"
+            return f" (counted from the end of start-up at {format_seconds(self.offset_us)})"
         return "" if self.fault.after is None else " (never triggered)"
 
 

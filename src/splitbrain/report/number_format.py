@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -23,11 +22,6 @@ def duration(us: float | None) -> str:
 def format_timestamp(us: int) -> str:
     """Format a simulation time in seconds with millisecond precision: ``5.272s``."""
     return f"{us / 1e6:,.3f}s"
-
-
-def in_seconds(text: str) -> str:
-    """Rewrite whole minutes in ``text`` as seconds (``1m`` to ``60s``) to match timestamps."""
-    return re.sub(r"\b(\d+)m\b", lambda found: f"{60 * int(found[1])}s", text)
 
 
 def _digits(value: float) -> str:

@@ -10,9 +10,7 @@ from splitbrain._runtime.text import pluralize, truncate
 from splitbrain.report import run_summary
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.brief import WIDTH, wrapped
-from splitbrain.report.explanation.faults import format_fault
 from splitbrain.report.metrics_brief import brief_metric_lines
-from splitbrain.report.number_format import in_seconds
 from splitbrain.report.run_timeline import timeline
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
@@ -24,7 +22,8 @@ from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.sim.check.evidence import untested_required_rules
 from splitbrain.sim.check.result import Ok
-from splitbrain.sim.units import format_duration
+from splitbrain.sim.faults.describe import describe
+from splitbrain.sim.units import format_seconds
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -41,7 +40,7 @@ def brief_report(run: RunResult) -> Iterator[str]:
     if scenario.mistake:
         heading = f"{scenario.name} with the seeded bug {scenario.mistake}"
     real = f" on real processes over {run.on}" * (run.on == "grpc")
-    length = in_seconds(format_duration(run.end_us))
+    length = format_seconds(run.end_us)
     size = f"{pluralize(len(scenario.nodes), 'node')}{real}, {length}, seed {run.seed}"
     yield from wrapped(f"{heading} ({size})")
     if scenario.drawn:
@@ -113,7 +112,7 @@ def _not_tested(run: RunResult) -> Iterator[str]:
             yield from wrapped(f"not tested: {listed}", "  ")
     for nodes in dict.fromkeys(filter(None, (_fact(one, "unmonitored") for _, one in run.checks))):
         yield from wrapped(f"not tested: {describe_unmonitored(nodes)}", "  ")
-    idle = [format_fault(usage.fault, usage.trigger_status_suffix) for usage in run.unused]
+    idle = [describe(one.fault, seconds=True) + one.trigger_status_suffix for one in run.unused]
     if idle and run.verdict.rule != "faults-take-effect":
         listed = "; ".join(idle) if len(idle) < 3 else f"{len(idle)} faults (see --verbose)"
         yield from wrapped(f"no effect: {listed}", "  ")

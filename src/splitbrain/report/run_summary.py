@@ -13,18 +13,18 @@ from typing import TYPE_CHECKING, Any
 from splitbrain._runtime import shell
 from splitbrain.report.client_links import client_links
 from splitbrain.report.explanation import explain
-from splitbrain.report.explanation.faults import format_fault
 from splitbrain.report.maelstrom import missing_key_lines
 from splitbrain.report.metrics import metric_lines
-from splitbrain.report.number_format import count, format_timestamp, in_seconds
+from splitbrain.report.number_format import count, format_timestamp
 from splitbrain.report.table import coloured, table
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.sim.check.result import Unknown, Violated
+from splitbrain.sim.faults.describe import describe
 from splitbrain.sim.faults.usage import Usage, format_chosen_nodes, postponed
-from splitbrain.sim.units import format_duration
+from splitbrain.sim.units import format_duration, format_seconds
 
 if TYPE_CHECKING:
     from splitbrain.report.explanation.model import Explanation
@@ -104,7 +104,7 @@ def _title(run: RunResult) -> Iterator[str]:
     scenario = run.scenario
     yield scenario_heading(scenario)
     how = "simulated" if run.on == "simulator" else f"on real processes over {run.on}"
-    about = f"{len(scenario.nodes)} nodes, {in_seconds(format_duration(run.end_us))} {how}"
+    about = f"{len(scenario.nodes)} nodes, {format_seconds(run.end_us)} {how}"
     bug = f" with seeded bug {scenario.mistake}" if scenario.mistake else ""
     yield f"seed {run.seed}, {about}, protocol {scenario.protocol}{bug}"
     if scenario.from_auto_nemesis and scenario.time_scale_us:
@@ -274,14 +274,14 @@ def _faults(run: RunResult, until_us: int) -> Iterator[str]:
     if later:
         yield f"  {count(later)} {'more ' * bool(rows)}fault{'s' * (later > 1)} after the violation"
     if rows and run.startup_us:
-        startup = in_seconds(format_duration(run.startup_us))
+        startup = format_seconds(run.startup_us)
         yield f"  These times include {startup} of start-up; the scenario counts from its end."
 
 
 def _describe_in_run_time(usage: Usage) -> str:
     """Describe a fault with the times that the trace and the explanation give."""
     trigger = usage.trigger_status_suffix if usage.fault.after else ""
-    return format_fault(postponed(usage.fault, usage.offset_us), trigger)
+    return describe(postponed(usage.fault, usage.offset_us), seconds=True) + trigger
 
 
 def _rejections(run: RunResult) -> Iterator[str]:

@@ -10,11 +10,10 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import join_nodes
-from splitbrain.report.number_format import in_seconds
 from splitbrain.sim.faults.describe import format_drift
 from splitbrain.sim.faults.faults import CLOCK_FAULTS, ClockDrift, Fault
 from splitbrain.sim.faults.plan import Plan
-from splitbrain.sim.units import format_duration
+from splitbrain.sim.units import format_seconds
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
@@ -44,7 +43,7 @@ def describe_clocks(scenario: Scenario) -> Iterator[str]:
     for (offset_us, ppm), some in nodes.items():
         clock = f"from the start the clock of {join_nodes(some)}"
         if offset_us:
-            offset = in_seconds(format_duration(abs(offset_us)))
+            offset = format_seconds(abs(offset_us))
             yield f"{clock} is {offset} {'ahead' if offset_us > 0 else 'behind'}"
         if ppm:
             yield f"{clock} runs {format_drift(ppm)}"

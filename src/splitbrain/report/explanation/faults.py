@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-import re
 from math import inf
 from typing import Any
 
 from splitbrain._runtime.text import join_nodes
-from splitbrain.report.number_format import in_seconds
 from splitbrain.report.trace_index import LazyEvents
-from splitbrain.sim.faults.describe import reword_for_reader
-from splitbrain.sim.faults.faults import CLOCK_FAULTS, NAMES, Fault
-from splitbrain.sim.faults.plan import describe
+from splitbrain.sim.faults.faults import CLOCK_FAULTS, NAMES
+from splitbrain.sim.faults.recorded import describe_recorded, recorded_entry
+from splitbrain.sim.reasons import decode_drop_reason
 from splitbrain.sim.trace.validate import NODE, Event
 
-_INDEX = re.compile(r"\((\d+)\)")  # a drop's reason is "partition (0)" or "loss (fault (2))"
 _PLAN_KEYS = {
     "delay": {"delay", "jitter", "reorder"},
     "duplicate": {"duplicate"},
@@ -31,7 +28,7 @@ class FaultIndex:
     """The faults that began in a trace up to the event ``last``; ``began`` lists their events."""
 
     def __init__(self, events: LazyEvents, last: int) -> None:
-        self._plan, self._nodes = events.header["plan"], events.header["nodes"]
+        self._header, self._nodes = events.header, events.header["nodes"]
         self.began = events.of_kinds(("fault",), last)
         self._healed = {one["fault"]: one["t"] for one in events.of_kinds(("heal",), last)}
         self._outages = events.of_kinds(("crash", "pause", "recover"), last)
@@ -54,8 +51,8 @@ class FaultIndex:
         found: list[Event] = []
         if kind in NODE and (cause := [one for one in earlier if one["id"] == event["cause"]]):
             found = cause
-        elif kind == "drop" and (index := _INDEX.search(event["reason"])):
-            found = [fault for fault in earlier if fault["fault"] == int(index[1])][-1:]
+        elif kind == "drop" and (index := decode_drop_reason(event["reason"]).fault) is not None:
+            found = [fault for fault in earlier if fault["fault"] == index][-1:]
         elif event.get("kernel") or (kind == "drop" and event["reason"] == "destination down"):
             outage = self.outage_before(event)
             return outage and self.behind(outage)
@@ -81,29 +78,32 @@ class FaultIndex:
 
     def describe(self, fault: Event) -> str:
         """Describe a ``fault`` event, adding the sides of a partition unless they are evident."""
-        text = _tidy(fault["text"])
-        links = blocked_links(fault) if fault.get("cut") and not self._names_sides(fault) else ""
-        return text if links in text else f"{text} ({links})"
+        text = describe_recorded(self._header, fault)
+        if fault.get("cut") and not self._names_sides(fault):
+            return f"{text} ({blocked_links(fault)})"
+        return text
 
     def is_clock_fault(self, fault: Event) -> bool:
         """Return whether a ``fault`` event changes a clock."""
         return any(NAMES[cls] in self._entry(fault) for cls in CLOCK_FAULTS)
 
     def _names_sides(self, fault: Event) -> bool:
-        """Return whether an isolation or a one-way partition gives its nodes by name."""
+        """Return whether a partition gives the nodes of each side by name."""
         match self._entry(fault).get("partition"):
             case {"isolate": target}:
                 targets = [target]
             case {"from": senders, "to": receivers}:
                 targets = [senders, receivers]
+            case [_, _, *_] as groups:
+                named = [name for group in groups for name in group]
+                return all(node in named for senders, _ in fault["cut"] for node in senders)
             case _:
                 return False
         names = (name for one in targets for name in (one if isinstance(one, list) else [one]))
         return all(name == "all" or name in self._nodes for name in names)
 
     def _entry(self, fault: Event) -> Any:
-        index = fault["fault"]
-        return self._plan[index] if index < len(self._plan) else fault.get("entry", {})
+        return recorded_entry(self._header, fault)
 
     def _may_cause(self, fault: Event, event: Event) -> bool:
         """Return whether a fault of the right kind was in force on the event's node or link."""
@@ -131,19 +131,10 @@ class FaultIndex:
         return node in names or any(name not in self._nodes for name in names)
 
 
-def format_fault(fault: Fault, note: str = "") -> str:
-    """Describe a fault of the plan in English, with times in seconds like the rest of a report."""
-    return _tidy(describe(fault) + note)
-
-
-def _tidy(text: str) -> str:
-    return re.sub(r"between (.+) and \1:", r"between \1:", in_seconds(reword_for_reader(text)))
-
-
 def blocked_links(fault: Event) -> str:
     """Describe the links that a partition blocks, as in ``n1, n2 | n3``."""
     cut = [(join_nodes(senders), join_nodes(others)) for senders, others in fault["cut"]]
     if len(cut) == 2 and cut[0] == cut[1][::-1]:
         return " | ".join(cut[0])
     parts = [f"{senders} cannot reach {others}" for senders, others in cut]
-    return "; ".join(parts[:3] + ["…"] * (len(parts) > 3))
+    return "; ".join([*parts[:3], "…"] if len(parts) > 3 else parts)

@@ -30,13 +30,13 @@ from splitbrain.report.explanation.values import (
 )
 from splitbrain.report.number_format import duration, format_timestamp
 from splitbrain.sim.faults.describe import format_drift
+from splitbrain.sim.reasons import decode_drop_reason, decode_messages_out
 from splitbrain.sim.trace.validate import STEPS, WIRE, Event
 
 _PAYLOAD, _VALUE, _CHANGES = 84, 48, 70  # widths
 _OUTAGES = {"crash": ("crashes", "recover"), "pause": ("pauses", "resume")}
 _FATES = {"duplicate": "duplicated", "corrupt": "corrupted", "hold": "held back"}
 _REMARKS = {"message": "a duplicate", "corrupt": "corrupted", "hold": "held back"}
-_MESSAGES_OUT = re.compile(r"(\d+) messages out")  # the trace's reason for a crash inside a step
 _PATH = re.compile(r"/.*?(?=: | to /|$)")  # in a note about a crash's losses
 _PAST_END = 1000  # a crash inside the last step is recorded after the drops of that step
 
@@ -162,7 +162,7 @@ class StepWriter:
         if why is None:
             return effects, 0
         outputs = [n for n, effect in enumerate(effects) if "send" in effect or "reply" in effect]
-        stopped = outputs[int(left[1]) if (left := _MESSAGES_OUT.search(why)) else 0 :]
+        stopped = outputs[decode_messages_out(why) :]
         # That count leaves out what a node without a disk had sent before it triggered the crash.
         arrived = [n for n in stopped if self._found.has_left(step, n)]
         stopped = [n for n in stopped if n > max(arrived, default=-1)]
@@ -269,7 +269,8 @@ def _paths_in(note: Any) -> list[str]:
 def _fate(event: Event) -> str:
     """Say what the network did with a message."""
     if event["kind"] == "drop":
-        return f"dropped ({event['reason'].partition(' (')[0].replace('message', 'injected')})"
+        kind = decode_drop_reason(event["reason"]).kind
+        return f"dropped ({'injected' if kind == 'message' else kind})"
     if event["kind"] == "delay":
         return f"delayed by {duration(event['by'])}"
     return _FATES[event["kind"]]

@@ -9,7 +9,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import pluralize
-from splitbrain.report.number_format import duration, in_seconds
+from splitbrain.report.number_format import duration
 from splitbrain.report.run_timeline.facts import (
     Fact,
     first_fitting,
@@ -138,8 +138,7 @@ def _describe_fault(usage: Usage, name: Callable[[Sequence[str]], str]) -> str:
         fault = replace(fault, targets=f.node_targets(usage.targets))
     elif usage.targets and not isinstance(fault, f.Partition):
         chosen = f" (here {format_nodes(usage.targets)})"
-    text = describe(replace(fault, at_us=0, until_us=None, after=None))
-    return in_seconds(text.removeprefix("at 0s ").removeprefix("from 0s on ")) + chosen
+    return describe(fault, times=False, seconds=True) + chosen
 
 
 def fold_repair(repair: Fact) -> None:

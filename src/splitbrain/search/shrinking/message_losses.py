@@ -13,6 +13,7 @@ from splitbrain.search.shrinking.candidates import Case, Raw
 from splitbrain.sim.faults.faults import Fault, Link, OneMessage, Target
 from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.faults.usage import postponed
+from splitbrain.sim.reasons import decode_drop_reason
 
 MAX_EXPLICIT_LOSSES = 300
 """The maximum number of lost messages to convert to explicit faults."""
@@ -64,7 +65,7 @@ def _drop_faults(events: Sequence[Mapping[str, Any]]) -> list[OneMessage]:
             if "send" in effect:
                 key = (event["t"], event["node"], effect["send"], _type(effect))
                 sent.setdefault(key, []).append((event["id"], index))
-        if event["kind"] == "drop" and "loss" in event["reason"]:
+        if event["kind"] == "drop" and decode_drop_reason(event["reason"]).kind == "loss":
             key = (event["t"], event["src"], event["node"], _type(event))
             passed, lost = sent.get(key, []), (event["cause"], event["index"])
             skip = passed.index(lost) if lost in passed else 0

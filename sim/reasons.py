@@ -1,0 +1,34 @@
+"""Decodes the texts that give the reason for a drop or a crash.
+
+They are covered by the trace digest, so their wording is fixed. Only this module reads them.
+"""
+
+from __future__ import annotations
+
+import re
+from functools import lru_cache
+from typing import NamedTuple
+
+_DROP = re.compile(r"(.*?)(?: \((?:fault \()?(\d+)\)+)?", re.DOTALL)
+_MESSAGES_OUT = re.compile(r"(\d+) messages out")
+
+
+class DropReason(NamedTuple):
+    """Why a message was dropped, and the index of the fault that dropped it, if any."""
+
+    kind: str
+    fault: int | None
+
+
+@lru_cache(maxsize=1024)
+def decode_drop_reason(reason: str) -> DropReason:
+    """Decode a reason such as ``destination down``, ``partition (0)`` or ``loss (fault (2))``."""
+    found = _DROP.fullmatch(reason)
+    assert found is not None
+    return DropReason(found[1], None if found[2] is None else int(found[2]))
+
+
+def decode_messages_out(why: str) -> int:
+    """Return how many messages left in the step that a crash, with this ``why``, interrupted."""
+    found = _MESSAGES_OUT.search(why)
+    return int(found[1]) if found else 0
