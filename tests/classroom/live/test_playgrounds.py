@@ -83,7 +83,9 @@ def test_scenario_named_like_a_playground_keeps_its_meaning(capsys):
 def test_partition_is_narrated_before_it_has_blocked_a_message():
     room = room_of("two-phase-commit")
     act(room, {"partition": [["n2"]]}, 1000)
-    assert [(line["us"], line["kind"]) for line in room.data().narration] == [(1000, "fault")]
+    assert [(line["from_us"], line["kind"]) for line in room.data().page.about["narration"]] == [
+        (1000, "fault")
+    ]
 
 
 def test_participant_that_is_still_in_doubt_is_narrated_apart_from_the_others():
@@ -94,5 +96,7 @@ def test_participant_that_is_still_in_doubt_is_narrated_apart_from_the_others():
         1000,
     )
     act(room, {"partition": [["n3"]]}, 250_000)
-    (line,) = [line for line in room.data().narration if "in doubt" in line["texts"][0][1]]
-    assert line["texts"][-1][1] == "n2, n4 are in doubt about T1 for 200ms; n3 is in doubt about T1"
+    (line,) = [line for line in room.data().page.about["narration"] if line["kind"] == "doubt"]
+    assert (
+        line["wordings"][-1][2] == "n2, n4 are in doubt about T1 for 200ms; n3 is in doubt about T1"
+    )

@@ -21,7 +21,7 @@ _OPEN_END = re.compile("(, each)? until the end")
 
 
 def narrate(run: RunResult) -> list[dict[str, Any]]:
-    """Return lines as ``{us, kind, texts}``, where ``texts`` lists ``[from_us, wording]``."""
+    """Return lines as ``{from_us, kind, wordings}``, with wordings ``[since_us, to_us, text]``."""
     # The timeline omits a partition that has blocked nothing, but the teacher has just drawn it.
     run = replace(run, usage=[replace(one, touched=1) if one.groups else one for one in run.usage])
     # The page narrates requests itself: an operation's fact states its outcome from the start.
@@ -33,10 +33,13 @@ def narrate(run: RunResult) -> list[dict[str, Any]]:
         for group in groups.values()
         for start in range(0, len(group), _FACTS_PER_LINE)
     ]
-    return [{"us": one[0].at_us, "kind": one[0].kind, "texts": [*_wordings(one)]} for one in lines]
+    return [
+        {"from_us": one[0].at_us, "kind": one[0].kind, "wordings": [*_wordings(one)]}
+        for one in lines
+    ]
 
 
-def _wordings(facts: Sequence[Fact]) -> Iterator[tuple[int, str]]:
+def _wordings(facts: Sequence[Fact]) -> Iterator[tuple[int, int, str]]:
     for now in sorted({us for one in facts for us in (one.at_us, one.until_us) if us is not None}):
         known = [
             one if (one.until_us or 0) <= now else replace(one, until_us=None)
@@ -46,4 +49,4 @@ def _wordings(facts: Sequence[Fact]) -> Iterator[tuple[int, str]]:
         # Described together, periods that still last would seem to be as short as the others.
         parts = group_by(known, lambda one: one.until_us is None)
         texts = (facts[0].describe(parts[is_open]) for is_open in sorted(parts))
-        yield now, _OPEN_END.sub("", "; ".join(texts))
+        yield now, known[-1].at_us, _OPEN_END.sub("", "; ".join(texts))

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.classroom.live.branch_simulation import BranchRun
+from splitbrain.classroom.live.narration import narrate
 from splitbrain.classroom.live.session import Branch, Session
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.views.viewer.guide import Finding, Guide
@@ -27,7 +28,6 @@ class LivePayload(NamedTuple):
     page: PageData
     guide: Guide | None
     finding: Finding | None
-    narration: Sequence[Mapping[str, Any]] = ()
 
 
 class RunSnapshot(NamedTuple):
@@ -38,23 +38,27 @@ class RunSnapshot(NamedTuple):
     lines: tuple[bytes, ...]
     until_us: int
     whole: bool
+    narration: Sequence[Mapping[str, Any]] | None = None
 
     @classmethod
     def of(cls, session: Session) -> RunSnapshot:
         """Take a snapshot of the session's current run."""
         course = session.course
         lines = (next(iter(course.recorder.lines())), *course.lines())
-        return cls(session.branch, course, lines, course.until_us, course.over and not course.error)
+        whole = course.over and not course.error
+        narration = narrate(course.result(checked=False))
+        return cls(session.branch, course, lines, course.until_us, whole, narration)
 
     def payload(self, version: int, run: int, guiding: GuideFactory | None) -> LivePayload:
         """Build the viewer data. Only a completed run gets verdicts and a lesson guide."""
         if not self.whole:
             end = b'{"end":{"t":%d}}\n' % max(0, self.until_us - 1)
             quick = not self.course.error
-            page = page_data(Source(b"".join((*self.lines, end))), quick=quick)
+            source = Source(b"".join((*self.lines, end)), narration=self.narration)
+            page = page_data(source, quick=quick)
             return LivePayload(version, run, page, None, None)
         result = self.course.result(checked=True)
         guide, finding = (None, None) if guiding is None else guiding(self.branch, result)
         trace = b"".join((*self.lines, self.course.recorder.footer_line(result.end_us)))
-        page = page_data(Source(trace, explained_result(result)))
+        page = page_data(Source(trace, explained_result(result), narration=self.narration))
         return LivePayload(version, run, page, guide, finding)

@@ -237,7 +237,6 @@ class Handler(BaseHTTPRequestHandler):
         live = {"token": token, "acts": self.acts, "version": shown.version, "run": shown.run}
         live |= {"state": self.server.room.state(), "offers": self.server.room.offers()}
         live["finding"] = shown.finding and shown.finding.to_json()
-        live["narration"] = shown.narration
         live["look"] = self.server.room.session.look
         live["revealed"] = self.server.room.revealed()
         live["join"] = self.server.invitation() if self.acts else None
@@ -250,7 +249,6 @@ class Handler(BaseHTTPRequestHandler):
     def _run(self) -> None:
         shown = self.server.room.data()
         about: dict[str, Any] = {"version": shown.version, "run": shown.run}
-        about["narration"] = shown.narration
         if shown.guide is not None and shown.finding is not None:
             guide = shown.guide.to_json() if self.acts else shown.guide.without_solutions()
             about |= {"guide": guide, "finding": shown.finding.to_json()}

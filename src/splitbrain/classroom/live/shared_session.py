@@ -14,7 +14,6 @@ from dataclasses import asdict, fields
 from typing import Any
 
 from splitbrain.classroom.live.export import branch_summary
-from splitbrain.classroom.live.narration import narrate
 from splitbrain.classroom.live.page_data import GuideFactory, LivePayload, RunSnapshot
 from splitbrain.classroom.live.playgrounds import Playground
 from splitbrain.classroom.live.quiz_answers import Answers, Disclosures
@@ -247,12 +246,7 @@ class Room:
                 if self._packed is not None and self._packed.version == version:
                     return self._packed
                 snapshot = RunSnapshot.of(self.session)
-                narration = (
-                    narrate(snapshot.course.result(checked=False)) if self._playground else []
-                )
-            self._packed = snapshot.payload(version, run, self._guiding)._replace(
-                narration=narration
-            )
+            self._packed = snapshot.payload(version, run, self._guiding)
             if self._packed.guide is not None:
                 with self._lock:
                     self._disclosures.use(self._packed.guide)

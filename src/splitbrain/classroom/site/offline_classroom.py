@@ -77,4 +77,4 @@ class TabRoom(Room):
 def _about(shown: LivePayload) -> dict[str, Any]:
     finding = shown.finding and shown.finding.to_json()
     about = {"version": shown.version, "run": shown.run}
-    return {**about, "finding": finding, "narration": shown.narration}
+    return {**about, "finding": finding}

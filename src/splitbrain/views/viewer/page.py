@@ -27,7 +27,7 @@ from splitbrain.views.viewer.run_loading import AnyRun
 __all__ = ["SCRIPTS", "html", "page", "write_page"]
 
 _ORDER = """
-    base renew icons words data fold state timers filter moves flying subject theme axis
+    base renew icons words data narration fold state timers filter moves flying subject theme axis
     cone logs_of rows panels signs actions stepping overview
     diagram idle order bands lane_states arrows pointing
     list about fields log logs why node settings

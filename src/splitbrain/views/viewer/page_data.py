@@ -222,6 +222,11 @@ class _TraceScan:
         return {
             "header": self.header,
             "result": self.source.result,
+            "narration": self.source.narration
+            or [
+                {**line, "wordings": [[line["from_us"], line["to_us"], line["text"]]]}
+                for line in (self.source.result or {}).get("timeline", ())
+            ],
             "explanation": self.explanation and self.explanation.to_json(),
             "story": "" if self.explanation else self.source.story,
             "nodes": columns.nodes.listed,

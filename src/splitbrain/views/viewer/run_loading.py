@@ -8,7 +8,7 @@ from __future__ import annotations
 import gzip
 import hashlib
 import zlib
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from io import BufferedReader
 from pathlib import Path
@@ -86,6 +86,7 @@ class Source:
         packed: The gzipped trace, if already available.
         beginnings: Stored initial node states (:mod:`splitbrain.views.viewer.initial_state`).
         file: The path of the trace, for error messages.
+        narration: The narration of a run in progress, which has no result to derive it from.
     """
 
     trace: bytes | TraceLines
@@ -94,6 +95,7 @@ class Source:
     packed: bytes | None = None
     beginnings: Mapping[str, Any] = field(default_factory=dict)
     file: str = ""
+    narration: Sequence[Mapping[str, Any]] | None = None
 
     def header(self) -> dict[str, Any]:
         """Parse the trace header, which is its first line."""

@@ -39,7 +39,7 @@ const verdicts = () => {
 };
 
 const timeline = (entries) =>
-  sb.el('section', {}, sb.el('h3', {}, 'What happened'), sb.el('ul', {}, entries.map(({ from_us: from, text }) => sb.el('li', {}, sb.el('time', {}, sb.time(from)), ` ${text}`))));
+  sb.el('section', {}, sb.el('h3', {}, 'What happened'), sb.el('ul', {}, entries.map((line) => sb.el('li', {}, sb.el('time', {}, sb.timeRange(line)), ` ${line.text}`))));
 
 const faults = () =>
   sb.el(

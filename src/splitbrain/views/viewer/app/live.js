@@ -124,7 +124,6 @@ const load = async () => {
       const data = await answer.json();
       if (data.run !== run) seen = -1;
       if (place !== null) sb.now = place;
-      given().narration = data.narration;
       if (data.guide) sb.extra.guide = data.guide;
       if (data.guide) given().finding = data.finding;
       await (place === null ? sb.unseen(() => sb.load(data)) : sb.load(data));

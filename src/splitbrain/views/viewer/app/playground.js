@@ -143,13 +143,9 @@ const controls = () => {
 };
 
 const narration = () => {
-  const worded = sb.extra.live.narration.filter(({ us }) => us <= sb.now).map(({ us, kind, texts }) => {
-    const [since, text] = texts.findLast(([from]) => from <= sb.now);
-    return { us: kind === 'spread' ? since : us, kind, text }; // a count is true from its latest update on
-  });
-  const lines = [...(sb.playground.view().narration?.() ?? []), ...worded].filter(({ us }) => us <= sb.now).sort((a, b) => a.us - b.us);
+  const lines = [...(sb.playground.view().narration?.() ?? []).map(({ us, ...line }) => ({ ...line, from_us: us, to_us: us })), ...sb.narrationAt(sb.now)].filter((line) => line.from_us <= sb.now).sort((a, b) => a.from_us - b.from_us);
   if (!lines.length) return el('li', { class: 'hint' }, sb.playground.view().suggestion);
-  return lines.slice(-MAX_LINES).reverse().map(({ us, kind, text }) => el('li', { class: kind }, el('time', {}, clock(us)), text));
+  return lines.slice(-MAX_LINES).reverse().map((line) => el('li', { class: line.kind }, el('time', {}, sb.timeRange(line, given().speed < 0.1 ? 2 : 1)), line.text));
 };
 
 const draw = () => {
