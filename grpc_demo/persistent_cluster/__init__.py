@@ -140,7 +140,18 @@ class PersistentCluster(LocalCluster):
         whole = all(isinstance(described.get(name), kind) for name, kind in kinds.items())
         if not whole or not all(isinstance(a, str) for a in described["nodes"].values()):
             raise NoCluster(f"{path} is damaged: it lacks nodes, voters or parameters")
-        return cls(directory, described)
+        cluster = cls(directory, described)
+        if cluster._is_copy():
+            # The recorded addresses are the original's, which accepts the copy's certificates.
+            cluster._assign_ports([n for n in cluster.nodes if cluster.process_of(n) is None])
+        return cluster
+
+    def _is_copy(self) -> bool:
+        return self.described.get("inode", 0) not in (0, self.directory.stat().st_ino)
+
+    def _assign_ports(self, nodes: list[str]) -> None:
+        for node, port in zip(nodes, reserve_ports(len(nodes)), strict=True):
+            self.addresses[node] = f"127.0.0.1:{port}"
 
     def save(self) -> None:
         """Write the cluster manifest and its backup."""
@@ -244,10 +255,8 @@ class PersistentCluster(LocalCluster):
         If the cluster's directory is a copy of another cluster's, every node gets a new port, so
         that the two clusters cannot contact each other.
         """
-        own = self.described.get("inode", 0) in (0, self.directory.stat().st_ino)
-        moved = [node for node in nodes if not (own and _is_free(self.addresses[node]))]
-        for node, port in zip(moved, reserve_ports(len(moved)), strict=True):
-            self.addresses[node] = f"127.0.0.1:{port}"
+        moved = [node for node in nodes if self._is_copy() or not _is_free(self.addresses[node])]
+        self._assign_ports(moved)
         return moved
 
     def down(

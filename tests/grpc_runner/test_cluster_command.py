@@ -119,6 +119,7 @@ def test_a_copy_of_a_cluster_leaves_the_original_alone(
     assert cluster.move_from_taken_ports(cluster.nodes) == []
     shutil.copytree(cluster.directory, folder / "copy")
     copy = PersistentCluster.find(folder / "copy")
+    assert not {*copy.addresses.values()} & {*cluster.addresses.values()}  # also if never started
     assert copy.move_from_taken_ports(copy.nodes) == list(copy.nodes)
     assert not {*copy.addresses.values()} & {*cluster.addresses.values()}
 
@@ -356,3 +357,20 @@ def test_documented_cluster_commands_work(splitbrain: Splitbrain, folder: Path) 
             assert done.exit_code == int(code or 0), (line, done.output)
     finally:
         splitbrain("cluster", "down")
+
+
+@pytest.mark.slow
+def test_closing_the_terminal_stops_the_nodes(start, folder: Path) -> None:
+    def with_terminal() -> None:
+        signal.signal(signal.SIGHUP, signal.SIG_DFL)  # the tests may run under nohup
+
+    with start("cluster", "up", "--nodes", "1", preexec_fn=with_terminal) as child:
+        try:
+            assert any("Ctrl-C" in line for line in child.stderr)
+            child.stderr.close()  # nothing can be printed any more
+            child.send_signal(signal.SIGHUP)
+            child.wait(60)
+        finally:
+            child.kill()
+            left_running = PersistentCluster.find(folder / "cluster").down()
+    assert left_running == []

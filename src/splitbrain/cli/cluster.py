@@ -108,13 +108,18 @@ def up(nodes: int | None, detach: bool, parameters: tuple[str, ...], folder: Pat
     nodes still have their folders.
     """
     cluster = _open_or_create(folder, nodes, parameters)
+    if not detach:
+        _interrupt_on_termination()
     start(cluster)
-    print_text("\n".join(table(("node", "address"), cluster.addresses.items())))
     if detach:
+        _print_addresses(cluster)
         note("stop the cluster with `splitbrain cluster down`")
-        return
-    note("press Ctrl-C to stop the cluster")
-    _supervise(folder)
+    else:
+        _supervise(cluster, folder)
+
+
+def _print_addresses(cluster: PersistentCluster) -> None:
+    print_text("\n".join(table(("node", "address"), cluster.addresses.items())))
 
 
 def _open_or_create(
@@ -157,12 +162,25 @@ def _parameters(given: tuple[str, ...]) -> dict[str, Any]:
     return parameters
 
 
-def _supervise(folder: Path) -> None:
-    """Wait for Ctrl-C or SIGTERM, reporting nodes that exit meanwhile, then stop all nodes."""
-    cluster = open_cluster(folder)
+def _interrupt_on_termination() -> None:
+    """Treat SIGTERM and a closed terminal like Ctrl-C."""
+
+    def hang_up(*_: object) -> None:
+        # Both the shell and the kernel send SIGHUP, and the second must not interrupt the cleanup.
+        signal.signal(signal.SIGHUP, signal.SIG_IGN)
+        raise KeyboardInterrupt
+
     signal.signal(signal.SIGTERM, signal.default_int_handler)
+    if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:  # as it is under nohup
+        signal.signal(signal.SIGHUP, hang_up)
+
+
+def _supervise(cluster: PersistentCluster, folder: Path) -> None:
+    """Wait for an interrupt, reporting nodes that exit meanwhile, then stop all nodes."""
     gone: set[str] = set()
     try:
+        _print_addresses(cluster)
+        note("press Ctrl-C to stop the cluster")
         while True:
             time.sleep(0.5)
             with contextlib.suppress(CommandError):
