@@ -227,7 +227,22 @@ def test_a_missing_extra_is_named_in_one_line(
     done = run(clean / "splitbrain", *command, cwd=tmp_path)
     assert done.returncode == 2
     (line,) = done.stderr.strip().splitlines()
-    assert f"pip install 'splitbrain[{extra}]'" in line
+    assert f"install the extra '{extra}': {clean / 'python'}" in line
+
+
+@slow
+@pytest.mark.parametrize(
+    ("arguments", "extra"),
+    [
+        (("-c", "from splitbrain.testing import check, scenarios"), "testing"),
+        (("-m", "splitbrain.grpc_demo.node", "--help"), "grpc"),
+    ],
+)
+def test_a_module_names_its_missing_extra(clean, tmp_path, arguments, extra) -> None:
+    done = run(clean / "python", *arguments, cwd=tmp_path)
+    assert done.returncode == 1
+    assert f"install the extra '{extra}'" in done.stderr.splitlines()[-1]
+    assert "No module named" not in done.stderr
 
 
 FOR_EXTRAS = (

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from splitbrain._runtime.extras import how_to_install
 from splitbrain.grpc_demo.interceptors.base import (
     Behaviour,
     Interceptor,
@@ -28,7 +29,7 @@ class Spans(Interceptor):
             from opentelemetry.sdk.trace import TracerProvider
             from opentelemetry.sdk.trace.export import BatchSpanProcessor, ConsoleSpanExporter
         except ImportError:
-            why = "traces need OpenTelemetry: pip install 'splitbrain[tracing]'"
+            why = f"traces need OpenTelemetry; {how_to_install('tracing')}"
             raise RuntimeError(why) from None
         self._file = open(path, "a")  # noqa: SIM115 (closed by close)
         resource = Resource.create({"service.name": "splitbrain", "service.instance.id": node})

@@ -18,6 +18,7 @@ from importlib import import_module
 from typing import Any
 
 from splitbrain._runtime import hash_seed
+from splitbrain._runtime.extras import how_to_install
 from splitbrain.sim.campaign.pools import (
     ChunkFuture,
     ChunkResult,
@@ -49,8 +50,8 @@ class DaskPool:
             distributed: Any = import_module("distributed")
         except ImportError:
             raise PoolError(
-                "Dask is not installed; pip install 'splitbrain[dask]', or omit --on to "
-                "run on this machine without Dask"
+                "Dask is not installed; omit --on to run on this machine without it, or "
+                + how_to_install("dask")
             ) from None
         _silence_loggers()
         self._others = multiprocessing.active_children()

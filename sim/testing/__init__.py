@@ -8,7 +8,13 @@ failure to a short, readable plan. Requires the ``hypothesis`` package.
 
 from __future__ import annotations
 
+from importlib.util import find_spec
 from typing import Any
+
+from splitbrain._runtime.extras import MissingExtra
+
+if find_spec("hypothesis") is None:
+    raise MissingExtra("testing", "property-based testing", "Hypothesis")
 
 from splitbrain.sim.testing import strategies
 from splitbrain.sim.testing.fault_strategies import FAULT_WORDS, fault_plans

@@ -46,10 +46,10 @@ def test_the_example_is_a_copy_of_the_starter(template: str, example: str) -> No
 
 
 def test_missing_pytest_is_named(splitbrain: Splitbrain, monkeypatch: pytest.MonkeyPatch) -> None:
-    assert "splitbrain[testing]" not in splitbrain("new", "program", "first").stderr
+    assert "extra 'testing'" not in splitbrain("new", "program", "first").stderr
     with monkeypatch.context() as patch:
         patch.setitem(sys.modules, "pytest", None)
-        assert "splitbrain[testing]" in splitbrain("new", "program", "second").stderr
+        assert "extra 'testing'" in splitbrain("new", "program", "second").stderr
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="elsewhere, the advice is to use Linux")

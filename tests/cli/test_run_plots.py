@@ -28,14 +28,14 @@ def test_the_plot_option_needs_matplotlib(splitbrain: Splitbrain, tiny: Path) ->
     assert (done.exit_code, done.stdout) == (2, "")
     (line,) = done.stderr.splitlines()
     assert line.startswith("splitbrain: ")
-    assert "needs matplotlib: pip install 'splitbrain[plot]'" in line
+    assert "needs matplotlib; install the extra 'plot'" in line
     assert not Path("runs").exists()
 
 
 def test_default_plots_are_skipped_with_a_note_without_matplotlib(splitbrain: Splitbrain) -> None:
     done = splitbrain("run", VIOLATED)
-    assert "no plot: it needs matplotlib: pip install 'splitbrain[plot]'" in done.stderr
-    assert "splitbrain[plot]" not in splitbrain("run", VIOLATED, "--quiet").stderr
+    assert "no plot: it needs matplotlib; install the extra 'plot'" in done.stderr
+    assert "extra 'plot'" not in splitbrain("run", VIOLATED, "--quiet").stderr
 
 
 class TestWithMatplotlib:

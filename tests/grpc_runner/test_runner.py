@@ -269,7 +269,7 @@ def test_missing_grpc_extra_gives_an_install_hint(
     (folder / "short.yaml").write_text(SHORT)
     done = splitbrain("run", "short.yaml", "--on", "grpc")
     assert done.exit_code == 2
-    assert "pip install 'splitbrain[grpc]'" in done.stderr
+    assert "install the extra 'grpc'" in done.stderr
 
 
 Start = Callable[..., subprocess.Popen[str]]

@@ -140,7 +140,7 @@ class TestWithoutExtras:
         done = run(splitbrain, *shlex.split(line), cwd=inputs)
         usage_error = 254 if line.startswith("maelstrom") else 2  # as in Maelstrom
         assert done.returncode == usage_error, done.stdout + done.stderr
-        assert f"splitbrain[{NEEDING[line]}]" in done.stderr
+        assert f"install the extra '{NEEDING[line]}'" in done.stderr
         assert "Traceback" not in done.stderr
 
     @pytest.mark.parametrize("line", SERVING)

@@ -4,10 +4,8 @@ from __future__ import annotations
 
 from importlib.util import find_spec
 
+from splitbrain._runtime.extras import GRPC_MODULES, MissingExtra
 from splitbrain._runtime.platforms import require_real_nodes
-
-# A project that uses gRPC itself usually has only some of these.
-_GRPC_MODULES = ("grpc", "grpc_health", "grpc_reflection", "google_crc32c", "cryptography")
 
 
 def require_grpc() -> None:
@@ -18,7 +16,5 @@ def require_grpc() -> None:
 
 def require_grpc_extra(feature: str) -> None:
     """Raise MissingExtra if any part of the ``grpc`` extra is missing."""
-    from splitbrain.views.plots.errors import MissingExtra
-
-    if not all(map(find_spec, _GRPC_MODULES)):
+    if not all(map(find_spec, GRPC_MODULES)):
         raise MissingExtra("grpc", feature, "the gRPC runtime")

@@ -15,6 +15,7 @@ from pathlib import Path
 import click
 
 from splitbrain._runtime import shell
+from splitbrain._runtime.extras import how_to_install, install_command
 from splitbrain.cli.common import examples, note, print_text, with_examples
 from splitbrain.cli.error_handling import CommandError
 
@@ -187,7 +188,7 @@ def _trust_and_list_missing(scenario: Path, *libraries: str) -> None:
 
     for library in libraries:
         if find_spec(library) is None:
-            note(f"The client needs {library}: pip install {library}")
+            note(f"The client needs {library}: {install_command(library)}")
     try:
         trust_commands(scenario)
     except ScenarioError as error:
@@ -213,7 +214,7 @@ def _write_starter(
     else:
         note(f"\nNext: {where}{test} && splitbrain run {name}.yaml")
     if find_spec("pytest") is None:
-        note("The test needs pytest: pip install 'splitbrain[testing]'")
+        note(f"The test needs pytest; {how_to_install('testing')}")
 
 
 command.add_command(scenario)

@@ -20,6 +20,7 @@ from tempfile import TemporaryFile
 from typing import TYPE_CHECKING
 
 from splitbrain._api.argument_validation import worker_count
+from splitbrain._runtime.extras import how_to_install
 from splitbrain.cli.common import note
 
 if TYPE_CHECKING:
@@ -88,7 +89,7 @@ def figures_of(run: RunResult, *, remarks: bool) -> Mapping[str, bytes]:
         except PlotError as error:
             why = str(error)
     else:
-        why = "it needs matplotlib: pip install 'splitbrain[plot]'"
+        why = f"it needs matplotlib; {how_to_install('plot')}"
     if remarks:
         note(f"no plot: {why}")
     return {}

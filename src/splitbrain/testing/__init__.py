@@ -58,6 +58,8 @@ else:  # hidden from type checkers, so that they report misspelled names
     def __getattr__(name: str) -> object:
         for module, names in _EXPORTS.items():
             if name in names:
+                if module == "testing.strategies":
+                    import_module("splitbrain.sim.testing")  # says if Hypothesis is missing
                 value = globals()[name] = getattr(import_module(f"splitbrain.{module}"), name)
                 return value
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -98,7 +98,7 @@ def test_a_missing_matplotlib_says_what_to_install(
     run: RunResult, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setitem(sys.modules, "matplotlib", None)
-    with pytest.raises(MissingExtra, match=r"needs matplotlib: pip install 'splitbrain\[plot\]'"):
+    with pytest.raises(MissingExtra, match="needs matplotlib; install the extra 'plot'"):
         plot_run(run, "suspicion", tmp_path / "f.svg")
 
 

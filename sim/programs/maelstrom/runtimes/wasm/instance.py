@@ -12,6 +12,7 @@ from functools import cache
 from queue import Empty, SimpleQueue
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain._runtime.extras import how_to_install
 from splitbrain._runtime.watchdog import untimed
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.maelstrom.runtimes.wasm.wasi import Wasi
@@ -50,7 +51,7 @@ def _compile(path: str, version: object) -> CompiledModule:
     try:
         import wasmtime
     except ImportError:
-        raise CannotRun(f'{path} needs wasmtime: pip install "splitbrain[wasm]"') from None
+        raise CannotRun(f"{path} needs wasmtime; {how_to_install('wasm')}") from None
     except OSError as error:
         raise CannotRun(f"wasmtime does not load ({error}); use a native executable") from None
     config = wasmtime.Config()

@@ -102,5 +102,5 @@ def test_damaged_module_is_refused(tmp_path, content):
 def test_missing_extra_is_named(module, monkeypatch):
     argv = module("")
     monkeypatch.setitem(sys.modules, "wasmtime", None)
-    with pytest.raises(CannotRun, match=r"splitbrain\[wasm\]"):
+    with pytest.raises(CannotRun, match="install the extra 'wasm'"):
         choose_runtime(Program(argv))
