@@ -25,7 +25,7 @@ def _measure(chromium: Any, file: Path, repeats: int) -> list[Measurement]:
     page = chromium.new_page(viewport={"width": 1400, "height": 900})
     page.goto("about:blank")  # excludes the browser's own start-up
     before = cpu_s()
-    page.goto(file.as_uri())
+    page.goto(f"{file.as_uri()}#filter=")  # a link to a view opens the diagram
     page.wait_for_selector("html[data-ready]")
     page.evaluate("new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn)))")
     seconds, events = cpu_s() - before, page.evaluate("splitbrain.run.count")

@@ -123,6 +123,7 @@ def classroom(browser: Any, folder: Path) -> Path:
         page = browser.new_page(viewport=SIZE, reduced_motion="reduce", color_scheme="light")
         page.goto(address)
         page.wait_for_selector("html[data-ready]")
+        page.evaluate("splitbrain.playground.close()")
         page.evaluate("splitbrain.openPanels(['diagram', 'topology', 'live'])")
         page.evaluate("us => splitbrain.goTime(us)", PARTITION_US)
         wait_until(page, "splitbrain.run.digest && splitbrain.topology.places.length > 4")

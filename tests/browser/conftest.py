@@ -29,8 +29,11 @@ FLAGS = (
 Open = Callable[..., Any]
 """``open_page(run, fragment="", **page_options)`` opens the viewer for a run.
 
-``data`` holds extra arguments for `write_page`. ``script`` is the path of an init script.
+``data`` holds extra arguments for `write_page`. ``script`` is the path of an init script. The page
+opens in the diagram, unless ``data`` has ``picture=True``.
 """
+IN_THE_DIAGRAM = "#filter="
+"""A link to a view that changes nothing, so a served page opens in the diagram."""
 
 
 @pytest.fixture(scope="module")
@@ -64,9 +67,8 @@ def open_page(browser: Any, tmp_path_factory: pytest.TempPathFactory) -> Iterato
 
     def show(run: AnyRun | PageData, fragment: str = "", **options: Any) -> Any:
         file = folder / f"{len(list(folder.iterdir()))}.html"
-        write_page(
-            run_first_seed(run) if isinstance(run, str) else run, file, **options.pop("data", {})
-        )
+        data = {"picture": False, **options.pop("data", {})}
+        write_page(run_first_seed(run) if isinstance(run, str) else run, file, **data)
         script = options.pop("script", None)
         page = browser.new_page(**{"viewport": {"width": 1400, "height": 900}, **options})
         if script is not None:

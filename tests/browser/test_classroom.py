@@ -18,7 +18,7 @@ from splitbrain.protocols.api import SECOND
 from splitbrain.scenarios.loader import from_bytes
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
-from tests.browser.conftest import until
+from tests.browser.conftest import IN_THE_DIAGRAM, until
 from tests.classroom.live.test_session import RAFT
 
 pytestmark = pytest.mark.slow
@@ -65,7 +65,7 @@ class School:
         page.set_default_timeout(60_000)
         page.troubles = []
         page.on("pageerror", lambda error: page.troubles.append(str(error)))
-        page.goto(address)
+        page.goto(address + IN_THE_DIAGRAM)
         return ready(page)
 
 

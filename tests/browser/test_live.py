@@ -21,7 +21,7 @@ from splitbrain.classroom.live.shared_session import Room
 from splitbrain.protocols.api import SECOND
 from splitbrain.scenarios.loader import from_bytes, from_value
 from splitbrain.scenarios.runner import run_scenario
-from tests.browser.conftest import Open, accessibility_violations, resize, until
+from tests.browser.conftest import IN_THE_DIAGRAM, Open, accessibility_violations, resize, until
 from tests.classroom.live.test_server import ask, do
 from tests.classroom.live.test_session import RAFT
 
@@ -48,7 +48,7 @@ def opened(browser: Any, server: Server, token: str) -> Any:
     page.set_default_timeout(60_000)
     page.troubles = []
     page.on("pageerror", lambda error: page.troubles.append(str(error)))
-    page.goto(server.url(token))
+    page.goto(server.url(token) + IN_THE_DIAGRAM)
     page.wait_for_selector("html[data-ready]")
     until(page, "splitbrain.run.digest && !splitbrain.live.gone")
     return page

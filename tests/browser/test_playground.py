@@ -219,7 +219,7 @@ def test_keyboard_and_touch_act_and_a_student_follows(browser):
         student.page.get_by_text("T1 aborts").wait_for()
         page.get_by_role("button", name="All tools").click()
         student.page.locator(".diagram").wait_for()
-        page.get_by_role("button", name="Playground").click()
+        page.get_by_role("button", name="Picture").click()
         teacher.press("Start over")
         until(page, "splitbrain.now === 0 && !splitbrain.run.faults.length")
         student.page.close()

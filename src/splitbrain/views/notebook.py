@@ -91,7 +91,7 @@ def frame(run: RunResult) -> str:
     """Embed the viewer in an iframe, or suggest a CLI command if the page is too large."""
     if run.digest is None:
         return ""
-    text = page(run)
+    text = page(run, picture=False)
     if len(text) > FRAME_BYTES_MAX:
         size = f"{len(text) / 1e6:.1f} MB"
         hint = f"splitbrain view {run.scenario.name} --seed {run.seed} --open"

@@ -189,7 +189,8 @@ class Lab:
         run = grade.scene.run
         about = {"verdict": grade.verdict, "why": grade.why, "seed": run.seed, "digest": run.digest}
         self._notify(told="verdict", complete=yaml_text(raw), **about)
-        return {**about, "page": page(run), "report": yaml_text(raw), "picture": one.picture}
+        shown = page(run, picture=False)  # an exercise opens in its lesson's panel
+        return {**about, "page": shown, "report": yaml_text(raw), "picture": one.picture}
 
     def do_variant(self, name: str, index: int) -> dict[str, Any]:
         """Run one of a lesson's variations and return its viewer page."""

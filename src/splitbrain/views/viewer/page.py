@@ -36,7 +36,8 @@ _ORDER = """
     ring merkle quorum_votes quorums
     svg picture print export compare
     live answers join cut room inbox
-    playground playground_picture playground_protocols follow
+    playground playground_time playground_network playground_picture playground_protocols
+    playground_opening follow
     explanation_bars explanation_diagram explanation
     page
 """
@@ -68,6 +69,7 @@ def page(run: AnyRun, **more: Any) -> str:
         solutions: Whether to include the answers to the guide's questions.
         at: The initial position, ``{"event": id}`` or ``{"us": time}``.
         window: The time range to include, in µs. See `page_data` for the default.
+        picture: Whether the page may open in the picture instead of the diagram. Defaults to true.
 
     Raises:
         FieldErrors: If the guide refers to nodes, events or times that are not in the run.
@@ -86,6 +88,8 @@ def _build_page(
     if compare is not None and not isinstance(run, PageData):
         found = more["compare"] = comparison_data(run, compare, window)
         at = at or (None if found["event"] is None else {"event": found["event"]})
+    if window is not None:
+        more["picture"] = False
     data = run if isinstance(run, PageData) else page_data(run, window=window, at=at)
     return data, html(data, at=at, **more)
 
@@ -100,13 +104,14 @@ def html(
     variants: Sequence[str] = (),
     at: Any = None,
     solutions: bool = True,
+    picture: bool = True,
 ) -> str:
     """Render prebuilt viewer data as HTML. See `page` for the options."""
     if guide is not None:
         about = data.about
         guide.check(about["nodes"], about["first"] + about["count"], about["end_us"])
     tour = guide and (guide.to_json() if solutions else guide.without_solutions())
-    extra = {"guide": tour, "live": live, "compare": compare, "at": at}
+    extra = {"guide": tour, "live": live, "compare": compare, "at": at, "picture": picture}
     extra |= {} if decided is None else {"decided": decided}
     extra |= {"variants": variants} if variants else {}
     parts = {**data.to_json(), "extra": base64.b64encode(encode_json(extra)).decode()}

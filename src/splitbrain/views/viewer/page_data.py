@@ -27,6 +27,7 @@ from splitbrain.views.viewer.in_flight_messages import InFlightTracker
 from splitbrain.views.viewer.initial_state import StateReplayer, build_initial_states
 from splitbrain.views.viewer.leaders import LeaderTracker
 from splitbrain.views.viewer.linearization import linearization_data
+from splitbrain.views.viewer.network import network_data
 from splitbrain.views.viewer.operations_and_faults import OperationAndFaultCollector
 from splitbrain.views.viewer.run_loading import AnyRun, Source, source_of
 from splitbrain.views.viewer.subject import subject_data
@@ -241,6 +242,7 @@ class _TraceScan:
             "digest": self.end.get("digest") if self.end["events"] else None,
             "beginnings": self.initial_states,
             "subject": subject_data(self.header, self.initial_states, operations),
+            "network": network_data(self.header),
             "before": self._past.nodes if part.first else None,
             "leaders": self._leaders.changes,
             "faults": collector.faults,

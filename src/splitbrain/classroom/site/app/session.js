@@ -105,11 +105,14 @@ const show = ({ page, picture = state.item.picture ?? 'diagram' }, live) => {
   if (lesson) return;
   if (state.side === 'playground') return followPlayground(viewer);
   viewer.on('ready', () => {
+    const opensInPicture = viewer.playground.isShown();
+    viewer.playground.close();
     viewer.setLesson(false); // the lab shows an exercise's task itself
     viewer.openPanels(live ? ['topology', 'live'] : [picture, 'events']);
     if (viewer.now === 0) viewer.goTime(0); // after every node has started
     viewer.action({ on: 'run', label: 'Node state', run: () => viewer.toggle('node') });
     if (!live && viewer.run.explanation) explain(viewer);
+    else if (opensInPicture) viewer.playground.open();
   });
   if (!exerciseOf) return;
   viewer.on('live', () => {

@@ -106,6 +106,7 @@ const setExplaining = (on) => {
 sb.explain = (at = chosen < 0 ? Infinity : chosen) => {
   if (!view.isConnected) document.getElementById('work').prepend(view);
   sb.play(false);
+  sb.playground.close();
   setExplaining(true);
   draw();
   select(at);
@@ -125,6 +126,13 @@ sb.showWholeRun = () => {
   const [from, until] = [Math.min(...times), Math.max(...times)];
   if (!sb.openPanels().includes('history')) sb.open('history');
   sb.setSpan(from - (until - from) * 0.15, until + (until - from) * 0.15);
+};
+
+/** Shows the selected step in the picture. The last step stands for the violation, which may come later. */
+const showInPicture = () => {
+  const { time_us: us } = sb.run.explanation;
+  if (chosen === steps().length - 1 && sb.now < us) sb.goTime(us);
+  sb.playground.open();
 };
 
 const showOperation = ({ invoked, start_us: us }) => {
@@ -148,6 +156,7 @@ move('Next step', ['ArrowDown', 'ArrowRight'], () => chosen + 1);
 move('Previous step', ['ArrowUp', 'ArrowLeft'], () => chosen - 1);
 move('First step', 'Home', () => 0);
 move('Last step', 'End', () => Infinity);
+sb.action({ on: 'run', label: 'Show in the picture', when: () => sb.isExplaining() && sb.playground.fits(), run: showInPicture });
 sb.action({ on: 'run', label: 'Whole run', key: 'V', when: sb.isExplaining, run: sb.showWholeRun });
 sb.action({ on: 'run', label: 'Explanation', key: 'V', when: () => sb.canExplain() && !sb.isExplaining(), run: () => sb.explain() });
 

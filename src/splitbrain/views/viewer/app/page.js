@@ -65,12 +65,14 @@ sb.action({ on: 'run', hidden: true, label: 'Filter', key: '/', run: () => filte
 
 const WORDS = { ok: '✓ holds', violated: '✗ violated', unknown: '? unknown' };
 
+sb.verdictMark = ({ verdict, why }) => sb.el('span', { class: `verdict ${verdict}`, title: why }, WORDS[verdict]);
+
 /** The verdict is not that of a lesson, whose claim may be that a property is violated. */
 const head = () => {
   const { header, result, digest, guide, explanation } = sb.run;
   const title = header.scenario?.title ?? header.name ?? 'A run';
   const about = [header.name, `seed ${header.seed}`, digest ? '' : sb.run.live ? 'in progress' : 'not recorded'].filter(Boolean).join(' · ');
-  const verdict = result && !guide && sb.el('span', { class: `verdict ${result.verdict}`, title: result.why }, WORDS[result.verdict]);
+  const verdict = result && !guide && sb.verdictMark(result);
   const reason = verdict && result.verdict !== 'ok' && sb.el('p', { class: 'reason', title: result.why }, explanation ? `${explanation.check}: ${explanation.happened}` : result.why);
   document.getElementById('title').replaceChildren(sb.el('h1', {}, title), sb.el('p', {}, verdict, ' ', about, partly()), reason || '');
   document.documentElement.toggleAttribute('data-empty', !sb.recorded());

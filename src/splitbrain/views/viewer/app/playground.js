@@ -1,16 +1,17 @@
-// The playground of a core protocol: its layout, controls and narration. It is a panel that fills
-// the page. playground_picture.js draws the nodes, and playground_protocols.js each protocol's state.
+// The picture of a playground, a served scenario or a stored run: its layout, controls and narration.
+// It is a panel that fills the page. playground_picture.js draws the nodes, and playground_protocols.js each protocol's state.
 
 const { el } = sb;
-const SPEEDS = [0.25, 0.5, 1, 2, 4, 8]; // multiples of the playground's own
+const SPEEDS = [0.25, 0.5, 1, 2, 4, 8]; // multiples of the default speed
+const RUN_SPEEDS = [...SPEEDS, 20, 50, 100, 200, 500, 1000]; // an ordinary run has long steady periods
 const LOOKAHEAD_S = 20; // these three are seconds of playback
 const REWIND_S = 5;
 const SLIDER_S = 30;
-const TICK_US = 1000; // actions take effect at whole milliseconds
 const MAX_LINES = 100;
+const MAX_NODES = 12; // must agree with network.py
 
 const given = () => sb.extra?.live?.offers.playground;
-const isOpen = () => Boolean(given()) && sb.openPanels().includes('playground');
+const isOpen = () => sb.openPanels().includes('playground');
 const button = (label, onclick, more = {}) => el('button', { type: 'button', onclick, data: { key: label }, ...more }, label);
 const playbackUs = (seconds, speed = sb.speed) => Math.round(seconds * speed * 1e6);
 const lookahead = (us) => `${Math.round(us) + playbackUs(LOOKAHEAD_S)}us`;
@@ -22,13 +23,22 @@ let queue = Promise.resolve();
 let furthest = 0; // µs that playback has reached
 let extending = false;
 
+/** Returns the grain of actions' times: a millisecond, or less if messages are too fast for that. */
+const tickUs = () => 10 ** Math.max(0, Math.min(3, Math.floor(Math.log10(sb.playground.latency() / 10))));
+const fits = () => sb.recorded() && sb.run.header.nodes?.length <= MAX_NODES && Boolean(sb.playground.view());
+
 sb.playground = {
-  view: () => sb.playgroundViews[given().name],
-  nodes: () => sb.run.header.nodes,
+  view: () => sb.playgroundViews[given()?.name],
+  /** Returns the playground's settings, unless the page shows an ordinary scenario. */
+  preset: given,
+  isOpen,
+  fits,
+  /** Returns the nodes on the ring: all but the clients of `traffic`. */
+  nodes: () => sb.run.nodes.filter((name) => sb.run.header.nodes?.includes(name.replace(/\.twin$/, ''))),
   /** Returns the scenario's value at a dotted path. */
   setting: (path) => path.split('.').reduce((value, key) => value?.[key], sb.run.header.scenario),
   /** Returns the time at which an action would take effect. */
-  nextTick: () => (Math.floor(sb.now / TICK_US) + 1) * TICK_US,
+  nextTick: () => (Math.floor(sb.now / tickUs()) + 1) * tickUs(),
 };
 
 // -- changing the run ---------------------------------------------------------------------------
@@ -50,12 +60,13 @@ const change = (make) => {
   return queue;
 };
 
-sb.playground.act = (act) => change(() => ({ do: 'act', act, us: sb.playground.nextTick(), until: lookahead(sb.now), run: sb.live.state.run }));
+sb.playground.act = (act) => change(() => ({ do: 'act', act, us: sb.playground.nextTick(), until: given() && lookahead(sb.now), run: sb.live.state.run }));
 
 /** Simulates further once playback comes close to the end of what is known. */
 const extend = (us = sb.now) => {
+  if (!given() || !sb.mayAct()) return;
   const { stop_us: stop, duration_us: end } = sb.live.state;
-  if (extending || !sb.mayAct() || stop >= end || us + playbackUs(LOOKAHEAD_S / 4) < stop) return;
+  if (extending || stop >= end || us + playbackUs(LOOKAHEAD_S / 4) < stop) return;
   extending = true;
   sb.tell({ do: 'run', until: lookahead(us) }).finally(() => {
     extending = false;
@@ -66,14 +77,23 @@ const extend = (us = sb.now) => {
 let sought = null; // a time that has not been simulated yet
 const seek = (us) => {
   sb.play(false);
-  sought = us > sb.run.end_us && sb.mayAct() && !sb.live.state.over ? us : null;
+  sought = us > sb.run.end_us && given() && sb.mayAct() && !sb.live.state.over ? us : null;
   sb.goTime(us);
 };
 sb.on('load', () => sought !== null && queueMicrotask(() => seek(sought)));
+sb.on('cursor', () => sb.playground.isShown() && extend(sought ?? sb.now));
+
+/** Returns whether the page is at the time that `serve --until` stops at. */
+const isAtStop = () => Boolean(sb.live) && !given() && !sb.live.state.over && sb.now >= sb.live.state.stop_us - 1;
+const awaitsEvents = () => Boolean(sb.live) && sb.now >= sb.run.end_us && (!sb.live.state.over || Boolean(sb.underWork())) && !isAtStop();
 
 /** Returns whether playback must wait: for the simulator, or for the teacher to finish an action. */
-sb.isWaiting = () => isOpen() && (pending > 0 || (sb.now >= sb.run.end_us && !sb.live.state.over) || Boolean(document.querySelector('.menu, [data-drawing]')));
+sb.isWaiting = () => sb.playground.isShown() && (pending > 0 || awaitsEvents() || Boolean(document.querySelector('.menu, [data-drawing]')));
 
+const togglePlay = async () => {
+  if (isAtStop() && sb.mayAct()) await sb.tell({ do: 'run', until: null });
+  sb.play(!sb.playing());
+};
 const step = () => seek(sb.t[sb.cursor + 1] ?? sb.now + playbackUs(1));
 const rewind = () => seek(sb.now - playbackUs(REWIND_S));
 const startOver = async () => {
@@ -83,7 +103,7 @@ const startOver = async () => {
 };
 
 const save = async () => {
-  const answer = await sb.tell({ do: 'save', us: Math.max(TICK_US, Math.ceil(sb.now / TICK_US) * TICK_US) });
+  const answer = await sb.tell({ do: 'save', us: given() ? Math.max(1, Math.ceil(sb.now / tickUs())) * tickUs() : sb.live.state.duration_us });
   if (!answer) return;
   const link = el('a', { href: URL.createObjectURL(new Blob([answer.text])), download: `${sb.run.header.name}.yaml` });
   link.click();
@@ -92,27 +112,44 @@ const save = async () => {
 
 const showTools = () => {
   sb.play(false);
+  if (!given()) {
+    sb.playground.close();
+    sb.reveal(sb.now);
+    return;
+  }
   sb.openPanels(['diagram', 'events', 'live']);
   sb.setSpan(Math.max(0, sb.now - playbackUs(SLIDER_S)), sb.now + playbackUs(REWIND_S));
 };
 
 // -- drawing ------------------------------------------------------------------------------------
 
-const bar = () => {
+const playgroundTabs = () => {
   const host = window.labHost;
   const tabs = Object.entries(host?.playgrounds ?? { [given().name]: given().title });
   return [
     el(host ? 'button' : 'b', { class: 'brand', title: host && 'Lessons and scenarios', onclick: host?.home }, 'split', el('span', {}, 'brain')),
     el('nav', { 'aria-label': 'Protocols' }, tabs.map(([name, title]) => button(title, () => host?.play(name), { 'aria-current': name === given().name && 'page' }))),
-    sb.mayAct() && [sb.joinButton(), button('Start over', startOver), button('Save', save, { title: 'Save a scenario file for splitbrain run' }), button('All tools', showTools)],
   ];
 };
 
+const runTitle = () => {
+  const { header, result } = sb.run;
+  const title = header.scenario?.title ?? header.name;
+  return [result && sb.verdictMark(result), el('h1', { title: `${title}, seed ${header.seed}` }, title)];
+};
+
+const bar = () => [
+  given() ? playgroundTabs() : runTitle(),
+  sb.mayAct() && [sb.joinButton(), button('Start over', startOver), button('Save', save, { title: 'Save a scenario file for splitbrain run' })],
+  !given() && sb.canExplain() && button('Explanation', () => sb.explain()),
+  (sb.mayAct() || !given()) && button('All tools', showTools, { title: 'The space-time diagram, events and node states' }),
+];
+
 /** Returns a slider over a list of values. */
-const slider = (label, values, current, words, choose) => el(
+const slider = (label, values, current, words, choose, enabled = sb.mayAct()) => el(
   'label', { data: { key: label } }, label,
   el('input', {
-    type: 'range', max: values.length - 1, value: values.indexOf(current), 'aria-label': label, 'aria-valuetext': words, disabled: !sb.mayAct(),
+    type: 'range', max: values.length - 1, value: values.indexOf(current), 'aria-label': label, 'aria-valuetext': words, disabled: !enabled,
     onchange: (event) => choose(values[event.target.value]),
   }),
   el('b', {}, words),
@@ -123,44 +160,85 @@ const parameter = ({ label, path, values }) => {
   return slider(label, values, current, { true: 'on', false: 'off' }[current] ?? String(current), (value) => change(() => ({ do: 'set', path, value })));
 };
 
-const clock = (us) => sb.time(us, given().speed < 0.1 ? 2 : 1);
+const digits = () => Math.max(1, Math.ceil(-Math.log10(sb.playground.speed()) - 0.01));
+const clock = (us) => sb.time(us, digits());
+
+/** Returns the time at the slider's end. A playground's slider grows as it plays. */
+const sliderEnd = () => {
+  if (!given()) return sb.run.end_us;
+  const length = playbackUs(SLIDER_S, given().speed);
+  return Math.min(sb.live.state.duration_us, length * (1 + Math.floor(furthest / length + 0.1)));
+};
+
+/** Returns the times to mark on the slider: the teacher's actions, or a stored run's faults. */
+const marks = () => (sb.live ? sb.live.state.branches.find(({ name }) => name === sb.live.state.branch).acts.map(({ at_us: us }) => us) : sb.run.faults.slice(0, MAX_LINES).map(({ from_us: us }) => us));
+
+const speedSlider = () => {
+  const speeds = (given() ? SPEEDS : RUN_SPEEDS).map((times) => times * sb.playground.speed()).filter((speed) => speed <= 10);
+  const nearest = speeds.findLast((speed) => speed < 1.01 * sb.speed) ?? speeds[0];
+  const pace = sb.speed === 1 ? 'real time' : `${+Math.max(sb.speed, 1 / sb.speed).toFixed(1)}× ${sb.speed < 1 ? 'slower' : 'faster'}`;
+  return slider('Speed', speeds, nearest, pace, sb.setSpeed, sb.mayAct() || !given());
+};
 
 const controls = () => {
-  const length = playbackUs(SLIDER_S, given().speed);
-  const end = Math.min(sb.live.state.duration_us, length * (1 + Math.floor(furthest / length + 0.1)));
-  const { acts } = sb.live.state.branches.find(({ name }) => name === sb.live.state.branch);
-  const pace = sb.speed === 1 ? 'real time' : `${+Math.max(sb.speed, 1 / sb.speed).toFixed(1)}× ${sb.speed < 1 ? 'slower' : 'faster'}`;
+  const end = sliderEnd();
   return [
-    button('Rewind', rewind), button(sb.playing() ? 'Pause' : '▶ Play', () => sb.play(!sb.playing()), { class: 'primary', data: { key: 'play' } }), button('Step', step),
+    button('Rewind', rewind), button(sb.playing() ? 'Pause' : '▶ Play', togglePlay, { class: 'primary', data: { key: 'play' } }), button('Step', step),
     el(
       'div', { class: 'track' },
-      el('input', { type: 'range', max: end / 1000, value: Math.round(sb.now / 1000), 'aria-label': 'Time', 'aria-valuetext': clock(sb.now), oninput: (event) => seek(event.target.value * 1000) }),
-      acts.filter(({ at_us: us }) => us && us <= end).map(({ at_us: us }) => el('i', { style: { left: `${(100 * us) / end}%` } })),
+      el('input', { type: 'range', min: sb.from_us / 1000, max: Math.ceil(end / 1000), value: Math.round(sb.now / 1000), 'aria-label': 'Time', 'aria-valuetext': clock(sb.now), oninput: (event) => seek(event.target.value * 1000) }),
+      marks().filter((us) => us > sb.from_us && us <= end).map((us) => el('i', { style: { left: `${(100 * (us - sb.from_us)) / (end - sb.from_us)}%` } })),
     ),
     el('b', { class: 'now' }, clock(sb.now)),
-    slider('Speed', SPEEDS.map((times) => times * given().speed), sb.speed, pace, sb.setSpeed),
+    speedSlider(),
   ];
+};
+
+/** Returns the line under the picture: a problem, a violation that has happened, or what to do. */
+const advice = () => {
+  const { explanation, result } = sb.run;
+  const problem = sb.refused || sb.live?.state.error;
+  if (problem) return el('b', { class: 'wrong', role: 'alert' }, problem);
+  if (explanation && !given() && sb.now >= explanation.time_us) return el('b', { class: 'wrong', title: explanation.happened }, `✗ ${explanation.check}: ${explanation.happened}`);
+  if (sb.live?.acts) return 'Click a node or a message to act on it. Draw a line to split the network.';
+  if (result?.verdict === 'unknown' && !given()) return el('span', { title: result.why }, `Inconclusive: ${result.why}`);
+  return !given() && 'Idle time is skipped. Click a line of “What happened” to go there.';
 };
 
 const narration = () => {
   const lines = [...(sb.playground.view().narration?.() ?? []).map(({ us, ...line }) => ({ ...line, from_us: us, to_us: us })), ...sb.narrationAt(sb.now)].filter((line) => line.from_us <= sb.now).sort((a, b) => a.from_us - b.from_us);
-  if (!lines.length) return el('li', { class: 'hint' }, sb.playground.view().suggestion);
-  return lines.slice(-MAX_LINES).reverse().map((line) => el('li', { class: line.kind }, el('time', {}, sb.timeRange(line, given().speed < 0.1 ? 2 : 1)), line.text));
+  // A stored run is read like a report, whereas a class should not see what comes next.
+  const later = sb.live ? [] : sb.narrationAt(sb.run.end_us).filter((line) => line.from_us > sb.now).slice(0, MAX_LINES);
+  if (!lines.length && !later.length) return given() && el('li', { class: 'hint' }, sb.playground.view().suggestion);
+  const item = (line, look) => el('li', { class: look }, el('button', { type: 'button', onclick: () => seek(line.from_us) }, el('time', {}, sb.timeRange(line, digits())), ' ', el('span', {}, line.text)));
+  return [lines.slice(-MAX_LINES).map((line) => item(line, line.kind)), later.map((line) => item(line, 'later'))];
+};
+
+let latestLine = '';
+
+/** Scrolls a new line into view, and otherwise leaves the list where the reader has put it. */
+const revealLatest = (list) => {
+  const line = [...list.querySelectorAll('li:not(.later)')].at(-1) ?? list.firstChild;
+  const state = `${list.clientWidth} ${line?.textContent}`;
+  if (!line || state === latestLine) return;
+  latestLine = state;
+  list.scrollTop = Math.min(line.offsetTop, Math.max(list.scrollTop, line.offsetTop + line.offsetHeight - list.clientHeight));
 };
 
 const draw = () => {
-  if (!sb.live) return;
+  if (!fits() || (sb.extra.live && !sb.live)) return;
   const view = sb.playground.view();
   furthest = Math.max(furthest, sb.now);
   extend(sought ?? sb.now);
+  parts.stage.parentElement.classList.toggle('crowded', sb.playground.nodes().length > 5);
   parts.stage.setAttribute('aria-busy', pending > 0 || sought !== null);
   sb.playground.drawPicture(parts.picture);
-  const problem = sb.refused || sb.live.state.error;
   sb.renew(parts.bar, bar());
   sb.renew(parts.key, view.legend.map(([text, tone]) => el('span', { style: { color: sb.color(tone) } }, text)));
-  sb.renew(parts.advice, problem ? el('b', { class: 'wrong', role: 'alert' }, problem) : sb.live.acts && 'Click a node or a message to act on it. Draw a line to split the network.');
-  sb.renew(parts.state, el('h2', {}, view.title), view.state(), el('p', { class: 'hint' }, view.note), el('div', { class: 'parameters' }, given().parameters.map(parameter)));
+  sb.renew(parts.advice, advice());
+  sb.renew(parts.state, el('h2', {}, view.title), view.state(), el('p', { class: 'hint' }, view.note), given() && el('div', { class: 'parameters' }, given().parameters.map(parameter)));
   sb.renew(parts.lines, narration());
+  revealLatest(parts.lines);
   sb.renew(parts.controls, controls());
   parts.controls.querySelector('.track input').value = (sought ?? sb.now) / 1000; // also while it has the focus
 };
@@ -175,27 +253,16 @@ const mount = (element) => {
   sb.playground.attachPicture(parts.picture);
 };
 
-sb.panel({ id: 'playground', title: 'Playground', still: true, has: () => Boolean(given()), mount, draw });
-sb.on('panels', () => {
-  if (isOpen() && sb.openPanels().length > 1) sb.openPanels(['playground']);
-  document.documentElement.toggleAttribute('data-playground', isOpen());
-});
+sb.panel({ id: 'playground', title: 'Picture', still: true, has: fits, mount, draw });
 sb.on('play', () => isOpen() && sb.draw());
 
 // Students' pages play by themselves between the teacher's updates, which would be too few to animate.
-sb.remember('playing', () => (given() && sb.playing() && !sb.isWaiting() ? String(sb.speed) : ''), (speed) => {
-  if (!given() || sb.live?.acts) return;
+sb.remember('playing', () => (sb.live && sb.playground.isShown() && sb.playing() && !sb.isWaiting() ? String(sb.speed) : ''), (speed) => {
+  if (!sb.live || sb.live.acts) return;
   if (speed) sb.setSpeed(Number(speed));
   if (Boolean(speed) !== sb.playing()) sb.play(Boolean(speed));
 });
 
-for (const [key, label, run] of [['ArrowRight', 'Step', step], ['ArrowLeft', 'Rewind', rewind]]) sb.action({ on: 'run', hidden: true, key, label, run, when: isOpen });
+for (const [key, label, run] of [['Space', 'Play or pause', togglePlay], ['ArrowRight', 'Step', step], ['ArrowLeft', 'Rewind', rewind]]) sb.action({ on: 'run', hidden: true, key, label, run, when: isOpen });
 // A slider keeps its arrow keys.
 addEventListener('keydown', (event) => isOpen() && event.target.matches?.('[type=range]') && event.key.startsWith('Arrow') && event.stopPropagation(), true);
-
-sb.on('ready', () => {
-  if (!given()) return;
-  sb.openPanels(['playground']);
-  sb.setSpeed(given().speed);
-  sb.play(sb.live.acts && !sb.calm());
-});

@@ -70,7 +70,7 @@ const tick = (at) => {
     frame = requestAnimationFrame(tick);
     return;
   }
-  const now = sb.now + Math.max(0, at - last) * 1000 * sb.speed;
+  const now = sb.advance(Math.max(0, at - last) * 1000 * sb.speed);
   last = at;
   if (now < end()) sb.goTime(now);
   else if (sb.loop) sb.goTime(sb.loop.from_us);
@@ -82,9 +82,9 @@ const tick = (at) => {
   frame = requestAnimationFrame(tick);
 };
 
-/** How many simulated seconds pass in a second, 1/1000 to 10. */
+/** How many simulated seconds pass in a second, 1/40,000 to 10. */
 sb.setSpeed = (speed) => {
-  sb.speed = Math.max(0.001, Math.min(10, speed));
+  sb.speed = Math.max(2.5e-5, Math.min(10, speed));
   sb.fire('play');
 };
 

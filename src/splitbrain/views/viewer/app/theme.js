@@ -88,10 +88,13 @@ const hall = () => (printing ? 1 : Math.max(SMALLEST, Math.min(innerWidth / 960,
 
 const SMALLEST = 7 / 6; // 14 pixels at least
 
+/** How large the panels are that stand in for the picture: as large as its text. */
+const projected = () => (printing ? 1 : Math.max(1, Math.min(innerWidth / 1200, innerHeight / 675)));
+
 const paint = () => {
   const root = document.documentElement;
   palette = chosen();
-  factor = sb.scale * (sb.isLesson() ? hall() : palette === 'projector' ? 1.2 : 1);
+  factor = sb.scale * (sb.isLesson() ? hall() : root.hasAttribute('data-projected') ? projected() : palette === 'projector' ? 1.2 : 1);
   known.clear();
   const colors = PALETTES[palette];
   for (const [name, value] of Object.entries(colors)) {
@@ -104,7 +107,7 @@ const paint = () => {
 };
 
 prefersDark.addEventListener('change', paint);
-addEventListener('resize', () => sb.run && sb.isLesson() && paint());
+addEventListener('resize', () => sb.run && (sb.isLesson() || sb.playground.isShown()) && paint());
 addEventListener('beforeprint', () => {
   printing = true;
   paint();
