@@ -105,7 +105,7 @@ def two_phase_commit(teacher):
     for name in ("n2", "n3", "n4"):
         assert "voted yes, in doubt" in teacher.sees(name)
     assert "n2–n4 are in doubt about T1" in teacher.reads()
-    assert "x, by T1" in teacher.reads(".state")
+    assert "blocked on T1" in teacher.sees("n2")
 
 
 def suspect_paused_node(teacher):
@@ -146,9 +146,13 @@ def heartbeat(teacher):
     assert "n1, n2, n4 wrongly suspect n3" in teacher.reads()
 
 
-STORIES = dict(
-    zip(PLAYGROUNDS, (heartbeat, phi_accrual, gossip, raft, two_phase_commit), strict=True)
-)
+STORIES = {
+    "heartbeat": heartbeat,
+    "phi-accrual": phi_accrual,
+    "gossip": gossip,
+    "raft": raft,
+    "two-phase-commit": two_phase_commit,
+}
 
 
 @pytest.mark.parametrize("name", STORIES)

@@ -210,6 +210,14 @@ class Session:
         acts = (*start, *(replace(a, scenario=scenario_of(a.scenario, change)) for a in changed))
         self._add(branch, acts[:-1], acts[-1], fork=True, name=setting.text)
 
+    def start_from(self, name: str, changes: Mapping[str, Any]) -> None:
+        """Start a branch without actions, with ``changes`` by dotted path to the original scenario.
+
+        Raises FieldError or ScenarioError if that is not possible. The session is then unchanged.
+        """
+        branch = self.branch
+        self._add(branch, (), Act(0, name, scenario_of(branch.origin, changes)), fork=True)
+
     def _scene(self, scenario: Scenario, at_us: int) -> ActionContext:
         course = self.course
         seen = course.result(checked=False)

@@ -263,6 +263,7 @@ class Room:
           are as in `Session.act`, and ``run`` identifies the run that the client displays. A
           playground gives the time ``us`` instead, and the time ``until`` which to simulate.
         * ``set``: repeat the actions with the setting at ``path`` changed to ``value``.
+        * ``start``: drop the actions, and begin with the playground's situation ``label``.
         * ``save``: return the ``text`` of the scenario up to time ``us``.
         * ``run``: continue until time ``until``, or to the end if it is null.
         * ``switch``: make ``branch`` the current branch.
@@ -328,6 +329,14 @@ class Room:
             raise FieldError(value, f"one of {', '.join(map(str, offered[path]))}", path=("value",))
         with self._slow_command():
             self.session.set_parameter(path, value)
+            return self._show_branch()
+
+    def _do_start(self, label: Any) -> dict[str, Any]:
+        offered = {one.label: one for one in self._playground.starts} if self._playground else {}
+        if not isinstance(label, str) or label not in offered:
+            raise unknown_name_error(label, offered, "a start of the playground", ("label",))
+        with self._slow_command():
+            self.session.start_from(label, offered[label].changes)
             return self._show_branch()
 
     def _do_save(self, us: Any) -> dict[str, Any]:
@@ -398,6 +407,7 @@ _KEYS: Mapping[str, tuple[str, ...]] = {
     "replay": (),
     "reveal": ("title", "show"),
     "set": ("path", "value"),
+    "start": ("label",),
     "save": ("us",),
 }
 

@@ -36,14 +36,19 @@ _ORDER = """
     ring merkle quorum_votes quorums
     svg picture print export compare
     live answers join cut room inbox
-    playground playground_time playground_network playground_picture playground_protocols
+    playground playground_time playground_network playground_picture
+    playground_parts playground_messages playground_marks
+    playground_raft playground_commit playground_detectors playground_gossip playground_protocols
     playground_opening follow
     explanation_bars explanation_diagram explanation
     page
 """
 SCRIPTS = tuple(_ORDER.split())
 """The viewer's scripts in load order. ``page`` is the entry point and must be last."""
-STYLES = ("style", "panels", "guide", "logs", "live", "playground", "explanation", "print")
+STYLES = (
+    *("style", "panels", "guide", "logs", "live"),
+    *("playground", "playground_views", "explanation", "print"),
+)
 
 
 def write_page(run: AnyRun | PageData, file: Path, **more: Any) -> PageData:

@@ -1,7 +1,7 @@
 """The playgrounds: a quiet scenario for each core protocol, and the parameters that it offers.
 
 A playground's run ends after an hour at the default speed. ``serve`` offers one playground per
-server, and the lab all five, as ``lab.html#play=NAME``. A saved run is an ordinary scenario, so it
+server, and the lab all of them, as ``lab.html#play=NAME``. A saved run is an ordinary scenario, so it
 opens in the viewer; to continue in the playground, serve it again with the same ``--out``.
 """
 
@@ -21,11 +21,23 @@ LOOKAHEAD_S = 20
 
 @dataclass(frozen=True, slots=True)
 class Parameter:
-    """A setting with a slider: its label, its dotted path in the scenario and its values."""
+    """A setting with a slider: its label, its dotted path in the scenario and its values.
+
+    ``words`` has what the slider shows for each value, if that is not the value itself.
+    """
 
     label: str
     path: str
     values: tuple[Any, ...]
+    words: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Start:
+    """Another initial situation: its button's label, and its settings by dotted path."""
+
+    label: str
+    changes: Mapping[str, Any]
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,6 +48,7 @@ class Playground:
     title: str
     speed: float
     parameters: tuple[Parameter, ...]
+    starts: tuple[Start, ...] = ()
 
     def scenario(self, changes: Mapping[str, Any] | None = None) -> Scenario:
         """Load the scenario, with overrides by dotted path."""
@@ -57,19 +70,50 @@ _TIMEOUT = Parameter(
 _THRESHOLD = Parameter(
     "Threshold", "parameters.detectors.phi.threshold", (1, 2, 4, 8, 12, 16, 24, 32)
 )
+_JITTER = Parameter(
+    "Jitter",
+    "link.latency",
+    ("300ms..500ms", "300ms..1300ms", "300ms..2300ms", "300ms..4300ms"),
+    ("0.2s", "1s", "2s", "4s"),
+)
+_GOSSIP_TIMEOUT = Parameter(
+    "Timeout", "parameters.detectors.fixed.timeout", ("2s", "4s", "6s", "8s", "12s")
+)
 _MODE = Parameter("Mode", "parameters.mode", ("push", "pull", "push-pull"))
 _FANOUT = Parameter("Fanout", "parameters.fanout", (1, 2, 3))
 _PRE_VOTE = Parameter("PreVote", "parameters.pre_vote", (False, True))
 _CHECK_QUORUM = Parameter("CheckQuorum", "parameters.check_quorum", (False, True))
 _COOPERATIVE = Parameter("Cooperative termination", "parameters.cooperative", (False, True))
 
+_FIGURE_7 = Start(
+    "Start from figure 7",
+    {
+        "nodes": 7,
+        "traffic.clients": 7,
+        # n1 is the leader at the top of the Raft paper's figure, and n2 to n7 are (a) to (f).
+        "parameters.logs": {
+            "n1": [1, 1, 1, 4, 4, 5, 5, 6, 6, 6],
+            "n2": [1, 1, 1, 4, 4, 5, 5, 6, 6],
+            "n3": [1, 1, 1, 4],
+            "n4": [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6],
+            "n5": [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7],
+            "n6": [1, 1, 1, 4, 4, 4, 4],
+            "n7": [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3],
+        },
+        "parameters.terms": {"n1": 7},
+        "parameters.fast_backup": False,  # one entry for each rejection, as in §5.3
+        "faults": [{"at": "50ms", "fire": "n1", "type": "ElectionTimeout"}],
+    },
+)
+
 PLAYGROUNDS = {
     one.name: one
     for one in (
         Playground("heartbeat", "Heartbeat", 0.5, (_TIMEOUT, _LOSS)),
-        Playground("phi-accrual", "Phi accrual", 0.5, (_THRESHOLD, _LOSS)),
+        Playground("phi-accrual", "Phi accrual", 0.5, (_THRESHOLD, _LOSS, _JITTER)),
         Playground("gossip", "Gossip", 0.5, (_MODE, _FANOUT)),
-        Playground("raft", "Raft", 0.05, (_PRE_VOTE, _CHECK_QUORUM)),
+        Playground("raft", "Raft", 0.05, (_PRE_VOTE, _CHECK_QUORUM), (_FIGURE_7,)),
         Playground("two-phase-commit", "Two-phase commit", 0.05, (_COOPERATIVE,)),
+        Playground("gossip-heartbeat", "Gossip heartbeat", 0.5, (_GOSSIP_TIMEOUT, _FANOUT)),
     )
 }

@@ -47,12 +47,14 @@ const held = (node, i) => sb.state(node, i) ?? sb.stored(node, i) ?? {};
 const isSentinel = (entry) => entry === null || (entry?.term ?? entry?.[0]) === 0;
 const tupleLog = (entries) => ({ first: 1, entries: isSentinel(entries[0]) ? entries.slice(1) : entries });
 const logIn = (fields) => (sb.isLog(fields[chosen]) ? fields[chosen] : tupleLog(Array.isArray(fields[chosen]) ? fields[chosen] : []));
+/** A protocol whose `commit_index` starts at -1 counts entries from 0. */
+const fromOne = (index) => (Number.isInteger(index) ? index + (sb.run.beginnings[logs.get(chosen)[0]]?.fields.commit_index === -1 ? 1 : 0) : undefined);
 const lastOf = ({ first, entries }) => first + entries.length - 1;
 const at = ({ first, entries }, index) => entries[index - first];
 const alike = (a, b, index) => at(a, index) === at(b, index) || JSON.stringify(at(a, index)) === JSON.stringify(at(b, index));
 
 /**
- * The logs after event i: {name: of the field, rows: {node, role, words, last, cell(index)}, first, last:
+ * The logs after event i: {name: of the field, rows: {node, role, words, last, next, match, cell(index)}, first, last:
  * indexes, changed: the first index that the event changed, or null}. Whether anything can be committed
  * (`commits`), entries have `terms`, a log is cut short (`compact`). `leader`: whose knowledge the marks
  * show; null for nobody's, undefined if the protocol or the lesson has none.
@@ -66,14 +68,17 @@ sb.logsAt = (i) => {
   const told = (name) => states.some((fields) => name in fields);
   const commits = told('commit_index');
   const tracks = told('next_index') && ['next_index', 'match_index'].some(sb.speaksOf);
+  // A tuple is in the order of the nodes, with or without the leader.
+  const keyOf = (indexes, node) => (Array.isArray(indexes) ? nodes.filter((one) => indexes.length === nodes.length || one !== leader).indexOf(node) : node);
+  const indexOf = (indexes, node) => fromOne(indexes?.[keyOf(indexes, node)]);
   const rows = nodes.map((node, place) => {
-    const known = node === leader || !tracks ? {} : { match: knows.match_index?.[node], next: knows.next_index?.[node] };
+    const known = node === leader || !tracks ? {} : { match: indexOf(knows.match_index, node), next: indexOf(knows.next_index, node) };
     return rowOf(node, i, states[place], { ...known, commits }, change?.node === node ? change : null);
   });
   const first = Math.min(...rows.map(({ log }) => log.first));
   const last = Math.max(first, change?.until ?? 0, ...rows.map((row) => Math.max(row.last, Number.isInteger(row.next) ? row.next : 0)));
   return {
-    name: chosen, rows: rows.map(({ log, next, ...row }) => row), first: first > 1 ? first - 1 : first, last, changed: change?.from ?? null,
+    name: chosen, rows: rows.map(({ log, ...row }) => row), first: first > 1 ? first - 1 : first, last, changed: change?.from ?? null,
     commits, terms: rows.some(({ log }) => eraOf(log.entries.at(-1))), compact: first > 1, leader: tracks ? leader : undefined,
   };
 };
@@ -99,12 +104,20 @@ const changeBy = (i) => {
   return null;
 };
 
+/** The entries that event i removed from the log of its node or overwrote there, as [index, words]. */
+sb.entriesRemovedBy = (i) => {
+  const change = changeBy(i);
+  if (!change) return [];
+  const removed = Array.from({ length: Math.max(0, lastOf(change.before) - change.from + 1) }, (_, place) => change.from + place);
+  return removed.filter((index) => index >= change.before.first).map((index) => [index, cellOf(index, change.before, change.before, {}, {})]);
+};
+
 const rowOf = (node, i, fields, known, change) => {
   const log = logIn(fields);
   const { role, term, up, paused } = sb.role(node, i);
   const words = !up ? 'down' : paused ? 'paused' : role === 'leader' ? `leads ${term ?? ''}` : term === null ? '' : `${sb.termWord()} ${term}`;
   const cell = (index) => cellOf(index, log, change?.before ?? log, fields, known);
-  return { node, role: up ? (role ?? '') : 'down', words, log, last: lastOf(log), next: known.next, cell };
+  return { node, role: up ? (role ?? '') : 'down', words, log, last: lastOf(log), next: known.next, match: known.match, cell };
 };
 
 const cellOf = (index, log, before, { commit_index: commit, last_applied: applied }, { match, next, commits }) => {
@@ -113,7 +126,7 @@ const cellOf = (index, log, before, { commit_index: commit, last_applied: applie
   const [value, old] = [at(log, index), at(before, index)];
   if (value === undefined && old === undefined) return known ? { known, told: `${index}: empty, ${known}` } : null;
   const change = value === undefined ? 'removed' : old === undefined ? 'added' : alike(before, log, index) ? '' : 'overwritten';
-  const kinds = [Number.isInteger(commit) && index <= commit && 'committed', Number.isInteger(applied) && index <= applied && 'applied', change].filter(Boolean);
+  const kinds = [index <= fromOne(commit) && 'committed', index <= fromOne(applied) && 'applied', change].filter(Boolean);
   const words = wordsOf(value ?? old);
   if (placeholders.has(`${index} ${words.title}`)) words.text = ''; // else it looks like a new leader's no-op
   const told = [`entry ${index}`, `${eraOf(value ?? old) ?? ''} ${words.title}`.trim(), words.text, ...kinds, known].filter(Boolean).join(', ');
@@ -125,7 +138,9 @@ const HUES = [0, 1, 2, 3, 4, 6, 7, 5]; // of terms that follow each other: far a
 const eraOf = (value) => ERAS.find((name) => value?.[name] !== undefined);
 
 /** Of an entry: {title: its term, or else its kind, color, text: the command in a few words}. */
-const wordsOf = (value) => {
+const wordsOf = (entry) => {
+  const isPair = chosen === 'log' && Array.isArray(entry) && entry.length === 2 && Number.isInteger(entry[0]);
+  const value = isPair ? { term: entry[0], command: entry[1] } : entry;
   const era = eraOf(value);
   const command = value?.command?.command ?? value?.command ?? value; // a client's request wraps its own
   const { $: kind, ...fields } = typeof command?.$ === 'string' ? command : { $: '', it: command };

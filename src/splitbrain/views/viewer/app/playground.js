@@ -28,7 +28,6 @@ const tickUs = () => 10 ** Math.max(0, Math.min(3, Math.floor(Math.log10(sb.play
 const fits = () => sb.recorded() && sb.run.header.nodes?.length <= MAX_NODES && Boolean(sb.playground.view());
 
 sb.playground = {
-  view: () => sb.playgroundViews[given()?.name],
   /** Returns the playground's settings, unless the page shows an ordinary scenario. */
   preset: given,
   isOpen,
@@ -155,10 +154,17 @@ const slider = (label, values, current, words, choose, enabled = sb.mayAct()) =>
   el('b', {}, words),
 );
 
-const parameter = ({ label, path, values }) => {
+const parameter = ({ label, path, values, words }) => {
   const current = sb.playground.setting(path);
-  return slider(label, values, current, { true: 'on', false: 'off' }[current] ?? String(current), (value) => change(() => ({ do: 'set', path, value })));
+  const shown = words[values.indexOf(current)] ?? { true: 'on', false: 'off' }[current] ?? String(current);
+  return slider(label, values, current, shown, (value) => change(() => ({ do: 'set', path, value })));
 };
+
+const startButton = ({ label }) => button(label, async () => {
+  await change(() => ({ do: 'start', label }));
+  furthest = 0;
+  sb.goTime(0);
+}, { class: 'start' });
 
 const digits = () => Math.max(1, Math.ceil(-Math.log10(sb.playground.speed()) - 0.01));
 const clock = (us) => sb.time(us, digits());
@@ -236,7 +242,7 @@ const draw = () => {
   sb.renew(parts.bar, bar());
   sb.renew(parts.key, view.legend.map(([text, tone]) => el('span', { style: { color: sb.color(tone) } }, text)));
   sb.renew(parts.advice, advice());
-  sb.renew(parts.state, el('h2', {}, view.title), view.state(), el('p', { class: 'hint' }, view.note), given() && el('div', { class: 'parameters' }, given().parameters.map(parameter)));
+  sb.renew(parts.state, el('h2', {}, view.title), sb.mayAct() && given()?.starts.map(startButton), view.state(), el('p', { class: 'hint' }, view.note), given() && el('div', { class: 'parameters' }, given().parameters.map(parameter)));
   sb.renew(parts.lines, narration());
   revealLatest(parts.lines);
   sb.renew(parts.controls, controls());

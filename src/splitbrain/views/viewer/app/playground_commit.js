@@ -1,0 +1,108 @@
+// The view of atomic commit, from the observations Began, Voted, Decided, InDoubt and Forced.
+
+const { el } = sb;
+const { nodes, setting } = sb.playground;
+const { perRun, observations, hasCheck, grid, cell, accepts } = sb.viewParts;
+const SHOWN_TRANSACTIONS = 3;
+const SHOWN_RECORDS = 2;
+const OVERDRAFT = -1000000; // a participant votes no if a counter would become negative
+
+const isYes = (answer) => ['true', 'yes', 'commit'].includes(String(answer).toLowerCase());
+const all = perRun(() => observations('Began', 'Voted', 'Decided', 'InDoubt', 'Forced').filter((one) => 'tx' in one || one.$ === 'Forced'));
+const past = (list) => list.filter(({ event }) => event <= sb.cursor);
+
+/** The run's transactions in order, each with its name and its observations. */
+const transactions = perRun(() => {
+  const byTx = Map.groupBy(all().filter((one) => 'tx' in one), ({ tx }) => JSON.stringify(tx));
+  return [...byTx].map(([id, seen], at) => ({ id, name: `T${at + 1}`, event: seen[0].event, began: seen.find(({ $ }) => $ === 'Began'), seen }));
+});
+const txName = (tx) => transactions().find(({ id }) => id === JSON.stringify(tx))?.name;
+
+/** Returns what became of an undecided transaction at its coordinator. */
+const undecided = ({ began, seen }) => {
+  const crash = sb.lapses(began.node).find(([kind, from]) => kind === 'crash' && from >= sb.t[began.event] && from <= sb.now);
+  if (!crash) return { outcome: 'waiting', detail: 'coordinates' };
+  // It has no record of the transaction, and yet a participant aborts because of what it has sent since.
+  const answered = seen.some(({ $, commit, event }) => {
+    const cause = sb.cause[event];
+    return $ === 'Decided' && !isYes(commit) && sb.run.nodes[sb.node[cause]] === began.node && cause <= sb.cursor && sb.t[cause] > crash[1];
+  });
+  return answered ? { outcome: 'abort', detail: '(presumed)', color: 'crash' } : { outcome: 'undecided', detail: 'coordinates' };
+};
+
+/** Returns a node's part in a transaction as {outcome, detail, color}, or null if it has none yet. */
+const standing = (name, transaction) => {
+  const own = past(transaction.seen).filter(({ node }) => node === name);
+  const [vote, decision, doubt, began] = ['Voted', 'Decided', 'InDoubt', 'Began'].map((kind) => own.findLast(({ $ }) => $ === kind));
+  const detail = vote ? `voted ${isYes(vote.yes) ? 'yes' : 'no'}` : began && 'coordinates';
+  if (doubt?.event > decision?.event) return { outcome: 'in doubt', detail, color: 'fail' }; // a crash erased the decision
+  if (decision && isYes(decision.commit)) return { outcome: 'commit', detail, color: 'ok' };
+  if (decision || (vote && !isYes(vote.yes))) return { outcome: 'abort', detail, color: 'crash' };
+  if (began) return undecided(transaction);
+  return vote || doubt ? { outcome: 'in doubt', detail, color: 'fail' } : null;
+};
+
+const shards = () => (setting('parameters.shards')?.length ? setting('parameters.shards') : nodes());
+const coordinator = () => (past(transactions()).at(-1) ?? transactions()[0])?.began?.node ?? nodes().find((name) => !shards().includes(name));
+const role = (name) => {
+  if (name === coordinator() || !shards().includes(name)) return 'coordinator';
+  return coordinator() ? 'participant' : null;
+};
+
+const node = (name) => {
+  const known = past(transactions());
+  const doubted = known.find((one) => standing(name, one)?.outcome === 'in doubt');
+  if (doubted) {
+    const asked = doubted.began?.node;
+    const blocked = asked && (!sb.life(asked, sb.cursor).up || sb.isCut(asked, name));
+    return { lines: ['voted yes', 'in doubt'], tone: 'fail', badge: blocked && `blocked on ${doubted.name}` };
+  }
+  const { outcome, detail, color } = (known.length && standing(name, known.at(-1))) || {};
+  const badge = { 'voted no': 'voted no', '(presumed)': 'abort (presumed)' }[detail];
+  return { lines: [role(name), color && outcome], badge, badgeTone: 'ink' };
+};
+
+const transact = (at, refusing) => {
+  const add = Object.fromEntries(shards().map((shard, place) => [`${shard}/${'xyz'[place % 3]}`, shard === refusing ? OVERDRAFT : 1]));
+  return { invoke: 'Transact', node: at, with: { add } };
+};
+
+const actions = (name) => {
+  if (!accepts('Transact')) return [];
+  const asker = coordinator() ?? nodes().find((other) => other !== name);
+  const mayVote = shards().includes(name) && asker && sb.life(asker, sb.cursor).up;
+  return [['Begin a transaction', transact(name)], mayVote && ['Vote no on a new transaction', transact(asker, name)]];
+};
+
+const forcedRecords = (name) => {
+  const records = past(all()).filter(({ $, node: writer }) => $ === 'Forced' && writer === name);
+  const chip = ({ record, tx }) => cell('record', 'ink', sb.short(record, 12), txName(tx));
+  return el('div', { class: 'records' }, records.length > SHOWN_RECORDS && '…', records.slice(-SHOWN_RECORDS).map(chip));
+};
+
+const state = () => {
+  const hasDisk = !all().length || all().some(({ $ }) => $ === 'Forced');
+  const count = hasDisk ? SHOWN_TRANSACTIONS - 1 : SHOWN_TRANSACTIONS;
+  const shown = Array.from({ length: count }, (_, at) => past(transactions()).slice(-count)[at]);
+  const part = (name, transaction) => {
+    const { outcome, detail, color } = (transaction && standing(name, transaction)) ?? {};
+    return cell(color ? 'solid' : '', color ?? (outcome ? 'ink' : 'faint'), outcome, detail);
+  };
+  const columns = shown.map((one) => [one?.name, 'minmax(0, 1fr)', (name) => part(name, one)]);
+  if (hasDisk) columns.push(['forced records', 'minmax(0, 1.7fr)', forcedRecords]);
+  return grid(columns.map(([head]) => head), nodes().map((name) => [name, columns.map(([, , draw]) => draw(name))]), columns.map(([, width]) => width));
+};
+
+sb.views.commit = () => (transactions().length || hasCheck('atomic-commit') ? {
+  family: 'commit',
+  title: 'Transactions',
+  note: 'In doubt: it voted yes, so it may neither commit nor abort alone.',
+  suggestion: 'Click n1 and begin a transaction. What if n1 crashes while the votes are in flight?',
+  timerKey: 'timeout',
+  timer: (name) => sb.timers(name, sb.cursor)[0],
+  role,
+  node,
+  actions,
+  message: () => ({ answers: true }), // a decision is no reply
+  state,
+} : undefined);

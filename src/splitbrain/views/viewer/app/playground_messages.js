@@ -1,0 +1,49 @@
+// How the picture shows a message of any protocol: its colour, its class name, and yes or no.
+
+const { perRun, kindOf, classOf, unwrap } = sb.viewParts;
+const TONES = ['accent', 'text/3', 'info', 'text/2', 'text/5', 'ink'];
+const REPLY_SHARE = 0.9; // a request may answer a reply too, as a retry does, but not nearly always
+const MAX_KEY = 6;
+
+/** The run's message classes in order of appearance: name → {tone, isReply, isClient}. A reply has its request's tone. */
+const classes = perRun(() => {
+  const counted = new Map();
+  const isOnRing = (number) => sb.playground.nodes().includes(sb.run.nodes[number]);
+  sb.src.forEach((src, event) => {
+    if (src < 0 || !classOf(event)) return;
+    if (!counted.has(classOf(event))) counted.set(classOf(event), { all: 0, replies: 0, isClient: !isOnRing(src) || !isOnRing(sb.node[event]) });
+    const [count, cause] = [counted.get(classOf(event)), sb.cause[event]];
+    count.all += 1;
+    if (kindOf(cause) !== 'message' || sb.src[cause] !== sb.node[event]) return;
+    count.replies += 1;
+    count.request ??= classOf(cause);
+  });
+  const found = new Map();
+  let requests = 0;
+  for (const [name, { all, replies, request, isClient }] of counted) {
+    const isReply = replies > REPLY_SHARE * all;
+    // Only the first reply to a request can have its tone, or the key could not tell two of them apart.
+    const shared = isReply && found.get(request)?.tone;
+    const isFree = shared && ![...found.values()].some((other) => other.isReply && other.tone === shared);
+    const tone = isClient ? 'muted' : isFree ? shared : TONES[requests++ % TONES.length];
+    found.set(name, { tone, isReply, isClient });
+  }
+  return found;
+});
+
+/** Returns {name, tone, hollow, answer, detail}. `answer` is 'yes' or 'no' if the message has exactly one boolean field. */
+sb.playground.messageLook = (envelope) => {
+  const value = unwrap(envelope);
+  const { tone = 'muted', isReply = false } = classes().get(value?.$) ?? {};
+  const own = sb.playground.view().message?.(value) ?? {};
+  const flags = Object.values(value ?? {}).filter((field) => typeof field === 'boolean');
+  // In a request, a false field is an option that is switched off, and "no" would read as a refusal.
+  const answers = flags.length === 1 && (flags[0] || isReply || own.answers);
+  const answer = flags[0] ? 'yes' : 'no';
+  return { name: String(value?.$ ?? 'message'), tone, hollow: isReply, answer: answers ? answer : null, ...own };
+};
+
+/** Returns the key to the messages between nodes, as [text, tone]. */
+sb.playground.messageKey = () => [...classes()]
+  .filter(([, { isClient }]) => !isClient).slice(0, MAX_KEY)
+  .map(([name, { tone, isReply }]) => [`${isReply ? '○' : '●'} ${sb.short(name, 20)}`, tone]);

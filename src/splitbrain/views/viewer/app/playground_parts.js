@@ -1,0 +1,102 @@
+// What the playground's views are built from: facts of the run, a grid of cells, and a chart.
+// A tone is the name of a colour.
+
+const { el } = sb;
+const { nodes } = sb.playground;
+const OBSERVES = 4; // the mark of an event that emits an observation
+
+/** Returns a function that computes its value once for each loaded run. */
+const perRun = (compute) => {
+  let [run, value] = [null, null];
+  return () => {
+    if (run !== sb.run) [run, value] = [sb.run, compute()];
+    return value;
+  };
+};
+
+/** Returns the run's observations of the given classes, each with its `event` and `node`. */
+const observations = (...classes) => {
+  const found = [];
+  sb.marks.forEach((marks, event) => {
+    if (!(marks & OBSERVES) || !classes.some((name) => sb.raw(event).includes(`"${name}"`))) return;
+    const { node, effects = [] } = sb.parse(event);
+    for (const { observe } of effects) if (classes.includes(observe?.$)) found.push({ ...observe, event, node });
+  });
+  return found;
+};
+
+const kindOf = (event) => sb.kinds[sb.kind[event]];
+const classOf = (event) => sb.types[sb.type[event]];
+
+/** Returns the message or timer of an inner process without its envelope. */
+const unwrap = (value) => (value?.$ === 'Inner' ? unwrap(value.value) : value);
+
+/** Returns a node's next timer among the given classes. */
+const nextTimer = (name, classes) => sb.timers(name, sb.cursor).find(({ timer }) => classes.has(unwrap(timer)?.$));
+
+/** The classes of the timers at which a node sends messages. */
+const sendingTimers = perRun(() => {
+  const found = new Set();
+  sb.cause.forEach((cause, event) => sb.src[event] >= 0 && kindOf(cause) === 'timer' && found.add(classOf(cause)));
+  return found;
+});
+
+/** Returns whether the scenario names one of these checks. A quiet run has no observations to tell its family by. */
+const hasCheck = (...names) => [sb.playground.setting('checks') ?? []].flat().some((check) => (
+  (typeof check === 'string' ? [check] : Object.keys(check)).some((name) => names.includes(name))
+));
+
+/** Returns the fields of a node, or those on its disk while it is down. */
+const fields = (name, event = sb.cursor) => sb.state(name, event) ?? sb.stored(name, event) ?? {};
+
+const tone = (number) => `text/${[0, 2, 3, 4, 1, 6][number % 6]}`;
+
+/** Draws rows of [head, cells] that shrink to fit the panel. `widths` are CSS grid tracks. */
+const grid = (heads, rows, widths = heads.map(() => 'minmax(0, 1fr)')) => el(
+  'div', { class: 'cells', role: 'table', style: { '--columns': widths.join(' '), '--rows': rows.length } },
+  el('div', { role: 'row' }, el('span', { role: 'cell' }), heads.map((head) => el('span', { role: 'columnheader' }, head))),
+  rows.map(([head, cells]) => el(
+    'div', { role: 'row', data: { key: [head].flat()[0] } },
+    el('div', { role: 'rowheader' }, el('div', {}, head)), cells.map((one) => el('div', { role: 'cell' }, one)),
+  )),
+);
+
+const cell = (look, color, main, detail, { style, ...more } = {}) => el(
+  'div', { class: `cell ${look}`, style: { color: sb.color(color), ...style }, ...more }, el('b', {}, main), el('small', {}, detail),
+);
+
+/** Draws curves over a sliding window of time, on bands for the faults. `curves(from, span)` gives [label, tone, points]. */
+const chart = ({ maxSpan, ticks, threshold, curves }) => {
+  const span = Math.min(maxSpan, sb.readTime(String(sb.playground.setting('duration'))) || maxSpan);
+  const from = Math.max(0, sb.now - span);
+  const x = (us) => 36 + (450 * (Math.max(from, Math.min(us ?? Infinity, sb.now)) - from)) / span;
+  const y = (value) => 235 - 190 * Math.min(1, value / ticks.at(-1));
+  const tick = (value) => `${threshold && value === ticks.at(-1) ? '≥' : ''}${+value.toFixed(1)}`; // φ has no upper bound
+  const bands = [
+    ...nodes().flatMap((name) => sb.lapses(name).map(([kind, start, end]) => [`${name} ${kind === 'crash' ? 'crashed' : 'paused'}`, start, end])),
+    ...sb.run.faults.filter(({ cut }) => cut.length).map((fault) => ['partition', fault.from_us, fault.until_us]),
+  ].filter(([, start, end]) => x(start) < x(end)).sort((a, b) => a[1] - b[1]);
+  const times = Array.from({ length: 4 }, (_, at) => (Math.ceil((4 * from) / span) + at) * (span / 4));
+  let free = -Infinity; // keeps the curves' labels apart
+  const labelled = curves(from, span).filter(([, , points]) => points.length).sort((a, b) => a[2].at(-1)[1] - b[2].at(-1)[1]);
+  return el(
+    'svg', { class: 'chart', viewBox: '0 0 530 260', role: 'img', 'aria-label': 'Chart' },
+    el('g', { class: 'bands' }, bands.map(([, start, end]) => el('rect', { x: x(start), y: 45, width: x(end) - x(start), height: 190 }))),
+    bands.slice(-2).reverse().map(([text, start], at) => el('text', { class: 'band', x: Math.min(385, x(start)), y: 38 - 19 * at }, text)),
+    ticks.map((value) => [el('path', { class: 'grid', d: `M36,${y(value)}h450` }), el('text', { x: 33, y: y(value) + 5, 'text-anchor': 'end' }, tick(value))]),
+    times.map((us) => el('text', { x: 36 + (450 * (us - from)) / span, y: 256, 'text-anchor': 'middle' }, `${+(us / 1e6).toFixed(3)} s`)),
+    threshold && el('g', { class: 'threshold' }, el('path', { d: `M36,${y(threshold)}h450` }), el('text', { x: 42, y: y(threshold) - 7 }, `threshold ${threshold}`)),
+    labelled.map(([label, color, points], at) => {
+      const highest = 16 * (at + 1 - labelled.length) - 12; // leaves room for the labels above it
+      free = Math.min(highest, Math.max(free + 16, -y(points.at(-1)[1])));
+      const line = el('polyline', { points: points.map(([us, value]) => [x(us), y(value)]).join(' ') });
+      return el('g', { class: 'curve', style: { color: sb.color(color) } }, line, el('text', { x: x(sb.now) + 7, y: 3 - free }, sb.short(label, 5)));
+    }),
+  );
+};
+
+/** Returns whether a served scenario accepts the operation at its nodes. */
+const accepts = (operation) => Boolean(sb.extra?.live?.offers.operations[operation]);
+
+sb.viewParts = { perRun, observations, kindOf, classOf, unwrap, nextTimer, sendingTimers, hasCheck, fields, tone, grid, cell, chart, accepts };
+sb.views = {};

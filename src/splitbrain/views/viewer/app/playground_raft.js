@@ -1,0 +1,169 @@
+// The view of nodes that have a `role` and a term: elections, and Raft's logs if there are any.
+
+const { el } = sb;
+const { nodes, setting } = sb.playground;
+const { perRun, kindOf, classOf, nextTimer, fields, tone, grid, cell } = sb.viewParts;
+const MIN_COLUMNS = 6;
+const MAX_COLUMNS = 13; // figure 7, and the next index of its longest log
+const ROOMY = 7; // with more rows or columns, an entry shows its term instead of its command
+
+const roleOf = (name) => sb.role(name, sb.cursor);
+const isCandidate = (role) => Boolean(role?.endsWith('candidate'));
+const servers = perRun(() => nodes().filter((name) => sb.run.leaders.some(([, node, role]) => node === name && role)));
+
+// -- elections ----------------------------------------------------------------------------------
+
+/** The classes of the timers that made a node a candidate anywhere in the run. */
+const electionTimers = perRun(() => new Set(
+  sb.run.leaders.filter(([event, , role]) => isCandidate(role) && kindOf(event) === 'timer').map(([event]) => classOf(event)),
+));
+
+const electionTimer = (name) => {
+  if (roleOf(name).role === 'leader') return undefined;
+  return electionTimers().size ? nextTimer(name, electionTimers()) : sb.timers(name, sb.cursor)[0];
+};
+
+const termOf = (name) => fields(name).current_term ?? fields(name).term;
+const votersOf = (candidate) => servers().filter((name) => fields(name).voted_for === candidate && termOf(name) === termOf(candidate));
+
+/** The event at which each term got its first leader. */
+const elected = perRun(() => new Map(sb.run.leaders.filter(([, , role]) => role === 'leader').map(([event, , , term]) => [term, event]).reverse()));
+
+/** Returns a candidate of a later term whose request has arrived without effect, as it does while a leader seems alive. */
+const ignoredCandidate = (name) => servers().find((other) => {
+  const { role, term } = roleOf(other);
+  if (role !== 'candidate' || !(term > roleOf(name).term)) return false;
+  const [changes, lane] = [sb.roleChanges(other), sb.lane(name)];
+  const campaign = changes[sb.lastAtMost(changes, sb.cursor)];
+  return lane.subarray(sb.lastAtMost(lane, campaign) + 1, sb.lastAtMost(lane, sb.cursor) + 1).some((event) => sb.cause[event] === campaign && kindOf(event) === 'message');
+});
+
+/** A candidate shows its votes, and a voter its choice for as long as its term has had no leader. */
+const voteBadge = (name, { role, term }) => {
+  const [choice, ignored] = [fields(name).voted_for, role && ignoredCandidate(name)];
+  if (ignored) return `ignores ${ignored}`;
+  if (!choice || !role || role === 'leader') return null;
+  if (role === 'candidate') return `${votersOf(name).length} of ${servers().length} votes`;
+  return elected().get(term) <= sb.cursor ? null : `voted for ${choice === name ? 'itself' : choice}`;
+};
+
+const node = (name) => {
+  if (!servers().includes(name)) return { lines: [] };
+  const { role, term } = roleOf(name);
+  const lines = [role?.replace('_', '-'), term !== null && `term ${term}`];
+  const color = role === 'leader' ? tone(term ?? 0) : isCandidate(role) ? 'crash' : null;
+  return { lines, tone: color, badge: voteBadge(name, { role, term }), badgeTone: role === 'candidate' ? 'ink' : 'muted' };
+};
+
+/** Returns the action that times out so many nodes at once that too few voters are left for a majority. */
+const splitVote = (name) => {
+  const running = servers().filter((one) => roleOf(one).up && !roleOf(one).paused);
+  const others = running.filter((one) => one !== name && electionTimer(one) && termOf(one) === termOf(name));
+  const needed = Math.max(1, running.length - Math.floor(servers().length / 2));
+  if (!electionTimer(name) || others.length < needed) return null;
+  const rivals = others.slice(0, needed);
+  return [`Split the vote with ${rivals.join(', ')}`, { fire: [name, ...rivals], type: electionTimer(name).timer.$ }];
+};
+
+const request = (name) => {
+  const { clients = 1, pinned } = setting('traffic') ?? {};
+  const number = pinned ? servers().indexOf(name) + 1 : 1;
+  if (!sb.extra?.live?.offers.commands.put || number < 1 || number > clients) return null;
+  const value = sb.run.history.filter(({ from_us: us }) => us <= sb.now).length + 1;
+  return [pinned ? 'Request' : 'Request from c1', { client: `c${number}`, put: ['x', value] }];
+};
+
+const roles = () => grid(['role', 'term', 'leader'], servers().map((name) => {
+  const { role, term, leader, up } = roleOf(name);
+  const color = node(name).tone;
+  return [name, [cell(color ? 'solid' : '', color ?? 'ink', up ? role : 'crashed'), cell('', 'ink', term), cell('', 'ink', leader)]];
+}));
+
+// -- logs ---------------------------------------------------------------------------------------
+
+const entryText = ({ text }) => text.replace('noop', 'no-op').replace(/^put (\S+) /, '$1=');
+
+/** By node: the entries that its log lost, among the events that have been `read`. */
+const losses = perRun(() => new Map(nodes().map((name) => [name, { read: 0, entries: [] }])));
+
+/** Returns the entry that a node last removed at each index. */
+const removedEntries = (name) => {
+  const [known, lane] = [losses().get(name), sb.lane(name)];
+  if (!known) return new Map();
+  for (; lane[known.read] <= sb.cursor; known.read += 1) {
+    const event = lane[known.read];
+    for (const [at, entry] of sb.entriesRemovedBy(event)) known.entries.push({ event, index: at, entry });
+  }
+  return new Map(known.entries.filter(({ event }) => event <= sb.cursor).map(({ index, entry }) => [index, entry]));
+};
+
+/** Returns the indexes to draw: the latest, and those at which a log ends or the leader's knowledge does. */
+const shownIndexes = (rows) => {
+  const top = Math.max(MIN_COLUMNS, ...rows.flatMap(({ last, removed }) => [last, ...removed.keys()]));
+  const wanted = [top, ...rows.map(({ last }) => last), ...rows.map(({ next }) => next)].filter((index) => index >= 1 && index <= top);
+  const shown = new Set([...new Set(wanted)].slice(0, MAX_COLUMNS));
+  for (let index = top; index >= 1 && shown.size < MAX_COLUMNS; index -= 1) shown.add(index);
+  return [...shown].sort((a, b) => a - b);
+};
+
+const logCell = (row, index, roomy) => {
+  const entry = index <= row.last && row.cell(index);
+  const old = row.removed.get(index);
+  const was = old && (roomy ? el('span', { class: 'old' }, `was ${entryText(old) || `term ${old.title}`}`) : el('s', { class: 'old' }, old.title));
+  const next = index === row.next ? 'next' : '';
+  if (!entry) return cell(next, 'faint', null, was);
+  if (entry.kinds.includes('snapshot')) return cell(`solid ${next}`, 'muted', null, null, { title: entry.told });
+  const look = `${entry.kinds.includes('committed') ? 'solid' : 'open'} ${next}`;
+  const [main, detail] = roomy ? [entryText(entry), `term ${entry.title}`] : [entry.title, entryText(entry)];
+  return cell(look, tone(Number(entry.title) || 0), main, was ?? detail, { title: entry.told });
+};
+
+const logs = () => {
+  const { rows: held, leader } = sb.logsAt(sb.cursor);
+  const rows = held.map((row) => ({ ...row, removed: removedEntries(row.node) }));
+  const indexes = shownIndexes(rows);
+  const roomy = Math.max(indexes.length, rows.length) <= ROOMY;
+  const columns = indexes.flatMap((index, at) => (index > (indexes[at - 1] ?? 0) + 1 ? [null, index] : [index])); // null for omitted indexes
+  const known = leader === undefined ? [] : ['next', 'match'];
+  const drawn = grid(
+    [...columns.map((index) => (index === null ? '…' : sb.short(index))), ...known],
+    rows.map((row) => [
+      [row.node, el('small', {}, { leader: 'leader', down: 'crashed' }[row.role])],
+      [...columns.map((index) => index && logCell(row, index, roomy)), ...known.map((name) => el('b', { class: `index ${name}` }, row[name]))],
+    ]),
+    [...columns.map((index) => (index === null ? '.9em' : 'minmax(0, 1fr)')), ...known.map(() => '2.5em')],
+  );
+  drawn.classList.toggle('compact', !roomy);
+  return drawn;
+};
+
+/** Names the write that a message carries, or else counts its entries. */
+const messageDetail = (value) => {
+  const entries = sb.nested(value, (part) => 'term' in part && 'command' in part);
+  if (entries.length > 1) return `${entries.length} entries`;
+  const [write] = sb.nested(value, (part) => part.$ === 'Put');
+  if (write) return sb.short(`${write.key}=${write.value}`, 12);
+  return entries.length ? '1 entry' : null;
+};
+
+sb.views.raft = () => {
+  // A `ballot` or a `view` also counts as a term elsewhere, but Paxos and PBFT have other panels.
+  const hasTerm = ([event, name, role]) => role && ['current_term', 'term'].some((field) => field in (sb.state(name, event) ?? sb.run.beginnings[name]?.fields ?? {}));
+  const named = sb.run.leaders.find(([, , role, term]) => role && term !== null);
+  if (!named || !hasTerm(named)) return undefined;
+  const hasLogs = sb.logNames().includes('log');
+  return {
+    family: 'raft',
+    title: hasLogs ? 'Logs' : 'Roles',
+    note: hasLogs ? 'Solid: committed. Dashed: not known to be. ▲ Next to send.' : 'A node leads one term, until it hears of a later one.',
+    suggestion: 'Whose election timeout will run out first?',
+    timerKey: 'election timeout',
+    timer: electionTimer,
+    fields: ['role', 'current_term', 'term', 'voted_for', 'commit_index', 'last_applied', 'next_index', 'match_index'],
+    node,
+    actions: (name) => [request(name)],
+    timeouts: (name) => [splitVote(name)],
+    message: (value) => ({ detail: messageDetail(value) }),
+    state: hasLogs ? logs : roles,
+  };
+};
