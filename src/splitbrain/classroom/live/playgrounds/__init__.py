@@ -1,8 +1,8 @@
 """The playgrounds: a quiet scenario for each core protocol, and the parameters that it offers.
 
 A playground's run ends after an hour at the default speed. ``serve`` offers one playground per
-server, and the lab all of them, as ``lab.html#play=NAME``. A saved run is an ordinary scenario, so it
-opens in the viewer; to continue in the playground, serve it again with the same ``--out``.
+server, and the lab all of them, as ``lab.html#play=NAME``. A saved run is an ordinary scenario; to
+continue in the playground, serve it again with the same ``--out``.
 """
 
 from __future__ import annotations
