@@ -130,10 +130,15 @@ const drawSides = (pen, fault) => {
   for (const side of sides) {
     const nodes = side.map(sb.index).filter((node) => node >= 0);
     const most = room(nodes);
-    const around = hull(nodes.flatMap((node) => rim(node, most)));
-    sb.stroke(pen, [...around, around[0]], sb.color('cut'), 2.4, [9, 5]);
-    pen.fillStyle = sb.faded('cut', 0.08);
-    pen.fill();
+    // One line around a scattered side would also enclose nodes of the other side.
+    const groups = most < topology.radius ? nodes.map((node) => [node]) : [nodes];
+    const lines = groups.map((group) => hull(group.flatMap((node) => rim(node, most))));
+    for (const line of lines) {
+      sb.stroke(pen, [...line, line[0]], sb.color('cut'), 2.4, [9, 5]);
+      pen.fillStyle = sb.faded('cut', 0.08);
+      pen.fill();
+    }
+    const around = lines.flat();
     const top = around.reduce((best, point) => (point[1] < best[1] ? point : best));
     const until = fault.until_us === null || fault.until_us > sb.covered() ? '' : ` until ${sb.time(fault.until_us, 'all')}`;
     const low = around.reduce((best, point) => (point[1] > best[1] ? point : best));
