@@ -112,7 +112,7 @@ const show = ({ page, picture = state.item.picture ?? 'diagram' }, live) => {
     if (viewer.now === 0) viewer.goTime(0); // after every node has started
     viewer.action({ on: 'run', label: 'Node state', run: () => viewer.toggle('node') });
     if (!live && viewer.run.explanation) explain(viewer);
-    else if (opensInPicture) viewer.playground.open();
+    else if (opensInPicture) viewer.playground.start();
   });
   if (!exerciseOf) return;
   viewer.on('live', () => {

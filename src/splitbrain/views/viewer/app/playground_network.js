@@ -52,7 +52,7 @@ const viewBox = () => {
 const clientBoxes = () => clients().map((name) => {
   const half = Math.min(CLIENT_RADIUS, 0.4 * clientSpacing());
   const box = el('rect', { x: -half, y: -half, width: 2 * half, height: 2 * half, rx: half / 4 });
-  return el('g', { class: 'client', transform: `translate(${position(name)})`, role: 'img', 'aria-label': `client ${name}` }, box, clients().length <= MAX_NAMED_CLIENTS && el('text', { y: 6 }, name));
+  return el('g', { class: 'client', transform: `translate(${position(name)})`, data: { key: name }, role: 'img', 'aria-label': `client ${name}` }, box, clients().length <= MAX_NAMED_CLIENTS && el('text', { y: 6 }, name));
 });
 
 // -- links and partitions -----------------------------------------------------------------------

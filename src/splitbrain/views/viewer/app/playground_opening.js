@@ -33,15 +33,17 @@ playground.close = () => {
 
 sb.on('panels', () => {
   if (playground.isOpen() && sb.openPanels().length > 1) sb.openPanels(['playground']);
+  if (root.hasAttribute('data-playground') && !playground.isOpen()) sb.play(false);
   root.toggleAttribute('data-playground', playground.isOpen());
   if (!sb.openPanels().includes('topology')) project(false);
 });
 sb.remember('large', () => (root.hasAttribute('data-projected') ? '1' : ''), (text) => project(text === '1'));
 
 /** Whether the page has no subject of its own: a failure, a lesson, a comparison, or a place in the run. */
-playground.isFirstScreen = () => {
+const isFirstScreen = () => {
   const { guide, compare, at, decided, picture, whole, live, result } = sb.run;
   const hasFailed = !live && result?.verdict === 'violated';
+  if (playground.preset()) return !sb.linksToView();
   return sb.recorded() && whole && picture !== false && !(guide || compare || at || decided || hasFailed || sb.linksToView());
 };
 
@@ -58,11 +60,13 @@ for (const name of ['panels', 'theme', 'load']) sb.on(name, () => sb.run && useD
 // A served run may reveal its family only in events that come later.
 sb.on('load', () => root.hasAttribute('data-projected') && playground.fits() && playground.open());
 
-sb.on('ready', () => {
-  if (!playground.isFirstScreen() && !(playground.preset() && !sb.linksToView())) return;
+/** Opens the picture as the first screen, and plays it from the start. */
+playground.start = () => {
   playground.open();
   if (!playground.fits()) return;
   sb.select(null);
   sb.goTime(0);
   sb.play((sb.live?.acts ?? true) && !sb.calm());
-});
+};
+
+sb.on('ready', () => isFirstScreen() && playground.start());
