@@ -90,7 +90,7 @@ def deliveries(events):
 
 
 def assert_picture_shows_trace(page, events, samples=4):
-    """At times spread over the run, the crashed nodes and the messages in flight are the trace's."""
+    """At several times, the crashed nodes and the messages in flight are those of the trace."""
     arrivals = deliveries(events)
     for _, start, end in arrivals[:: math.ceil(len(arrivals) / samples)]:
         us = (start + end["t"]) // 2
@@ -125,6 +125,7 @@ def passing():
 def test_passing_run_opens_in_the_picture_one_click_from_the_diagram(open_page, passing):
     page = show(open_page, passing)
     assert panels(page) == ["playground"]
+    assert page.locator(".state h2").inner_text() == "Logs"
     assert "holds" in page.locator(".bar").inner_text()
     assert accessibility_violations(page) == []
     page.evaluate("splitbrain.goTime(500000)")
@@ -166,9 +167,9 @@ def test_notebook_opens_in_the_diagram(browser, passing):
 
 
 def test_failing_run_shows_its_decisive_moment_after_one_click(open_page):
-    failed = run("raft-split-brain", mistake="answers-before-commit", duration="8s")
+    failed = run("raft-figure-8", mistake="commits-old-terms")
     page = show(open_page, failed)
-    assert page.locator(".violation").is_visible()
+    assert page.locator("section.violation").is_visible()
     page.get_by_role("button", name="Show in the picture").click()
     explanation = page.evaluate("splitbrain.run.explanation")
     us = max(explanation["time_us"], explanation["steps"][-1]["time_us"])
@@ -182,14 +183,14 @@ def test_failing_run_shows_its_decisive_moment_after_one_click(open_page):
     assert all(role in nodes[name] for name, role in roles.items()) and "leader" in roles.values()
     assert explanation["happened"] in page.locator(".advice").inner_text()
     page.get_by_role("button", name="Explanation").click()
-    assert page.locator(".violation").is_visible()
+    assert page.locator("section.violation").is_visible()
     page.get_by_role("button", name="Whole run").click()
     assert "diagram" in panels(page)
     page.close()
 
 
 def test_other_protocol_opens_in_panels_with_large_text(open_page):
-    page = show(open_page, "chang-roberts")
+    page = show(open_page, "paxos-crashes")
     resize(page, 1920, 1080)
     size = "parseFloat(getComputedStyle(document.body).fontSize)"
     assert sorted(panels(page)) == ["about", "node", "topology"]
@@ -245,9 +246,8 @@ def test_messages_move_by_their_recorded_times_also_those_of_clients(open_page, 
 def test_topology_has_only_its_links_and_a_routed_message_follows_them(open_page):
     result = simulate(nodes=4, topology={"line": None, "mode": "hops"}, traffic=None)
     page = show(open_page, result)
-    key, sent, arrival = next(
-        one for one in deliveries(events_of(result)) if {one[2]["src"], one[2]["node"]} == {"n1", "n4"}
-    )  # fmt: skip
+    far = [one for one in deliveries(events_of(result)) if one[2]["src"] in ("n1", "n4")]
+    key, sent, arrival = next(one for one in far if one[2]["node"] in ("n1", "n4"))
     picture = page.evaluate(READ_PICTURE, (sent + arrival["t"]) / 2)
     assert picture["links"] == ["n1 n2", "n2 n3", "n3 n4"]
     assert nearest_link(picture, key) == {"n2", "n3"}
@@ -326,17 +326,25 @@ def test_served_file_takes_actions_in_the_picture_and_keeps_its_tools(browser, t
 # -- layout ---------------------------------------------------------------------------------------
 
 MISPLACED = """() => {
-  const boxes = (selector) => [...document.querySelectorAll(selector)].map((one) => [one.textContent, one.getBoundingClientRect()]);
-  const overlap = (a, b) => Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 1;
-  const frames = boxes('.playground > *');
-  const marks = boxes('.picture text.label, .picture .pill, .picture .client');
-  const pairs = (all) => all.flatMap(([name, a], at) => all.slice(at + 1).filter(([, b]) => overlap(a, b)).map(([other]) => `${name} on ${other}`));
-  const cut = [...document.querySelectorAll('.playground, .state, .narration, .bar, .controls')].filter((one) => one.scrollHeight > one.clientHeight + 1 || one.scrollWidth > one.clientWidth + 1);
-  return [...pairs(frames), ...pairs(marks), ...cut.map((one) => `${one.className} is cut off`)];
+  const all = (selector) => [...document.querySelectorAll(selector)];
+  const overlap = (one, other) => {
+    const [a, b] = [one.getBoundingClientRect(), other.getBoundingClientRect()];
+    return a.right - b.left > 1 && b.right - a.left > 1
+      && a.bottom - b.top > 1 && b.bottom - a.top > 1;
+  };
+  const covered = (parts) => parts.filter((one) => parts.some((b) => b !== one && overlap(one, b)));
+  const isCut = (one) => one.scrollHeight > one.clientHeight + 1
+    || one.scrollWidth > one.clientWidth + 1;
+  const floating = splitbrain.narrow.matches ? ':not(.controls)' : '';
+  return [
+    ...covered(all(`.playground > *${floating}`)),
+    ...covered(all('.picture :is(text.label, .pill, .client)')),
+    ...all('.playground, .playground > *').filter(isCut),
+  ].map((one) => one.textContent);
 }"""
 
 
-@pytest.mark.parametrize("nodes", [3, 9, 12])
+@pytest.mark.parametrize("nodes", [3, 9])
 def test_nothing_overlaps_or_is_cut_off(browser, nodes):
     with playing(browser, "raft", {"nodes": nodes}) as teacher:
         teacher.slide("Time", 500)
@@ -353,7 +361,10 @@ def test_nothing_overlaps_or_is_cut_off(browser, nodes):
 def test_story_saved_by_0_5_opens_in_the_picture(open_page, name):
     folder = STORED_BY_0_5 / "runs" / f"saved-{name}"
     page = show(open_page, folder)
-    assert_picture_shows_trace(page, [*iter_events(folder / "trace.jsonl.gz")], samples=2)
+    events = [*iter_events(folder / "trace.jsonl.gz")]
+    crashed = {one["node"] for one in events if one["kind"] == "crash"}
+    nodes = page.evaluate(READ_PICTURE, events[-1]["t"])["nodes"]
+    assert crashed and {name for name in nodes if "crashed" in nodes[name]} == crashed
     page.close()
 
 

@@ -278,7 +278,8 @@ def test_classroom_actions_work_without_a_server(page: Any) -> None:
     def done(faults: int) -> None:
         until(page, f"lab.viewer().run.faults.length === {faults} && lab.viewer().run.digest")
 
-    page.evaluate("lab.viewer().play(false); lab.viewer().playground.close()")
+    assert frame.locator(".picture .node").count() == 3
+    press(name="All tools").click()
     page.evaluate("lab.viewer().goTime(1e6); lab.viewer().open('inboxes')")
     press(name="Hold all messages").click()
     done(1)

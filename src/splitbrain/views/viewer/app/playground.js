@@ -25,7 +25,19 @@ let extending = false;
 
 /** Returns the grain of actions' times: a millisecond, or less if messages are too fast for that. */
 const tickUs = () => 10 ** Math.max(0, Math.min(3, Math.floor(Math.log10(sb.playground.latency() / 10))));
-const fits = () => sb.recorded() && sb.run.header.nodes?.length <= MAX_NODES && Boolean(sb.playground.view());
+
+let fitting = false;
+const fits = () => fitting;
+
+// The view is chosen here, because it needs what the earlier scripts derive from a new run. A served
+// run may show its family only in later events, so the choice can change.
+sb.on('load', () => {
+  const [before, wasShown] = [fitting, sb.playground.isShown()];
+  fitting = sb.recorded() && sb.run.header.nodes?.length <= MAX_NODES && Boolean(sb.playground.view());
+  if (fitting === before) return;
+  if (wasShown) sb.playground.open();
+  else sb.openPanels(sb.openPanels()); // adds or removes the tab
+});
 
 sb.playground = {
   /** Returns the playground's settings, unless the page shows an ordinary scenario. */

@@ -31,7 +31,7 @@ const position = (name) => {
 const between = (from, to, part, aside = 0) => {
   const [[x, y], [toX, toY]] = [position(from), position(to)];
   const length = Math.hypot(toX - x, toY - y) || 1;
-  const [start, end] = [from, to].map((name) => (nodes().includes(name) ? 1.22 * radius() : CLIENT_RADIUS + 10));
+  const [start, end] = [from, to].map((name) => (nodes().includes(name) ? radius() + 14 : CLIENT_RADIUS + 10));
   const [along, dx, dy] = [start + part * (length - start - end), (toX - x) / length, (toY - y) / length];
   return [x + along * dx - aside * dy, y + along * dy + aside * dx];
 };

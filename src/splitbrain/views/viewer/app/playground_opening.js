@@ -4,7 +4,7 @@ const { playground } = sb;
 const root = document.documentElement;
 let tools = null; // the panels that the picture has replaced
 
-playground.isShown = () => playground.isOpen() || root.hasAttribute('data-projected');
+playground.isShown = () => root.hasAttribute('data-playground') || root.hasAttribute('data-projected');
 
 const project = (on) => {
   if (on === root.hasAttribute('data-projected')) return;
@@ -56,9 +56,6 @@ const useDefaultSpeed = () => {
   sb.setSpeed(speed);
 };
 for (const name of ['panels', 'theme', 'load']) sb.on(name, () => sb.run && useDefaultSpeed());
-
-// A served run may reveal its family only in events that come later.
-sb.on('load', () => root.hasAttribute('data-projected') && playground.fits() && playground.open());
 
 /** Opens the picture as the first screen, and plays it from the start. */
 playground.start = () => {
