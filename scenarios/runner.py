@@ -109,6 +109,7 @@ def build(scenario: Scenario, seed: int) -> Cluster:
     """Build the scenario's cluster without starting it."""
     scenario = scenario.for_seed(seed)
     cluster = Cluster(seed=seed, topology=scenario.topology, random_ties=scenario.random_ties)
+    cluster.kinds = scenario.kinds.named
     model = cluster.get_or_create_shared_state(HostModel)
     model.has_fsync_window = scenario.release.has_fsync_window
     make = scenario.maker()

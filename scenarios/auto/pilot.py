@@ -271,6 +271,8 @@ def _recovery(
 def _leader_role(scenario: Scenario, cluster: Cluster) -> str:
     if "leader" in scenario.kinds.logged_roles:  # the pilot may have ended before the election
         return "leader"
+    if "role" in scenario.kinds.watched and "leader" in scenario.kinds.roles:
+        return "leader"
     nodes = cluster.nodes
     held = Counter(role_of(nodes[node].process) for node in scenario.nodes if node in nodes)
     sole = [role for role in scenario.kinds.roles if held[role] == 1]

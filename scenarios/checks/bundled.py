@@ -277,6 +277,14 @@ BUNDLED_CHECKS: dict[str, Check] = {
             obligations=leadership.OBLIGATIONS,
         ),
         Check(
+            "one-leader-per-term",
+            "no two nodes ever lead in the same term",
+            {},
+            leadership.check_one_leader_per_term,
+            lambda cluster, p: leadership.TermMonitor(cluster),
+            obligations=(leadership.ELECTION_SAFETY,),
+        ),
+        Check(
             "atomic-commit",
             "all nodes commit a transaction or all abort it (AC1 to AC4), within the time bound "
             "if one is set",

@@ -17,10 +17,12 @@ from splitbrain.protocols.values import Map
 from splitbrain.scenarios.checks.checker_inputs import is_bundled, stable_from
 from splitbrain.scenarios.checks.search_budget import search_budget
 from splitbrain.sim.check.commit import (
+    AC1,
     AC3,
     AC4,
     AC5,
     OBLIGATIONS,
+    Transaction,
     check_commit_properties,
     collect_transactions,
     in_doubt_periods,
@@ -55,9 +57,13 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     given = parameters.get("may_block")
     may_block = given or _promised_blocking(run, frozenset(down))
     crashed = {node for _, node, kind in run.cluster.lifecycle if kind == "crash"}
-    found = collect_transactions(run.stream, run.cluster.byzantine)
+    is_watched = "decisions" in run.scenario.kinds.watched
+    found = collect_transactions(run.stream, run.cluster.byzantine, needs_began=not is_watched)
     failure_free = not run.plan.faults and not run.cluster.network.drop_counts_by_reason()
     evidence = Evidence(*OBLIGATIONS)
+    if is_watched:
+        failure_free = False
+        may_block = _limit_to_watched(run, found, may_block, evidence)
     if given and given != "any-crash" and not bound_us:
         why = "add one, such as bound: 3s, to say how long a node may take to decide"
         evidence.undecided(AC5, f"may_block: {may_block} needs a deadline; {why}")
@@ -65,7 +71,8 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
         why = f"{', '.join(byzantine)} (Byzantine) may never decide"
         evidence.undecided(AC5, f"cannot check termination (AC5): {why}")
     # A bundled protocol lacks these observations only if a fault kept it from emitting them.
-    if not is_bundled(run.scenario) and any(one.decided for one in found.values()):
+    is_complete = is_watched or is_bundled(run.scenario)
+    if not is_complete and any(one.decided for one in found.values()):
         rules = {rule.id: rule for rule in OBLIGATIONS}
         for why, gap in find_inconclusive_reasons(run.honest(run.settled), found, failure_free):
             text = f"{gap.invariant} cannot be checked: {why}; expected {gap.needs}"
@@ -88,6 +95,27 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
         crashes_known=True,
         evidence=evidence,
     )
+
+
+def _limit_to_watched(
+    run: RunResult, found: Mapping[Any, Transaction], may_block: MayBlock, evidence: Evidence
+) -> MayBlock:
+    """Record what ``watch: {decisions: …}`` cannot show, and return a testable promise."""
+    for rule in (AC3, AC4):
+        evidence.skip(rule, "each transaction's participants, which `watch` does not show")
+    deciders = [{node for _, node, _, _ in one.decided} for one in found.values()]
+    if any(deciders) and all(len(nodes) < 2 for nodes in deciders):
+        why = "no two nodes decided the same transaction; do their `decisions` use the same ids?"
+        evidence.undecided(AC1, why)
+    coordinators = run.scenario.kinds.named.get("coordinator", ())
+    if may_block == "coordinator-down" and len(coordinators) == 1:
+        for one in found.values():
+            one.coordinator = coordinators[0]
+    elif may_block not in ("any-crash", "never"):
+        why = "`watch` supports may_block: never, and coordinator-down if one node's kind is named"
+        evidence.undecided(AC5, f"{why} coordinator")
+        return "any-crash"
+    return may_block
 
 
 def _promised_blocking(run: RunResult, down: frozenset[str]) -> MayBlock:
@@ -143,7 +171,8 @@ def in_doubt(run: RunResult) -> dict[str, Any]:
       ``longest_us`` and ``mean_us`` give their length.
     * ``forced`` and ``lazy`` count the log records by kind.
     """
-    started = collect_transactions(run.settled, run.cluster.byzantine)
+    needs_began = "decisions" not in run.scenario.kinds.watched
+    started = collect_transactions(run.settled, run.cluster.byzantine, needs_began=needs_began)
     if not started:
         return {}
     spans = in_doubt_periods(started, run.end_us)

@@ -29,6 +29,7 @@ from splitbrain.scenarios.checks.checker_inputs import (
     is_bundled,
     only_spreads_data,
 )
+from splitbrain.scenarios.checks.command_inputs import command_needs
 from splitbrain.sim.check.commit import parse_vote_or_decision
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result, Unknown, Violated
@@ -103,11 +104,13 @@ class Contract:
         required: The observations that an inconclusive check or an empty metric asks for;
             ``A|B`` means either.
         absences: For each rule that an event violates by not happening, that event's observation.
+        watched: The keys of a command's ``watch`` that supply the observations.
     """
 
     shapes: Mapping[str, Mapping[str, _Field]]
     required: tuple[str, ...] = ()
     absences: Mapping[str, str] = field(default_factory=dict)
+    watched: tuple[str, ...] = ()
 
     def signature(self, name: str) -> str:
         """Format an observation with its main fields, such as ``Voted(tx, yes)``."""
@@ -135,20 +138,23 @@ class Contract:
 
     def missing(self, run: RunResult) -> list[str]:
         """Return the required observations that a user's protocol did not emit in this run."""
-        if is_bundled(run.scenario):
+        if is_bundled(run.scenario) or run.scenario.kinds.watched.intersection(self.watched):
             return []
         emitted = {kind_of(one[2]) for one in run.observations}
         choices = (names.split("|") for names in self.required)
         return [names[0] for names in choices if emitted.isdisjoint(names)]
 
-    def needs(self, names: list[str]) -> str:
-        """Describe how to emit the given observations."""
+    def needs(self, run: RunResult, names: list[str]) -> str:
+        """Describe how the run's nodes can emit the given observations."""
+        if names and (advice := command_needs(run, self.watched)):
+            return advice
         return " and ".join(f"ctx.observe({self.signature(name)})" for name in names)
 
 
 DETECTOR = Contract(
     {name: {"detector": _TEXT.optional(), "peer": _NODE} for name in ("Suspect", "Trust")},
     absences={"strong-completeness": "Suspect", "eventual-strong-accuracy": "Trust"},
+    watched=("alive",),
 )
 """Emit ``Suspect(detector, peer)`` and ``Trust(detector, peer)`` when the detector's output
 changes. Every peer is trusted at the start, and after the monitor restarts. Give your process a
@@ -215,6 +221,7 @@ COMMIT = Contract(
     },
     ("Began", "Voted", "Decided"),
     {"AC3": "Voted", "AC5": "Decided"},
+    ("decisions",),
 )
 """The coordinator emits ``Began`` when it asks for votes, and ``Counted`` for each vote that it
 receives. A participant emits ``Voted`` when it votes; if it aborts before it has voted, that counts
@@ -368,10 +375,13 @@ def _qualify(run: RunResult, check: str, contract: Contract, result: Result) -> 
     """Withdraw a verdict that missing instrumentation would explain, and name what is missing."""
     if isinstance(result, Unknown):
         missing = contract.missing(run)
-        return _lacking(check, result.why, contract.needs(missing), result) if missing else result
+        return (
+            _lacking(check, result.why, contract.needs(run, missing), result) if missing else result
+        )
     is_violated, is_detector = isinstance(result, Violated), contract is DETECTOR
     kind = contract.absences.get(result.rule) if is_violated else "Suspect" * is_detector
-    if not kind or _is_instrumented(run, kind):
+    is_watched = run.scenario.kinds.watched.intersection(contract.watched)
+    if not kind or is_watched or _is_instrumented(run, kind):
         return result
     others = _unrecognized_observations(run)
     if is_detector and not others:
@@ -381,7 +391,7 @@ def _qualify(run: RunResult, check: str, contract: Contract, result: Result) -> 
         if kind == "Left" and not _acted_after_entering(run, result.counterexample.nodes[0]):
             return result  # nothing suggests that the holder has left
         why = f"{result.message}, but {why}"
-    fixes = [contract.needs([kind])]
+    fixes = [contract.needs(run, [kind])]
     fixes += [f"@sb.contract({kind!r}) on {' or '.join(others)} if that means {kind}"] * bool(
         others
     )
@@ -431,12 +441,12 @@ def is_measurable(run: RunResult, family: str) -> bool:
 def skipped_metrics(run: RunResult, metrics: Mapping[str, Any]) -> dict[str, str]:
     """Map each of a run's metrics that lacked its input to what it needs."""
     needs = {
-        family: _unmet_need(run, contract) or contract.needs(contract.missing(run))
+        family: _unmet_need(run, contract) or contract.needs(run, contract.missing(run))
         for family in metrics
         if (contract := METRIC_CONTRACTS.get(family)) is not None
     }
     if metrics.get("elections") == {} and not is_bundled(run.scenario):
-        needs["elections"] = (
+        needs["elections"] = command_needs(run, ("role", "term")) or (
             "a field `role` that becomes leader, or ctx.observe(BecameLeader(term))"
         )
     return {family: need for family, need in needs.items() if need}
@@ -445,5 +455,7 @@ def skipped_metrics(run: RunResult, metrics: Mapping[str, Any]) -> dict[str, str
 def _unmet_need(run: RunResult, contract: Contract) -> str | None:
     mismatch = contract.mismatch(run)
     if mismatch is None and contract is DETECTOR and not detector_names(run):
-        return GOSSIP_DETECTOR_NEEDS if only_spreads_data(run.scenario) else DETECTOR_NEEDS
+        if only_spreads_data(run.scenario):
+            return GOSSIP_DETECTOR_NEEDS
+        return command_needs(run, contract.watched) or DETECTOR_NEEDS
     return mismatch

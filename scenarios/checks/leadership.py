@@ -1,4 +1,4 @@
-"""Leadership by role: the check ``eventual-leader``, and tenures for the metric ``elections``.
+"""Leadership by role: the checks on leaders, and tenures for the metric ``elections``.
 
 A leader is a process whose ``role`` is the string ``leader`` or an enum member of that name, in any
 case. Nodes may stay down; the scenario must leave as many up as the protocol needs.
@@ -15,8 +15,9 @@ from enum import Enum
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.protocols.contract import field_of, has_role
+from splitbrain.protocols.contract import field_of, has_role, kind_of
 from splitbrain.scenarios.checks.checker_inputs import correct_nodes, stable_from
+from splitbrain.scenarios.checks.command_inputs import command_needs
 from splitbrain.sim.check.elections import (
     BECAME,
     STEPPED,
@@ -31,6 +32,7 @@ from splitbrain.sim.check.result import Obligation, Ok, Result, Unknown, Violate
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.check.stream import NODE_EVENTS, STOPS
 from splitbrain.sim.cluster.roles import LoggedRoles, role_of
+from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -43,7 +45,9 @@ ONE_LEADER = Obligation(
     "eventual-leader", "final periods", "the run ended before a leader was due", liveness=True
 )
 OBLIGATIONS = (ONE_LEADER,)
+ELECTION_SAFETY = Obligation("one-leader-per-term", "terms with a leader", "no node ever led")
 _DOCUMENTED_ROLES = {"leader", "candidate", "follower"}
+_LEADER_ROLE = 'the role "leader" for the node that leads, or an enum with the member LEADER'
 
 
 class _LeaderMonitor(EventuallyAlways):
@@ -83,6 +87,8 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
         why = "no node is up when the run ends, so none can lead; end the crashes with `for`"
         return evidence.undecided(ONE_LEADER, why)
     if not any(map(_can_lead, monitor.present.processes)):
+        if needs := command_needs(run, ("role",)):
+            return evidence.undecided(ONE_LEADER, f"no node shows a role: expected {needs}", needs)
         needs = 'a field `role`: the string "leader", or an enum with the member LEADER'
         why = (
             "no live process has a field `role` that could identify a leader; add one, or declare "
@@ -92,13 +98,8 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
     found = monitor.result(due_us)
     if why := _doubt_about_logged_roles(run, monitor, due_us):
         return evidence.undecided(ONE_LEADER, why)
-    roles = monitor.string_roles
-    if isinstance(found, Violated) and "leader" not in roles and roles - _DOCUMENTED_ROLES:
-        listed = ", ".join(map(repr, sorted(roles)))
-        needs = 'the role "leader" for the node that leads, or an enum with the member LEADER'
-        why = f"no node ever had the role leader, only {listed}: expected {needs}"
-        why += "; a property named `role` can translate the names"
-        return evidence.undecided(ONE_LEADER, why, needs)
+    if isinstance(found, Violated) and (why := _unfamiliar_roles(run, monitor.string_roles)):
+        return evidence.undecided(ONE_LEADER, why, _LEADER_ROLE)
     byzantine = ", ".join(node for node in run.scenario.nodes if node in run.cluster.byzantine)
     if isinstance(found, Violated) and byzantine and monitor.surplus:
         evidence.undecided(
@@ -114,6 +115,76 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
     return evidence.violate(
         ONE_LEADER, found.happened, at.nodes, at.time_us, at.event_ids, explanation=at.explanation
     )
+
+
+def _unfamiliar_roles(run: RunResult, roles: set[str]) -> str:
+    """Describe the roles of a run without a leader if one of them may mean leader, or return ""."""
+    if "leader" in roles or roles <= _DOCUMENTED_ROLES:
+        return ""
+    listed = ", ".join(map(repr, sorted(roles)))
+    why = f"no node ever had the role leader, only {listed}: expected {_LEADER_ROLE}"
+    if "role" in run.scenario.kinds.watched:
+        return f"{why}; `watch` can compare instead, as in role: \"state == 'primary'\""
+    return f"{why}; a property named `role` can translate the names"
+
+
+def _term_of(holder: object) -> object:
+    """Return a term, ballot or view, or None. Unlike a number, a ballot may include its owner."""
+    values = (field_of(holder, name) for name in TERM_FIELDS)
+    return next((value for value in values if type(value) is int or isinstance(value, tuple)), None)
+
+
+class TermMonitor:
+    """Records when each node first had the role leader in each term.
+
+    Attributes:
+        claims: The time and the trace event, by term and node.
+        roles: All roles that nodes have had.
+    """
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.claims: dict[tuple[object, str], tuple[int, int]] = {}
+        self.roles: set[str] = set()
+        for node in cluster.non_byzantine_nodes.values():
+            add_after_step_callback(node, self._after_step)
+
+    def _after_step(self, node: Node) -> None:
+        if has_role(node.process, "role") and (role := role_of(node.process)):
+            self.roles.add(role)
+            if role == "leader":
+                claim = _term_of(node.process), node.id
+                self.claims.setdefault(claim, (node.cluster.now, node.step_cause))
+
+
+def check_one_leader_per_term(run: RunResult, parameters: Mapping[str, Any]) -> Result:
+    """Check Raft's Election Safety: no two nodes lead in one term, even one after the other."""
+    monitor: TermMonitor = run.attached[ELECTION_SAFETY.id]
+    evidence, claims = Evidence(ELECTION_SAFETY), dict(monitor.claims)
+    # Observations also show a leadership that began and ended within one step.
+    for at, node, seen, event in run.honest(run.settled):
+        if kind_of(seen) == BECAME:
+            own, term = _term_of(run.cluster.nodes[node].process), _term_of(seen)
+            if type(own) is int or (own is None and term):
+                claims.setdefault((term, node), (at, event))
+    first: dict[object, tuple[str, int, int]] = {}
+    for (term, node), (at, event) in sorted(claims.items(), key=lambda claim: claim[1][0]):
+        rival, since_us, rival_event = first.setdefault(term, (node, at, event))
+        if term is not None and rival != node:
+            why = f"{node} leads term {term}, which {rival} won at {format_duration(since_us)}"
+            events, fields = (rival_event, event), ("role", *TERM_FIELDS)
+            return evidence.violate(ELECTION_SAFETY, why, (rival, node), at, events, fields=fields)
+    processes = [run.cluster.nodes[node].process for node in correct_nodes(run)]
+    electors = [one for one in processes if has_role(one, "role") and _term_of(one) is not None]
+    if None in first or not (first or electors):
+        needs = command_needs(run, ("role", "term"))
+        needs = needs or "the fields `role` and `term`, or ctx.observe(BecameLeader(term))"
+        return evidence.undecided(ELECTION_SAFETY, f"no term is known: expected {needs}", needs)
+    if not first and (why := _unfamiliar_roles(run, monitor.roles)):
+        return evidence.undecided(ELECTION_SAFETY, why, _LEADER_ROLE)
+    if len(processes) == 1 or len(electors) == 1:
+        return evidence.lacks(ELECTION_SAFETY, "only one node has a role, so it had no rival")
+    evidence.count(ELECTION_SAFETY, len(first))
+    return evidence.verdict("no term had two leaders")
 
 
 def _doubt_about_logged_roles(run: RunResult, monitor: _LeaderMonitor, due_us: int) -> str:

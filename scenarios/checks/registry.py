@@ -22,8 +22,8 @@ from splitbrain.scenarios.checks.user_functions import RunFunction
 from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import SearchDeferred
-from splitbrain.sim.check.result import Obligation, Result
-from splitbrain.sim.programs.lifecycle import ADMIN_FAILED
+from splitbrain.sim.check.result import Obligation, Result, Violated
+from splitbrain.sim.programs.lifecycle import ADMIN_FAILED, AppUsage
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import CheckSpec, Scenario
@@ -64,6 +64,7 @@ def _parameters(spec: CheckSpec) -> Parameters:
 
 
 _STARTUP = Obligation("never-ready", "runs")
+_UNREADABLE = Obligation("unreadable-state", "runs")
 
 
 def check_under_contract(
@@ -82,10 +83,32 @@ def _why_untested(run: RunResult) -> tuple[Obligation, str] | None:
     return None
 
 
+def _why_unreadable(run: RunResult) -> str:
+    """Return why a probe or ``watch`` may have missed some state of the run's commands, or ""."""
+    readers = run.cluster.get_or_create_shared_state(AppUsage).readers
+    return next(filter(None, [report() for report in readers]), "")
+
+
+def _withdraw_if_unread(check: Check, result: Result, why: str) -> Result:
+    """Make a result on the nodes' state unknown, because some of that state was not read.
+
+    A violation stands if it rests on what was seen, as two leaders do, and not on an absence.
+    """
+    if not why or (check.attach is None and check.contract is None):
+        return result
+    is_custom = "that" in check.parameters  # it reports its own errors, and may not need the rest
+    if is_custom and result.verdict != "ok":
+        return result
+    if isinstance(result, Violated) and not (result.obligation and result.obligation.liveness):
+        return result
+    return Evidence().undecided(_UNREADABLE, why)
+
+
 def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
     """Evaluate the scenario's checks in order and return (name, result) pairs."""
     results: list[tuple[str, Result]] = []
     bounds_us: list[int] = []  # for each result
+    unread = "" if _why_untested(run) else _why_unreadable(run)
     for spec in run.scenario.checks:
         check = CHECKS[spec.id]
         if untested := _why_untested(run):
@@ -103,9 +126,10 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
                     raise
                 outcome = spec.parameters[DEFERRAL].record()
         if isinstance(outcome, dict):
-            results += [(f"{spec.id}[{about}]", result) for about, result in outcome.items()]
+            named = [(f"{spec.id}[{about}]", result) for about, result in outcome.items()]
         else:
-            results.append((display_name(spec.id, spec.parameters), outcome))
+            named = [(display_name(spec.id, spec.parameters), outcome)]
+        results += [(name, _withdraw_if_unread(check, result, unread)) for name, result in named]
         bounds_us += [_parameters(spec).get("bound_us") or 0] * (len(results) - len(bounds_us))
     stall = None if _why_untested(run) else recovers.implicit_result(run)
     run.stall = "" if stall is None else stall.why

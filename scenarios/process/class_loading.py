@@ -22,6 +22,7 @@ from splitbrain._runtime.limits import handler_s
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.protocols.spec import spec_of
 from splitbrain.sim.programs.command.patterns import with_role_field
+from splitbrain.sim.programs.command.watch import with_watched_fields
 from splitbrain.sim.programs.monkey_patching import refuse_monkey_patching
 from splitbrain.sim.validation import FieldError, did_you_mean
 
@@ -40,6 +41,7 @@ class Protocol:
         paper: One-line citation.
         logged_roles: The roles for which a scenario gives this command patterns.
         defaults: The parameters that this name implies, as a scenario would write them.
+        watched: The keys of ``watch`` that a scenario gives this command.
     """
 
     name: str
@@ -48,12 +50,15 @@ class Protocol:
     paper: str = ""
     logged_roles: tuple[str, ...] = ()
     defaults: Mapping[str, Any] = field(default_factory=dict, hash=False)
+    watched: tuple[str, ...] = ()
 
     @property
     def cls(self) -> type:
         """The process class. Raises FieldError if it cannot be imported or is not a process."""
         cls = _import(self.path)
-        return with_role_field(cls, self.logged_roles) if self.logged_roles else cls
+        if self.logged_roles:
+            cls = with_role_field(cls, self.logged_roles)
+        return with_watched_fields(cls, self.watched) if self.watched else cls
 
 
 def protocols_named(value: object) -> tuple[str, ...]:

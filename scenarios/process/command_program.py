@@ -10,8 +10,9 @@ from operator import itemgetter
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any, Literal, NoReturn, cast
 
-from splitbrain.protocols.api import process
+from splitbrain.protocols.api import Context, process
 from splitbrain.scenarios.process.asyncio_program import Program
+from splitbrain.scenarios.process.watch.sampling import Watcher
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.programs.command.admin import AdminSupervisor
 from splitbrain.sim.programs.command.keys import (
@@ -24,6 +25,7 @@ from splitbrain.sim.programs.command.keys import (
 from splitbrain.sim.programs.command.patterns import check_patterns
 from splitbrain.sim.programs.command.python_entry import Entry, find_entry
 from splitbrain.sim.programs.command.supervisor import READY_TIMEOUT_US, Supervisor
+from splitbrain.sim.programs.command.watch import check_watch
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.machine import Machine
 from splitbrain.sim.programs.lifecycle import CannotRun
@@ -74,7 +76,9 @@ def _traced_main(host: Host) -> list[Callable[[], Awaitable[None]]]:
 
 
 def _new_probe_errors(machine: Machine) -> StartupErrors:
-    return StartupErrors(machine.node.cluster, f"the probe of {machine.node.id}")
+    errors = StartupErrors(machine.node.cluster, f"the probe of {machine.node.id}")
+    machine.app_usage.readers.append(errors.report_lasting_error)
+    return errors
 
 
 @process
@@ -86,9 +90,10 @@ class Command(CommandKeys, Program):
     the parameters, and docs/programs.md describes ``app``.
 
     A driver's attributes ``ready_pattern`` and ``role_patterns`` are the defaults of ``ready`` and
-    ``roles``. If it uses the name ``runtime``, ``files`` or ``setup`` for something else, it sets
-    that default as ``command_runtime``, ``command_files`` or ``command_setup``. The `call` of a
-    traced command runs on the server's node, and reaches the server as ``localhost``.
+    ``roles``, and ``command_watch`` is that of ``watch``. If it uses the name ``runtime``,
+    ``files`` or ``setup`` for something else, it sets that default as ``command_runtime``,
+    ``command_files`` or ``command_setup``. The `call` of a traced command runs on the server's
+    node, and reaches the server as ``localhost``.
     """
 
     preemption: float = 0.01
@@ -118,6 +123,7 @@ class Command(CommandKeys, Program):
 
         check_directory(self)
         launch = launch_for(self.me)
+        check_watch(self, launch)
         programs = {self._name_program(launch)}
         # Nodes with the same parameters are validated only once, but each may run a different
         # script.
@@ -207,6 +213,12 @@ class Command(CommandKeys, Program):
             raise machine.node.build_run_error(CannotRun, str(error), None, "") from None
         return host
 
+    def on_start(self, ctx: Context) -> None:
+        """Boot a new incarnation."""
+        super().on_start(ctx)
+        if self._watched and self._host.alive and interpreter_of(self._host) is not None:
+            self._host.get_or_create_component(Watcher).report_initial_state(ctx)
+
     async def main(self, node: NodeHandle) -> None:
         """Run the command.
 
@@ -222,6 +234,8 @@ class Command(CommandKeys, Program):
         node.app = interpreter.app
         machine.app_usage.commands[machine.node.id] = True
         machine.app_usage.command_starts += 1
+        if self._watched:
+            self._host.threads.on_checkpoint = self._host.get_or_create_component(Watcher).sample
         await interpreter.run()
 
     @property

@@ -109,14 +109,29 @@ class Kinds:
 
     @property
     def enum_roles(self) -> tuple[str, ...]:
-        """The roles declared as enum members or patterns. A nemesis targets these unasked."""
-        declared = (role for cls in self.classes for role in _roles(cls))
+        """The roles of enums, patterns and ``watch``. A nemesis targets these unasked."""
+        declared = [role for cls in self.classes for role in _roles(cls)]
+        if "role" in self.watched and "leader" not in self.named:
+            declared.append("leader")
         return tuple(dict.fromkeys((*declared, *self.logged_roles)))
 
     @property
     def logged_roles(self) -> tuple[str, ...]:
         """The roles that patterns over the output of commands give."""
         return tuple(dict.fromkeys(role for kind in self for role in kind.protocol.logged_roles))
+
+    @property
+    def watched(self) -> set[str]:
+        """The keys of ``watch`` that some command has."""
+        return {key for kind in self for key in kind.protocol.watched}
+
+    def shares_watch_with(self, kind: Kind) -> bool:
+        """Return whether a ``watch`` at the top of ``parameters`` is meant for a kind's command.
+
+        It is not meant for clients, and a kind or a class's own parameter may have taken the name.
+        """
+        is_taken = "watch" in self.named or any("watch" in spec_of(c).params for c in self.classes)
+        return not is_taken and kind.protocol.name != CLIENT
 
     # -- clients --------------------------------------------------------------------------
 
@@ -208,31 +223,44 @@ def with_seeded_bug(kinds: Kinds, name: object) -> Kinds:
 
     def variant_of(protocol: Protocol) -> Protocol:
         variant = variants.get(protocol.name, protocol)
-        return replace(variant, logged_roles=protocol.logged_roles, defaults=protocol.defaults)
+        return replace(
+            variant,
+            logged_roles=protocol.logged_roles,
+            defaults=protocol.defaults,
+            watched=protocol.watched,
+        )
 
     return Kinds(tuple(replace(kind, protocol=variant_of(kind.protocol)) for kind in kinds))
 
 
-def with_logged_roles(kinds: Kinds, parameters: object, node_parameters: object) -> Kinds:
-    """Give each kind of command the roles of its parameter ``roles``, which is not parsed yet."""
+def with_command_fields(kinds: Kinds, parameters: object, node_parameters: object) -> Kinds:
+    """Give each kind of command the fields that its unparsed ``roles`` and ``watch`` ask for."""
 
     def mapping_at(value: object, key: str) -> Mapping[object, object]:
         found = value.get(key) if isinstance(value, Mapping) else None
         return found if isinstance(found, Mapping) else {}
 
-    def with_roles(kind: Kind) -> Kind:
-        cls = kind.protocol.cls
-        if not issubclass(cls, CommandKeys) or "role" in (*spec_of(cls).declared, *dir(cls)):
-            return kind
-        spec = spec_of(cls)
-        keys = ("role_patterns", "roles") if "roles" in spec.aliases else ("role_patterns",)
-        own = (mapping_at(node_parameters, node) for node in kind.nodes)
-        layers = (parameters, mapping_at(parameters, kind.name), *own)
-        given = [role for layer in layers for key in keys for role in mapping_at(layer, key)]
-        roles = tuple(sorted({*map(str, given), *spec.params["role_patterns"]}))
-        return replace(kind, protocol=replace(kind.protocol, logged_roles=roles))
+    def keys_of(kind: Kind, alias: str, field: str) -> tuple[str, ...]:
+        spec = spec_of(kind.protocol.cls)
+        layers = [mapping_at(parameters, kind.name)]
+        layers += (mapping_at(node_parameters, node) for node in kind.nodes)
+        given = [mapping_at(layer, field) for layer in (parameters, *layers)]
+        if alias in spec.aliases:
+            given += (mapping_at(layer, alias) for layer in layers)
+            if alias != "watch" or kinds.shares_watch_with(kind):
+                given.append(mapping_at(parameters, alias))
+        return tuple(sorted({str(key) for keys in (*given, spec.params[field]) for key in keys}))
 
-    return Kinds(tuple(map(with_roles, kinds)))
+    def with_fields(kind: Kind) -> Kind:
+        protocol, cls = kind.protocol, kind.protocol.cls
+        if not issubclass(cls, CommandKeys):
+            return kind
+        if "role" not in (*spec_of(cls).declared, *dir(cls)):
+            protocol = replace(protocol, logged_roles=keys_of(kind, "roles", "role_patterns"))
+        watched = keys_of(kind, "watch", "command_watch")
+        return replace(kind, protocol=replace(protocol, watched=watched))
+
+    return Kinds(tuple(map(with_fields, kinds)))
 
 
 def _bundled_variants(kinds: Kinds, name: object) -> dict[str, Protocol]:

@@ -134,6 +134,8 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
             errors.append(FieldError(own, "a mapping of its parameters", path=(kind.name,)))
             continue
         shared = {key: common[key] for key in common if key in having[kind.name]}
+        if "watch" in spec_of(kind.protocol.cls).aliases and not kinds.shares_watch_with(kind):
+            shared.pop("watch", None)
         try:
             made.append(read(kind, override_parameters(kind.protocol.cls, shared, own)))
         except FieldError as error:

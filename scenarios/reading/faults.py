@@ -21,9 +21,10 @@ from splitbrain.sim.faults.faults import Fault, Fire, OneMessage, Restart, Trigg
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec, parse_nemesis
 from splitbrain.sim.faults.plan import Plan, parse_plan
 from splitbrain.sim.faults.targets import PlanScope
-from splitbrain.sim.programs.command.keys import CommandKeys
+from splitbrain.sim.programs.command.keys import CommandKeys, runs_in_process
+from splitbrain.sim.programs.command.watch import GUIDE, ROLES_EXAMPLE
 from splitbrain.sim.topology.topology import Topology
-from splitbrain.sim.validation import FieldError, thaw_data, unknown_name_error
+from splitbrain.sim.validation import FieldError, FieldErrors, thaw_data, unknown_name_error
 
 
 def _reject_admin_commands(process: object, fault: Restart) -> None:
@@ -70,6 +71,25 @@ class FaultContext:
 
     def parse_faults(self, values: object) -> Plan:
         """Parse a list of faults into a plan, or raise FieldErrors with all validation errors."""
+        try:
+            return self._parse_plan(values)
+        except FieldError as error:
+            raise FieldErrors(map(self._with_role_advice, error.errors)) from None
+
+    def _with_role_advice(self, error: FieldError) -> FieldError:
+        """Say how a command gets a role, if a fault targets the leader and no node has one."""
+        if error.given != "leader" or self.roles or self.make is None:
+            return error
+        process = next((p for p in map(self.make, self.nodes) if isinstance(p, CommandKeys)), None)
+        if process is None:
+            return error
+        example = "watch: {role: EXPRESSION}" if runs_in_process(process) else ROLES_EXAMPLE
+        hint = f"to say which command leads, add the parameter `{example}`"
+        if runs_in_process(process):
+            hint += f" ({GUIDE})"
+        return FieldError(error.given, error.allowed, path=error.path, hint=hint)
+
+    def _parse_plan(self, values: object) -> Plan:
         return parse_plan(
             values,
             nodes=self.nodes,

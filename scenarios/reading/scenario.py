@@ -27,7 +27,7 @@ from splitbrain.scenarios.process.node_kinds import (
     Kind,
     Kinds,
     parse_kinds,
-    with_logged_roles,
+    with_command_fields,
     with_seeded_bug,
 )
 from splitbrain.scenarios.process.parameters import (
@@ -177,7 +177,7 @@ def _read_context(fields: Fields) -> _ParseContext:
     parameters: Any = fields.value.get("parameters") or {}
     if kinds is not None:
         with suppress(FieldError):  # reported when the parameters are parsed
-            kinds = with_logged_roles(kinds, parameters, fields.value.get("node_parameters"))
+            kinds = with_command_fields(kinds, parameters, fields.value.get("node_parameters"))
 
     def read_traffic(raw: object) -> Traffic:
         if kinds is not None and kinds.callers:

@@ -127,11 +127,15 @@ def parse_vote_or_decision(value: object) -> bool | None:
 
 
 def collect_transactions(
-    observations: Iterable[ObservationRecord], byzantine: Container[str] = ()
+    observations: Iterable[ObservationRecord],
+    byzantine: Container[str] = (),
+    *,
+    needs_began: bool = True,
 ) -> dict[Any, Transaction]:
     """Collect a run's transactions from its observations or stream, in the order they began.
 
     Decisions of Byzantine nodes (``byzantine``) are ignored; their transactions and votes count.
+    Without ``needs_began``, a vote or a decision also begins a transaction; its coordinator is "".
     """
     found: dict[Any, Transaction] = {}
     crashes: Counter[str] = Counter()
@@ -140,6 +144,8 @@ def collect_transactions(
     for at, node, observation, event in begun_first:
         kind, tx = kind_of(observation), field_of(observation, "tx")
         one: Any = observation
+        if not needs_began and tx not in found and kind in ("Voted", "InDoubt", "Decided"):
+            found[tx] = Transaction(tx, "", (), at)
         if kind == "Began":
             nodes = one.participants
             ordered = sorted(nodes) if isinstance(nodes, frozenset) else nodes

@@ -18,7 +18,7 @@ from __future__ import annotations
 import sys
 from array import array
 from bisect import bisect_left
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
@@ -32,7 +32,7 @@ from splitbrain.protocols.step import durable_state, recovered
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.half_updates import HalfUpdates, copy_containers
-from splitbrain.sim.check.predicates import Pairs, evaluate_predicate
+from splitbrain.sim.check.predicates import Pairs, evaluate_predicate, nodes_of_kind
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.programs.lifecycle import AppUsage
@@ -68,8 +68,13 @@ class ClusterState:
         memory: The predicate's history variables. Each check starts every run with an empty dict.
     """
 
-    def __init__(self, nodes: tuple[Node, ...], operations: Sequence[OperationRecord] = ()) -> None:
-        self._operations = operations
+    def __init__(
+        self,
+        nodes: tuple[Node, ...],
+        operations: Sequence[OperationRecord] = (),
+        kinds: Mapping[str, Sequence[NodeId]] | None = None,
+    ) -> None:
+        self._operations, self._kinds = operations, kinds or {}
         self._nodes = {node.id: node for node in nodes}
         # A predicate that asked for nodes or operations and received nothing holds vacuously.
         self._missed = self._received = False
@@ -126,6 +131,11 @@ class ClusterState:
         """Return ``processes``, like the ``values()`` of a dictionary."""
         return self.processes
 
+    def of_kind(self, kind: str) -> list[Any]:
+        """Return those of ``processes`` whose nodes are of one kind, such as ``"server"``."""
+        nodes = (self._nodes.get(name) for name in nodes_of_kind(self._kinds, kind))
+        return self._hand_over([node.process for node in nodes if node is not None and node.up])
+
     def items(self) -> Pairs:
         """Return ``(node id, process)`` for the nodes that are up."""
         up = [(name, node.process) for name, node in self._nodes.items() if node.up]
@@ -159,7 +169,7 @@ class _PredicateCheck:
         self.cluster = cluster
         self.predicate = predicate
         nodes = cluster.non_byzantine_nodes
-        self.present = ClusterState(tuple(nodes.values()), cluster.history)
+        self.present = ClusterState(tuple(nodes.values()), cluster.history, cluster.kinds)
         self._evaluations = array("q")  # the times of those that could have failed
         self._from_boot = not any(node.up for node in nodes.values())
         self._unstarted = dict(nodes) if self._from_boot else {}  # before their first step
@@ -277,7 +287,7 @@ class _PredicateCheck:
                 else node
                 for name, node in state._nodes.items()
             ]
-            others = ClusterState(tuple(nodes), state._operations)
+            others = ClusterState(tuple(nodes), state._operations, state._kinds)
             others.memory = state.memory
             with suppress(Exception):
                 self._last_answer = self._call_on(others)
@@ -328,7 +338,9 @@ class _PredicateCheck:
             why = "an invariant reads `app`, but no node ever assigned `node.app`"
             evidence.undecided(rule, why)
         has_held = bool(evidence[rule])
-        if not has_held and self._startup_errors.is_failing:
+        if why := self._startup_errors.describe_lasting_error():
+            evidence.undecided(rule, why)
+        elif not has_held and self._startup_errors.is_failing:
             evidence.undecided(rule, self._startup_errors.last_error)
         for why in self._half_updates.unresolved(from_us, self.cluster.now, has_held=has_held):
             evidence.undecided(rule, why)

@@ -6,7 +6,15 @@ Python considers almost every object true, so only the documented answers are ac
 from __future__ import annotations
 
 import traceback
-from collections.abc import AsyncIterator, Callable, Collection, Coroutine, Iterator
+from collections.abc import (
+    AsyncIterator,
+    Callable,
+    Collection,
+    Coroutine,
+    Iterator,
+    Mapping,
+    Sequence,
+)
 from typing import Any
 
 from splitbrain._runtime.error_attribution import definition
@@ -116,6 +124,14 @@ def _describe_bad_answer(answer: object, predicate: Callable[..., Any] | None) -
     place = "" if predicate is None else definition(predicate)
     where = f" ({place})" if place else ""
     return f"expected a predicate to return True, False, None or a message, got {given}{where}"
+
+
+def nodes_of_kind(kinds: Mapping[str, Sequence[str]], kind: str) -> Sequence[str]:
+    """Return the nodes of the kind that a predicate asks for, or raise ProtocolError."""
+    if kind not in kinds:
+        known = f"one of {', '.join(kinds)}" if kinds else "a scenario whose `protocol` names kinds"
+        raise ProtocolError(f"state.of_kind({kind!r}): expected {known}")
+    return kinds[kind]
 
 
 class Pairs(list[tuple[str, Any]]):

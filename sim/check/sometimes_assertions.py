@@ -33,7 +33,8 @@ class CoverageMonitor:
         self._warn = cluster.warn
         self._real_clock = RealClockWatch("a `sometimes` condition")
         self.steps = len(steps)
-        self._present = ClusterState(tuple(cluster.non_byzantine_nodes.values()), cluster.history)
+        nodes = tuple(cluster.non_byzantine_nodes.values())
+        self._present = ClusterState(nodes, cluster.history, cluster.kinds)
         self._startup_errors = InvariantErrors(cluster, "a `sometimes` condition")
         self.reached = 0
         self.waits = False

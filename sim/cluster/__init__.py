@@ -21,7 +21,7 @@ methods of `Cluster`.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from typing import Any, TypeVar, cast
@@ -81,6 +81,7 @@ class Cluster:
         ties = self.streams["tie-break"] if random_ties else None
         self.engine = Engine(tie_break=ties, rounds_delays=True)
         self.nodes: dict[NodeId, Node] = {}
+        self.kinds: Mapping[str, Sequence[NodeId]] = {}  # the nodes of each kind that has a name
         self.departed: dict[NodeId, None] = {}
         self.topology = topology
         self.recorder = recorder
@@ -106,6 +107,11 @@ class Cluster:
         if limit := events_at_once():
             self.engine.look = LivelockDetector(self, limit).check
         start_watchdog()  # interrupts handlers that hang
+
+    def describe_node(self, node: NodeId) -> str:
+        """Return a node's id, and its kind if that has a name."""
+        kinds = (kind for kind, nodes in self.kinds.items() if node in nodes)
+        return next((f"{node} (kind {kind})" for kind in kinds), node)
 
     # -- building -------------------------------------------------------------------------
 

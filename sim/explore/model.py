@@ -93,6 +93,7 @@ class Model:
         clock: With "still", ``ctx.now()`` is always 0. With "earliest", a timer advances its node's
             clock to the earliest time at which it could fire.
         omitted: The checks of the model's scenario that ``properties`` does not cover.
+        kinds: The nodes of each kind, by its name, for ``State.of_kind``.
     """
 
     nodes: Mapping[NodeId, Any]
@@ -120,6 +121,7 @@ class Model:
     twins: Mapping[NodeId, NodeId] = field(default_factory=dict)
     clock: Literal["still", "earliest"] = "still"
     omitted: tuple[OmittedCheck, ...] = ()
+    kinds: Mapping[str, Sequence[NodeId]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         if not self.nodes:

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.values import NodeId
-from splitbrain.sim.check.predicates import Pairs
+from splitbrain.sim.check.predicates import Pairs, nodes_of_kind
 from splitbrain.sim.explore.steps import Envelope
 
 if TYPE_CHECKING:
@@ -22,8 +22,8 @@ class State:
 
     The model checker passes a ``State`` to each invariant. A simulated run passes a different
     object, but both support ``state["n1"]``, ``state.processes``, ``state.values()``,
-    ``state.items()``, ``state.nodes`` and ``state.durable("n1")``. An invariant that uses only
-    these can therefore be both model-checked and simulated.
+    ``state.items()``, ``state.of_kind("server")``, ``state.nodes`` and ``state.durable("n1")``. An
+    invariant that uses only these can therefore be both model-checked and simulated.
     """
 
     __slots__ = ("_code", "_space", "read")
@@ -47,6 +47,11 @@ class State:
     def values(self) -> list[Any]:
         """Return ``processes``, like the ``values()`` of a dictionary."""
         return self.processes
+
+    def of_kind(self, kind: str) -> list[Any]:
+        """Return those of ``processes`` whose nodes are of one kind."""
+        nodes = nodes_of_kind(self._space.model.kinds, kind)
+        return [process for node, process in self.items() if node in nodes]
 
     def items(self) -> Pairs:
         """Return ``(node id, process)`` for the live, non-Byzantine nodes."""

@@ -10,6 +10,7 @@ from __future__ import annotations
 import platform
 import sys
 from collections.abc import Callable, Mapping
+from enum import IntEnum
 from typing import Any, TypeVar, cast
 
 from splitbrain._runtime.error_attribution import RunError
@@ -71,6 +72,16 @@ class NotDefinedYet(AttributeError):
     """A driver has read a variable, a module or an instance that a command does not have."""
 
 
+class Checkpoint(IntEnum):
+    """A point at which ``watch`` reads a program's state. From `WAITING` on, updates are complete.
+
+    At `MIDWAY`, a thread prints, or is stalled by a preemption, an fsync or a new thread.
+    At `WAITING`, it blocks, ends, reads a socket or begins a turn of its event loop.
+    """
+
+    MIDWAY, SENDING, WAITING, STEP_END = range(4)
+
+
 class ProgramNode:
     """Base of the process classes that run a program. Their state cannot be copied or restored."""
 
@@ -113,6 +124,8 @@ class AppUsage:
         commands: The nodes that run a command, and whether its current incarnation has begun.
         opaque: The traced nodes whose steps run no Python code of the user's.
         command_starts: How often a command has begun.
+        readers: A function for each probe or other reader on which all checks of state depend. It
+            returns why some state was not read, if so, and then makes the run inconclusive.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -125,6 +138,7 @@ class AppUsage:
         self.commands: dict[str, bool] = {}
         self.command_starts = 0
         self.opaque: set[str] = set()
+        self.readers: list[Callable[[], str]] = []
 
 
 def get_or_create_guest(ctx: Context, create: Callable[[Node], G]) -> G:

@@ -42,8 +42,8 @@ class StartupErrors:
         self._longest_start_us = self._skipped_us = 0  # the longest and the total time of failing
         # The boot and the time since which the reader has raised errors that might be real bugs.
         self._suspect: tuple[int, int] | None = None
-        self._error = ""
-        cluster.cleanup.callback(self._report_lasting_error)
+        self._error = self._unexcused = ""
+        cluster.cleanup.callback(self.report_lasting_error)
 
     @property
     def is_failing(self) -> bool:
@@ -57,7 +57,7 @@ class StartupErrors:
 
     def call(self, reader: Callable[[], T], boot: int | None, otherwise: T) -> T:
         """Return the reader's result, or ``otherwise`` if a start explains its exception."""
-        self._report_suspect_error()
+        self._note_suspect_error()
         try:
             result = reader()
         except _MISSING_STATE as error:
@@ -74,20 +74,35 @@ class StartupErrors:
         if self._failing_since_us is None:
             self._failing_since_us = self._cluster.now
         self._error = f"{describe_error(error)} ({PurePath(error_location(error)).name})"
+        if isinstance(error, AttributeError):
+            self._error += self._describe_owner(error.obj)
         if boot is None or isinstance(error, NotDefinedYet):
             self._suspect = None
         elif self._suspect is None or self._suspect[0] != boot:
             self._suspect = boot, self._cluster.now
         return True
 
-    def _report_suspect_error(self) -> None:
+    def _describe_owner(self, owner: object) -> str:
+        """Name the node whose process or ``app`` lacks an attribute, and how to leave it out."""
+        cluster = self._cluster
+        for name, node in cluster.nodes.items():
+            app = getattr(getattr(node.guest, "host", None), "app", None)
+            if owner is not None and (owner is node.process or owner is app):
+                others = [kind for kind, nodes in cluster.kinds.items() if name not in nodes]
+                if not others or not isinstance(self, InvariantErrors):
+                    return f" on {cluster.describe_node(name)}"
+                example = f"state.of_kind({others[0]!r})"
+                return f" on {cluster.describe_node(name)}; to leave it out, loop over {example}"
+        return ""
+
+    def _note_suspect_error(self) -> None:
         """Excuse an error such as a missing key only briefly, because it may be a real bug."""
         if self._suspect is not None and self._cluster.now - self._suspect[1] > SECOND:
-            self._make_inconclusive(f"for over 1s from {format_duration(self._suspect[1])}")
+            when = f"for over 1s from {format_duration(self._suspect[1])}"
+            self._unexcused = self._unexcused or self._describe(when)
 
-    def _make_inconclusive(self, when: str) -> None:
-        why = f"{self._reader} raised {when}: {self._error}"
-        self._cluster.inconclusive.setdefault("unreadable-state", why)
+    def _describe(self, when: str) -> str:
+        return f"{self._reader} raised {when}: {self._error}"
 
     def _record_success(self, boot: int | None) -> None:
         self._suspect = None
@@ -98,17 +113,24 @@ class StartupErrors:
             self._longest_start_us = max(self._longest_start_us, start_us)
             self._skipped_us += start_us
 
-    def _report_lasting_error(self) -> None:
-        self._report_suspect_error()
-        if self._skipped_us > max(SECOND, self._cluster.now // 2):
-            self._make_inconclusive(f"during {format_duration(self._skipped_us)} of the run")
-        if self._failing_since_us is None:
-            return
+    def describe_lasting_error(self) -> str:
+        """Return the exception that no start excuses, if the run ends now, or else ""."""
+        now, since_us = self._cluster.now, self._failing_since_us
         # A node may have restarted just before the end, and need about as long as it did earlier.
-        lasted_us = self._cluster.now - self._failing_since_us
-        if self._proven_boot is None or lasted_us > 2 * self._longest_start_us + SECOND:
-            self._cluster.inconclusive.pop("unreadable-state", None)
-            self._make_inconclusive(f"from {format_duration(self._failing_since_us)} until the end")
+        if since_us is not None and (
+            self._proven_boot is None or now - since_us > 2 * self._longest_start_us + SECOND
+        ):
+            return self._describe(f"from {format_duration(since_us)} until the end")
+        self._note_suspect_error()
+        if not self._unexcused and self._skipped_us > max(SECOND, now // 2):
+            return self._describe(f"during {format_duration(self._skipped_us)} of the run")
+        return self._unexcused
+
+    def report_lasting_error(self) -> str:
+        """Make the run inconclusive if there is a lasting error, and return it."""
+        if why := self.describe_lasting_error():
+            self._cluster.inconclusive.setdefault("unreadable-state", why)
+        return why
 
 
 def _is_about_to_crash(node: Node) -> bool:

@@ -99,6 +99,8 @@ class CommandKeys:
             ready, or ``{port: PORT}``. Clients and faults wait for it. Such a server must not exit,
             even with status 0.
         role_patterns: A regular expression for each role, such as ``{leader: became leader}``.
+        command_watch: Python expressions for the program's ``role`` and ``term``, its ``alive``
+            peers or its ``decisions``, which the bundled checks then read.
     """
 
     me: NodeId
@@ -122,6 +124,8 @@ class CommandKeys:
     command_run_at: Map[str, str | tuple[str | int | float, ...]] = Map()
     ready_pattern: str | Map[str, int | str] | None = None
     role_patterns: Map[str, str] = Map()
+    command_watch: Map[str, str] = Map()
+    _watched: ClassVar[tuple[str, ...]] = ()  # the keys of `watch` on any node of this kind
     _has_logged_role = False  # whether `roles` has given the class a field `role`
     __aliases__: ClassVar[Mapping[str, str]] = {
         "runtime": "command_runtime",
@@ -131,6 +135,7 @@ class CommandKeys:
         "run_at": "command_run_at",
         "ready": "ready_pattern",
         "roles": "role_patterns",
+        "watch": "command_watch",
     }
 
 
@@ -154,6 +159,11 @@ def is_in_process_by_default(keys: object) -> bool:
     words = keys.command.split() if isinstance(keys.command, str) else keys.command
     first = str(words[0]).strip("'\"")
     return "{" in first or is_python_program(first, keys.directory)  # "{" starts a placeholder
+
+
+def runs_in_process(keys: CommandKeys) -> bool:
+    """Return whether a command is meant to run in splitbrain's interpreter, and not traced."""
+    return _runtime(keys) == "python" or is_in_process_by_default(keys)
 
 
 def _files_and_setup(keys: CommandKeys, is_traced: bool) -> tuple[dict[str, Any], tuple[Any, ...]]:
@@ -325,6 +335,8 @@ def _identity(keys: CommandKeys, launch: Launch, program: str) -> tuple[str, str
     ]
     if launch.is_traced:
         rest += ("ptrace", *_files_and_setup(keys, is_traced=True))
+    if keys.command_watch:
+        rest += ("watch", sorted(keys.command_watch.items()))
     return os.path.realpath(keys.directory), json.dumps(rest, default=dict), program
 
 
@@ -358,8 +370,8 @@ def check_trust(keys: CommandKeys, launch: Launch, program: str) -> None:
     elif not is_command_trusted(_identity(keys, launch, program)):
         text = keys.command if isinstance(keys.command, str) else shlex.join(map(str, keys.command))
         others = [f"its `{key}`" for key in ("setup", "files") if getattr(launch, key)]
-        admin = {"bootstrap": keys.command_bootstrap, "run_at": keys.command_run_at}
-        others += [f"its `{key}`" for key, value in admin.items() if value]
+        code = ("bootstrap", "run_at", "watch")
+        others += [f"its `{key}`" for key in code if getattr(keys, f"command_{key}")]
         what = " and ".join([f"`{text}`", *others])
         hint = f"review {what} in {keys.directory}, then pass --trust or set {TRUST_VARIABLE}=1"
         raise FieldError(keys.command, "a trusted command", path=("command",), hint=hint)

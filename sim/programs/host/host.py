@@ -35,7 +35,7 @@ from splitbrain.sim.programs.host.running import (
 from splitbrain.sim.programs.host.running import running as _running
 from splitbrain.sim.programs.host.threads.deadlock import note_possible_deadlock
 from splitbrain.sim.programs.host.threads.scheduler import Scheduler
-from splitbrain.sim.programs.lifecycle import CannotRun, describe_refusal
+from splitbrain.sim.programs.lifecycle import CannotRun, Checkpoint, describe_refusal
 from splitbrain.sim.programs.output import Output
 
 T = TypeVar("T")
@@ -211,6 +211,8 @@ class Host:
         if event is not None:
             event(*args)
         due_us = self.loop.run_until_idle()
+        if self.threads.on_checkpoint is not None:
+            self.threads.on_checkpoint(Checkpoint.STEP_END, None)
         # The probe copies state from `app` into the process's fields. Skip it while a thread is
         # preempted, because that thread may be halfway through an update.
         if self._has_probe and self.app is not None and self.alive and not self.threads.preempted:
@@ -269,6 +271,7 @@ class Host:
     def send(self, dst: str, message: object) -> None:
         """Send a message to a node."""
         if self.ctx is not None:
+            self.threads.reach(Checkpoint.SENDING)
             self.threads.busy_loops.note_activity()
             self.machine.record_payload(dst, message)
             if dst != self.name:
@@ -290,6 +293,7 @@ class Host:
         """Write a line to the trace, without the object addresses that differ between replays."""
         text = ADDRESS.sub("", text)[:MAX_LINE].encode(errors="backslashreplace").decode()
         self.observe(Output(stream, text))
+        self.threads.reach(Checkpoint.MIDWAY)
 
     def write_log_record(self, text: str) -> None:
         """Write a record of the program's logger to the trace."""

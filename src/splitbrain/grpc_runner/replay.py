@@ -110,6 +110,7 @@ def replay_run(
     account = RunLog.read(folder, codec_of(processes))
     timeline = read_timeline(folder, account)
     cluster = Cluster(seed=account.seed, topology=scenario.topology)
+    cluster.kinds = scenario.kinds.named
     for line in timeline.lines:
         if isinstance(line.record, IncarnationRecord) and line.node not in cluster.nodes:
             cluster.add(line.node, line.record.process)

@@ -1,4 +1,4 @@
-"""The check ``eventual-leader``."""
+"""The checks ``eventual-leader`` and ``one-leader-per-term``."""
 
 from __future__ import annotations
 
@@ -59,3 +59,17 @@ def test_a_cluster_that_is_down_is_not_blamed_for_lacking_a_role() -> None:
     assert down.verdict == "unknown"
     assert "`for`" in down.why and "role" not in down.why
     assert verdict("raft", faults=[crash | {"for": "1s"}]).verdict == "ok"
+
+
+SAFETY = {"checks": ["one-leader-per-term"], "duration": "4s"}
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+def test_successive_leaders_have_different_terms(protocol: str) -> None:
+    result = verdict(protocol, **SAFETY)
+    assert result.verdict == "ok" and result.counts["one-leader-per-term"] >= 2
+
+
+def test_protocol_without_terms_leaves_one_leader_per_term_unknown() -> None:
+    result = verdict("heartbeat", faults=[], **SAFETY)
+    assert result.verdict == "unknown" and "`term`" in result.why

@@ -125,6 +125,28 @@ def test_undocumented_role_may_be_the_leader(roles, expected):
     assert verdict(script, {"eventual-leader": {"bound": "500ms"}}, Electing) == expected
 
 
+@sb.process
+class WithTerms(Electing):
+    term: int | tuple[int, str] = sb.volatile(0)
+
+
+@pytest.mark.parametrize(
+    ("terms", "expected"),
+    [
+        ([("n1", 1), ("n2", 2), ("n1", 3)], "ok"),
+        ([("n1", 1), ("n1", 1)], "ok"),
+        ([("n1", 1), ("n2", 2), ("n2", 1)], "violated"),
+        ([("n1", (1, "n1")), ("n2", (1, "n2"))], "ok"),
+        ([], "unknown"),
+    ],
+)
+def test_one_leader_per_term_compares_leaders_that_never_overlap(terms, expected):
+    script = []
+    for node, term in terms:
+        script += [(node, {"role": "leader", "term": term}), (node, {"role": "follower"})]
+    assert verdict(script, "one-leader-per-term", WithTerms) == expected
+
+
 def test_receipt_of_an_unreported_event_is_not_ignored():
     events = [("n1", 1, None), ("n2", 2, ("n1", 1)), ("n3", 3, ("n1", 9))]
     script = [at(node, "Stamped", event=n, heard=heard, lamport=n) for node, n, heard in events]

@@ -33,6 +33,11 @@ class PortHistory:
         bindings = self._bindings.get((kind, address[1]), ())
         return [node for node, ip in bindings if ip in (address[0], ANY)]
 
+    def nodes_at_port(self, port: int) -> set[str]:
+        """Return the nodes that have served a port, by TCP or UDP."""
+        kinds = socket.SOCK_STREAM, socket.SOCK_DGRAM
+        return {node for kind in kinds for node, _ in self._bindings.get((kind, port), ())}
+
     def record_unserved(self, node: str, kind: int, address: Address) -> None:
         """Record that a node has sent to an address of its own at which nothing was bound."""
         self._unserved.add((node, kind, address))

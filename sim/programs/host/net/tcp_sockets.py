@@ -21,6 +21,7 @@ from splitbrain.sim.programs.host.net.tcp import (
     HandshakeBytes,
 )
 from splitbrain.sim.programs.host.running import os_error
+from splitbrain.sim.programs.lifecycle import Checkpoint
 
 _Standard: Any = socket.socket  # its private members have no type stubs
 # The options for the arguments of `start_keepalive`, with Linux's defaults.
@@ -220,6 +221,7 @@ class TcpSocket(Socket):
 
     def recvfrom(self, size: int, flags: int = 0) -> tuple[bytes, None]:
         self._check_receive_arguments(size, flags)
+        self.net.host.threads.reach(Checkpoint.WAITING)
         if not size:
             return b"", None
         connection = self.connection or self._require_connection()

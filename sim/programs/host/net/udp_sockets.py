@@ -12,6 +12,7 @@ from splitbrain.sim.programs.host.net.addresses import BROADCASTS, Address, form
 from splitbrain.sim.programs.host.net.packets import Udp, attach_body, summarize_payload
 from splitbrain.sim.programs.host.net.sockets import Socket, SocketStack, view_bytes
 from splitbrain.sim.programs.host.running import os_error
+from splitbrain.sim.programs.lifecycle import Checkpoint
 
 _MAX_DATAGRAM = 65507  # bytes
 MAX_QUEUED = 256  # unread datagrams per socket; further ones are dropped
@@ -77,6 +78,7 @@ class UdpSocket(Socket):
 
     def recvfrom(self, size: int, flags: int = 0) -> tuple[bytes, Any]:
         self._check_receive_arguments(size, flags)
+        self.net.host.threads.reach(Checkpoint.WAITING)
         self._wait_until_ready(EVENT_READ, "socket.recvfrom()", flags)
         if self._error:
             raise os_error(self._take_error())

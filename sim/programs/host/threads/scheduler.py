@@ -25,7 +25,7 @@ from splitbrain.sim.programs.host.threads import fiber as fibers
 from splitbrain.sim.programs.host.threads.busy_loops import FREE_ITERATIONS, BusyLoops
 from splitbrain.sim.programs.host.threads.fiber import Fiber, Waiters
 from splitbrain.sim.programs.host.threads.joining import HANDLE_ATTRIBUTE, ThreadHandle
-from splitbrain.sim.programs.lifecycle import AppUsage
+from splitbrain.sim.programs.lifecycle import AppUsage, Checkpoint
 
 __all__ = ["PREEMPTED", "Fiber", "Killed", "Scheduler", "ThreadExit", "Waiters", "wake_all"]
 
@@ -99,6 +99,7 @@ class Scheduler:
         budget: The statements that the running thread may execute before it is preempted.
         preempted: The threads that are stalled, with their places in the code.
         is_observing: Whether a probe or an invariant is reading the program's state.
+        on_checkpoint: Receives each `Checkpoint` and the thread that has reached it.
         interruptions: How many calls of `interrupt_main` have begun.
         shared_locks: This host's copies of locks that several hosts can reach, such as a library's
             global lock. With one lock for all, a node could block another.
@@ -110,6 +111,7 @@ class Scheduler:
         self.fibers: Waiters = {}
         self.budget = _UNLIMITED
         self.is_observing = False
+        self.on_checkpoint: Callable[[Checkpoint, Fiber | None], None] | None = None
         self.event_loops: dict[Any, None] = {}  # those of the threads, until they are closed
         self.shared_locks: dict[object, Any] = {}
         self.token = object()  # identifies the host without keeping it alive
@@ -235,9 +237,18 @@ class Scheduler:
             self.current, self.budget = None, _UNLIMITED
         if was_alive and not self.host.alive:
             raise Halt
+        if self.on_checkpoint is not None:
+            is_stalled = fiber.waits_for in ("", PREEMPTED) or fiber in self._syncing
+            is_midway = is_stalled and fiber in self.fibers
+            self.on_checkpoint(Checkpoint.MIDWAY if is_midway else Checkpoint.WAITING, fiber)
         if not fiber.is_alive:
             wake_all(fiber.joiners)
             wake_all(self.exit_waiters)
+
+    def reach(self, checkpoint: Checkpoint) -> None:
+        """Report that the running thread, if any, is at a checkpoint."""
+        if self.on_checkpoint is not None and self.current is not None:
+            self.on_checkpoint(checkpoint, self.current)
 
     def wake(self, fiber: Fiber, timed_out: bool = False) -> None:
         """Make a thread runnable, if it is blocked."""
@@ -504,5 +515,6 @@ class Scheduler:
             self._resume(next(iter(self.fibers)))
         self._runnable.clear()
         self._interrupts.clear()
+        self.on_checkpoint = None
         self.shared_locks.clear()
         vars(self).pop("main", None)

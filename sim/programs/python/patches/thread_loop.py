@@ -9,6 +9,7 @@ from typing import Any
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.loop import BUSY_TURNS, BUSY_US, Loop
 from splitbrain.sim.programs.host.threads.scheduler import Killed
+from splitbrain.sim.programs.lifecycle import Checkpoint
 
 _Base: Any = BaseSelectorEventLoop  # its private members have no type stubs
 
@@ -35,6 +36,7 @@ class ThreadLoop(Loop):
     def _run_once(self) -> None:
         if not self.host.alive:
             raise Killed
+        self.host.threads.reach(Checkpoint.WAITING)
         self._busy_turns = self._busy_turns + 1 if self._ready else 0
         if self._busy_turns > BUSY_TURNS:  # without a sleep, a busy loop would stop simulated time
             self._busy_turns = 0

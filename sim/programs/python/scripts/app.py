@@ -15,7 +15,7 @@ from typing import Any
 
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.programs.host.inspection.app_snapshots import Variables
-from splitbrain.sim.programs.lifecycle import NotDefinedYet
+from splitbrain.sim.programs.lifecycle import AppUsage, NotDefinedYet
 from splitbrain.sim.programs.python.scripts.overlay import Overlay
 from splitbrain.sim.validation import did_you_mean
 
@@ -31,13 +31,15 @@ class Lookups:
         self.found: set[str] = set()
         self.missing: dict[str, list[str]] = {}  # with the names that existed at the last attempt
         cluster.cleanup.callback(self._report_missing)
+        cluster.get_or_create_shared_state(AppUsage).readers.append(self._report_missing)
 
-    def _report_missing(self) -> None:
+    def _report_missing(self) -> str:
         for name, known in self.missing.items():
             if name not in self.found:
                 why = f"a check reads {name}, which no node ever had"
                 hint = did_you_mean(name, known) or f"there are {', '.join(known[:12]) or 'none'}"
-                self._cluster.inconclusive.setdefault("undefined-name", f"{why}; {hint}")
+                return self._cluster.inconclusive.setdefault("undefined-name", f"{why}; {hint}")
+        return ""
 
 
 class Instances:
@@ -128,7 +130,7 @@ class App(Variables):
 
     def __missing(self, label: str, known: list[str]) -> NotDefinedYet:
         self.__lookups.missing[label] = known
-        return NotDefinedYet(f"the program has no {label}")
+        return NotDefinedYet(f"the program has no {label}", obj=self)
 
     def __namespaces(self) -> Iterator[dict[str, Any]]:
         modules = self.__overlay.current_modules().values()

@@ -37,6 +37,7 @@ from splitbrain.sim.programs.host.running import (
     NotSimulatedError,
     outside_simulation,
 )
+from splitbrain.sim.programs.lifecycle import Checkpoint
 from splitbrain.sim.programs.python.files.paths import FileSystem
 from splitbrain.sim.programs.python.globals.global_variables import variables_of_host
 from splitbrain.sim.programs.python.patches import hashing
@@ -78,6 +79,7 @@ class Interpreter:
 
     Attributes:
         overlay: Its own modules and attributes of shared objects, such as ``sys.argv``.
+        instances: The live instances of its classes.
         exit_handlers: The calls that the program has registered with ``atexit``.
         files: The files that it has opened, which Python flushes when it exits.
         sinks: Its stdout and stderr, by file descriptor.
@@ -90,12 +92,12 @@ class Interpreter:
         self._counterparts = shared_state(Counterparts)
         self._supervisor = Supervisor.of_host(host, launch)
         self._classes: Family = WeakValueDictionary()
-        self._instances = Instances()
+        self.instances = Instances()
         # The methods that `adopt_class` has put on each class, as (name, original, our method).
         self._hooks: dict[type, list[tuple[str, object, object]]] = {}
         self.overlay = Overlay()
         self.importer = Importer(host, self.overlay)
-        self.app = App(self.overlay, self._instances, shared_state(Lookups))
+        self.app = App(self.overlay, self.instances, shared_state(Lookups))
         self.exit_handlers: list[tuple[Callable[..., object], tuple[Any, ...], Any]] = []
         self.files: WeakValueDictionary[int, Any] = WeakValueDictionary()
         self.stdin = InputSource(host, self._supervisor, launch.stdin)
@@ -226,6 +228,7 @@ class Interpreter:
         host = self._host
         if not host.alive:
             raise Halt
+        host.threads.reach(Checkpoint.WAITING)
         for sink in self.sinks.values():
             sink.flush()
         self._supervisor.exit(host, status, self._exit_call)
@@ -244,7 +247,7 @@ class Interpreter:
         with outside_simulation():
             adopted = self._counterparts.adopt(cls, _real_path(file), self._classes, self.overlay)
         if not issubclass(cls, Enum | type):
-            self._instances.track(cls)
+            self.instances.track(cls)
             hashing.install_instance_numbering(cls, _PermanentPatcher())
             self._hooks[cls] = [
                 (name, before.get(name, ABSENT), value)

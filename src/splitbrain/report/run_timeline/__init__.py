@@ -71,7 +71,10 @@ def read_facts(run: RunResult) -> list[Fact]:
     groups = tenures_by_group(run)
     try:
         documented = [record for record in run.stream if _is_readable(record[2])]
-        transactions = collect_transactions(documented, run.cluster.byzantine)
+        needs_began = "decisions" not in run.scenario.kinds.watched
+        transactions = collect_transactions(
+            documented, run.cluster.byzantine, needs_began=needs_began
+        )
     except TypeError:  # users' observations whose fields only share the names
         transactions = {}
     spread = [*progress.spread_facts(run), *progress.extinction_facts(run)]

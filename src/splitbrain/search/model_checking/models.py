@@ -106,7 +106,7 @@ def model_of_scenario(
         budgets["network"] = "fifo" if is_fifo else "multiset"
     twin_of = {node + SUFFIX: node for node in twins}
     model = Model(nodes=nodes, operations=operations, crashable=crashable, twins=twin_of, **budgets)
-    model, omitted_checks = with_checks(model, scenario)
+    model, omitted_checks = with_checks(model.but(kinds=scenario.kinds.named), scenario)
     return model, [*left_out, *omitted_checks]
 
 

@@ -85,6 +85,7 @@ def replay_path(
     twins = space.model.twins
     faults = Plan((*(_twin(scenario, name) for name in twins.values()), *_faults(steps)))
     cluster = Cluster(seed=1, topology=scenario.topology)
+    cluster.kinds = scenario.kinds.named
     cluster.byzantine = dict.fromkeys((*twins, *twins.values()))
     for name in space.names:
         cluster.add(name, space.locals.new_process(name))

@@ -1,0 +1,59 @@
+"""Finds the node that an entry of a program's member list stands for."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.programs.command.keys import launch_of
+from splitbrain.sim.programs.host.world import World
+
+_ADDRESS_PART = re.compile(r"[A-Za-z0-9.]+")
+
+
+class Peers:
+    """The names by which the nodes of a run know each other.
+
+    Attributes:
+        watchers: The nodes that watch ``alive``.
+        unknown: The entries that stood for no node when they were read, each with its reader.
+        listed: By node, the peers that any of its incarnations has listed.
+    """
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._nodes = nodes = cluster.nodes
+        self._world: World = next(one.guest.world for one in nodes.values() if one.guest)  # type: ignore[attr-defined]
+        self.watchers = [n for n in nodes if "alive" in getattr(nodes[n].process, "_watched", ())]
+        self.unknown: dict[str, str] = {}
+        self.listed: dict[str, set[str]] = {}
+        self._hosts = {host: node for node in nodes for host in (node, self._world.ip_of(node))}
+        self._ids = self._read_ids()
+
+    def find(self, entry: str) -> str | None:
+        """Return the node with this id, or else with a host name, address or port in ``entry``."""
+        if node := self._ids.get(entry) or self._find_host(entry):
+            return node
+        ports = (int(part) for part in _ADDRESS_PART.findall(entry) if part.isdecimal())
+        servers = map(self._world.port_history.nodes_at_port, ports)
+        return next((nodes.pop() for nodes in servers if len(nodes) == 1), None)
+
+    def _find_host(self, entry: str) -> str | None:
+        parts = _ADDRESS_PART.findall(entry)
+        return next((self._hosts[part] for part in parts if part in self._hosts), None)
+
+    def _read_ids(self) -> dict[str, str]:
+        """Map to its node each argument or environment variable that differs on every node."""
+        columns: dict[object, dict[str, str]] = {}
+        for node in self.watchers:
+            process: Any = self._nodes[node].process
+            launch = launch_of(process, lambda n: self._nodes[n].process, self._world.ip_of, node)
+            for place, word in (*enumerate(launch.words), *launch.env.items()):
+                columns.setdefault(place, {})[word.rpartition("=")[2]] = node
+        owners: dict[str, set[str]] = {}
+        for column in columns.values():
+            # A column of host names may give each node's successor, and needs no translation.
+            if len(column) == len(self.watchers) > 1 and not all(map(self._find_host, column)):
+                for word, node in column.items():
+                    owners.setdefault(word, set()).add(node)
+        return {word: nodes.pop() for word, nodes in owners.items() if len(nodes) == 1}
