@@ -1,0 +1,99 @@
+"""The scripts of docs/test-your-raft.md. Their own log lines are the oracle for `watch`."""
+
+import re
+from collections import defaultdict
+from pathlib import Path
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.protocols.contract import kind_of
+from splitbrain.scenarios.loader import scenario_of
+from splitbrain.scenarios.runner import run_scenario
+from splitbrain.sim.programs.output import Output
+
+ROOT = Path(__file__).parents[4]
+EXAMPLES = ROOT / "examples" / "scripts"
+SEEDS = [
+    pytest.param(range(1, 7), marks=pytest.mark.slow, id="few"),
+    pytest.param(range(7, 60), marks=[pytest.mark.slow, pytest.mark.long], id="many"),
+]
+
+
+@pytest.fixture(autouse=True)
+def trusted(monkeypatch):
+    monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
+
+
+def random_runs(name, seeds, **changes):
+    changes = {"faults": None, "nemesis": "auto", "parameters.preemption": 0.1, **changes}
+    scenario = scenario_of(EXAMPLES / f"{name}.yaml", changes)
+    return (run_scenario(scenario, seed) for seed in seeds)
+
+
+def logged(run, pattern):
+    lines = ((node, seen.text) for _, node, seen, _ in run.observations if type(seen) is Output)
+    return [(node, *match.groups()) for node, text in lines if (match := re.match(pattern, text))]
+
+
+def emitted(run, *kinds):
+    return [(at, node, seen) for at, node, seen, _ in run.observations if kind_of(seen) in kinds]
+
+
+def has_conflict(pairs):
+    values = defaultdict(set)
+    for key, value in pairs:
+        values[key].add(value)
+    return any(len(found) > 1 for found in values.values())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "rule"), [("raft", "one-leader-per-term"), ("members", None), ("commit", "AC1")]
+)
+def test_guide_shows_the_example_and_its_verdict(name, rule):
+    path = EXAMPLES / f"{name}.yaml"
+    assert f"```yaml\n{path.read_text()}```" in (ROOT / "docs/test-your-raft.md").read_text()
+    run = run_scenario(sb.load(path), 1, trace=False)
+    assert run.passed if rule is None else run.verdict.rule == rule
+
+
+@pytest.mark.parametrize("seeds", SEEDS)
+def test_leaders_are_those_of_the_log(seeds):
+    verdicts = set()
+    for run in random_runs("raft", seeds, checks=["one-leader-per-term"], duration="6s"):
+        won = [(int(term), node) for node, term in logged(run, r"leads term (\d+)")]
+        assert sorted((o.term, node) for _, node, o in emitted(run, "BecameLeader")) == sorted(won)
+        verdict = run.checks[0][1].verdict
+        assert verdict == ("violated" if has_conflict(won) else "ok"), run.seed
+        verdicts.add(verdict)
+    assert verdicts == {"ok", "violated"}
+
+
+@pytest.mark.parametrize("seeds", SEEDS)
+def test_suspicions_are_those_of_the_log(seeds):
+    words, total = {"Trust": "up", "Suspect": "down"}, 0
+    for run in random_runs("members", seeds, duration="6s"):
+        expected = logged(run, r"10\.0\.0\.(\d) is (\w+)")
+        found = [
+            (node, seen.peer[1:], words[kind_of(seen)])
+            for at, node, seen in emitted(run, *words)
+            if (at, node) not in run.cluster.boots
+        ]
+        assert sorted(found, key=lambda one: one[:2]) == sorted(expected, key=lambda one: one[:2])
+        assert run.checks[0][1].verdict == "ok", run.seed
+        total += sum(word == "down" for _, _, word in found)
+    assert total > len(seeds)
+
+
+@pytest.mark.parametrize("seeds", SEEDS)
+def test_decisions_are_those_of_the_log(seeds):
+    verdicts = set()
+    for run in random_runs("commit", seeds, duration="4s"):
+        lines = logged(run, r"(\d+) (COMMITTED|ABORTED)")
+        expected = {(node, tx, state == "COMMITTED") for node, tx, state in lines}
+        assert {(node, o.tx, o.commit) for _, node, o in emitted(run, "Decided")} == expected
+        is_violated = run.checks[0][1].verdict == "violated"
+        assert is_violated == has_conflict((tx, commit) for _, tx, commit in expected), run.seed
+        verdicts.add(run.checks[0][1].verdict)
+    assert verdicts >= {"ok", "violated"}
