@@ -8,7 +8,7 @@ from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from random import Random
-from typing import Any
+from typing import Any, Protocol, runtime_checkable
 
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain.protocols.contract import kind_of
@@ -62,11 +62,20 @@ from splitbrain.sim.programs.lifecycle import (
     RestartRun,
 )
 from splitbrain.sim.programs.output import TRACE_ONLY
+from splitbrain.sim.units import format_duration
 
 SLICES = 200
 _STARTUP_SLICE_US = 100_000
 
 Progress = Callable[[int, int], None]
+
+
+@runtime_checkable
+class StartupProgress(Protocol):
+    """A `Progress` callback that also follows start-up, whose length is not known in advance."""
+
+    def starting(self, now_us: int, awaited: Sequence[NodeId]) -> None:
+        """Take the simulated time, and the nodes that are not ready yet."""
 
 
 def full_plan(scenario: Scenario, cluster: Cluster) -> Plan:
@@ -143,9 +152,11 @@ class ActiveRun:
         """The time at which the run ends. During start-up, this is a lower bound."""
         return self.cluster.startup.earliest_end_us(self.scenario.duration_us)
 
-    def finish_startup(self) -> None:
+    def finish_startup(self, progress: object = None) -> None:
         """Simulate until the nodes are ready or out of time, so that `end_us` is exact."""
         while self.cluster.startup.awaited and self.cluster.now < self.end_us:
+            if isinstance(progress, StartupProgress):
+                progress.starting(self.cluster.now, self.cluster.startup.awaited)
             self.cluster.run_until(min(self.end_us, self.cluster.now + _STARTUP_SLICE_US))
 
     def branch(self, name: str, *, faults: bool = True) -> None:
@@ -319,6 +330,7 @@ def run_scenario(
     Raises:
         RunError: If protocol code raises and ``raises`` is true.
         ScenarioError: If the seed draws an invalid configuration.
+        KeyboardInterrupt: On Ctrl-C. If the nodes are programs, its ``run`` is the run so far.
     """
     template, scenario = scenario, scenario.for_seed(seed)
     began = time.perf_counter()
@@ -386,6 +398,12 @@ def _run_and_close(run: ActiveRun, body: Callable[[ActiveRun], RunResult]) -> Ru
             result = body(run)
         except RunError:
             monitor.report()  # a finding may explain the error
+            raise
+        except KeyboardInterrupt as interrupt:
+            if run.scenario.kinds.has_programs:  # their logs may show why the user lost patience
+                why = f"interrupted at {format_duration(run.cluster.now)}"
+                run.cluster.inconclusive["interrupted"] = why
+                vars(interrupt)["run"] = run.result()
             raise
     is_violated = any(one.verdict == "violated" for _, one in result.checks)
     result.nondeterminism = monitor.report(has_failed=is_violated or result.error is not None)
@@ -464,7 +482,7 @@ def _additional_runs(
 
 def _advance(run: ActiveRun, progress: Progress | None, work_us: int) -> None:
     cluster, startup = run.cluster, run.cluster.startup
-    run.finish_startup()
+    run.finish_startup(progress)
     if progress is None or startup.awaited:
         cluster.run_until(run.end_us)
         return

@@ -69,9 +69,9 @@ def run(
         check_run_folder(Path(out))
     try:
         result = execute(scenario, seed, on=on, trace=trace, raises=False)
-    except CannotRun as refusal:
-        if out is not None and refusal.run is not None:
-            save_stopped_run(refusal.run, refusal, Path(out), view=trace)
+    except (CannotRun, KeyboardInterrupt) as stop:
+        if out is not None and (stopped := getattr(stop, "run", None)) is not None:
+            save_stopped_run(stopped, stop, Path(out), view=trace and isinstance(stop, CannotRun))
         raise
     if raises and result.error is not None:
         error = explained_error(result)

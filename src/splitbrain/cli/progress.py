@@ -6,7 +6,7 @@ import os
 import shutil
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from importlib.util import find_spec
 
@@ -19,6 +19,7 @@ Report = Callable[[int, int], None]
 """A progress callback. It receives the current and the final simulated time, in µs."""
 
 _SILENT_S = 1.0
+_STARTUP_INTERVAL_S = 5.0
 
 
 @contextmanager
@@ -31,9 +32,26 @@ def progress(label: str, *, quiet: bool, what: str = "simulated") -> Iterator[Re
         yield None
     elif _bar_possible():
         with _bar(label) as report:
-            yield report
+            yield _WithStartup(report, label)
     else:
-        yield _lines(label, what=what)
+        yield _WithStartup(_lines(label, what=what), label)
+
+
+class _WithStartup:
+    """A progress callback that also prints a line every few seconds while servers start."""
+
+    def __init__(self, report: Report, label: str) -> None:
+        self._report, self._label, self._shown_s = report, label, time.monotonic()
+
+    def __call__(self, now: int, end: int) -> None:
+        self._report(now, end)
+
+    def starting(self, now_us: int, awaited: Sequence[str]) -> None:
+        from splitbrain.sim.units import format_duration
+
+        if time.monotonic() - self._shown_s >= _STARTUP_INTERVAL_S:
+            self._shown_s, waiting = time.monotonic(), ", ".join(awaited)
+            note(f"{self._label}: {format_duration(now_us)} of start-up, waiting for {waiting}")
 
 
 @contextmanager

@@ -247,6 +247,9 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
             if settings.as_json:
                 _print_error_as_json(scenario, seeds[0], stopped.__cause__, stored)
             raise
+        except KeyboardInterrupt as interrupt:
+            _store_interrupted(interrupt, settings.out, settings)
+            raise
         folder = settings.out or new_run_folder(run, overridden=settings.overridden)
         try:
             if not settings.as_json:
@@ -317,6 +320,16 @@ def store_stopped(
     return save_stopped_run(stopped.run, stopped.__cause__, folder, view=not settings.no_trace)
 
 
+def _store_interrupted(interrupt: BaseException, folder: Path | None, settings: Settings) -> None:
+    """Store a run of programs up to Ctrl-C, without the viewer, which would take too long."""
+    from splitbrain._api.single_run import new_run_folder, save_stopped_run
+
+    if (run := getattr(interrupt, "run", None)) is not None:
+        folder = folder or new_run_folder(run, overridden=settings.overridden)
+        if save_stopped_run(run, interrupt, folder, view=False):
+            note(f"\nThe run up to here and the nodes' logs are in {folder}")
+
+
 # -- several seeds ------------------------------------------------------------------------------
 
 
@@ -360,7 +373,8 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
                 explained.add(kind)
             results.append(store_run(run, folder, view=not settings.no_trace))
             tally.add({"seed": seed, **evidence_fields(run)})
-        except KeyboardInterrupt:
+        except KeyboardInterrupt as interrupt:
+            _store_interrupted(interrupt, folder, settings)
             note(f"\n{len(results)} of {len(seeds)} runs are complete and stored")
             raise
         except RunStopped as error:
