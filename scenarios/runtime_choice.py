@@ -21,7 +21,7 @@ import sys
 import warnings
 from collections.abc import Callable
 from dataclasses import replace
-from typing import NamedTuple, NoReturn, TypeVar
+from typing import Any, NamedTuple, NoReturn, TypeVar
 
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.checks.sometimes_assertions import KEY, activate_coverage_conditions
@@ -131,18 +131,30 @@ def _untraceable(refusal: _Refusal, why: str) -> CannotRun:
     return error
 
 
+def _processes(scenario: Scenario) -> dict[str, Any]:
+    """Return the process of each node, including those that run ``bootstrap`` and ``run_at``."""
+    if not any(issubclass(cls, CommandKeys) for cls in scenario.kinds.classes):
+        return {}
+    # The browser can import this module, but not the host.
+    from splitbrain.scenarios.process.admin_schedule import admin_processes
+
+    nodes = dict(zip(scenario.nodes, map(scenario.maker(), scenario.nodes), strict=True))
+    return nodes | {one.me: one for _, one in admin_processes(nodes, scenario.node_parameters)}
+
+
 def _may_need_tracer(scenario: Scenario) -> bool:
-    if not any(issubclass(cls, CommandKeys) for cls in scenario.kinds.classes) or why_no_tracer():
-        return False
-    return any(map(is_in_process_by_default, map(scenario.maker(), scenario.nodes)))
+    return not why_no_tracer() and any(map(is_in_process_by_default, _processes(scenario).values()))
 
 
 def _may_be_traced(scenario: Scenario, node: str) -> bool:
-    return node in scenario.nodes and is_in_process_by_default(scenario.maker()(node))
+    return is_in_process_by_default(_processes(scenario).get(node))
 
 
 def _runtime_path(scenario: Scenario, node: str) -> str:
     """Return the setting for the node's kind, or for the node alone if their commands differ."""
+    if node not in scenario.nodes:  # only the administrative command is traced, not its servers
+        [kind] = scenario.kinds.at(_processes(scenario)[node].owner)
+        return ".".join(filter(None, ("parameters", kind.name, "admin_runtime")))
     [kind] = scenario.kinds.at(node)
     key = "command_runtime" if "runtime" in spec_of(kind.protocol.cls).params else "runtime"
     own = [name for one in kind.nodes for name in scenario.node_parameters.get(one, ())]

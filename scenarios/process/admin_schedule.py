@@ -5,15 +5,15 @@ that node is not one of the scenario's, so no fault can crash it and no invarian
 
 Each command runs on a new node, named ``admin1``, ``admin2`` and so on. It has the ``directory``
 and ``env`` of the nodes that declare it, but not their files, and its placeholders describe the
-first of them. It is traced if it is no Python command, or if they have ``runtime: ptrace``. No
-fault crashes or pauses these nodes, they reach both sides of a partition, and invariants do not see
-them. The ``bootstrap`` commands of several kinds run in order. Each command needs trust, and
-shrinking keeps them all.
+first of them. It is traced if it is no Python command, or if their ``runtime`` or ``admin_runtime``
+is ``ptrace``. No fault crashes or pauses these nodes, they reach both sides of a partition, and
+invariants do not see them. The ``bootstrap`` commands of several kinds run in order. Each command
+needs trust, and shrinking keeps them all.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from functools import partial
 from itertools import count
 
@@ -24,27 +24,37 @@ from splitbrain.sim.programs.command.supervisor import READY_TIMEOUT_US
 from splitbrain.sim.units import format_duration
 
 
+def admin_processes(
+    processes: Mapping[NodeId, object], node_parameters: Mapping[NodeId, Mapping[str, object]]
+) -> Iterator[tuple[int | None, AdminCommand]]:
+    """Yield each kind's commands once, and those of ``node_parameters`` for each such node.
+
+    Each comes with its time, which is None for a ``bootstrap``.
+    """
+    names = (name for number in count(1) if (name := f"admin{number}") not in processes)
+    seen = set()
+    for node, owner in processes.items():
+        if not isinstance(owner, Command):
+            continue
+        own_keys = {key.removeprefix("command_") for key in node_parameters.get(node, ())}
+        for at_us, command in owner._admin_commands():
+            is_own = ("bootstrap" if at_us is None else "run_at") in own_keys
+            if (key := (node if is_own else owner.members, at_us, command)) not in seen:
+                seen.add(key)
+                yield at_us, owner._admin_process(next(names), command)
+
+
 def schedule_admin_commands(
     cluster: Cluster, node_parameters: Mapping[NodeId, Mapping[str, object]]
 ) -> None:
-    """Schedule each kind's commands once, and those of ``node_parameters`` for each such node."""
-    taken = {*cluster.nodes}
-    names = (name for number in count(1) if (name := f"admin{number}") not in taken)
-    seen = set()
-    for node in cluster.nodes.values():
-        owner = node.process
-        own_keys = {key.removeprefix("command_") for key in node_parameters.get(node.id, ())}
-        for at_us, command in owner._admin_commands() if isinstance(owner, Command) else ():
-            is_own = ("bootstrap" if at_us is None else "run_at") in own_keys
-            if (key := (node.id if is_own else owner.members, at_us, command)) in seen:
-                continue
-            seen.add(key)
-            process = owner._admin_process(next(names), command)
-            if at_us is None:
-                join = partial(_join, cluster, process)
-                cluster.startup.add_bootstrap(process.me, join, READY_TIMEOUT_US)
-            else:
-                cluster.startup.when_complete(partial(_schedule, cluster, process, at_us))
+    """Schedule the commands of `admin_processes`."""
+    processes = {name: node.process for name, node in cluster.nodes.items()}
+    for at_us, process in admin_processes(processes, node_parameters):
+        if at_us is None:
+            join = partial(_join, cluster, process)
+            cluster.startup.add_bootstrap(process.me, join, READY_TIMEOUT_US)
+        else:
+            cluster.startup.when_complete(partial(_schedule, cluster, process, at_us))
 
 
 def _schedule(cluster: Cluster, process: AdminCommand, at_us: int, offset_us: int) -> None:

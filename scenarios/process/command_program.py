@@ -153,7 +153,7 @@ class Command(CommandKeys, Program):
             owner=self.me,
             text=text,
             command=command,
-            command_runtime="ptrace" if self.command_runtime == "ptrace" else "auto",
+            command_runtime="ptrace" if self.command_runtime == "ptrace" else self.admin_runtime,
             **{key: getattr(self, key) for key in inherited},
         )
 

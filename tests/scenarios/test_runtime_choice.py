@@ -67,6 +67,33 @@ def test_trial_leaves_nothing_in_this_process(app):
     assert ".leak" not in __import__("mimetypes").types_map
 
 
+@pytest.mark.parametrize(
+    "keys", [{"bootstrap": "python form.py"}, {"run_at": {"1s": "python form.py"}}]
+)
+@pytest.mark.slow
+def test_administrative_command_is_traced_without_its_servers(app, keys):
+    app.write(
+        {
+            "form.py": "import os; os.system('echo formed')",
+            "up.py": "import time; members = 1; print('up')\nwhile True: time.sleep(1)",
+            "rules.py": "def has_members(state):\n    return state.processes[0].app.members == 1",
+        }
+    )
+    checks = [{"finally": {"that": "rules:has_members"}}]
+    run = app.run("python up.py", {"ready": "up", **keys}, checks=checks)
+    assert run.passed, run.verdict.why
+    assert app.output(run, node="admin1") == ["formed"]
+    assert choose_runtimes(sb.load(run.scenario.raw)) == {}  # the run stores the choice
+    assert run.scenario.raw["parameters"]["admin_runtime"] == "ptrace"
+
+
+@pytest.mark.slow
+def test_choice_for_a_campaign_covers_the_bootstrap_of_traced_servers(app):
+    app.write({"form.py": "import os; os.system('true')", "up.sh": "echo up; sleep 9"})
+    scenario = sb.load(app.scenario("sh up.sh", {"ready": "up", "bootstrap": "python form.py"}))
+    assert choose_runtimes(scenario) == {"parameters.admin_runtime": "ptrace"}
+
+
 def test_only_the_kind_that_needs_the_tracer_is_traced(app):
     parameters = {
         "directory": str(app.folder),

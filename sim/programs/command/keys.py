@@ -95,6 +95,8 @@ class CommandKeys:
         command_run_at: A mapping from times to commands, each of which also gets a new node and
             must succeed. The servers may be down then, so let such a command retry if the scenario
             has a nemesis.
+        admin_runtime: ``ptrace`` traces the Python commands of ``bootstrap`` and ``run_at``, even
+            if the node's own command runs in process. ``auto`` does so if they need it.
         ready_pattern: A regular expression for the line with which a server reports that it is
             ready, or ``{port: PORT}``. Clients and faults wait for it. Such a server must not exit,
             even with status 0.
@@ -122,6 +124,7 @@ class CommandKeys:
     command_setup: str | tuple[str | tuple[str | int | float, ...], ...] = ()
     command_bootstrap: str | tuple[str | int | float, ...] = ()
     command_run_at: Map[str, str | tuple[str | int | float, ...]] = Map()
+    admin_runtime: Literal["auto", "ptrace"] = "auto"
     ready_pattern: str | Map[str, int | str] | None = None
     role_patterns: Map[str, str] = Map()
     command_watch: Map[str, str] = Map()
