@@ -97,7 +97,7 @@ def system_call_table() -> str:
             groups.setdefault((command, describe(row.maelstrom)), []).extend(row.calls.split())
         for index, (columns, calls) in enumerate(groups.items()):
             rows.append(("" if index else subject, ", ".join(f"`{c}`" for c in calls), *columns))
-    rest = ("All others", "", "refused", "kernel")
+    rest = ("All others", "", "ENOSYS, with a warning", "kernel")
     return table(("subject", "calls", "command", "Maelstrom node"), [*rows, rest])
 
 

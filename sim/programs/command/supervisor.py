@@ -36,6 +36,7 @@ from splitbrain.sim.programs.host.net.packets import Tcp, Udp
 from splitbrain.sim.programs.host.running import Halt
 from splitbrain.sim.programs.lifecycle import CommandExit, StartupFailed
 from splitbrain.sim.programs.output import reports_error, strip_ansi_colours
+from splitbrain.sim.programs.refusals import Refusals
 from splitbrain.sim.units import format_duration
 
 _MIN_UPTIME_US = 1 * SECOND  # as in supervisord, a process that exits sooner has failed to start
@@ -258,7 +259,7 @@ class Supervisor:
         cause = cause_type(what + self._last_output()).with_traceback(exit_call)
         place = error_location(cause) if exit_call else ""
         error = self._node.build_run_error(kind, what, None, place)
-        opens = self.describe_failed_opens() if kind is StartupFailed else ""
+        opens = self._describe_failed_calls() if kind is StartupFailed else ""
         error.args = (f"{error}{self._last_output()}{opens}",)
         error.__cause__, error.output = cause, self._last_lines()
         error.add_note("If that is intended, set `restart: on-failure` or `unhandled: log`.")
@@ -275,8 +276,12 @@ class Supervisor:
         return unmatched + self.describe_last_actions()
 
     def describe_last_actions(self) -> str:
-        """Return lines to append to an error: the last output, and the files that did not open."""
-        return self._last_output() + self.describe_failed_opens()
+        """Return lines to append to an error: the last output, and the calls that failed."""
+        return self._last_output() + self._describe_failed_calls()
+
+    def _describe_failed_calls(self) -> str:
+        refused = self._node.cluster.get_or_create_shared_state(Refusals).describe()
+        return (refused and f"\n  {refused}.") + self.describe_failed_opens()
 
     def _last_lines(self) -> tuple[str, ...]:
         lines = tuple(self._output)

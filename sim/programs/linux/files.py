@@ -31,6 +31,7 @@ from splitbrain.sim.programs.linux.disk.file_storage import IN_MEMORY, ON_DISK, 
 from splitbrain.sim.programs.linux.setup import initial_storage
 from splitbrain.sim.programs.linux.tracer.namespaces import WRITABLE
 from splitbrain.sim.programs.program import Unsupported
+from splitbrain.sim.programs.refusals import Refusals
 
 _CHANGES_PER_SYNC = 10  # on a disk with a latency, this many changes take as long as an fsync
 _MAX_WARNINGS = 3  # per node, about changes to read-only paths
@@ -75,7 +76,8 @@ class NodeStorage(Storage):
         # for the files: if `wipe` or an undetected `corrupt` has removed one, the files are lost.
         is_erased = disk is not None and not {"has_files", "file_changes"} <= disk.stored.keys()
         if self._initial is None or is_erased:
-            self._initial = initial_storage(launch, host.name, hosts)
+            refusals = self._node.cluster.get_or_create_shared_state(Refusals)
+            self._initial = initial_storage(launch, host.name, hosts, refusals.record)
             self.disk, self.memory = self._initial.disk.copy(), self._initial.memory.copy()
             if disk is not None:
                 disk.stored.update(fields)

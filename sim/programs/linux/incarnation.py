@@ -17,7 +17,9 @@ from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.linux.files import NodeStorage
 from splitbrain.sim.programs.linux.syscalls.container import Container
 from splitbrain.sim.programs.linux.tracer.executable import Executable
+from splitbrain.sim.programs.linux.tracer.instructions import exposes_rdrand
 from splitbrain.sim.programs.program import Unsupported
+from splitbrain.sim.programs.refusals import Refusals
 
 
 class Incarnation:
@@ -61,6 +63,10 @@ class Incarnation:
     def _start(self) -> None:
         host, container = self._host, self._container
         container.descriptors.on_change = self.request_step
+        refusals = host.machine.node.cluster.get_or_create_shared_state(Refusals)
+        container.on_refusal = refusals.record
+        if exposes_rdrand():
+            refusals.record_real_randomness()
         storage = host.machine.get_or_create_component(NodeStorage)
         container.start(storage.boot(host, self._launch, container.hosts), host.net)
         for delay_us, text in self._launch.stdin:

@@ -11,7 +11,7 @@ import os
 import re
 import shlex
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import closing
 from zlib import crc32
 
@@ -27,10 +27,12 @@ _MAX_MINUTES = 10  # of simulated time, for each command
 _MAX_NS = _MAX_MINUTES * 60 * 10**9
 _LAST_LINES = 5  # of a failed command's output, for the error
 _MAX_CACHED = 32
-_cache: dict[str, Storage] = {}
+_cache: dict[str, tuple[Storage, list[str]]] = {}  # the files, and what was refused
 
 
-def initial_storage(launch: Launch, hostname: str, hosts: Mapping[str, str]) -> Storage:
+def initial_storage(
+    launch: Launch, hostname: str, hosts: Mapping[str, str], on_refusal: Callable[[str], None]
+) -> Storage:
     """Return a node's initial files, which are durable. Other runs share them: change only copies.
 
     Raises:
@@ -39,18 +41,23 @@ def initial_storage(launch: Launch, hostname: str, hosts: Mapping[str, str]) -> 
     executables = [find_executable(launch, words) for words in launch.setup]
     key = repr((launch.files, executables, hostname, hosts, [*map(_file_times, executables)]))
     if key not in _cache:
-        storage = Storage.from_templates(launch.files)
+        storage, refused = Storage.from_templates(launch.files), list[str]()
         for index, executable in enumerate(executables):
             try:
-                _run_command(executable, hostname, hosts, index, storage)
+                _run_command(executable, hostname, hosts, index, storage, refused)
             except Unsupported as reason:
+                for what in refused:
+                    on_refusal(what)
                 command = shlex.join(launch.setup[index])
                 reason.args = (f"was not started: its setup `{command}` {reason}",)
                 raise
         if len(_cache) >= _MAX_CACHED:
             del _cache[next(iter(_cache))]
-        _cache[key] = storage
-    return _cache[key]
+        _cache[key] = storage, refused
+    storage, refused = _cache[key]
+    for what in refused:
+        on_refusal(what)
+    return storage
 
 
 def _file_times(executable: Executable) -> list[int]:
@@ -62,11 +69,17 @@ def _file_times(executable: Executable) -> list[int]:
 
 
 def _run_command(
-    executable: Executable, hostname: str, hosts: Mapping[str, str], index: int, storage: Storage
+    executable: Executable,
+    hostname: str,
+    hosts: Mapping[str, str],
+    index: int,
+    storage: Storage,
+    refused: list[str],
 ) -> None:
     lines: deque[str] = deque(maxlen=_LAST_LINES)
     seed = crc32(f"{hostname} {index}".encode())
     container = Container(executable, hostname, hosts, seed, lambda _, line: lines.append(line))
+    container.on_refusal = refused.append
     with closing(Mirror(storage)) as mirror, closing(container):
         container.start(mirror)
         try:

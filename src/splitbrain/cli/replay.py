@@ -85,6 +85,7 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
     if again.error is not None:  # the message of an exception means little without its type
         verdict = replace(verdict, why=f"{again.checks[0][0]}: {verdict.why}")
     is_maelstrom = "maelstrom" in again.scenario.kinds.protocols
+    has_real_randomness = _has_real_randomness(again)
     del again  # a long run takes as much memory as its trace
     gc.collect()
     found = None
@@ -112,12 +113,21 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
     lines = list(_lines(trace, what, verdict, found, outcome, codes, changes))
     if unset:
         lines.append(f"replayed without variables that the recorded run lacked: {', '.join(unset)}")
+    if has_real_randomness and outcome == "different":
+        lines.append("possible cause: this machine cannot hide the processor's RDRAND from servers")
     if is_maelstrom and outcome == "different":
         from splitbrain.sim.programs.maelstrom.divergence import possible_causes
 
         lines += possible_causes(stored.path.parent)
     print_result(as_json, data, lines)
     ctx.exit(0 if found is None else 1)
+
+
+def _has_real_randomness(run: RunResult) -> bool:
+    from splitbrain.sim.programs.refusals import Refusals
+
+    is_simulated = run.on == "simulator"
+    return is_simulated and run.cluster.get_or_create_shared_state(Refusals).has_real_randomness
 
 
 def _rerun_in_recorded_environment(

@@ -3,20 +3,24 @@
 from __future__ import annotations
 
 import errno
-from typing import NoReturn
 
 from splitbrain.sim.programs.linux.tracer.abi import Sysinfo
-from splitbrain.sim.programs.linux.tracer.bindings import ORIG_RAX
-from splitbrain.sim.programs.linux.tracer.call_names import name_of_call
 from splitbrain.sim.programs.linux.tracer.core_calls import SystemCalls, Thread
 from splitbrain.sim.programs.linux.tracer.namespaces import MEMORY_BYTES
-from splitbrain.sim.programs.program import Unsupported
+
+_YIELD_NS, _YIELD_STEP_NS, _MAX_YIELD_NS = 1000, 10, 100_000
 
 
-def refuse_call(process: SystemCalls, thread: Thread, *_: int) -> NoReturn:
-    """End the run, because the thread's call is not simulated."""
-    call = name_of_call(thread.registers[ORIG_RAX])
-    raise Unsupported(f"uses system call {call}, which is not simulated")
+def sched_yield(process: SystemCalls, thread: Thread, *_: int) -> int:
+    """Let other threads run, and charge a little more time for each yield in a row.
+
+    Short delays add up within one step, so a bounded back-off invents no timeout. If they stayed
+    short, a thread that waits by yielding would cost too many stops for each simulated second.
+    """
+    thread.empty_polls += 1
+    delay_ns = min(_MAX_YIELD_NS, _YIELD_NS + _YIELD_STEP_NS * thread.empty_polls)
+    thread.deadline_ns, thread.is_interruptible = process.now() + delay_ns, False
+    return 0
 
 
 def return_zero(*_: object) -> int:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import resource
 import select
@@ -23,6 +24,11 @@ from splitbrain.sim.programs.linux.syscalls import calls, go_runtime, processes,
 from splitbrain.sim.programs.linux.syscalls.descriptors import Descriptors
 from splitbrain.sim.programs.linux.syscalls.file_calls import FileCalls
 from splitbrain.sim.programs.linux.syscalls.file_status import FileStatus
+from splitbrain.sim.programs.linux.syscalls.fixed_files import (
+    KERNEL_RELEASE,
+    KERNEL_VERSION,
+    fixed_files,
+)
 from splitbrain.sim.programs.linux.syscalls.lookups import FailedOpens, Lookups
 from splitbrain.sim.programs.linux.syscalls.proc_files import ProcFiles
 from splitbrain.sim.programs.linux.syscalls.proc_tree import ProcTree
@@ -32,7 +38,7 @@ from splitbrain.sim.programs.linux.syscalls.streams import Streams
 from splitbrain.sim.programs.linux.syscalls.timers import Timers
 from splitbrain.sim.programs.linux.tracer import bindings, namespaces
 from splitbrain.sim.programs.linux.tracer.abi import Sigaction, SockFprog, Utsname
-from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
+from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS, name_of_call
 from splitbrain.sim.programs.linux.tracer.child import ChildSetup
 from splitbrain.sim.programs.linux.tracer.core_calls import Handler, SystemCalls, Thread
 from splitbrain.sim.programs.linux.tracer.executable import Executable, is_built_by_go
@@ -65,6 +71,7 @@ class Container:
         root: The path under which we see its root directory, once it has started.
         mounted: Real paths that the command needs, but that the node's own directories would hide,
             such as an executable under ``/run``. They are mounted back in, read-only.
+        on_refusal: Called with the name of a system call or socket that fails as not simulated.
         exit_status: None while it runs. As in a shell, a fatal signal gives 128 plus its number.
     """
 
@@ -78,12 +85,14 @@ class Container:
         preemption: float = 0.0,
     ) -> None:
         self.executable, self.hostname, self.hosts = executable, hostname, hosts
+        self._fixed_files = fixed_files(hostname, hosts, seed)
+        self.on_refusal: Callable[[str], None] = lambda what: None
         self.root = ""
         self.mounted = namespaces.hidden_entries(_paths_in(executable))
         self.exit_status: int | None = None
         self.failed_opens = FailedOpens()
         self._cleanup = ExitStack()
-        self._handlers: dict[int, Handler] = defaultdict(lambda: calls.refuse_call)
+        self._handlers: dict[int, Handler] = defaultdict(lambda: self._refuse_call)
         self.descriptors = Descriptors()
         self._cleanup.callback(self.descriptors.close)
         self.streams = Streams(self.descriptors, on_line, self._cleanup)
@@ -189,13 +198,8 @@ class Container:
             self.tracer.execute(init, NUMBERS["seccomp"], _SET_MODE_FILTER, 0, program)
 
     def _spawn(self, policy: table.Policy) -> Thread:
-        executable = self.executable
+        executable, files = self.executable, self._fixed_files
         stdin, stdout, stderr = self.streams.standard
-        hosts = "".join(f"{ip} {name}\n" for name, ip in self.hosts.items())
-        files = {
-            "/etc/hosts": f"127.0.0.1 localhost\n{hosts}",
-            "/etc/hostname": f"{self.hostname}\n",
-        }
         # If the child cannot set up its namespaces, it writes the reason to this pipe.
         read_end, write_end = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
         traced = [number for number in self._handlers if number not in LAST_CALLS]
@@ -305,9 +309,13 @@ class Container:
         return task.program, line
 
     def uname(self, process: SystemCalls, thread: Thread, out: int, *_: int) -> int:
-        names = "Linux", self.hostname, "6.1.0", "#1 SMP", "x86_64", "(none)"
+        names = "Linux", self.hostname, KERNEL_RELEASE, KERNEL_VERSION, "x86_64", "(none)"
         process.memory.write(out, Utsname(*(name.encode()[:64] for name in names)))
         return 0
+
+    def _refuse_call(self, process: SystemCalls, thread: Thread, *_: int) -> int:
+        self.on_refusal(f"system call {name_of_call(thread.registers[bindings.ORIG_RAX])}")
+        return -errno.ENOSYS
 
     def _deliver_pending_events(self) -> bool:
         """Deliver timers, signals and input, and return whether a thread may have become ready."""

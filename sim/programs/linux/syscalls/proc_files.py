@@ -5,8 +5,8 @@ and arguments. Ids and times are simulated, and the use of memory is a constant.
 
 These differ from Linux:
 
-* Every process appears to use 16 MiB of memory, and the machine is always idle. There is no process
-  1.
+* Every process appears to use 16 MiB of memory, and the machine is always idle. The counters of
+  disks and interfaces stay at 0. There is no process 1.
 * A file's contents are those of the moment when it was opened. To see a change, open it again.
 * All files are read-only, so a thread can name itself but not another thread.
 * Connections that have been closed or not yet accepted are not listed, so there is no
@@ -25,6 +25,7 @@ from pathlib import Path
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.sim.programs.linux.syscalls.descriptors import Descriptors
+from splitbrain.sim.programs.linux.syscalls.fixed_files import MOUNTINFO, MOUNTS, draw_uuid_line
 from splitbrain.sim.programs.linux.syscalls.socket_inet import InetSocket
 from splitbrain.sim.programs.linux.tracer.bindings import read_task_status
 from splitbrain.sim.programs.linux.tracer.core_calls import SystemCalls, Thread
@@ -41,6 +42,28 @@ _INET_TABLES = {
     "udp6": (socket.AF_INET6, socket.SOCK_DGRAM),
 }
 _INET_COLUMNS = "st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode"
+_IO_COUNTERS = "rchar wchar syscr syscw read_bytes write_bytes cancelled_write_bytes"
+_MAPPING = (  # one stands for all of a process's
+    f"00400000-10400000 rw-p 00000000 00:00 0 [heap]\nSize: {4 * _VIRTUAL_PAGES} kB\n"
+    + "".join(f"{name}: {4 * _RESIDENT_PAGES} kB\n" for name in ("Rss", "Pss", "Private_Dirty"))
+)
+_FIXED_TASK_FILES = {
+    "cgroup": "0::/\n",
+    "io": "".join(f"{name}: 0\n" for name in _IO_COUNTERS.split()),
+    "mountinfo": MOUNTINFO,
+    "mounts": MOUNTS,
+    "smaps": _MAPPING,
+    "smaps_rollup": _MAPPING,
+}
+_FIXED_NET_FILES = {
+    "dev": "Inter-|   Receive |  Transmit\n"
+    " face |bytes packets errs drop fifo frame compressed multicast"
+    "|bytes packets errs drop fifo colls carrier compressed\n"
+    + "".join(f"{name:>6}:{' 0' * 16}\n" for name in ("lo", "eth0")),
+    "route": "Iface\tDestination\tGateway\tFlags\tRefCnt\tUse\tMetric\tMask\tMTU\tWindow\tIRTT\n"
+    "eth0\t00000000\t00000000\t0001\t0\t0\t0\t00000000\t0\t0\t0\n"  # the default route
+    "eth0\t0000000A\t00000000\t0001\t0\t0\t0\t000000FF\t0\t0\t0\n",  # 10.0.0.0/8
+}
 
 
 class Folder(NamedTuple):
@@ -71,10 +94,13 @@ class ProcFiles:
         """Return the entries of ``/proc``, as a thread sees them."""
         processes = [*self.tracer.processes.values(), *self._zombies()]
         uptime_s = self.tracer.now() / 1e9
+        random = Folder(lambda: {"uuid": partial(draw_uuid_line, caller.process.entropy)})
         return {
             **{str(one.inner_pid): Folder(partial(self._process, one)) for one in processes},
             "self": Folder(partial(self._task, caller.process)),  # its links are fixed
+            "thread-self": Folder(partial(self._process, caller.process, caller)),
             "net": Folder(self._net),
+            "sys": Folder(lambda: {"kernel": Folder(lambda: {"random": random})}),
             "stat": self._machine_stat,
             "uptime": lambda: f"{uptime_s:.2f} {CPUS * uptime_s:.2f}\n",
         }
@@ -98,7 +124,7 @@ class ProcFiles:
                     if is_same and int(status["PPid"]) == parent.pid:
                         yield child
 
-    def _process(self, process: SystemCalls) -> dict[str, Entry]:
+    def _process(self, process: SystemCalls, thread: Thread | None = None) -> dict[str, Entry]:
         # Pad the real pid with slashes, so that a link's size does not reveal its length.
         real = f"{OUTSIDE}/proc{process.pid:/>8}"
 
@@ -110,7 +136,7 @@ class ProcFiles:
                 return file.readline() + file.readline()
 
         return {
-            **self._task(process),
+            **self._task(process, thread),
             **{name: f"{real}/{name}" for name in ("cwd", "exe")},
             "fd": Folder(lambda: {one: f"{real}/fd/{one}" for one in numbers()}),
             "fdinfo": Folder(lambda: {one: partial(position_and_flags, one) for one in numbers()}),
@@ -134,7 +160,8 @@ class ProcFiles:
             }
 
         return {
-            **{name: partial(copy, name) for name in ("cmdline", "comm", "environ")},
+            **{name: partial(copy, name) for name in ("cmdline", "comm", "environ", "limits")},
+            **_as_entries(_FIXED_TASK_FILES),
             "stat": lambda: self._stat(process, thread, copy("comm").removesuffix("\n")),
             "statm": lambda: f"{pages} 0 0 0 0 0\n",
             "status": lambda: _format_status(self._status(process, thread)),
@@ -194,7 +221,7 @@ class ProcFiles:
     def _net(self) -> dict[str, Entry]:
         self._descriptors.collect_closed()  # close() is not traced, so look for its effects
         tables = {name: partial(self._inet_table, *kind) for name, kind in _INET_TABLES.items()}
-        return {**tables, "unix": self._unix_table}
+        return {**tables, **_as_entries(_FIXED_NET_FILES), "unix": self._unix_table}
 
     def _inet_table(self, family: int, kind: int) -> str:
         peer = "rem_address" if family == socket.AF_INET else "remote_address"
@@ -226,6 +253,10 @@ class ProcFiles:
                     number = str(self._number_of(link.stat()))
                     listed.append(" ".join([f"{0:016}: {2:08}", *row[2:6], number, *row[7:]]))
         return "\n".join([*listed, ""])
+
+
+def _as_entries(texts: dict[str, str]) -> dict[str, Entry]:
+    return {name: partial(str, text) for name, text in texts.items()}
 
 
 def _format_status(fields: dict[str, object]) -> str:

@@ -21,7 +21,7 @@ from splitbrain.sim.programs.linux.tracer.namespaces import OUTSIDE
 _REAL_PROCESS = re.compile(rf"{re.escape(OUTSIDE)}/proc/(\d+)")
 # A link such as /proc/self/cwd, /proc/7/task/8/exe or /dev/fd/3. The groups are the process, which
 # is None under /dev, and the link's name within that process's folder.
-_LINK = re.compile(r"/(?:proc/(self|\d+)(?:/task/\d+)?|dev(?=/fd/))/(cwd|exe|fd/\d+)")
+_LINK = re.compile(r"/(?:proc/(self|thread-self|\d+)(?:/task/\d+)?|dev(?=/fd/))/(cwd|exe|fd/\d+)")
 _UNNAMED = re.compile(r"(socket|pipe):\[\d+\]")  # a link's target, with a real inode number
 
 
@@ -66,7 +66,7 @@ class ProcTree:
             return str(caller.inner_pid)
         if not (link := _LINK.fullmatch(path)):
             return None
-        pid = caller.inner_pid if link[1] in (None, "self") else int(link[1])
+        pid = caller.inner_pid if link[1] in (None, "self", "thread-self") else int(link[1])
         for process in self._files.tracer.processes.values():
             if process.inner_pid == pid:
                 target = os.readlink(real := f"/proc/{process.pid}/{link[2]}")

@@ -10,7 +10,7 @@ import errno
 import posix
 import socket
 from abc import abstractmethod
-from collections.abc import Generator
+from collections.abc import Callable, Generator
 from functools import partial
 from math import inf
 from select import POLLIN
@@ -34,6 +34,7 @@ class SocketOwner(Protocol):
     descriptors: Descriptors
     signals: Signals
     root: str
+    on_refusal: Callable[[str], None]
 
 
 def run_steps(steps: Steps[int]) -> Result:

@@ -65,6 +65,8 @@ def _sockaddr(ip: str) -> ctypes.Structure:
 
 def answer_ioctl(ip: str, memory: Memory, request: int, address: int) -> int:
     """Answer one of the `abi.INTERFACE_IOCTLS` for the node with this address."""
+    if request == abi.SIOCETHTOOL:  # as for a virtual device, which has no speed
+        return -errno.EOPNOTSUPP
     if request == abi.SIOCGIFCONF:
         wanted = memory.load(abi.Ifconf, address)
         data = b"".join(bytes(abi.Ifreq(one.name, _sockaddr(one.ip))) for one in _interfaces(ip))

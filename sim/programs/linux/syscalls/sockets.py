@@ -49,6 +49,7 @@ from splitbrain.sim.programs.program import Unsupported
 
 _TYPE_BITS, _FLAG_BITS = 0xF, int(socket.SOCK_NONBLOCK | socket.SOCK_CLOEXEC)
 _OOB, _ERRQUEUE, _WAITFORONE, _FASTOPEN = 0x1, 0x2000, 0x10000, 0x20000000  # MSG_ flags
+_MPTCP = 262
 _MAX_ADDRESS, _MAX_OPTION, _MAX_MESSAGES = 128, 4096, 1024
 _TIMESTAMP_OPTIONS = (29, 35, 37, 63, 64, 65)  # SO_TIMESTAMP, …NS and …ING, each old and new
 _SENDTO, _RECVFROM = NUMBERS["sendto"], NUMBERS["recvfrom"]
@@ -105,12 +106,15 @@ class Sockets:
         if (family, protocol) == (socket.AF_NETLINK, socket.NETLINK_ROUTE):
             new = socket_interfaces.NetlinkSocket(container, self._net.ip, kind)
         elif family not in (socket.AF_INET, socket.AF_INET6):
+            container.on_refusal(_describe_socket(family, kind, protocol))
             return -errno.EAFNOSUPPORT
         elif kind == socket.SOCK_STREAM and protocol in (0, socket.IPPROTO_TCP):
             new = StreamSocket(container, TcpSocket(self._net), family)
         elif kind == socket.SOCK_DGRAM and protocol in (0, socket.IPPROTO_UDP):
             new = DatagramSocket(container, UdpSocket(self._net), family)
         else:
+            if protocol != _MPTCP:  # Go tries it for every listener, and falls back on TCP
+                container.on_refusal(_describe_socket(family, kind, protocol))
             return -errno.EPERM if kind == socket.SOCK_RAW else -errno.EPROTONOSUPPORT
         return self.descriptors.open(process, thread, new, flags)
 
@@ -306,6 +310,12 @@ class Sockets:
             return -errno.ENOTTY
         process.memory.write(out, INT.pack(sock.queued_bytes(request == abi.FIONREAD)))
         return 0
+
+
+def _describe_socket(family: int, kind: int, protocol: int) -> str:
+    families = {one.value: one.name for one in socket.AddressFamily}
+    kinds = {one.value: one.name for one in socket.SocketKind}
+    return f"socket({families.get(family, family)}, {kinds.get(kind, kind)}, {protocol})"
 
 
 def _require_inet(sock: EmulatedSocket) -> StreamSocket | DatagramSocket:

@@ -5,8 +5,8 @@ method ``read`` in the module ``streams``; `tracer.core_calls` describes how han
 simulate another call, write its handler, add a row here, and run ``python -m docs.generate``.
 
 A Maelstrom node needs only virtual time, so the kernel executes any call that has no row. For a
-command such a call ends the run, because it might block, reach outside the node, or give another
-result next time.
+command it might block, reach outside the node, or give another result next time. It therefore fails
+with ``ENOSYS``, and the run warns of that.
 """
 
 from __future__ import annotations
@@ -100,7 +100,7 @@ SECTIONS = {
     ),
     "Threads and processes": (
         _both("futex",                                      "core_calls.futex"),
-        _both("sched_yield",                                "core_calls.sched_yield"),
+        Row("sched_yield",          "core_calls.sched_yield", "calls.sched_yield"),
         Row("clone",                "core_calls.clone",     KERNEL),
         Row("fork vfork",           "core_calls.fork",      KERNEL),
         Row("getpid",               "core_calls.getpid",    KERNEL),  # it has a pid namespace

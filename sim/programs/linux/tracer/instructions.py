@@ -20,15 +20,26 @@ from splitbrain.sim.programs.linux.tracer.core_calls import SystemCalls, Thread
 
 _RDTSC, _RDTSCP, _CPUID = b"\x0f\x31", b"\x0f\x01\xf9", b"\x0f\xa2"
 _ARCH_PRCTL, _ARCH_SET_CPUID = NUMBERS["arch_prctl"], 0x1012
-_ALL = 0xFFFFFFFF
+_ALL, _RDRAND_BIT = 0xFFFFFFFF, 1 << 30
 _HIDDEN_BITS = {
-    0x1: (0, 0xFF << 24, 1 << 30, 0),  # the core's APIC id, and RDRAND
+    0x1: (0, 0xFF << 24, _RDRAND_BIT, 0),  # the core's APIC id, and RDRAND
     0x7: (0, 1 << 18, 1 << 22, 0),  # RDSEED, and RDPID
     0xB: (0, 0, 0, _ALL),  # the core's x2APIC id
     0x1F: (0, 0, 0, _ALL),
     0x8000001E: (_ALL, 0xFF, 0xFF, 0),  # AMD's ids of the core
 }
 """The bits of eax, ebx, ecx and edx that read as 0, by leaf."""
+
+
+@cache
+def exposes_rdrand() -> bool:
+    """Return whether the processor has random numbers that `trap_cpuid` cannot hide."""
+    if (execute := _real_cpuid()) is None:
+        return True
+    execute(1, 0, values := (ctypes.c_uint32 * 4)())
+    # Allowing cpuid changes nothing here, but fails wherever forbidding it would.
+    can_trap = bindings.libc().syscall(_ARCH_PRCTL, _ARCH_SET_CPUID, ctypes.c_long(1)) == 0
+    return bool(values[2] & _RDRAND_BIT) and not can_trap
 
 
 def trap_cpuid(process: SystemCalls) -> None:

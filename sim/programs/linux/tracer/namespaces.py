@@ -43,26 +43,6 @@ _LINKS = {
     "/dev/fd": "/proc/self/fd",
     "/etc/localtime": "/usr/share/zoneinfo/UTC",
 }
-_UNUSED_MEMORY = ("Buffers", "Cached", "Active", "Inactive", "SwapTotal", "SwapFree", "Shmem")
-# The real ones change all the time, and would make runs differ.
-_FIXED_FILES = {
-    "/etc/passwd": f"root:x:0:0::/:/bin/sh\nnode:x:{USER_ID}:{USER_ID}::{DATA}:/bin/sh\n",
-    "/etc/group": f"root:x:0:\nnode:x:{USER_ID}:\n",
-    "/etc/nsswitch.conf": "passwd: files\ngroup: files\nhosts: files\n",
-    "/etc/resolv.conf": "",
-    "/etc/machine-id": f"{1:032}\n",
-    "/proc/cpuinfo": "".join(f"processor\t: {cpu}\n\n" for cpu in range(CPUS)),
-    "/proc/loadavg": "0.00 0.00 0.00 1/1 1\n",
-    "/proc/meminfo": "".join(
-        f"{name}: {MEMORY_BYTES >> 10} kB\n" for name in ("MemTotal", "MemFree", "MemAvailable")
-    )
-    + "".join(f"{name}: 0 kB\n" for name in _UNUSED_MEMORY),
-    "/proc/sys/kernel/pid_max": "4194304\n",
-    "/proc/sys/net/core/somaxconn": "4096\n",
-    "/proc/sys/vm/overcommit_memory": "1\n",
-    "/sys/devices/system/cpu/online": f"0-{CPUS - 1}\n",
-    "/sys/devices/system/cpu/possible": f"0-{CPUS - 1}\n",
-}
 
 
 def hidden_entries(paths: Iterable[str]) -> list[str]:
@@ -83,7 +63,7 @@ def enter_namespaces(directory: str, files: Mapping[str, str], mounted: Iterable
 
     Args:
         directory: The real folder to show as `PROJECT`, without symbolic links.
-        files: More read-only files, by their path.
+        files: The read-only files, by their path.
         mounted: Real entries of the `WRITABLE` directories that stay visible, read-only.
 
     Returns:
@@ -103,7 +83,7 @@ def enter_namespaces(directory: str, files: Mapping[str, str], mounted: Iterable
     _mount_tmpfs("/tmp", "mode=755")
     os.mkdir(f"/tmp{OUTSIDE}")
     _call("pivot_root", "/tmp", f"/tmp{OUTSIDE}")
-    _build_root(directory, _FIXED_FILES | dict(files))
+    _build_root(directory, files)
     proc = _call("open_tree", _AT_FDCWD, "/proc", _OPEN_TREE_CLONE)
     read_only = bytes(MountAttr(attr_set=_READ_ONLY))
     _call("mount_setattr", _AT_FDCWD, "/", _AT_RECURSIVE, read_only, len(read_only))

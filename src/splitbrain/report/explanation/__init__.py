@@ -31,6 +31,7 @@ from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
 from splitbrain.scenarios.runner import repeat_run, run_scenario
 from splitbrain.scenarios.runs.initial_states import initial_states as states_at_start
+from splitbrain.sim.programs.refusals import Refusals
 from splitbrain.sim.trace.validate import WIRE
 
 if TYPE_CHECKING:
@@ -64,6 +65,10 @@ def explain(run: RunResult, kind: str | None = None, *, rerun: bool = True) -> E
         if recorded is None:
             notes = tuple(_NOT_REPEATED if note == _NO_TRACE else note for note in known.notes)
             known = msgspec.structs.replace(known, notes=notes)
+        if run.on == "simulator":
+            refusals = run.cluster.get_or_create_shared_state(Refusals)
+            if refused := refusals.describe(known.time_us):
+                known = msgspec.structs.replace(known, notes=(*known.notes, refused))
         run.known[Explanation, kind] = known
     explanation: Explanation = run.known[Explanation, kind]
     return explanation

@@ -13,11 +13,12 @@ from splitbrain.sim.programs.linux.syscalls import container
 THREAD = """
     #define _GNU_SOURCE
     #include <pthread.h>
-    #include <sys/msg.h>
+    #include <linux/futex.h>
+    #include <sys/syscall.h>
     void *work(void *spins) {
         pthread_setname_np(pthread_self(), "flusher");
         while (spins) {}
-        msgget(0, 0);
+        syscall(SYS_futex, &spins, FUTEX_LOCK_PI, 0, 0);
     }
     int main(int count, char **words) {
         pthread_t thread;
@@ -30,7 +31,7 @@ THREAD = """
 @pytest.mark.slow
 def test_refusal_names_the_child_and_its_thread(traced, monkeypatch):
     traced.compile(THREAD, "queue")
-    with pytest.raises(CannotRun, match=r"^queue uses system call 68") as raised:
+    with pytest.raises(CannotRun, match=r"^queue uses futex operation 6") as raised:
         traced.shell("printf 'phase two'; /project/queue; sleep 9")
     assert "thread 4 (flusher) of process 3: /project/queue\n" in str(raised.value)
     assert str(raised.value).endswith("phase two")

@@ -3,6 +3,7 @@
 import shutil
 import subprocess
 import sys
+from uuid import UUID
 
 import pytest
 
@@ -78,7 +79,8 @@ def test_psutil_ps_and_ss_see_what_they_see_on_linux(traced, tmp_path):
     command = [sys.executable, str(traced.folder / "main.py")]
     real = subprocess.check_output(command, cwd=tmp_path, text=True, stdin=subprocess.DEVNULL)
     assert "dead true zombie me 1" in real
-    run = traced.run("python main.py", {"runtime": "ptrace"})
+    with pytest.warns(UserWarning, match="AF_NETLINK"):  # ss tries that before /proc/net
+        run = traced.run("python main.py", {"runtime": "ptrace"})
     assert traced.output(run) == real.splitlines()
 
 
@@ -97,6 +99,56 @@ def test_proc_repeats_and_has_only_the_nodes_processes_and_time(traced):
     assert (first[0], first[-1]) == ("2 3", "copied")
     started_s = int(next(one for one in first if one.startswith("3 (sleep) S 2")).split()[21]) / 100
     assert float(first[1].split()[0]) - started_s == pytest.approx(2, abs=0.1)
+
+
+@pytest.mark.slow
+def test_ids_follow_the_seed_and_only_the_boot_id_lasts_until_the_next_boot(traced):
+    script = "cd /proc/sys/kernel/random; cat ../hostname boot_id boot_id uuid uuid"
+    crash = [{"at": "1s", "for": "1s", "crash": "n1"}]
+    first, again, other = (
+        traced.output(traced.shell(f"{script}; sleep 9", faults=crash, seeds=[seed]))
+        for seed in (1, 1, 2)
+    )
+    assert first == again
+    assert first[::5] == ["n1", "n1"]
+    assert (first[1], first[6]) == (first[2], first[7])
+    ids = {UUID(line) for line in first + other if line != "n1"}
+    assert len(ids) == 12 and {one.version for one in ids} == {4}
+
+
+@pytest.mark.slow
+def test_common_files_parse_and_agree_with_the_system_calls(traced):
+    pytest.importorskip("psutil")
+    script = """
+        import os, resource, threading, time, psutil
+        from pathlib import Path
+
+        me, proc = psutil.Process(), Path("/proc")
+        disks = psutil.disk_partitions(all=True)
+        print(*(one.mountpoint for one in disks))
+        assert all(os.access(one.mountpoint, os.W_OK) == (one.opts == "rw") for one in disks)
+        assert (proc / "mounts").read_text() == (proc / "self/mounts").read_text()
+        for line in (proc / "self/mountinfo").read_text().splitlines():
+            device, _, point = line.split()[2:5]
+            assert os.makedev(*map(int, device.split(":"))) == os.stat(point).st_dev
+        assert psutil.net_io_counters(pernic=True).keys() == psutil.net_if_stats().keys()
+        assert psutil.disk_io_counters().read_bytes == me.io_counters().read_bytes == 0
+        assert sum(one.rss for one in me.memory_maps()) == me.memory_full_info().rss
+        assert psutil.swap_memory().sin == 0
+        assert os.uname().release in (proc / "version").read_text()
+        open_files = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
+        assert str(open_files) in (proc / "self/limits").read_text()
+
+        def name_thread():
+            number = (proc / "thread-self/stat").read_text().split()[0]
+            print(int(number) == threading.get_native_id())
+
+        threading.Thread(target=name_thread).start()
+        time.sleep(9)
+    """
+    traced.write({"main.py": script})
+    run = traced.run("python main.py", {"runtime": "ptrace"})
+    assert traced.output(run) == ["/ /data /tmp /run /dev/shm", "True"]
 
 
 def test_setup_has_unix_sockets_but_no_network(traced):

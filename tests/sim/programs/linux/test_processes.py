@@ -332,7 +332,6 @@ def test_fatal_signal_is_an_exit_with_the_last_output(traced):
     ("script", "reason"),
     [
         ("while :; do :; done", "used 0.2 s of CPU without waiting"),
-        ("unshare --user true", r"uses system call 272 \(unshare\)"),
         ("yes retrying", "flooded its output with over 2,000 lines within 5 s, such as 'retrying'"),
         ("cat /dev/zero", "flooded its output with over 1 MiB"),
         ("kill -STOP $$", "sends SIGSTOP"),

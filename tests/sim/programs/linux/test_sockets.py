@@ -115,7 +115,8 @@ def test_node_has_its_address_on_eth0_and_knows_only_the_nodes_names(traced):
             pause();
         }
     """)
-    run = traced.run(command, nodes=2)
+    with pytest.warns(UserWarning, match="AF_PACKET"):
+        run = traced.run(command, nodes=2)
     assert traced.output(run, node="n2") == ["lo 127.0.0.1", "eth0 10.0.0.2", "10.0.0.1 1", "0 1"]
 
 
