@@ -1,4 +1,4 @@
-"""Decodes the texts that give the reason for a drop or a crash.
+"""Decodes the texts that give the reason for a drop or a crash, and what a crash damaged.
 
 They are covered by the trace digest, so their wording is fixed. Only this module reads them.
 """
@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 _DROP = re.compile(r"(.*?)(?: \((?:fault \()?(\d+)\)+)?", re.DOTALL)
 _MESSAGES_OUT = re.compile(r"(\d+) messages out")
+_PATH = re.compile(r"/.*?(?=: | to /|$)")
 
 
 class DropReason(NamedTuple):
@@ -32,3 +33,8 @@ def decode_messages_out(why: str) -> int:
     """Return how many messages left in the step that a crash, with this ``why``, interrupted."""
     found = _MESSAGES_OUT.search(why)
     return int(found[1]) if found else 0
+
+
+def decode_damaged_paths(note: str) -> list[str]:
+    """Return the paths in a note such as ``power loss: /data/log: lost the last 2 of 3 …``."""
+    return _PATH.findall(note)

@@ -68,6 +68,10 @@ class Obligation(NamedTuple):
         """Return the message of a violation of this rule."""
         return f"{self.title}: {detail}" if self.title else detail
 
+    def without_title(self, message: str) -> str:
+        """Undo `render`."""
+        return message.removeprefix(self.render(""))
+
 
 class Evaluated(NamedTuple):
     """How many ``instances`` of an ``obligation`` a check evaluated."""

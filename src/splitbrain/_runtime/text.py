@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 _MAX_NODES = 6
 
@@ -18,10 +18,28 @@ def join_with_and(words: Sequence[str]) -> str:
     return f"{', '.join(first)} and {last}" if first else last
 
 
+def join_first(items: Sequence[str], limit: int, separator: str = ", ") -> str:
+    """Join the first ``limit`` items and count the rest, unless only one is left."""
+    more = len(items) - limit
+    if more < 2:
+        return separator.join(items)
+    joint = " " if separator == ", " else separator
+    return f"{separator.join(items[:limit])}{joint}and {more:,} more"
+
+
 def join_nodes(nodes: Sequence[str]) -> str:
     """Join node names, abbreviating a long list with "and N more"."""
-    more = len(nodes) - _MAX_NODES
-    return ", ".join(nodes) if more < 2 else f"{', '.join(nodes[:_MAX_NODES])} and {more} more"
+    return join_first(nodes, _MAX_NODES)
+
+
+def join_clauses(texts: Iterable[str]) -> str:
+    """Join texts with semicolons, leaving out each clause that an earlier text has."""
+    return "; ".join(dict.fromkeys(clause for text in texts for clause in text.split("; ")))
+
+
+def is_repetition(text: str, earlier: str) -> bool:
+    """Return whether a reader who has seen ``earlier`` knows every clause of ``text``."""
+    return all(clause in earlier for clause in text.split("; "))
 
 
 def truncate(text: str, max_length: int, ellipsis: str = "…") -> str:

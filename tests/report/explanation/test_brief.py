@@ -3,11 +3,13 @@
 import json
 from pathlib import Path
 
+import pytest
 from msgspec.structs import replace
 
 import splitbrain as sb
 from splitbrain.report.explanation import explain
-from splitbrain.report.explanation.model import Explanation, Location, Step
+from splitbrain.report.explanation.model import Effect, Explanation, Location, Step
+from splitbrain.report.explanation.values import Phrase
 
 
 def vote(number, sender, yes=True, node="n1", **more):
@@ -21,6 +23,7 @@ def vote(number, sender, yes=True, node="n1", **more):
         action=action,
         label=label,
         sender=sender,
+        short_labels=("Vote", f"Vote(yes={yes})"),
         **more,
     )
 
@@ -57,7 +60,9 @@ def test_nodes_are_merged_only_if_they_did_the_same():
 
 def test_fields_stay_if_they_fit_and_collections_go_first():
     assert "Vote(tx=[n1, 1], yes=True)" in brief(vote(1, "n2"))[1]
-    long = vote(1, "n2", effects=(f"sends Decide(log=[{'entry, ' * 20}], commit=True) to n2",))
+    full = f"sends Decide(log=[{'entry, ' * 20}], commit=True) to n2"
+    forms = "sends Decide", "sends Decide to n2", "sends Decide(commit=True) to n2", full
+    long = vote(1, "n2", effects=(full,), short_effects=(Effect("sends", forms),))
     assert "sends Decide(commit=True) to n2" in brief(long)[1]
 
 
@@ -88,8 +93,39 @@ def test_stored_explanations_have_a_short_form():
 def test_failing_step_takes_a_second_line_for_the_fields_of_its_message():
     label = "Append(term=8, prev_index=74, prev_term=3, entries=[Entry(term=4)], commit=140)"
     step = replace(vote(9, "n3", witness=True), action=f"receives {label} from n3", label=label)
+    step = replace(
+        step, short_labels=("Append", "Append(term=8, prev_index=74, prev_term=3, commit=140)")
+    )
     step = replace(step, effects=("commit_index 0 → 127, last_applied 0 → 127, … (machine)",))
     _, first, second = brief(step)
     assert "Append(term=8, prev_index=74, prev_term=3, " in first
     assert "commit=140)" in first
     assert second.strip() == step.effects[0]
+
+
+def test_shorter_forms_come_from_the_value_whatever_its_strings_contain():
+    value = {"$": "Put", "key": "a(b=[", "at": {"$": "Now"}, "log": [{"$": "Entry", "term": 1}]}
+    bare, flat, full = Phrase.of(value, 84, {})
+    assert bare == "Put"
+    assert "a(b=[" in flat and "at=Now" in flat and "log" not in flat
+    assert "log=[Entry(term=1)]" in full
+
+
+@pytest.mark.parametrize(
+    ("scenario", "changes"),
+    [
+        ("demo-two-phase-commit", {"checks": [{"atomic-commit": {"bound": "1ms"}}]}),
+        (
+            "demo-heartbeat",
+            {
+                "checks": [{"eventual-strong-accuracy": {"bound": "100ms"}}],
+                "faults": [{"at": "1s", "for": "4s", "partition": [["n4"]]}],
+                "duration": "6s",
+            },
+        ),
+    ],
+)
+def test_a_liveness_explanation_follows_the_nodes_that_the_violation_names(scenario, changes):
+    found = explain(sb.run(scenario, **changes))
+    acting = {step.nodes[0] for step in found.steps if step.kind in ("timer", "message")}
+    assert acting and acting <= {*found.nodes}

@@ -7,7 +7,18 @@ from types import FrameType
 from typing import NamedTuple
 
 from splitbrain._runtime.error_attribution import SourceLine
-from splitbrain.sim.programs.host.threads.scheduler import ThreadHost
+from splitbrain.sim.programs.host.threads.busy_loops import SPINNING
+from splitbrain.sim.programs.host.threads.fiber import Fiber
+from splitbrain.sim.programs.host.threads.locks import LOCK_WAIT
+from splitbrain.sim.programs.host.threads.scheduler import PREEMPTED, ThreadHost
+
+_RUNNABLE = "runnable"
+_WAITS_ON_LOCKS = {
+    "threading": ("Barrier.wait", "Condition.wait", "Event.wait", "Semaphore.acquire"),
+    "queue": ("Queue.get", "Queue.join", "Queue.put"),
+    "concurrent.futures._base": ("Future.result",),
+}
+"""The functions that wait for a signal, which the standard library implements with a lock."""
 
 
 class ThreadStack(NamedTuple):
@@ -17,6 +28,11 @@ class ThreadStack(NamedTuple):
     others: int  # how many more there are
     waits_for: str
     lines: tuple[SourceLine, ...]
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether the threads wait for input, a signal or a timer, and are not held up at work."""
+        return self.waits_for not in (_RUNNABLE, PREEMPTED, SPINNING, LOCK_WAIT, "fsync()")
 
 
 class Overtaking(NamedTuple):
@@ -41,7 +57,7 @@ class ThreadReports:
         names: dict[tuple[str, tuple[SourceLine, ...]], str] = {}
         counts: Counter[object] = Counter()
         for fiber in host.threads.fibers:
-            place = fiber.waits_for or "runnable", tuple(reversed(fiber.user_lines(host.process)))
+            place = _describe_wait(fiber), tuple(reversed(fiber.user_lines(host.process)))
             names.setdefault(place, fiber.thread.name)
             counts[place] += 1
         found = [ThreadStack(name, counts[place] - 1, *place) for place, name in names.items()]
@@ -55,3 +71,12 @@ class ThreadReports:
                 line = SourceLine.of(frame, frame.f_lineno)
                 names = fiber.thread.name, me.thread.name
                 self.overtakings.append(Overtaking(node.cluster.now, node.id, line, *names))
+
+
+def _describe_wait(fiber: Fiber) -> str:
+    if fiber.waits_for == LOCK_WAIT:
+        for frame, _ in reversed(fiber.frames()):
+            function = frame.f_code.co_qualname
+            if function in _WAITS_ON_LOCKS.get(frame.f_globals.get("__name__", ""), ()):
+                return f"{function}()"
+    return fiber.waits_for or _RUNNABLE

@@ -17,6 +17,8 @@ from splitbrain.sim.programs.host.threads.scheduler import (
     running,
 )
 
+LOCK_WAIT = "waiting for a lock"
+
 
 class Lock:
     """A lock that any waiting thread may get next, as in CPython.
@@ -94,7 +96,7 @@ class Lock:
         assert host is not None
         if self._depth and host.alive:
             is_free = lambda: not self._depth  # noqa: E731
-            if not wait_for_owner(self, is_free, self._waiters, timeout, "waiting for a lock"):
+            if not wait_for_owner(self, is_free, self._waiters, timeout, LOCK_WAIT):
                 return False
         self._depth, self.owner, self.is_scoped = 1, host.threads.current, scoped
         return True

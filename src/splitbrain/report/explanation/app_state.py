@@ -8,7 +8,7 @@ from itertools import chain
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.introspection.code_names import names_read
-from splitbrain.report.explanation.values import ABSENT
+from splitbrain.report.explanation.values import ABSENT, REMOVED
 from splitbrain.report.explanation.witness import Witness
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.violation_kinds import failures
@@ -23,7 +23,7 @@ Fields = dict[str, Any]
 def with_app_state(
     run: RunResult, witness: Witness, events: LazyEvents, initial_states: Mapping[str, Any]
 ) -> tuple[Witness, LazyEvents, Mapping[str, Any]]:
-    """Present the parts of each ``node.app`` as volatile fields, if a rerun can record them."""
+    """Present the parts of each ``node.app`` as fields, if a rerun can record them."""
     violated = [found for _, found in failures(run)]
     checks = [name for name, result in run.checks if any(result is one for one in violated)]
     recorded = events and record_app_snapshots(run, lambda cls: _names(run, checks, [cls]))
@@ -43,11 +43,15 @@ def with_app_state(
     for node, history in histories.items():
         declared, first = states[node]["fields"], min(history)
         names = (name for one in history.values() for name in one if name in shown)
-        start = {name: _blank(name) for name in names if name not in declared}
-        if first < min(witness.events, default=len(events)) and _is_boot(events, first):
-            start = {name: history[first].get(name, blank) for name, blank in start.items()}
-        states[node] = {**states[node], "fields": declared | start, "declared": declared}
-        deltas.update(_deltas(history, start, [e["id"] for e in stops if e["node"] == node]))
+        start = {name: None if name == "app" else ABSENT for name in names if name not in declared}
+        crashes = [event["id"] for event in stops if event["node"] == node]
+        if first < min((len(events), *witness.events, *crashes)) and _is_boot(events, first):
+            start = {name: history[first].get(name, ABSENT) for name in start}
+        # A crash must not reset these fields to the first boot's values, which a later incarnation
+        # may never hold. Its delta removes them instead.
+        durable = [*states[node]["durable"], *start]
+        states[node] = {"fields": declared | start, "declared": declared, "durable": durable}
+        deltas.update(_deltas(history, start, crashes))
         if named := [name for name in start if name in read]:
             offending[node] = named
     witness = replace(
@@ -56,10 +60,6 @@ def with_app_state(
         nodes=tuple(dict.fromkeys([*witness.nodes, *offending])),
     )
     return witness, events.with_deltas(deltas), states
-
-
-def _blank(name: str) -> object:
-    return None if name == "app" else ABSENT
 
 
 def _is_boot(events: LazyEvents, number: int) -> bool:
@@ -87,7 +87,7 @@ def _as_fields(taken: Mapping[int, Any]) -> dict[int, Fields]:
         fields = {k: v for k, v in app.items() if k != "$"} if isinstance(app, dict) else {}
         if fields and ("$" in app or len(keys) == 1) and all(map(str.isidentifier, fields)):
             return fields
-        return {} if app is None else {"app": app}
+        return {"app": app}
 
     return {number: split(app) for number, app in taken.items()}
 
@@ -106,12 +106,12 @@ def _deltas(
     old, numbers = start, sorted([*history, *stops])
     for number, following in zip(numbers, [*numbers[1:], -1], strict=True):
         if number in history:
-            new = {name: history[number].get(name, _blank(name)) for name in start}
+            new = {name: history[number].get(name, ABSENT) for name in start}
         else:
             # A value that is back after the restart was not lost: it may have been on disk.
             restored = history.get(following, {})
-            new = start | {name: old[name] for name in start if restored.get(name) == old[name]}
-            old = start
+            kept = [name for name in start if restored.get(name, ABSENT) == old[name]]
+            new = {name: old[name] if name in kept else ABSENT for name in start}
         if delta := {name: _delta(old[name], new[name]) for name in new if old[name] != new[name]}:
             yield number, delta
         old = new
@@ -119,8 +119,10 @@ def _deltas(
 
 def _delta(old: Any, new: Any) -> Any:
     """Return a patch in the notation of `splitbrain.sim.cluster.state_diff`."""
+    if new is ABSENT:
+        return REMOVED
     if not isinstance(old, dict) or not isinstance(new, dict) or old.get("$") != new.get("$"):
-        return "absent" if new is ABSENT else new
+        return new
     changed = {key: part for key, part in new.items() if old.get(key, ABSENT) != part}
     if "$" not in new:
         entries = {key: {"=": part} for key, part in changed.items()}

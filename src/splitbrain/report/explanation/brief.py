@@ -2,36 +2,60 @@
 
 from __future__ import annotations
 
-import re
 import textwrap
 from collections.abc import Iterator, Sequence
 
 from splitbrain._runtime.text import join_nodes, truncate
-from splitbrain.report.explanation.model import READ_LATER, Explanation, Location, Step
+from splitbrain.report.explanation.model import Effect, Explanation, Location, Step
 from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.report.sanitize import one_line
 
 WIDTH = 100
 _MAX_FRAMES, _QUOTED, _MAX_NODE, _MAX_LABEL = 3, 3, 16, 28
-_TOKEN = re.compile(r'"[^"]*"|[(\[{]|[)\]}]|, ')
-_OBJECT = re.compile(r'"[^"]*"|\w\((?=\w+=)')
-_OTHER_FIELDS = re.compile(r"… \([^()]*\)$")
-_LISTS = ("emits ", "sends ", "returns ", "files: ")
-_OUTCOMES = ("raises ", "fails (", "hangs", "exits", "no effect", "crashes before ")
+_SENTENCE_ENDS, _MAX_FAULTS = 4, 6
+_LABEL_RANKS = 0, 3, 5, 8
+_RANKS: dict[str, tuple[float, ...]] = {
+    "outcome": (0,),
+    "loss": (1, 9),
+    "emits": (1, 2, 6, 9),
+    "list": (2, 3, 6, 9),
+    "state": (2.5, 2.75, 7, 9, 10),
+    "sends": (3, 4, 7, 9),
+}
+"""The rank of each of an `Effect`'s forms. Up to `_FLAT`, objects lack their collections."""
+_FLAT = 7
+_MINOR_STATE_RANKS = 6, 6.25, 7, 9, 10
 
 Forms = dict[float, str]
 """Ever longer ways to write a part of a step, by rank. Rank 0 is always shown."""
 
 
 def wrapped(text: str, indent: str = "", hanging: str = "  ") -> list[str]:
-    """Wrap a sentence to the width of the short reports."""
-    return textwrap.wrap(
+    """Wrap a sentence to the width of the short reports. A very long one loses its middle."""
+    lines = textwrap.wrap(
         one_line(text),
         WIDTH,
         initial_indent=indent,
         subsequent_indent=indent + hanging,
         break_on_hyphens=False,
     )
+    return _without_middle(lines, _SENTENCE_ENDS, indent + hanging)
+
+
+def first_few(items: Sequence[str | list[str]], limit: int, noun: str) -> Iterator[str]:
+    """Yield the lines of the first ``limit`` items, and count the rest unless only one is left."""
+    shown = items[:limit] if len(items) > limit + 1 else items
+    for item in shown:
+        yield from [item] if isinstance(item, str) else item
+    if more := len(items) - len(shown):
+        yield f"  … and {more:,} more {noun} (see --verbose)"
+
+
+def _without_middle(lines: list[str], kept: int, indent: str) -> list[str]:
+    """Keep ``kept`` lines at each end."""
+    if (omitted := len(lines) - 2 * kept) < 2:
+        return lines
+    return [*lines[:kept], f"{indent}… {omitted:,} more lines", *lines[-kept:]]
 
 
 def counterexample_lines(heading: str, found: Explanation) -> Iterator[str]:
@@ -43,8 +67,9 @@ def counterexample_lines(heading: str, found: Explanation) -> Iterator[str]:
 def brief_lines(found: Explanation, faults: bool) -> Iterator[str]:
     """Yield the lines of `Explanation.brief_lines`."""
     yield from wrapped(f"At {format_timestamp(found.time_us)}: {found.happened}", "  ")
-    for fault in found.faults if faults else ():
-        yield from wrapped(f"Fault: {fault}", "  ")
+    if faults:
+        lines = [wrapped(f"Fault: {fault}", "  ") for fault in found.faults]
+        yield from first_few(lines, _MAX_FAULTS, "faults")
     for one in found.operations:
         end = NOTHING if one.end_us is None else format_timestamp(one.end_us)
         call = f"{one.request} → {one.result}{f'  ({one.note})' if one.note else ''}"
@@ -55,8 +80,8 @@ def brief_lines(found: Explanation, faults: bool) -> Iterator[str]:
     for note in found.notes:
         title, *quoted = note.split("\n")
         yield from wrapped(title, "  ")
-        if len(quoted) > 2 * _QUOTED + 1:  # threads matter most at the start, output at the end
-            quoted[_QUOTED:-_QUOTED] = [f"  … {len(quoted) - 2 * _QUOTED} more lines"]
+        # Threads matter most at the start, and output at the end.
+        quoted = _without_middle(quoted, _QUOTED, "  ")
         yield from (truncate(one_line(f"  {line}"), WIDTH) for line in quoted)
 
 
@@ -77,16 +102,29 @@ def _step_lines(found: Explanation) -> Iterator[str]:
         start = f"{'>' if step is failing else ' '} {time:>{max(map(len, times))}}"
         start += f"  {node:{max(map(len, nodes))}}  "
         end = f"  {_short_location(step.location)}" if step.location else ""
-        room = WIDTH - len(start) - len(end)
-        parts = [_action_forms(step, group), *(_effect_forms(one, step) for one in step.effects)]
-        text = _fit(parts, room)
-        # Any field of its message may be what made the failing step go wrong.
-        fields = _flat(one_line(step.label)) if step.label in step.action else ""
-        if step is failing and step.effects and fields not in text:
-            yield f"{start}{_fit(parts[:1], room):{room}}{end}".rstrip()
-            yield f"{' ' * len(start)}{_fit(parts[1:], WIDTH - len(start))}"
-        else:
-            yield f"{start}{text:{room}}{end}".rstrip()
+        yield from _lines_of_step(step, group, start, end, step is failing)
+
+
+def _lines_of_step(
+    step: Step, group: Sequence[Step], start: str, end: str, is_failing: bool
+) -> Iterator[str]:
+    """Yield a step's line, and continue it if something essential does not fit."""
+    room, indent = WIDTH - len(start) - len(end), " " * len(start)
+    action, effects = _action_forms(step, group), _effect_forms(step)
+    text = _fit([action, *effects], room)
+    losses = [one.forms[0] for one in step.short_effects if one.kind == "loss"]
+    # Any field of its message may be what made the failing step go wrong.
+    lacks_fields = step.label in step.action and _labels(step)[2] not in text
+    if losses and one_line(losses[0]) not in text:
+        kinds = (one.kind for one in step.short_effects)
+        others = [forms for kind, forms in zip(kinds, effects, strict=True) if kind != "loss"]
+        yield f"{start}{_fit([action, *others], room):{room}}{end}".rstrip()
+        yield from wrapped(losses[0], indent)
+    elif is_failing and effects and lacks_fields:
+        yield f"{start}{_fit([action], room):{room}}{end}".rstrip()
+        yield indent + _fit(effects, WIDTH - len(start))
+    else:
+        yield f"{start}{text:{room}}{end}".rstrip()
 
 
 def _repeats(group: Sequence[Step], step: Step) -> bool:
@@ -103,11 +141,20 @@ def _repeats(group: Sequence[Step], step: Step) -> bool:
 
 
 def _outline(step: Step) -> list[str]:
-    return [*map(_flat, (step.action, *step.effects))]
+    """Return a step's action and effects without the collections in their objects."""
+    parts = [_action_forms(step, [step]), *_effect_forms(step)]
+    return [forms[max(rank for rank in forms if rank <= _FLAT)] for forms in parts]
 
 
 def _action_from(step: Step, senders: str) -> str:
-    return step.action.replace(f"{step.label} from {step.sender}", f"{step.label} from {senders}")
+    """Return a step's action with other senders. The sender follows the label."""
+    before, label, after = step.action.partition(step.label or step.action)
+    return before + label + (after.replace(step.sender, senders, 1) if step.sender else after)
+
+
+def _labels(step: Step) -> list[str]:
+    bare, flat = map(one_line, step.short_labels or (step.label, step.label))
+    return [truncate(bare, _MAX_LABEL), bare, flat, one_line(step.label)]
 
 
 def _action_forms(step: Step, group: Sequence[Step]) -> Forms:
@@ -117,41 +164,24 @@ def _action_forms(step: Step, group: Sequence[Step]) -> Forms:
         action += f" (also {join_nodes(others)})"
     elif len(group) > len(senders):
         action += f" ({len(group)} times)"
-    label = one_line(step.label)
-    labels = {0: truncate(_bare(label), _MAX_LABEL), 3: _bare(label), 5: _flat(label), 8: label}
-    return {rank: one_line(action).replace(label, form, 1) for rank, form in labels.items()}
+    forms = (one_line(action).replace(one_line(step.label), form, 1) for form in _labels(step))
+    return dict(zip(_LABEL_RANKS, forms, strict=True))
 
 
-def _effect_forms(effect: str, step: Step) -> Forms:
-    """Rank the forms of an effect. A stored step has its effects only as text."""
-    text = one_line(effect)
-    verb, _, listed = text.partition(" ")
-    if text.startswith(_OUTCOMES):
-        return {0: text}
-    if verb == "emits":
-        *earlier, last = _split(listed)
-        only_last = f"emits {'…, ' * bool(earlier)}{last}"
-        return {1: _bare(only_last), 2: _flat(only_last), 6: _flat(text), 9: text}
-    if verb == "sends":
-        first, *more = _bare(text).split(" and ")
-        return {
-            3: first.partition(" to ")[0] + ", …" * bool(more),
-            4: _bare(text),
-            7: _flat(text),
-            9: text,
-        }
-    if step.kind == "crash" and READ_LATER in text:
-        first = text.partition(READ_LATER)[0]
-        return {1 + n / 9: truncate(first, _MAX_LABEL + 8 * n) + READ_LATER for n in range(9)}
-    if verb == "logs":
-        return {2 + n / 4: truncate(text, _MAX_LABEL + 8 * n) for n in range(9)}
-    if text.startswith(_LISTS):
-        return {2: truncate(_bare(text), _MAX_LABEL), 3: _bare(text), 6: _flat(text), 9: text}
-    # What remains is mostly a change or loss of state, which lists the most relevant field first.
-    is_main = step.witness or not any(one.startswith("emits ") for one in step.effects)
-    first, shown = _split(text)[0], _OTHER_FIELDS.sub("…", text)
-    rank = 2.5 if is_main else 6
-    return {rank: _bare(first), rank + 0.25: _flat(first), 7: _flat(shown), 9: shown, 10: text}
+def _effect_forms(step: Step) -> list[Forms]:
+    """Rank the forms of each effect. One that is known only as text can only be truncated."""
+    effects = step.short_effects or [Effect("text", (text,)) for text in step.effects]
+    ranks = _RANKS
+    if not step.witness and any(one.kind == "emits" for one in effects):
+        ranks = _RANKS | {"state": _MINOR_STATE_RANKS}  # an observation says more
+
+    def ranked(effect: Effect) -> Forms:
+        forms = [*map(one_line, effect.forms)]
+        if effect.kind == "text":
+            return {2 + n / 4: truncate(forms[0], _MAX_LABEL + 8 * n) for n in range(9)}
+        return dict(zip(ranks[effect.kind], forms, strict=True))
+
+    return [*map(ranked, effects)]
 
 
 def _fit(parts: Sequence[Forms], room: int) -> str:
@@ -164,35 +194,6 @@ def _fit(parts: Sequence[Forms], room: int) -> str:
         if len("; ".join(filter(None, longer))) <= room:
             chosen = longer
     return truncate("; ".join(filter(None, chosen)), room)
-
-
-def _split(text: str) -> list[str]:
-    """Split a list at the commas outside brackets and quotes. An unmatched bracket ends it."""
-    items, start, depth = list[str](), 0, 0
-    for token in _TOKEN.finditer(text):
-        depth += (token[0] in "([{") - (token[0] in ")]}")
-        if depth < 0:
-            return [*items, text[start : token.start()]]
-        if depth == 0 and token[0] == ", ":
-            items.append(text[start : token.start()])
-            start = token.end()
-    return [*items, text[start:]]
-
-
-def _flat(text: str, keep_scalars: bool = True) -> str:
-    """Remove the fields that hold collections or objects from each object in a text."""
-    found = next((one for one in _OBJECT.finditer(text) if one[0].endswith("(")), None)
-    if found is None:
-        return text
-    fields = _split(text[found.end() :])
-    kept = [one for one in fields if keep_scalars and "=" in one and not re.search(r"[(\[{]", one)]
-    rest = text[found.end() + len(", ".join(fields)) + 1 :]
-    inside = f"({', '.join(kept)})" if kept else ""
-    return text[: found.end() - 1] + inside + _flat(rest, keep_scalars)
-
-
-def _bare(text: str) -> str:
-    return _flat(text, keep_scalars=False)
 
 
 def _short_location(location: Location) -> str:

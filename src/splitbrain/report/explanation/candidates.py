@@ -129,6 +129,26 @@ class Candidates:
             one.facts.values()
         )
 
+    def is_bystander(self, one: EventFacts) -> bool:
+        """Return whether an event shows another node doing what a node that is stuck does too.
+
+        A step that sends to the stuck node is not one of these, since it may fail to help.
+        """
+        event = one.event
+        receivers = {effect.get("send") for effect in event.get("effects", ())}
+        if not self.witness.liveness or self._concerns_suspect(event) or receivers & self.suspects:
+            return False
+        return (event["kind"], one.trigger) in self._events_of_suspects
+
+    def _concerns_suspect(self, event: Event) -> bool:
+        is_its_message = event["kind"] in WIRE and event["src"] in self.suspects
+        return is_its_message or event["node"] in self.suspects
+
+    @cached_property
+    def _events_of_suspects(self) -> set[tuple[str, str]]:
+        own = (one for one in self.pool.values() if self._concerns_suspect(one.event))
+        return {(one.event["kind"], one.trigger) for one in own if one.trigger}
+
     @cached_property
     def _subject_fields(self) -> set[str]:
         pool = self.pool.values()

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from splitbrain._runtime.error_attribution import RunError, RunHung
 from splitbrain.report.explanation.locations import error_frames, raising_line
-from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.explanation.model import Effect, Explanation
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.sim.cluster.recorder import encode_json
@@ -46,7 +46,10 @@ def with_exception(explanation: Explanation, run: RunResult) -> Explanation:
         else:
             effect = f"raises {type(error.__cause__ or error).__name__}"
         location = raising_line(run) or steps[-1].location
-        steps[-1] = replace(steps[-1], effects=(effect,), location=location, witness=True)
+        failed = replace(steps[-1], location=location, witness=True)
+        steps[-1] = replace(
+            failed, effects=(effect,), short_effects=(Effect("outcome", (effect,)),)
+        )
     output = _last_output(run, error)
     lines = (one_line(f"{error.node} {strip_ansi_colours(line)}") for line in output)
     quoted = "\n  ".join(["Last output:", *lines])

@@ -78,7 +78,7 @@ def last_sightings(found: Candidates, last: int, changes: list[int]) -> list[int
             one.event["node"]: number
             for number, one in found.pool.items()
             if one.event["kind"] in STEPS and not spellings.isdisjoint(one.facts)
-            if one.event["node"] in found.servers and number < last
+            if one.event["node"] in found.servers and number < last and not found.is_bystander(one)
         }
         if holders := sorted(latest, key=latest.__getitem__)[-2:]:
             crashes = (e for e in found.events.of_kinds(("crash",), last) if e["id"] in found.pool)
@@ -123,7 +123,7 @@ def fault_effects(found: Candidates) -> list[int]:
         if (
             is_message
             and to_suspect
-            and not found.is_off_topic(one)
+            and not (found.is_off_topic(one) or found.is_bystander(one))
             and (fault := found.fault_behind(event))
         ):
             best[fault["id"]] = max(best.get(fault["id"], (False, 0)), (bool(one.trigger), number))

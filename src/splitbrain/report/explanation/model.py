@@ -19,7 +19,6 @@ from splitbrain.report.table import columns
 from splitbrain.sim.cluster.recorder import encode_json
 
 MAX_STEPS = 12
-READ_LATER = " (read later)"  # follows a file that a crash damaged
 _WIDTH = 98
 
 
@@ -64,6 +63,18 @@ class WitnessOperation(Struct, frozen=True, kw_only=True):
     completed: int | None = None
 
 
+class Effect(Struct, frozen=True):
+    """One effect of a step, in several lengths, among which the short form chooses.
+
+    Attributes:
+        kind: What it is about, which decides how much room it gets.
+        forms: Its wordings, from the shortest to the full text.
+    """
+
+    kind: Literal["outcome", "loss", "emits", "sends", "list", "state", "text"]
+    forms: tuple[str, ...]
+
+
 class Step(Struct, frozen=True, kw_only=True):
     """One trace event of an explanation.
 
@@ -80,6 +91,9 @@ class Step(Struct, frozen=True, kw_only=True):
         effects: What followed: state changes, observations, messages sent, state lost in a crash.
         witness: Whether the check itself named this event.
         location: The handler that ran, for a step of a Python node.
+        short_labels: The label without fields, and with only the fields that are no collections.
+        short_effects: The ``effects`` with their shorter forms. Both of these are empty in an
+            explanation that release 0.5 or an earlier one stored.
     """
 
     event: int
@@ -93,6 +107,8 @@ class Step(Struct, frozen=True, kw_only=True):
     effects: tuple[str, ...] = ()
     witness: bool = False
     location: Location | None = None
+    short_labels: tuple[str, ...] = ()
+    short_effects: tuple[Effect, ...] = ()
 
     @property
     def text(self) -> str:
@@ -119,6 +135,7 @@ class Explanation(Struct, frozen=True, kw_only=True):
         frames: For an exception, the stack from the user's code to the frame that raised it.
         notes: Further remarks, such as that the cause is not known. A note that contains line
             breaks quotes a program's output.
+        idle_threads: For each node, the stacks of its idle threads, which the short form omits.
     """
 
     check: str
@@ -133,6 +150,7 @@ class Explanation(Struct, frozen=True, kw_only=True):
     state: tuple[tuple[str, str], ...] = ()
     frames: tuple[Location, ...] = ()
     notes: tuple[str, ...] = ()
+    idle_threads: tuple[str, ...] = ()
 
     def to_json(self) -> dict[str, Any]:
         """Return the explanation as a JSON-serializable dict."""
@@ -167,9 +185,9 @@ class Explanation(Struct, frozen=True, kw_only=True):
             if rows:
                 yield from ("", one_line(title))
                 yield from columns([[*map(one_line, row)] for row in rows], right, wrap=wrap)
-        if self.notes:
+        if notes := (*self.notes, *self.idle_threads):
             yield ""
-        for note in self.notes:
+        for note in notes:
             yield from map(one_line, note.split("\n")) if "\n" in note else _sentences(note)
 
     def brief_lines(self, faults: bool = True) -> Iterator[str]:

@@ -6,6 +6,7 @@ import inspect
 import re
 from collections.abc import Callable, Collection
 from contextlib import suppress
+from pathlib import PurePath
 from typing import Any
 
 from splitbrain._runtime.introspection.code_names import names_read
@@ -47,6 +48,9 @@ def describe_property(name: str, monitor: Any = None) -> str:
     docstring = inspect.getdoc(predicate) or "" if inspect.isfunction(predicate) else ""
     sentence = re.split(r"[.;] |[.]$", " ".join(docstring.partition("\n\n")[0].split()))[0]
     function = about.rstrip("]").rpartition(":")[2]
+    if inspect.isfunction(predicate) and predicate.__name__ == "<lambda>":
+        code = predicate.__code__
+        function = f"the lambda at {PurePath(code.co_filename).name}:{code.co_firstlineno}"
     return text.replace(CUSTOM_INVARIANT, f'"{sentence}"' if sentence else function)
 
 

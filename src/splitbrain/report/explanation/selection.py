@@ -119,6 +119,7 @@ def _worth(found: Candidates) -> dict[int, float]:
         # A message about the subject that never arrived can matter long afterwards.
         is_missed = found.is_undelivered(one.event) and found.mentions_subject(one)
         is_aside = (number < start and not is_missed) or found.is_off_topic(one)
+        is_aside |= found.is_bystander(one)
         worth[number] = score * rarity * _interest(found, one) * (WEAK**2 if is_aside else 1)
     return worth
 

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from splitbrain._runtime.text import join_nodes
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.facts import Cell, canonical, type_name
-from splitbrain.report.explanation.values import ABSENT, format_payload
+from splitbrain.report.explanation.values import ABSENT, REMOVED, format_payload
 from splitbrain.sim.trace.replay import StateReplay, copy_value
 
 _MAX_CELLS, _MAX_GROUPS, _WIDTH = 4, 6, 70
@@ -40,12 +40,12 @@ def replay_steps(
         old = copy_value(state.fields(node)) if event["id"] in shown_in else None
         state.apply(event)
         if old is not None:
-            shown_in[event["id"]] += (
-                change
-                for field, new in copy_value(state.fields(node)).items()
-                if field not in found.hidden.get(node, ())
-                for change in _differences((field, None), field, old.get(field, ABSENT), new)
-            )
+            for field, new in copy_value(state.fields(node)).items():
+                if field not in found.hidden.get(node, ()):
+                    pair = (
+                        ABSENT if one == REMOVED else one for one in (old.get(field, ABSENT), new)
+                    )
+                    shown_in[event["id"]] += _differences((field, None), field, *pair)
     return changes, state
 
 
@@ -61,12 +61,13 @@ def _differences(cell: Cell, name: str, old: Any, new: Any) -> Iterator[Change]:
             yield from _differences(inner, _subscript(name, entry), was, now)
         return
     if type_name(new) and type_name(new) == type_name(old):
-        parts = [field for field in new if old.get(field) != new[field]]
+        parts = [field for field in new if old.get(field, ABSENT) != new[field]]
         # If most fields change, it is another value, which reads better whole.
         if len(parts) == 1 or 2 * len(parts) < len(new) - 1 or _has_containers(new):
             for field in parts:
                 inner = (f"{path}.{field}", None) if key is None else cell
-                yield from _differences(inner, f"{name}.{field}", old.get(field), new[field])
+                was = old.get(field, ABSENT)
+                yield from _differences(inner, f"{name}.{field}", was, new[field])
             return
     yield Change(cell, name, old, new)
 

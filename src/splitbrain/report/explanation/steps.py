@@ -7,38 +7,44 @@ reports an error is shown before any other.
 
 from __future__ import annotations
 
-import re
 from collections import Counter
-from collections.abc import Iterator, Mapping
-from typing import Any
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
 
-from splitbrain._runtime.text import join_nodes
+from splitbrain._runtime.text import join_nodes, truncate
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.facts import EventFacts, own_type, payload
 from splitbrain.report.explanation.faults import blocked_links
-from splitbrain.report.explanation.model import READ_LATER, Step
+from splitbrain.report.explanation.model import Effect, Step
 from splitbrain.report.explanation.selection import is_same_drop, is_shutdown
 from splitbrain.report.explanation.state import Change
 from splitbrain.report.explanation.values import (
     ABSENT,
     FILE_OPERATIONS,
     INCIDENTAL,
+    Phrase,
     compound_ids,
     concerns,
-    format_payload,
     without_fields,
 )
 from splitbrain.report.number_format import duration, format_timestamp
 from splitbrain.sim.faults.describe import format_drift
-from splitbrain.sim.reasons import decode_drop_reason, decode_messages_out
+from splitbrain.sim.reasons import decode_damaged_paths, decode_drop_reason, decode_messages_out
 from splitbrain.sim.trace.validate import STEPS, WIRE, Event
 
-_PAYLOAD, _VALUE, _CHANGES = 84, 48, 70  # widths
+_PAYLOAD, _VALUE, _CHANGES, _SHORT_LIST = 84, 48, 70, 28  # widths
 _OUTAGES = {"crash": ("crashes", "recover"), "pause": ("pauses", "resume")}
 _FATES = {"duplicate": "duplicated", "corrupt": "corrupted", "hold": "held back"}
 _REMARKS = {"message": "a duplicate", "corrupt": "corrupted", "hold": "held back"}
-_PATH = re.compile(r"/.*?(?=: | to /|$)")  # in a note about a crash's losses
 _PAST_END = 1000  # a crash inside the last step is recorded after the drops of that step
+
+
+class _Item(NamedTuple):
+    """A value in a list, with the words around it."""
+
+    value: Any
+    before: str = ""
+    after: str = ""
 
 
 class StepWriter:
@@ -52,23 +58,25 @@ class StepWriter:
     def step(self, number: int) -> Step:
         """Describe the event with this id."""
         found, event = self._found, self._found.events[number]
-        kind, nodes, sent_us, effects = event["kind"], [event["node"]], None, list[str]()
+        kind, nodes, sent_us, effects = event["kind"], [event["node"]], None, list[Effect]()
         if "src" in event:
             sent_us = event["t"] if event["cause"] is None else found.events[event["cause"]]["t"]
         self._stated = []
-        label = self._text(event["value"], _PAYLOAD) if "value" in event else kind
+        labels = self._text(event["value"], _PAYLOAD) if "value" in event else Phrase.join([kind])
+        label = labels.full
         if kind in STEPS:
             action = self._trigger(event, label, sent_us)
             effects = [*self._effects(found.pool[number]), *self._repetitions(found.pool[number])]
             is_idle = not (event.get("delta") or event.get("effects") or kind == "start")
             if is_idle and event["node"] not in found.hidden:  # a program has state we cannot see
-                effects.insert(0, "no effect")
+                effects.insert(0, Effect("outcome", ("no effect",)))
         elif kind in WIRE:
             nodes += [o.event["node"] for o in found.pool.values() if is_same_drop(event, o.event)]
             nodes = [*dict.fromkeys(nodes)]
             action = f"{label} from {event['src']} to {join_nodes(nodes)} is {_fate(event)}"
         elif event.get("cut"):
             action = label = f"partition: {blocked_links(event)}"
+            labels = Phrase.join([label])
         elif kind in _OUTAGES:
             action, effects = self._outage(event), [*self._erased(event)]
         else:
@@ -83,8 +91,10 @@ class StepWriter:
             label=label,
             sender=event.get("src"),
             sent_us=sent_us,
-            effects=tuple(effects),
+            effects=tuple(effect.forms[-1] for effect in effects),
             witness=number in found.named,
+            short_labels=(labels.bare, labels.flat),
+            short_effects=tuple(effects),
         )
 
     def _trigger(self, event: Event, label: str, sent_us: int | None) -> str:
@@ -109,7 +119,7 @@ class StepWriter:
         remark = f" ({', '.join(remarks)})" if remarks else ""
         return f"receives {label} from {event['src']}{remark}"
 
-    def _effects(self, one: EventFacts) -> Iterator[str]:
+    def _effects(self, one: EventFacts) -> Iterator[Effect]:
         event = one.event
         effects, lost = self._completed_effects(event)
         changes = self._changes[event["id"]]
@@ -119,40 +129,41 @@ class StepWriter:
         if changes:
             is_witness = event["id"] in self._found.named
             yield self._list_changes(changes, room=3 * _CHANGES if is_witness else _CHANGES)
-        on_files = [seen for seen in one.observed if own_type(seen) in FILE_OPERATIONS]
-        emitted = [seen for seen in one.observed if seen not in on_files]
-        for verb, values, limit in (
-            ("files:", on_files, 3 if self._found.has_traced else 10),
-            ("emits", emitted, 6),
-        ):
-            if values:
-                yield f"{verb} {self._list([('{}', value) for value in values], limit)}"
+        yield from self._observations(one)
         # A traced server's only field is its role, which sums up the lines that changed it.
         if one.errors or (one.logged and not (self._found.has_traced and changes)):
             line = max(one.errors or one.logged, key=lambda s: concerns(s, self._found.subject))
             more = f" and {len(one.logged) - 1} more" if len(one.logged) > 1 else ""
-            yield f"logs {self._text(line, _PAYLOAD)}{more}"
-        receivers: dict[str, tuple[Any, list[str]]] = {}
-        for effect in effects:
-            value = effect.get("value", {})
-            if "send" in effect and (payload(value) or value["kind"] == "syn"):
-                receivers.setdefault(str(value), (value, []))[1].append(effect["send"])
-        if receivers:
-            sends = [(f"{{}} to {join_nodes(to)}", value) for value, to in receivers.values()]
-            yield f"sends {self._list(sends, 2, ' and ')}"
+            yield Effect("text", (f"logs {self._text(line, _PAYLOAD).full}{more}",))
+        if sends := _sends_by_message(effects):
+            items, more = self._list(sends, 2)
+            text = Phrase.join(["sends ", Phrase.join(items, " and "), more])
+            name = self._text(self._most_relevant(sends, 2)[0].value).bare
+            yield Effect("sends", (f"sends {name}, …" if sends[1:] else f"sends {name}", *text))
         if lost:
-            yield f"crashes before {lost} of its messages can leave"
-        replies = [effect for effect in effects if "reply" in effect]
+            yield Effect("outcome", (f"crashes before {lost} of its messages can leave",))
+        replies = [_Item(e["value"], f"{e['outcome']} ") for e in effects if "reply" in e]
         if replies:
-            results = [(f"{reply['outcome']} {{}}", reply["value"]) for reply in replies]
-            yield f"returns {self._list(results, 2)}"
+            yield _listing("returns ", *self._list(replies, 2))
         # Timers are routine, unless they are all that a step does or something failed to happen.
-        if self._found.is_stalled or not (changes or one.observed or receivers or replies):
-            timers = {str(e.get("set") or e.get("cancel")): e for e in effects}
-            last = [e for e in timers.values() if "set" in e or "cancel" in e]
-            last = [e for e in last if not self._is_hosts_timer(event, e.get("set") or e["cancel"])]
-            if last:
-                yield self._list([*map(_timer_effect, last)], 2)
+        if self._found.is_stalled or not (changes or one.observed or sends or replies):
+            yield from self._timers(event, effects)
+
+    def _observations(self, one: EventFacts) -> Iterator[Effect]:
+        if on_files := [_Item(seen) for seen in one.observed if own_type(seen) in FILE_OPERATIONS]:
+            yield _listing("files: ", *self._list(on_files, 3 if self._found.has_traced else 10))
+        if emitted := [_Item(seen) for seen in one.observed if _Item(seen) not in on_files]:
+            items, more = self._list(emitted, 6)
+            last = Phrase.join(["emits …, " if items[1:] else "emits ", items[-1], more])
+            whole = Phrase.join(["emits ", Phrase.join(items, ", "), more])
+            yield Effect("emits", (last.bare, last.flat, whole.flat, whole.full))
+
+    def _timers(self, step: Event, effects: list[dict[str, Any]]) -> Iterator[Effect]:
+        """Say what a step did last with each timer."""
+        timers = (_timer_item(e) for e in effects if "set" in e or "cancel" in e)
+        last = {str(one.value): one for one in timers if not self._is_hosts_timer(step, one.value)}
+        if last:
+            yield _state(*self._list([*last.values()], 2))
 
     def _completed_effects(self, step: Event) -> tuple[list[dict[str, Any]], int]:
         """Return a step's effects without the messages that a crash stopped, and count those."""
@@ -162,7 +173,8 @@ class StepWriter:
         if why is None:
             return effects, 0
         outputs = [n for n, effect in enumerate(effects) if "send" in effect or "reply" in effect]
-        stopped = outputs[decode_messages_out(why) :]
+        left_before_crash = decode_messages_out(why)
+        stopped = outputs[left_before_crash:]
         # That count leaves out what a node without a disk had sent before it triggered the crash.
         arrived = [n for n in stopped if self._found.has_left(step, n)]
         stopped = [n for n in stopped if n > max(arrived, default=-1)]
@@ -172,40 +184,61 @@ class StepWriter:
         """Return whether this is the one timer by which a host runs all of its program's timers."""
         return step["node"] in self._found.hidden and timer == {"$": "Wake"}
 
-    def _list(self, items: list[tuple[str, Any]], limit: int, joint: str = ", ") -> str:
-        """List the ``limit`` most relevant values in their order, each within its template."""
-        ranked = sorted(items, key=lambda item: -concerns(item[1], self._found.subject))[:limit]
-        kept = (item for item in items if item in ranked)
-        texts = [*dict.fromkeys(form.replace("{}", self._text(v, _PAYLOAD), 1) for form, v in kept)]
+    def _most_relevant(self, items: list[_Item], limit: int) -> list[_Item]:
+        """Return the ``limit`` items that concern the violation most, in their original order."""
+        ranked = sorted(items, key=lambda item: -concerns(item.value, self._found.subject))[:limit]
+        return [item for item in items if item in ranked]
+
+    def _list(self, items: list[_Item], limit: int) -> tuple[list[Phrase], str]:
+        """Word the ``limit`` most relevant items, and count the rest, as in " and 2 more"."""
+        texts = (
+            Phrase.join([item.before, self._text(item.value, _PAYLOAD), item.after])
+            for item in self._most_relevant(items, limit)
+        )
         more = f" and {len(items) - limit} more" if len(items) > limit else ""
-        return joint.join(texts[:limit]) + more
+        return [*dict.fromkeys(texts)][:limit], more
 
-    def _list_changes(self, changes: list[Change], lost: bool = False, room: int = _CHANGES) -> str:
-        """List the offending changes, then the unusual ones, and then the other fields' names."""
+    def _relevance(self, change: Change) -> int:
+        """Count the signs that a change matters: the check names its field, or a value in it."""
+        path, key = change.cell
+        values = [part for part in (key, change.old, change.new) if part is not ABSENT]
+        has_named_value = concerns(values, self._found.subject, path) > INCIDENTAL
+        is_named_field = path.partition(".")[0] in self._found.witness.fields
+        return sum((is_named_field, has_named_value))
 
-        def rank(change: Change) -> tuple[int, bool, int]:
-            path, key = change.cell
-            values = [part for part in (key, change.old, change.new) if part is not ABSENT]
-            about = concerns(values, self._found.subject, path) > INCIDENTAL
-            offending = path.partition(".")[0] in self._found.witness.fields
-            return -offending - about, key is not None, self._writes[path]
+    def _order(self, change: Change) -> tuple[int, bool, int]:
+        """Sort by relevance, then put whole fields before entries, and rare changes first."""
+        path, key = change.cell
+        return -self._relevance(change), key is not None, self._writes[path]
 
-        texts: list[str] = []
-        paths, shown = Counter[str](), set[str]()
-        for change in sorted(changes, key=rank):
-            old, new = self._text(change.old), self._text(change.new)
-            paths[change.cell[0]] += 1
-            is_full = sum(map(len, texts)) > room * (2 if rank(change)[0] else 1)
-            if paths[change.cell[0]] > 2 or is_full:
-                continue
-            shown.add(change.cell[0])
-            if lost or change.old is ABSENT or (rank(change)[0] == 0 and len(old + new) > _VALUE):
-                texts.append(f"{change.name}={old if lost else new}")
-            else:  # the texts are equal if the difference is in a part that they omit
-                texts.append(f"{change.name} {'changes' if old == new else f'{old} → {new}'}")
-        others = ", ".join(path for path in paths if path not in shown)
-        rest = f"… ({others})" if others else "…"
-        return ", ".join(texts + [rest] * (len(texts) < len(changes)))
+    def _list_changes(
+        self, changes: list[Change], lost: bool = False, room: int = _CHANGES
+    ) -> Effect:
+        """List at most two changes of each field while there is room, and then other fields."""
+        items: list[Phrase] = []
+        shown = Counter[str]()
+        changes = sorted(changes, key=self._order)
+        for change in changes:
+            used = sum(len(item.full) for item in items)
+            if shown[change.cell[0]] < 2 and used <= (
+                2 * room if self._relevance(change) else room
+            ):
+                shown[change.cell[0]] += 1
+                items.append(self._change(change, lost))
+        if lost:
+            items[0] = Phrase.join(["loses ", items[0]])
+        others = ", ".join(dict.fromkeys(c.cell[0] for c in changes if not shown[c.cell[0]]))
+        more = ", …" if len(items) < len(changes) else ""
+        return _state(items, more, f" ({others})" if others else "")
+
+    def _change(self, change: Change, lost: bool) -> Phrase:
+        old, new = self._text(change.old), self._text(change.new)
+        is_long_aside = not self._relevance(change) and len(old.full + new.full) > _VALUE
+        if lost or change.old is ABSENT or is_long_aside:
+            return Phrase.join([f"{change.name}=", old if lost else new])
+        if old.full == new.full:  # the difference is in a part that the texts omit
+            return Phrase.join([f"{change.name} changes"])
+        return Phrase.join([f"{change.name} ", old, " → ", new])
 
     def _drift(self, event: Event) -> str:
         """Describe the clock's rate after an event, which records only the change."""
@@ -224,7 +257,7 @@ class StepWriter:
             return f"{verb} and {ending}s at once"
         return f"{verb} for {duration(back[0] - event['t'])}" if back else verb
 
-    def _repetitions(self, one: EventFacts) -> Iterator[str]:
+    def _repetitions(self, one: EventFacts) -> Iterator[Effect]:
         """Say how often the step recurred while something else should have happened."""
         alike = [
             other.event["t"]
@@ -234,36 +267,63 @@ class StepWriter:
             and all(other.event.get(key) == one.event.get(key) for key in ("node", "src"))
         ]
         if len(alike) > 1:
-            yield f"likewise at least {len(alike)} more times, until {format_timestamp(alike[-1])}"
+            count = Phrase.join([f"likewise at least {len(alike)} more times"])
+            yield _state([count, Phrase.join([f"until {format_timestamp(alike[-1])}"])])
 
-    def _erased(self, crash: Event) -> Iterator[str]:
+    def _erased(self, crash: Event) -> Iterator[Effect]:
         """Yield the state, disk writes and file contents that a crash erased."""
         if lost := [one for one in self._changes[crash["id"]] if one.old is not ABSENT]:
-            yield f"loses {self._list_changes(lost, lost=True)}"
+            yield self._list_changes(lost, lost=True)
         if crash.get("lost_writes"):
-            yield f"unsynced writes lost: {crash['lost_writes']}"
+            yield _loss([Phrase.join([f"unsynced writes lost: {crash['lost_writes']}"])])
         shutdown = self._found.pool.get(crash["id"] - 1)
         if shutdown is not None and is_shutdown(shutdown) and shutdown.observed:
             # Of many damaged files, those that the program read afterwards matter.
             reads = self._found.witness.details.reads.get(crash["node"], {})
             paths = {path for path, time_us in reads.items() if time_us > crash["t"]}
             read = [seen for seen in shutdown.observed if not paths.isdisjoint(_paths_in(seen))]
-            others = [("{}", seen) for seen in shutdown.observed if seen not in read]
+            others = [_Item(seen) for seen in shutdown.observed if seen not in read]
             if read:
-                yield self._list([("{}" + READ_LATER, seen) for seen in read], 3)
+                yield _loss(*self._list([_Item(seen, after=" (read later)") for seen in read], 3))
             if others:
-                yield self._list(others, 1 if read else 2)
+                yield _loss(*self._list(others, 1 if read else 2))
 
-    def _text(self, value: Any, width: int = _VALUE) -> str:
+    def _text(self, value: Any, width: int = _VALUE) -> Phrase:
         value = without_fields(value, self._stated)
-        text = format_payload(value, width, self._found.subject)
+        text = Phrase.of(value, width, self._found.subject)
         if width == _PAYLOAD:
-            self._stated += [one for one in compound_ids(value) if f"{one[0]}=" in text]
+            self._stated += [one for one in compound_ids(value) if f"{one[0]}=" in text.full]
         return text
 
 
+def _state(items: Sequence[Phrase], more: str = "", others: str = "") -> Effect:
+    """Join changes, of which the first matters most. ``others`` names the omitted fields."""
+    whole = Phrase.join([Phrase.join(items, ", "), more])
+    first = items[0]
+    return Effect("state", (first.bare, first.flat, whole.flat, whole.full, whole.full + others))
+
+
+def _listing(verb: str, items: Sequence[Phrase], more: str) -> Effect:
+    whole = Phrase.join([verb, Phrase.join(items, ", "), more])
+    return Effect("list", (truncate(whole.bare, _SHORT_LIST), *whole))
+
+
+def _loss(items: Sequence[Phrase], more: str = "") -> Effect:
+    return Effect("loss", (items[0].full, Phrase.join(items, ", ").full + more))
+
+
+def _sends_by_message(effects: list[dict[str, Any]]) -> list[_Item]:
+    """Group a step's sends by message, without the TCP segments that only maintain a connection."""
+    receivers: dict[str, tuple[Any, list[str]]] = {}
+    for effect in effects:
+        value = effect.get("value", {})
+        if "send" in effect and (payload(value) or value["kind"] == "syn"):
+            receivers.setdefault(str(value), (value, []))[1].append(effect["send"])
+    return [_Item(value, after=f" to {join_nodes(to)}") for value, to in receivers.values()]
+
+
 def _paths_in(note: Any) -> list[str]:
-    return _PATH.findall(note["text"]) if own_type(note) == "Output" else []
+    return decode_damaged_paths(note["text"]) if own_type(note) == "Output" else []
 
 
 def _fate(event: Event) -> str:
@@ -287,7 +347,7 @@ def _node_event(event: Event) -> str:
     return f"{event['kind']}s"
 
 
-def _timer_effect(effect: dict[str, Any]) -> tuple[str, Any]:
+def _timer_item(effect: dict[str, Any]) -> _Item:
     if "cancel" in effect:
-        return "cancels {}", effect["cancel"]
-    return f"sets {{}} for {duration(effect['after'])}", effect["set"]
+        return _Item(effect["cancel"], "cancels ")
+    return _Item(effect["set"], "sets ", f" for {duration(effect['after'])}")

@@ -60,7 +60,7 @@ def recover_violation(stored: StoredCheck, events: LazyEvents) -> tuple[Violated
             shown = replace(shown, operations=tuple(last[-1:]))
             shown = _recheck(stored.check, history, shown) or shown
     # Further lines quote a program's output.
-    found = Evidence().violate(rule, stored.why.removeprefix(rule.render("")).partition("\n")[0])
+    found = Evidence().violate(rule, rule.without_title(stored.why).partition("\n")[0])
     assert isinstance(found, Violated)
     return replace(found, counterexample=shown), history
 

@@ -23,8 +23,9 @@ def with_threads(explanation: Explanation, run: RunResult) -> Explanation:
     """Add what the rerun that located the steps has recorded about threads."""
     if (reports := thread_reports(run)) is None:
         return explanation
-    notes = *_races(reports, explanation.time_us), *_stacks(reports)
-    return replace(explanation, notes=(*explanation.notes, *notes))
+    notes = *_races(reports, explanation.time_us), *_stacks(reports, idle=False)
+    idle = tuple(_stacks(reports, idle=True))
+    return replace(explanation, notes=(*explanation.notes, *notes), idle_threads=idle)
 
 
 def _races(reports: ThreadReports, until_us: int) -> Iterator[str]:
@@ -43,11 +44,15 @@ def _races(reports: ThreadReports, until_us: int) -> Iterator[str]:
         yield "\n".join([title, *columns(rows, (0,))])
 
 
-def _stacks(reports: ThreadReports) -> Iterator[str]:
-    nodes = sorted((step, node, found) for node, (step, found) in reports.stacks.items() if found)
-    for step, node, found in nodes[-_MAX_NODES:]:
+def _stacks(reports: ThreadReports, idle: bool) -> Iterator[str]:
+    nodes = []
+    for node, (step, stacks) in reports.stacks.items():
+        if found := [one for one in stacks if one.is_idle == idle]:
+            nodes.append((step, node, found))
+    title = "Idle threads" if idle else "Threads"
+    for step, node, found in sorted(nodes)[-_MAX_NODES:]:
         shown = sorted(found, key=lambda one: not one.lines)[:_MAX_THREADS]
-        lines = [f"Threads of {node} after step #{step}:", *columns(list(map(_row, shown)), ())]
+        lines = [f"{title} of {node} after step #{step}:", *columns(list(map(_row, shown)), ())]
         if omitted := len(found) - len(shown):
             lines.append(f"  and {omitted} other stacks")
         yield "\n".join(lines)

@@ -5,7 +5,8 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Iterable, Mapping
-from typing import Any
+from functools import partial
+from typing import Any, Literal, NamedTuple, get_args
 
 from splitbrain._runtime.text import truncate
 from splitbrain.report.explanation.facts import PACKET, Fact, facts_in, own_type, payload, type_name
@@ -15,7 +16,11 @@ from splitbrain.sim.trace.format_events import format_value
 
 ABSENT = object()
 """The value of a map key or log index that does not exist."""
+REMOVED = {"$": "absent"}
+"""Stands for `ABSENT` in the deltas that `app_state` adds to a trace, which are JSON."""
 Subject = Mapping[Fact, float]
+Detail = Literal["bare", "flat", "full"]
+"""How much to show of an object; see `Phrase`."""
 INCIDENTAL = 0.3
 """The weight of a fact that a witness event merely has, as opposed to a key or a value."""
 FILE_OPERATIONS = {
@@ -30,29 +35,48 @@ _TIMESTAMP = re.compile(
 )
 
 
-def format_payload(value: Any, width: int, subject: Subject) -> str:
+class Phrase(NamedTuple):
+    """A text in which objects have no fields, only those that are no collections, or all."""
+
+    bare: str
+    flat: str
+    full: str
+
+    @classmethod
+    def of(cls, value: Any, width: int, subject: Subject) -> Phrase:
+        """Format a value in each of the three ways."""
+        return cls(*(format_payload(value, width, subject, one) for one in get_args(Detail)))
+
+    @classmethod
+    def join(cls, parts: Iterable[Phrase | str], joint: str = "") -> Phrase:
+        """Concatenate phrases and plain texts."""
+        phrases = [cls(part, part, part) if isinstance(part, str) else part for part in parts]
+        return cls(*(joint.join(texts) for texts in zip(*phrases, strict=True)))
+
+
+def format_payload(value: Any, width: int, subject: Subject, detail: Detail = "full") -> str:
     """Format a value in about ``width`` characters, keeping what concerns ``subject``."""
-    value = payload(value) or value
+    value, fit = payload(value) or value, partial(_fit, subject=subject, detail=detail)
     if type_name(value) == PACKET:
-        return _quote(_fit(value["text"], width, subject))
+        return _quote(fit(value["text"], width))
     match own_type(value), value:
         case "Request", {"session": session, "sequence": number, "command": command}:
             numbered = number if session == 1 else f"{session}.{number}"
-            return f"request {numbered} {_fit(command, width, subject)}"
+            return f"request {numbered} {fit(command, width)}"
         case "Response", {"sequence": number, "outcome": {"kind": kind, "value": result}}:
-            return f"response {number} ({kind}, {_fit(result, width, subject)})"
+            return f"response {number} ({kind}, {fit(result, width)})"
         case "TcpControl", {"kind": kind}:
             return f"TCP {kind}"
         case "Output", {"stream": "simulator", "text": text}:
-            return _fit(text, 2 * width, subject)
+            return fit(text, 2 * width)
         case "Output", {"text": str(text)}:
-            return _quote(_fit(_without_time(strip_ansi_colours(text)), width, subject))
+            return _quote(fit(_without_time(strip_ansi_colours(text)), width))
         case "RecordedCall", {"op": op, "key": key, "value": argument}:
             given = [part for part in (key, argument) if part is not None]
-            return f"{op}({_fit(given, width, subject)[1:-1]})"
+            return f"{op}({fit(given, width)[1:-1]})"
         case name, _ if name in FILE_OPERATIONS:
             return one_line(FILE_OPERATIONS[name].format_map(value))
-    return "absent" if value is ABSENT else truncate(_fit(value, width, subject), 3 * width)
+    return "absent" if value is ABSENT else truncate(fit(value, width), 3 * width)
 
 
 def _without_time(line: str) -> str:
@@ -93,7 +117,7 @@ def concerns(value: Any, subject: Subject, name: str = "") -> float:
     return max((subject.get(fact, 0) for fact in facts_in(value, name)), default=0)
 
 
-def _fit(value: Any, width: int, subject: Subject) -> str:
+def _fit(value: Any, width: int, subject: Subject, detail: Detail) -> str:
     if not isinstance(value, dict | list):
         text = one_line(format_value(value)) or "''"
         return text if len(text) <= width else f"{text[: width // 2]}…{text[-width // 2 + 1 :]}"
@@ -103,6 +127,8 @@ def _fit(value: Any, width: int, subject: Subject) -> str:
     else:
         opening, closing, joint = (f"{name}(", ")", "=") if name else ("{", "}", ": ")
         parts = [(k, k + joint, v) for k, v in value.items() if not name or (k != "$" and v != "")]
+    if name and detail != "full":
+        parts = [part for part in parts if detail == "flat" and _is_scalar(part[2])]
     if name and not parts:
         return name
 
@@ -121,7 +147,7 @@ def _fit(value: Any, width: int, subject: Subject) -> str:
     for n in sorted(range(len(parts)), key=priority):
         _, label, part = parts[n]
         share = room * 3 // 4 if len(parts) > len(texts) + 1 else room
-        text = one_line(label) + _fit(_unwrap(part), max(_MIN_WIDTH, share), subject)
+        text = one_line(label) + _fit(_unwrap(part), max(_MIN_WIDTH, share), subject, detail)
         if len(text) <= room + _MIN_WIDTH // 2 or is_kept(n) or all(map(is_kept, texts)):
             texts[n], room = text, room - len(text) - 2
         elif not name:
@@ -130,6 +156,11 @@ def _fit(value: Any, width: int, subject: Subject) -> str:
     if len(shown) < len(parts):
         shown.insert(len(shown) if name or 0 in texts else 0, "…")
     return f"{opening}{', '.join(shown)}{closing}"
+
+
+def _is_scalar(value: Any) -> bool:
+    """Return whether a value is neither a collection nor an object with fields."""
+    return not isinstance(value, list | dict) or (bool(type_name(value)) and len(value) == 1)
 
 
 def _unwrap(value: Any) -> Any:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from splitbrain._runtime.text import is_repetition
 from splitbrain.protocols.contract import declaration_of
 from splitbrain.protocols.step import Fire, Invoke, Receive, field_names
 from splitbrain.report.explanation.model import WitnessOperation
@@ -153,7 +154,7 @@ def _describe(
             happened = f"{call}{returned} {wrong.note}"
         else:
             happened = f"{found.message} ({call} → {wrong.result})"
-    elif wrong is None and (more := shown.explanation) not in found.why:
+    elif wrong is None and not is_repetition(more := shown.explanation, found.why):
         is_name = more.partition(" ")[0] in shown.nodes
         notes.append(more if is_name else f"{more[0].upper()}{more[1:]}")
     return Witness(
