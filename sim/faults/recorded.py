@@ -22,8 +22,8 @@ class _RecordedScope(PlanScope):
 
 def recorded_entry(header: Mapping[str, Any], event: Mapping[str, Any]) -> Any:
     """Return an event's fault in the syntax of a plan, or an empty mapping if it has none."""
-    plan, index = header.get("plan") or (), event["fault"]
-    return plan[index] if index < len(plan) else event.get("entry", {})
+    plan, index = header.get("plan"), event["fault"]
+    return plan[index] if isinstance(plan, list) and index < len(plan) else event.get("entry", {})
 
 
 def recorded_fault(header: Mapping[str, Any], event: Mapping[str, Any]) -> Fault | None:
@@ -31,8 +31,9 @@ def recorded_fault(header: Mapping[str, Any], event: Mapping[str, Any]) -> Fault
 
     Returns None if the trace has only the fault's text, as that of a stateful test does.
     """
+    scope = _RecordedScope(tuple(header.get("nodes") or ()))
     try:
-        fault = parse_fault(recorded_entry(header, event), _RecordedScope(tuple(header["nodes"])))
+        fault = parse_fault(recorded_entry(header, event), scope)
     except FieldError:
         return None
     # A plan's times count from the end of start-up, and a trace's from the start of the run.

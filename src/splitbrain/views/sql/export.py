@@ -100,7 +100,7 @@ class _Exporter:
         self._header = check_header(source.header())
         self._initial_states = source.beginnings or build_initial_states(self._header)
         self._nodes: dict[str, FieldTracker] = {}
-        self._collector = OperationAndFaultCollector(self._header.get("plan"), source.result)
+        self._collector = OperationAndFaultCollector(self._header, source.result)
         self._sent: dict[tuple[int | None, int], tuple[str | None, str, str, float]] = {}
         self._operations = OperationReplay()
         self._copies: dict[tuple[int | None, int], int] = {}

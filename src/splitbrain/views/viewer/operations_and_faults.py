@@ -7,6 +7,7 @@ from typing import Any
 
 import msgspec
 
+from splitbrain.sim.faults.recorded import describe_recorded, recorded_entry
 from splitbrain.sim.trace.replay import OperationReplay
 
 _decode = msgspec.json.Decoder().decode
@@ -15,8 +16,8 @@ _decode = msgspec.json.Decoder().decode
 class OperationAndFaultCollector:
     """Collects client operations and faults while a trace is read."""
 
-    def __init__(self, plan: Any, result: Mapping[str, Any] | None) -> None:
-        self._plan = plan if isinstance(plan, list) else []
+    def __init__(self, header: Mapping[str, Any], result: Mapping[str, Any] | None) -> None:
+        self._header = header
         self._usage = (result or {}).get("faults") or []
         self._replay = OperationReplay()
         self._faults: dict[int, dict[str, Any]] = {}
@@ -65,8 +66,9 @@ class OperationAndFaultCollector:
         usage = self._usage[index] if index < len(self._usage) else {}
         self._faults[index] = {
             "index": index,
-            "text": event["text"],
-            "kind": self._kind(index, event.get("entry", {})),
+            "text": describe_recorded(self._header, event),
+            "label": describe_recorded(self._header, event, times=False),
+            "kind": _keyword(recorded_entry(self._header, event)),
             "from_us": event["t"],
             "until_us": None,
             "event": number,
@@ -75,9 +77,7 @@ class OperationAndFaultCollector:
             "cut": event.get("cut", []),
         }
 
-    def _kind(self, index: int, injected: Any) -> str:
-        """Return a fault's keyword in the scenario file, such as crash, partition or link."""
-        written = self._plan[index] if index < len(self._plan) else injected
-        return next(
-            (str(key) for key in written if key not in ("at", "until", "for", "after")), "fault"
-        )
+
+def _keyword(entry: Any) -> str:
+    """Return a fault's keyword in the scenario file, such as crash, partition or link."""
+    return next((str(key) for key in entry if key not in ("at", "until", "for", "after")), "fault")

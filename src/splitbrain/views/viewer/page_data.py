@@ -162,7 +162,7 @@ class _TraceScan:
         self.part = select_window(source.trace, window, at or violation)
         self.columns = Columns([*self.header.get("nodes", ()), *self.initial_states])
         self._leaders = LeaderTracker(self.initial_states)
-        self._collector = OperationAndFaultCollector(self.header.get("plan"), source.result)
+        self._collector = OperationAndFaultCollector(self.header, source.result)
         self._series = SeriesCollector(self.header)
         self._past = StateReplayer(self.initial_states)
         self._in_flight = InFlightTracker()

@@ -140,11 +140,11 @@ const cross = (_, [x, y], size) => {
 const LOST = { loss: 'dropped', message: 'dropped', partition: 'partition', 'destination down': 'down' };
 
 /** Whether a message went to the other copy of a traitor, which is drawn, and not to this one. */
-const isForTwin = (i) => sb.kinds[sb.kind[i]] === 'drop' && sb.event(i).reason.startsWith('twin');
+const isForTwin = (i) => sb.kinds[sb.kind[i]] === 'drop' && sb.dropReason(sb.event(i).reason).kind === 'twin';
 
 /** Why a message was lost, in a word or two: "loss (fault (0))" is "lost". */
 const lostWords = (reason) => {
-  const kind = reason.replace(/ \(.*$/, '');
+  const { kind } = sb.dropReason(reason);
   return LOST[kind] ?? kind;
 };
 

@@ -93,17 +93,10 @@ const drawFault = (fault, number) => {
   pen.font = sb.font(12);
   const before = Math.max(d.left, ...bars.filter((bar) => bar.y === y).map((bar) => bar.until + sb.px(7)));
   const after = Math.min(d.end, Math.max(until, nextInRow(number))) - sb.px(7);
-  const [told, x] = fitting(shorter(fault), [[Math.max(from + sb.px(7), before), after], [before, from - sb.px(5)]]);
+  const [told, x] = fitting([fault.label], [[Math.max(from + sb.px(7), before), after], [before, from - sb.px(5)]]);
   if (told) sb.write(pen, told, x, y + sb.px(11.5), { color, halo: x < from });
   const ends = told ? x + pen.measureText(told).width : 0;
   bars.push({ event: fault.event, x: Math.min(from, told ? x : from), until: Math.max(from + 3, until, ends), y, high: sb.px(15) });
-};
-
-/** What a fault does, in fewer and fewer words: the axis tells when. */
-const shorter = ({ text, until_us: until }) => {
-  const whole = text.replace(/^from \S+ (to \S+|on) /, '');
-  const once = whole.replace(/ and \w+ at \S+$/, '');
-  return [...(until > sb.covered() ? [] : [whole]), once, once.replace(/ at \S+$/, '')]; // its end may answer what the guide asks
 };
 
 /** The first text that has room after the beginning of a fault or before it, and where; else a part of the last. */

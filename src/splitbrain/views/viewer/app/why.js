@@ -27,8 +27,8 @@ const faultsBetween = (from, until) =>
 
 /** Why a message was lost. "partition (0)" and "loss (fault (0))" name a fault of the plan: then in its words. */
 const reasonOf = (reason) => {
-  const [, kind, number] = /^(\w+) \((?:fault \()?(\d+)\)+$/.exec(reason) ?? [];
-  const fault = sb.run.faults.find(({ index }) => index === Number(number));
+  const { kind, fault: number } = sb.dropReason(reason);
+  const fault = sb.run.faults.find(({ index }) => index === number);
   return fault ? `${kind}: ${fault.text}` : reason;
 };
 

@@ -69,6 +69,12 @@ sb.placeOf = (name) => {
   return String((sb.index(name) < sb.run.header.nodes?.length && given) || '').split('/')[0];
 };
 
+/** {kind, fault}: a drop's reason, such as "loss (fault (2))", decoded like `decode_drop_reason` in Python. */
+sb.dropReason = (reason) => {
+  const [, kind, index] = /^(.*?)(?: \((?:fault \()?(\d+)\)+)?$/s.exec(reason);
+  return { kind, fault: index === undefined ? null : Number(index) };
+};
+
 const PLAIN = new Set(['id', 't', 'node', 'kind', 'cause', 'why']);
 
 /** What an event was about, without fields and effects: "message Ping(number=1) from n1". */
