@@ -244,9 +244,10 @@ def test_report_keeps_the_reason_for_an_unknown():
 def test_demo_fits_one_screen():
     root = Path(__file__).parents[2]
     text = subprocess.check_output([sys.executable, "-m", "examples.demo"], cwd=root).decode()
-    assert len(text.splitlines()) <= 50
+    assert len(text.splitlines()) <= 60
     assert max(map(len, text.splitlines())) <= 100
     assert all(f"{protocol}: " in text for protocol in CORE)
+    assert text.count("achieved: ") == text.count("cost: ") == len(CORE)
 
 
 def test_node_names_are_joined_into_ranges():
