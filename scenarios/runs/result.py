@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from splitbrain._runtime import hash_seed
+from splitbrain._runtime.text import join_first
 from splitbrain._version import __version__
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.model import Scenario
@@ -233,13 +234,14 @@ class RunResult:
             evidence.undecided(Obligation(rule, "runs"), reason)
         evidence.include(checks, CHECKS_HOLD)
         if idle := [u for u in self.unused if self._must_take_effect(u)]:
-            texts = "; ".join(describe(u.fault) + u.trigger_status_suffix for u in idle)
-            why = f"the checks hold, but a fault had no effect: {texts}"
-            why += "; change it, or give it `optional: true`"
+            faults = [describe(u.fault) + u.trigger_status_suffix for u in idle]
+            which, each = ("a fault", "it") if len(idle) == 1 else (f"{len(idle):,} faults", "each")
+            why = f"the checks hold, but {which} had no effect: {join_first(faults, 2, '; ')}"
+            why += f"; change {each}, or give it `optional: true`"
             evidence.undecided(FAULTS_TAKE_EFFECT, why)
         optional = optional_operations(self.scenario)
         if never := [one for one in self.refused if one.always and one.operation not in optional]:
-            texts = "; ".join(f"{one.operation}: {one.last}" for one in never)
+            texts = join_first([f"{one.operation}: {one.last}" for one in never], 2, "; ")
             why = f"the checks hold, but an operation never succeeded: {texts}"
             evidence.undecided(OPERATIONS_SUCCEED, why)
         result = evidence.verdict()

@@ -241,12 +241,7 @@ def _completeness_check(bound_us: int, stable_from_us: int | None) -> _RunChecke
         # The target need not have booted: a node that crashes before its first step is crashed.
         since = max(crash, stable, *record.monitor_boots[:1])
         due = _convergence_deadline_us(record, since, bound_us)
-        return _check_output_after_deadline(
-            record,
-            True,
-            due,
-            f"crashed at {shown(crash)}, {record.monitor} must suspect it",
-        )
+        return _check_output_after_deadline(record, True, due, f"crashed at {shown(crash)}")
 
     return check_run
 
@@ -261,9 +256,7 @@ def _eventual_accuracy_check(stable_from_us: int, bound_us: int) -> _RunChecker:
         due = _convergence_deadline_us(record, since, bound_us)
         if due == record.end_us:  # one moment proves nothing
             return _Pending(record, due)
-        return _check_output_after_deadline(
-            record, False, due, f"is up, {record.monitor} must trust it"
-        )
+        return _check_output_after_deadline(record, False, due, "is up")
 
     return partial(_check_pairs, check_pair)
 
@@ -273,7 +266,7 @@ def _check_pairs(check_pair: _PairChecker, records: Sequence[PairRecord]) -> lis
 
 
 def _check_output_after_deadline(
-    record: PairRecord, suspected: bool, due_us: int, name: str
+    record: PairRecord, suspected: bool, due_us: int, status: str
 ) -> _PairResult:
     """Check that a monitor's view of its target is right from ``due_us`` to the end of the run.
 
@@ -284,10 +277,12 @@ def _check_output_after_deadline(
     wrong = record.find_first_output_equal_to(not suspected, due_us, record.end_us)
     if wrong is None:
         return _PairHeld(record, record.end_us - due_us)
-    outcome = "still did not" if wrong.time_us == due_us else "no longer did"
-    what = (
-        f"{record.target} {name} from {shown(due_us)} on, and {outcome} at {shown(wrong.time_us)}"
-    )
+    if wrong.time_us == due_us:
+        did = f"{'did not yet suspect' if suspected else 'still suspected'} it at"
+    else:
+        verb = "stopped suspecting" if suspected else "began to suspect"
+        did = f"{verb} it at {shown(wrong.time_us)}, after"
+    what = f"{record.target} {status}, but {record.monitor} {did} the deadline of {shown(due_us)}"
     return _PairViolation(record, wrong, what)
 
 

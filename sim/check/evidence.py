@@ -21,6 +21,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._runtime.text import join_clauses
 from splitbrain.protocols.canonical import to_json_data, to_json_key
 from splitbrain.sim.check.result import (
     Counterexample,
@@ -276,4 +277,4 @@ def _as_operations(given: Iterable[Any]) -> tuple[Operation, ...]:
 
 def _join_reasons(reasons: list[str]) -> str:
     more = len(reasons) - _MAX_LISTED_REASONS
-    return "; ".join(reasons[:_MAX_LISTED_REASONS]) + (f"; and {more} more" if more > 0 else "")
+    return join_clauses(reasons[:_MAX_LISTED_REASONS]) + (f"; and {more} more" if more > 0 else "")

@@ -404,7 +404,7 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         "stopped": list(stopped),
         "stopped_runs": stopped_runs,
     }
-    lines = [*seeds_summary(scenario, results, counts), *overall_doubt(totals)]
+    lines = [*seeds_summary(scenario, results, counts, settings.verbose), *overall_doubt(totals)]
     print_result(settings.as_json, data, lines)
     if first is not None:
         raise first

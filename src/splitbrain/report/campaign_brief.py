@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import shlex
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -10,15 +9,17 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime import shell
-from splitbrain._runtime.text import pluralize
+from splitbrain._runtime.text import is_repetition, join_first, pluralize
 from splitbrain.report.campaign import format_seeds, not_tried_lines
-from splitbrain.report.explanation.brief import counterexample_lines, wrapped
+from splitbrain.report.explanation.brief import counterexample_lines, first_few, wrapped
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import warning_lines
+from splitbrain.report.run_summary import without_module
 from splitbrain.report.table import coloured
+from splitbrain.scenarios.checks.registry import CHECKS
 
 Summary = Mapping[str, Any]
-_MAX_NAMES, _MAX_SEEDS, _LABEL = 6, 5, 10
+_MAX_NAMES, _MAX_SEEDS, _MAX_ROWS, _LABEL = 6, 5, 6, 10
 _FAULT_NOUNS: Mapping[str, tuple[str, ...]] = {
     "crash": ("crash", "crashes"),
     "partition": ("partition",),
@@ -28,7 +29,6 @@ _FAULT_NOUNS: Mapping[str, tuple[str, ...]] = {
     "clock_step": ("clock step",),
     "clock_drift": ("clock drift",),
 }
-_MODULE = re.compile(r"(?<=\[)[\w.]+:")  # as in always[package.module:invariant]
 
 
 def brief_report(
@@ -59,15 +59,13 @@ def brief_report(
     yield from _next_steps(summary, shell.quote(str(folder)), metrics)
 
 
-def _row(label: str, text: str, verdict: str = "") -> Iterator[str]:
+def _row(label: str, text: str, verdict: str = "") -> list[str]:
     first, *rest = wrapped(text, " " * _LABEL, "")
-    yield coloured(verdict, label) + first[len(label) :]
-    yield from rest
+    return [coloured(verdict, label) + first[len(label) :], *rest]
 
 
 def _names(names: Sequence[str]) -> str:
-    names, more = [_MODULE.sub("", name) for name in names], len(names) - _MAX_NAMES
-    return ", ".join(names) if more < 2 else f"{', '.join(names[:_MAX_NAMES])} and {more} more"
+    return join_first([*map(without_module, names)], _MAX_NAMES)
 
 
 def _activity(summary: Summary) -> Iterator[str]:
@@ -89,10 +87,19 @@ def _activity(summary: Summary) -> Iterator[str]:
         new = coverage["states"]["distinct"] - known
         states += f", {new:,} of them new in the last {pluralize(done - seeds, 'seed')}"
     yield from _row("reached", handlers + states)
-    # A check lists its required activity first.
-    firsts = (next(iter(rules.items())) for rules in summary.get("evaluated", {}).values() if rules)
-    if counts := [f"{count:,} {rule.replace('-', ' ')}" for rule, count in firsts if count]:
-        yield from _row("checked", counts[0])
+    for check, rules in summary.get("evaluated", {}).items():
+        rule, count = next(iter(rules.items()), ("", 0))  # the required activity comes first
+        if count:
+            yield from _row("checked", f"{count:,} {_unit(check, rule)}")
+            break
+
+
+def _unit(check: str, rule: str) -> str:
+    """Return the plural noun for a rule's instances. A summary has only the rule's id."""
+    name = check.partition("[")[0]
+    known = CHECKS[name].obligations if name in CHECKS else ()
+    units = (one.unit for one in known if one.id == rule and one.unit)
+    return next(units, f"instances of {without_module(rule)}")
 
 
 def _counterexample(failure: Summary) -> Iterator[str]:
@@ -107,19 +114,20 @@ def _counterexample(failure: Summary) -> Iterator[str]:
 
 
 def _verdicts(summary: Summary) -> Iterator[str]:
+    rows = []
     for failure in summary["failures"]:
         label = "ERROR" if "traceback" in failure else "VIOLATED"
-        yield from _row(
-            label, f"{format_seeds(failure, _MAX_SEEDS)}: {failure['kind']}", "violated"
-        )
+        text = f"{format_seeds(failure, _MAX_SEEDS)}: {failure['kind']}"
+        rows.append(_row(label, text, "violated"))
+    yield from first_few(rows, _MAX_ROWS, "kinds of failure")
     counts = summary["verdicts"]
     if counts["ok"]:
         checks = "" if summary["failures"] else _names([*summary.get("evaluated", ())])
         yield from _row("ok", pluralize(counts["ok"], "seed") + (checks and f": {checks}"), "ok")
-    for reason in summary["unknown"]:
-        yield from _row("unknown", f"{format_seeds(reason, 3)}: {reason['why']}", "unknown")
+    reasons = [f"{format_seeds(reason, 3)}: {reason['why']}" for reason in summary["unknown"]]
+    yield from first_few([_row("unknown", one, "unknown") for one in reasons], _MAX_ROWS, "reasons")
     why = summary.get("why", "")
-    is_said = any(why.endswith(reason["why"]) for reason in summary["unknown"])
+    is_said = any(is_repetition(reason["why"], why) for reason in summary["unknown"])
     if summary["verdict"] == "unknown" and why and not is_said:
         yield from _row("unknown", f"as a whole: {why}", "unknown")
 
@@ -136,8 +144,8 @@ def _gaps(summary: Summary) -> Iterator[str]:
     # A violation ends its check, which then leaves the remaining rules unevaluated.
     for check, rules in () if summary["failures"] else summary.get("evaluated", {}).items():
         gaps[f"never evaluated by {check}"] = [rule for rule, count in rules.items() if not count]
-    for what, names in gaps.items():
-        yield from wrapped(f"{what}: {_names(names)}") if names else ()
+    lists = [wrapped(f"{what}: {_names(names)}") for what, names in gaps.items() if names]
+    yield from first_few(lists, _MAX_ROWS, "lists")
 
 
 def _next_steps(summary: Summary, folder: str, metrics: bool) -> Iterator[str]:

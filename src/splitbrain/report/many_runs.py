@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from textwrap import wrap
 from typing import Any
 
-from splitbrain._runtime.text import pluralize
+from splitbrain._runtime.text import is_repetition, pluralize
 from splitbrain.report.table import coloured
 
 _MAX_WARNINGS = 10
@@ -45,7 +45,8 @@ def warning_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
 def overall_doubt(summary: Mapping[str, Any]) -> Iterator[str]:
     """Yield why many runs are inconclusive together, unless one run gives that reason."""
     counts = summary["verdicts"]
-    is_said = any(summary.get("why", "").endswith(one["why"]) for one in summary.get("unknown", ()))
+    why = summary.get("why", "")
+    is_said = any(is_repetition(one["why"], why) for one in summary.get("unknown", ()))
     if summary["verdict"] == "unknown" and counts["ok"] and not is_said:
         yield ""
         yield f"{coloured('unknown')}: {summary['why']}"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence, Sized
+from itertools import islice
 from typing import Any
 
 from splitbrain.report.maelstrom import maelstrom_lines
@@ -20,7 +21,6 @@ from splitbrain.report.table import table
 _MAX_PAIRS = 40
 _MAX_ROWS = 20
 _MAX_NAMES = 5
-_OUTAGE_LINES = ("  unavailable for", "  no operation succeeded")
 
 
 def metric_lines(metrics: Mapping[str, Any], max_lines: int | None = None) -> Iterator[str]:
@@ -31,7 +31,9 @@ def metric_lines(metrics: Mapping[str, Any], max_lines: int | None = None) -> It
     for family, found in metrics.items():
         lines = [*_FAMILIES.get(family, _generic_table)(family, found)]
         shown = lines if family in ("elections", "maelstrom") else lines[:max_lines]
-        shown += [line for line in lines[len(shown) :] if line.startswith(_OUTAGE_LINES)]
+        if family == "operations" and (found["unavailable"]["windows"] or not found["ok"]):
+            total = islice(_unavailable(found["unavailable"], found["ok"]), 1)
+            shown += [line for line in total if line not in shown]
         yield from ("", *shown)
         if len(shown) < len(lines):
             yield f"  and more: see {family} in result.json"
@@ -50,11 +52,12 @@ _QOS: tuple[tuple[str, str, _Formatter], ...] = (
 _CENSORED_KEYS = {"t_d": "undetected", "t_m": "unfinished"}
 
 
-def _qos(_: str, found: Mapping[str, Any]) -> Iterator[str]:
+def _qos(family: str, found: Mapping[str, Any]) -> Iterator[str]:
     if not found:
         yield "quality of service: no detector was running"
         return
-    yield "quality of service of the detectors, all pairs together"
+    pooled = "all pairs" if family == "qos" else "all seeds of the scenario"
+    yield f"quality of service of the detectors, {pooled} together"
     rows = [row for name, summary in found.items() for row in _qos_rows(name, summary)]
     header = ("detector", "metric", "mean", "95% interval", "n", "censored")
     yield from table(header, rows, right=(2, 4, 5))
@@ -68,12 +71,6 @@ def _qos(_: str, found: Mapping[str, Any]) -> Iterator[str]:
             yield f"  {name}: P_A includes {duration(inherited)} of suspicion after boots"
     if any(row[3] == NOTHING for row in rows):
         yield f"  {NOTHING}: too few independent samples"
-
-
-def _qos_over_seeds(_: str, found: Mapping[str, Any]) -> Iterator[str]:
-    lines = list(_qos("", found))
-    yield lines[0].replace("all pairs together", "all seeds of the scenario together")
-    yield from lines[1:]
 
 
 def _qos_rows(name: str, summary: Mapping[str, Any]) -> Iterator[list[str]]:
@@ -329,7 +326,7 @@ def flatten_values(name: str, found: Any) -> Iterator[tuple[str, str]]:
 
 _FAMILIES: Mapping[str, Callable[[str, Any], Iterator[str]]] = {
     "qos": _qos,
-    "qos-over-seeds": _qos_over_seeds,
+    "qos-over-seeds": _qos,
     "qos-pairs": _qos_pairs,
     "false-suspicions": _false_suspicions,
     "gossip": _gossip,

@@ -118,7 +118,8 @@ def _elections(found: _Found) -> str:
     return text + f"; several at once for {duration(several_us)}" * bool(several_us)
 
 
-def _in_doubt(found: _Found) -> str:
+def describe_transactions(found: _Found) -> str:
+    """Summarize the metric ``in-doubt``."""
     outcomes = {key: found[key] for key in ("committed", "aborted")}
     outcomes["undecided"] = found["transactions"] - sum(outcomes.values())
     text = ", ".join(f"{number:,} {outcome}" for outcome, number in outcomes.items() if number)
@@ -150,7 +151,7 @@ _LINES: Mapping[str, Callable[[_Found], str]] = {
     "gossip": _gossip,
     "operations": _operations,
     "elections": _elections,
-    "in-doubt": _in_doubt,
+    "in-doubt": describe_transactions,
     "broadcasts": _broadcasts,
     "bandwidth": lambda m: (
         f"a node sends {m['bytes_per_node_s']:,.0f} bytes/s in {m['messages_per_node_s']:,.1f} "

@@ -6,14 +6,16 @@ from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
-from splitbrain._runtime.text import pluralize, truncate
+from splitbrain._runtime.text import is_repetition, join_first, join_with_and, pluralize, truncate
 from splitbrain.report import run_summary
 from splitbrain.report.explanation import explain
-from splitbrain.report.explanation.brief import WIDTH, wrapped
-from splitbrain.report.metrics_brief import brief_metric_lines
+from splitbrain.report.explanation.brief import WIDTH, first_few, wrapped
+from splitbrain.report.metrics_brief import brief_metric_lines, describe_transactions
 from splitbrain.report.run_timeline import timeline
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
+from splitbrain.scenarios.checks.commit import in_doubt
+from splitbrain.scenarios.checks.contracts import is_measurable
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.failure_detectors import describe_unmonitored
 from splitbrain.scenarios.checks.histories import operations_of
@@ -29,7 +31,7 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Result
 
-_MAX_LISTED = 4
+_MAX_LISTED, _MAX_METRIC_LINES = 4, 20
 _MORE = " (see --verbose)"
 
 
@@ -49,10 +51,11 @@ def brief_report(run: RunResult) -> Iterator[str]:
     if lines := [*timeline(run).lines()]:
         yield from ("", *lines)
     if metrics := [*brief_metric_lines(result)]:
-        yield from ("", *metrics)
+        yield from ("", *first_few(metrics, _MAX_METRIC_LINES, "lines of metrics"))
     yield from ("", *_verdict(run))
     if run.verdict.verdict != "violated":
-        yield from _not_tested(run)
+        yield from _requests(run)
+        yield from first_few([wrapped(one, "  ") for one in _not_tested(run)], 6, "remarks")
     yield from run_summary.caveats(run, result)
 
 
@@ -60,14 +63,14 @@ def _verdict(run: RunResult) -> Iterator[str]:
     def labelled(verdict: str, text: str) -> Iterator[str]:
         label = run_summary.VERDICT_LABELS[verdict]
         first, *rest = wrapped(f"{label}: {text}")
-        yield from (coloured(verdict, label) + first.removeprefix(label), *rest)
+        yield from (coloured(verdict, label) + first[len(label) :], *rest)
 
     verdict, first = run.verdict, explain(run)
     if first is not None:
         yield from labelled("violated", f"{first.check}: {first.property}")
         yield from first.brief_lines(faults=False)
-        for kind, other in failures(run)[1:]:
-            yield from wrapped(f"also violated: {kind}: {other.why}")
+        others = [wrapped(f"also violated: {_named(*one)}") for one in failures(run)[1:]]
+        yield from first_few(others, _MAX_LISTED, "violations")
     elif verdict.verdict == "ok":
         names = [_with_main_count(name, found) for name, found in run.checks]
         many = len(names) > _MAX_LISTED
@@ -76,17 +79,28 @@ def _verdict(run: RunResult) -> Iterator[str]:
         yield from labelled("ok", summary if many else ", ".join(names))
     else:
         yield from labelled(verdict.verdict, verdict.why)
-    for name, found in run.checks:
-        if found.verdict == "unknown" and (first or found.why not in verdict.why):
-            yield from wrapped(f"unknown: {name}: {found.why}")
+    unknown = [
+        wrapped(f"unknown: {_named(name, found)}")
+        for name, found in run.checks
+        if found.verdict == "unknown" and (first or not is_repetition(found.why, verdict.why))
+    ]
+    yield from first_few(unknown, _MAX_LISTED, "unknown checks")
     if verdict.verdict != "ok" and (held := [n for n, f in run.checks if f.verdict == "ok"]):
-        yield from wrapped(f"ok: {', '.join(held)}")
+        yield from wrapped(f"ok: {join_first(held, 2 * _MAX_LISTED)}")
+
+
+def _named(name: str, found: Result) -> str:
+    """Put a check's name, or a kind of failure, before a reason, without naming a rule twice."""
+    rule = None if isinstance(found, Ok) else found.obligation
+    if rule is not None and (rule.id == name.partition("[")[0] or f": {rule.title}" in name):
+        return f"{name}: {rule.without_title(found.why)}"
+    return f"{name}: {found.why}"
 
 
 def _with_main_count(name: str, found: Result) -> str:
     check, _, about = name.partition("[")
     if ":" in about:  # a user's predicate, for which only its evaluations are counted
-        return f"{check}[{about.rpartition(':')[2]}"
+        return run_summary.without_module(name)
     main = next((one for one in found.evaluated if one.obligation.required and one.instances), None)
     if scope := _fact(found, "scope"):
         name = f"{name} {scope}"
@@ -99,38 +113,46 @@ def _fact(found: Result, name: str) -> Any:
     return facts.get(name) if "unmonitored" in facts else None
 
 
-def _not_tested(run: RunResult) -> Iterator[str]:
+def _requests(run: RunResult) -> Iterator[str]:
+    """Say what became of the requests, unless a metric does. An abort is no failed request."""
+    if any(check.id == "atomic-commit" for check in run.scenario.checks):
+        if "in-doubt" in run.metrics:
+            return
+        if is_measurable(run, "in-doubt") and (transactions := in_doubt(run)):
+            yield f"  {describe_transactions(transactions)}"
+            return
     if (requests := operations_of(run)) and "operations" not in run.metrics:
         succeeded = sum(map(has_succeeded, requests))
         yield f"  {succeeded:,} of {pluralize(len(requests), 'request')} succeeded"
+
+
+def _not_tested(run: RunResult) -> Iterator[str]:
     held = [(name, found) for name, found in run.checks if isinstance(found, Ok)]
-    for caveat in dict.fromkeys(found.facts().get("caveat") for _, found in held):
-        if caveat:
-            yield from wrapped(str(caveat), "  ")
-    for listed in dict.fromkeys(_list_untested_rules(*one) for one in held):
-        if listed:
-            yield from wrapped(f"not tested: {listed}", "  ")
+    caveats = (found.facts().get("caveat") for _, found in held)
+    yield from map(str, dict.fromkeys(filter(None, caveats)))
+    required = dict.fromkeys(rule for _, found in held for rule in untested_required_rules(found))
+    for rule in required:
+        title = rule.title or rule.id
+        yield f"not tested: {title} (“{rule.text}”)" if rule.text else f"not tested: {title}"
     for nodes in dict.fromkeys(filter(None, (_fact(one, "unmonitored") for _, one in run.checks))):
-        yield from wrapped(f"not tested: {describe_unmonitored(nodes)}", "  ")
+        yield f"not tested: {describe_unmonitored(nodes)}"
     idle = [describe(one.fault, seconds=True) + one.trigger_status_suffix for one in run.unused]
     if idle and run.verdict.rule != "faults-take-effect":
-        listed = "; ".join(idle) if len(idle) < 3 else f"{len(idle)} faults (see --verbose)"
-        yield from wrapped(f"no effect: {listed}", "  ")
+        listed = "; ".join(idle) if len(idle) < 3 else f"{len(idle)} faults{_MORE}"
+        yield f"no effect: {listed}"
+    for listed in dict.fromkeys(filter(None, (_list_unused_rules(*one) for one in held))):
+        yield f"did not apply to this run: {listed}"
 
 
-def _list_untested_rules(name: str, found: Result) -> str:
-    """Name each required rule that a check did not test, and the others or what they need."""
-    required = untested_required_rules(found)
-    others = [rule for rule in found.not_tested if rule not in required]
-    texts = [f"“{rule.text}”" if rule.text else rule.id for rule in others]
-    if len(others) > 2:
-        *first, last = dict.fromkeys(rule.unit for rule in others)
-        needs = f"{', '.join(first)} or {last}" if first else last
-        texts = [f"rules of {name} that need {needs}"]
-        if len(first) >= _MAX_LISTED or not all(rule.unit for rule in others):
-            texts = [f"{len(others)} rules of {name} (see --json)"]
-    named = [(rule.title or rule.id, rule.text) for rule in required]
-    return "; ".join([*(f"{title} (“{text}”)" if text else title for title, text in named), *texts])
+def _list_unused_rules(name: str, found: Result) -> str:
+    """Name the optional rules of which a run had no instance, or what they are about."""
+    rules = [rule for rule in found.not_tested if rule not in untested_required_rules(found)]
+    if len(rules) <= 2:
+        return "; ".join(f"“{rule.text}”" if rule.text else rule.id for rule in rules)
+    units = [*dict.fromkeys(rule.unit for rule in rules)]
+    if len(units) > _MAX_LISTED or not all(units):
+        return f"{len(rules)} rules of {name} (see --json)"
+    return f"the rules on {join_with_and(units)}"
 
 
 def next_commands(result: Mapping[str, Any]) -> Iterator[str]:

@@ -11,8 +11,10 @@ from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
+from splitbrain._runtime.text import is_repetition
 from splitbrain.report.client_links import client_links
 from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.brief import first_few
 from splitbrain.report.maelstrom import missing_key_lines
 from splitbrain.report.metrics import metric_lines
 from splitbrain.report.number_format import count, format_timestamp
@@ -33,7 +35,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.check.result import Result
 
 _MAX_COUNTED_CHECKS, _MAX_RULES = 8, 5
-_MAX_SKIPPED = 3
+_MAX_SKIPPED, _MAX_CAVEAT_LINES = 3, 12
 _MAX_METRIC_LINES = 6
 """Maximum lines per metric family in the report of a violation, to keep that report short."""
 
@@ -61,10 +63,11 @@ def report(run: RunResult, folder: str | os.PathLike[str]) -> Iterator[str]:
 
 def caveats(run: RunResult, result: Mapping[str, Any]) -> Iterator[str]:
     """Yield the parts of `report` that qualify a verdict, which the short report keeps."""
-    yield from _warnings(run)
+    parts = [_warnings(run)]
     if run.verdict.verdict != "violated":
-        yield from (*_search_advice(run), *_skipped(run))
-    yield from (*_coverage_conditions(run), *_rejections(run), *_remarks(result))
+        parts += _search_advice(run), _skipped(run)
+    for lines in (*parts, _coverage_conditions(run), _rejections(run), _remarks(result)):
+        yield from first_few([*lines], _MAX_CAVEAT_LINES, "lines")
     if run.on == "simulator":
         yield from client_links(run.scenario)
     yield from missing_key_lines(run.scenario.raw)
@@ -98,6 +101,12 @@ def scenario_heading(scenario: Scenario) -> str:
     """Return a scenario's name, followed by its title if it has one."""
     has_title = scenario.title not in ("", scenario.name)
     return f"{scenario.name}: {scenario.title}" if has_title else scenario.name
+
+
+def without_module(check: str) -> str:
+    """Shorten a name such as ``always[package.module:invariant]`` to ``always[invariant]``."""
+    name, _, about = check.partition("[")
+    return f"{name}[{about.rpartition(':')[2]}" if ":" in about else check
 
 
 def _title(run: RunResult) -> Iterator[str]:
@@ -201,15 +210,14 @@ def _skipped(run: RunResult) -> Iterator[str]:
     for name, found in run.checks:
         groups: dict[str, list[str]] = {}
         for invariant, needs in found.skipped:
-            if needs not in found.why:
+            if not is_repetition(needs, found.why):
                 groups.setdefault(needs, []).append(invariant)
         if groups:
             yield from ("", f"not evaluated by {name} (see docs/contracts.md)")
         for needs, invariants in groups.items():
-            more = len(invariants) - _MAX_SKIPPED
-            listed = "; ".join(invariants[:_MAX_SKIPPED]) + f"; {more} more in result.json" * (
-                more > 0
-            )
+            listed = "; ".join(invariants[:_MAX_SKIPPED])
+            if (more := len(invariants) - _MAX_SKIPPED) > 0:
+                listed += f"; {more} more in result.json"
             yield from textwrap.wrap(listed, 98, initial_indent="  ", subsequent_indent="  ")
             yield f"    needs {needs}"
 

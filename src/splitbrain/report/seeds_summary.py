@@ -5,25 +5,40 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from splitbrain._runtime.text import pluralize
 from splitbrain.report.campaign import MAX_EXPLAINED_KINDS, explanation_lines
 from splitbrain.report.run_summary import replay_command, scenario_heading
 from splitbrain.report.table import coloured, table
 from splitbrain.scenarios.model import Scenario
 
+_MAX_ROWS = 20
+_WORST_FIRST = "violated", "unknown", "ok"
+
 
 def seeds_summary(
-    scenario: Scenario, results: Sequence[dict[str, Any]], counts: dict[str, int]
+    scenario: Scenario,
+    results: Sequence[dict[str, Any]],
+    counts: dict[str, int],
+    verbose: bool = False,
 ) -> Iterator[str]:
-    """Yield a table of the stored ``results``, an explanation per kind, and replay commands."""
+    """Yield a table of the stored ``results``, an explanation per kind, and replay commands.
+
+    Unless ``verbose``, a long table keeps the seeds with the worst verdicts.
+    """
     yield scenario_heading(scenario)
     shown = ", ".join(f"{number} {coloured(name)}" for name, number in counts.items() if number)
     yield f"{len(results)} seeds: {shown}"
     yield ""
+    listed = results
+    if not verbose and len(results) > _MAX_ROWS:
+        listed = sorted(results, key=lambda one: _WORST_FIRST.index(one["verdict"]))[:_MAX_ROWS]
     rows = [
         [str(one["seed"]), coloured(one["verdict"]), one["artifacts"]["folder"], one["why"]]
-        for one in results
+        for one in sorted(listed, key=results.index)
     ]
     yield from table(("seed", "verdict", "folder", "why"), rows, right=(0,))
+    if omitted := len(results) - len(listed):
+        yield f"  … and {pluralize(omitted, 'more seed')} (see --verbose)"
     violated = [result for result in results if result["verdict"] == "violated"]
     first = {one["explanation"]["kind"]: one for one in reversed(violated) if "explanation" in one}
     if first:

@@ -91,7 +91,9 @@ def _named(leaf: Any) -> Any:
 
 
 def _register(code: object) -> None:
-    stem = getattr(code, "__name__", type(code).__name__).strip("<>")
+    stem = getattr(code, "__name__", type(code).__name__)
+    if stem == "<lambda>":
+        stem = f"lambda_on_line_{code.__code__.co_firstlineno}"  # type: ignore[attr-defined]
     # Closures of one function share its name, and each must keep its own reference.
     names = (stem if number == 1 else f"{stem}_{number}" for number in count(1))
     name = next(one for one in names if not hasattr(_MODULE, one))

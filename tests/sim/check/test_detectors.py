@@ -53,7 +53,7 @@ def test_the_bound_is_met_to_the_microsecond():
         ("n1", "n2"),
         50,
         "crashed at 40",
-        "still did not",
+        "did not yet suspect it at the deadline",
     )
 
 
@@ -65,7 +65,7 @@ def test_a_crash_never_suspected_is_incomplete():
 def test_retracted_suspicion_is_incomplete():
     flaps = pair("n1", "n2", (45, S), (80, T), (81, S), crash_us=40, event_ids=(7, 8, 9))
     result = fd.check_strong_completeness([flaps], BOUND)
-    assert_violated(result, ("n1", "n2"), 80, "no longer did at 80", events=(8,))
+    assert_violated(result, ("n1", "n2"), 80, "stopped suspecting it at 80", events=(8,))
 
 
 def test_even_a_change_at_the_very_end_counts():
@@ -224,7 +224,7 @@ def test_eventual_strong_accuracy_ignores_suspicions_before_the_deadline():
     assert_violated(fd.check_eventual_strong_accuracy([late], 5, BOUND), ("n2", "n1"), 15, "is up")
     relapse = pair("n2", "n1", (6, S), (9, T), (90, S), (91, T), event_ids=(1, 2, 3, 4))
     found = fd.check_eventual_strong_accuracy([relapse], 5, BOUND)
-    assert_violated(found, ("n2", "n1"), 90, "no longer did at 90", events=(3,))
+    assert_violated(found, ("n2", "n1"), 90, "began to suspect it at 90", events=(3,))
 
 
 def test_nothing_observed_after_stability_is_unknown():

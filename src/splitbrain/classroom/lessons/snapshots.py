@@ -55,16 +55,18 @@ def noted(scene: Scene) -> Mapping[int, str]:
     and the in-flight payments that the node records afterwards.
     """
     found = dict(balances(scene))
+    saves = set()
     for node, part in parts(scene).items():
         missing = f"{node} takes part in no snapshot"
         first = require_nth(scene.select(f"node={node} text=recordings="), missing)
         found[first["id"]] = f"saves {part.balance}"
+        saves.add(first["id"])
         for event in scene.select(f"node={node} type=Payment", first["id"]):
             found[event["id"]] = f"+{event['value']['amount']}"
             if "recordings" not in event["delta"]:
                 del found[event["id"]]
     # Recorded states come first, because later labels are omitted when space is short.
-    return dict(sorted(found.items(), key=lambda one: not one[1].startswith("saves")))
+    return dict(sorted(found.items(), key=lambda one: one[0] not in saves))
 
 
 def facts(scene: Scene) -> Facts:

@@ -23,6 +23,7 @@ from enum import Enum
 from functools import cache, lru_cache
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.protocols.clients.session_client import SessionClient
 from splitbrain.protocols.spec import Spec, spec_of
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.programs.lifecycle import ProgramNode
@@ -264,6 +265,7 @@ def declared_coverage(cluster: Cluster, subjects: Sequence[NodeId]) -> dict[str,
     handlers = [
         _handler(spec.cls, value)
         for spec in _specs(cluster)
+        if not issubclass(spec.cls, SessionClient)  # the simulator's clients are not under test
         for table in _TABLES
         if table != "operations" or spec in outer  # only outer processes receive operations
         for value in getattr(spec, table)
