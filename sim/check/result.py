@@ -68,9 +68,10 @@ class Obligation(NamedTuple):
         """Return the message of a violation of this rule."""
         return f"{self.title}: {detail}" if self.title else detail
 
-    def without_title(self, message: str) -> str:
-        """Undo `render`."""
-        return message.removeprefix(self.render(""))
+
+def without_title(rule: Obligation, message: str) -> str:
+    """Undo `Obligation.render`."""
+    return message.removeprefix(rule.render(""))
 
 
 class Evaluated(NamedTuple):

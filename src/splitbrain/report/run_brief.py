@@ -23,7 +23,7 @@ from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.sim.check.evidence import untested_required_rules
-from splitbrain.sim.check.result import Ok
+from splitbrain.sim.check.result import Ok, without_title
 from splitbrain.sim.faults.describe import describe
 from splitbrain.sim.units import format_seconds
 
@@ -93,7 +93,7 @@ def _named(name: str, found: Result) -> str:
     """Put a check's name, or a kind of failure, before a reason, without naming a rule twice."""
     rule = None if isinstance(found, Ok) else found.obligation
     if rule is not None and (rule.id == name.partition("[")[0] or f": {rule.title}" in name):
-        return f"{name}: {rule.without_title(found.why)}"
+        return f"{name}: {without_title(rule, found.why)}"
     return f"{name}: {found.why}"
 
 

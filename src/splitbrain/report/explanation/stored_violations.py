@@ -17,7 +17,7 @@ from splitbrain.scenarios.traffic.maelstrom.spec import SETS
 from splitbrain.sim.check.consistency_models import models_for_history_kind
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import Budget, ModelError, analyse_history
-from splitbrain.sim.check.result import Counterexample, Obligation, Violated
+from splitbrain.sim.check.result import Counterexample, Obligation, Violated, without_title
 from splitbrain.sim.check.workloads.final_reads import check_final_set
 from splitbrain.sim.history.errors import HistoryError
 from splitbrain.sim.history.from_simulation import traced_call_to_op_key_value
@@ -60,7 +60,7 @@ def recover_violation(stored: StoredCheck, events: LazyEvents) -> tuple[Violated
             shown = replace(shown, operations=tuple(last[-1:]))
             shown = _recheck(stored.check, history, shown) or shown
     # Further lines quote a program's output.
-    found = Evidence().violate(rule, rule.without_title(stored.why).partition("\n")[0])
+    found = Evidence().violate(rule, without_title(rule, stored.why).partition("\n")[0])
     assert isinstance(found, Violated)
     return replace(found, counterexample=shown), history
 
