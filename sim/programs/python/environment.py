@@ -64,6 +64,7 @@ class Environment:
                 thread_patches.replace_classes(self.patcher)
                 for cls in hashing.ASYNCIO_CLASSES:
                     hashing.install_instance_numbering(cls, self.patcher)
+                self._undo.enter_context(hashing.number_builtin_objects())
                 self._undo.enter_context(stdlib.patch_datetime_clock())
                 _reset_libc_rand()
             self.patch_new_modules()

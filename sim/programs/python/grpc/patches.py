@@ -24,6 +24,7 @@ from splitbrain.sim.programs.python.grpc.connection import cygrpc
 from splitbrain.sim.programs.python.grpc.frames import Frame, describe_frames
 from splitbrain.sim.programs.python.grpc.options import Environment
 from splitbrain.sim.programs.python.grpc.server import Server
+from splitbrain.sim.programs.python.patches.hashing import hash_by_first_use
 
 _CALL_TYPES = ("UnaryUnary", "UnaryStream", "StreamUnary", "StreamStream")
 _CORE_ATTRIBUTES = ("_channel", "_server", "channel", "server")  # where grpcio keeps the core
@@ -39,6 +40,8 @@ def patches() -> Iterator[Patch]:
     )
     channels, servers = import_module("grpc.aio._channel"), import_module("grpc.aio._server")
     yield Patch(channels.Channel, "_register_call", _register_call)
+    call = import_module("grpc.aio._call").Call  # asyncio.as_completed puts calls in a set
+    yield Patch(call, "__hash__", lambda host, instance: hash_by_first_use(instance))
     yield Patch(channels.Channel, "get_state", _refuse_real_grpc_object, _wraps_real_grpc_object)
     for call_type in _CALL_TYPES:
         stub_method = getattr(channels, f"{call_type}MultiCallable")

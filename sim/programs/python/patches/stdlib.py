@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import ctypes
 import datetime
 import gc
 import os
@@ -83,6 +84,16 @@ def _unix_time() -> float:
     return running.host.clock.wall_us() / 1e6
 
 
+def set_builtin_attribute(cls: type, name: str, value: object) -> None:
+    """Set an attribute of an immutable type, or remove it if ``value`` is None."""
+    attributes = gc.get_referents(vars(cls))[0]  # the dict behind the read-only proxy
+    if value is None:
+        attributes.pop(name, None)
+    else:
+        attributes[name] = value
+    ctypes.pythonapi.PyType_Modified(ctypes.py_object(cls))
+
+
 @contextmanager
 def patch_datetime_clock() -> Iterator[None]:
     """Redirect ``datetime.now`` and its relatives, which read the clock in C.
@@ -90,11 +101,6 @@ def patch_datetime_clock() -> Iterator[None]:
     The methods are replaced in the immutable types themselves. A subclass would miss the modules
     that have imported ``datetime`` already, and would break exact type checks.
     """
-    import ctypes
-
-    def set_builtin_method(cls: type, name: str, method: object) -> None:
-        gc.get_referents(vars(cls))[0][name] = method  # the dict behind the read-only proxy
-        ctypes.pythonapi.PyType_Modified(ctypes.py_object(cls))
 
     def now(host: Host, cls: Any, tz: Any = None) -> Any:
         return cls.fromtimestamp(_unix_time(), tz)
@@ -109,12 +115,12 @@ def patch_datetime_clock() -> Iterator[None]:
     )
     originals = [(one, vars(one.owner)[one.name]) for one in methods]
     for one, real in originals:
-        set_builtin_method(one.owner, one.name, classmethod(one.make_replacement(real)))
+        set_builtin_attribute(one.owner, one.name, classmethod(one.make_replacement(real)))
     try:
         yield
     finally:
         for one, real in originals:
-            set_builtin_method(one.owner, one.name, real)
+            set_builtin_attribute(one.owner, one.name, real)
 
 
 def _new_global_rng(host: Host) -> Random:
