@@ -10,6 +10,7 @@ import atexit
 import warnings
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from typing import Any
 
 from splitbrain._runtime.rule_coverage import RuleCoverage
 
@@ -32,6 +33,7 @@ class Tally:
         not_tried: What the generated faults left out, which a pass should mention.
         without_overrides: If the test inherits its checks from a scenario and overrides other keys,
             a function that runs a few examples without those overrides.
+        failed_program: The latest run of a Python program that failed.
     """
 
     examples: int = 0
@@ -46,6 +48,7 @@ class Tally:
     handled: bool = False
     not_tried: str = ""
     without_overrides: Callable[[], Tally] | None = None
+    failed_program: Any = None
 
     def add(self, inconclusive: str = "") -> None:
         """Count an example, with the reason if it was inconclusive."""
@@ -115,6 +118,12 @@ def record_not_tried(text: str) -> None:
     """Record what the faults of the running test, if there is one, leave out."""
     if OPEN:
         OPEN[-1].not_tried = text
+
+
+def record_failed_program(run: object) -> None:
+    """Record a program's failed run, so that the running test can say how to replay it."""
+    if OPEN:
+        OPEN[-1].failed_program = run
 
 
 def _warn_about_unmanaged_tests() -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 
+from splitbrain._runtime.example_tally import record_failed_program
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.brief import wrapped
 from splitbrain.report.explanation.model import Explanation
@@ -76,6 +77,8 @@ def explained_error(run: RunResult) -> BaseException:
 
 
 def _explain(run: RunResult) -> Explanation | str:
+    if run.scenario.kinds.has_asyncio:
+        record_failed_program(run)
     try:
         return explain(run) or ""
     except Exception as error:  # it must not replace the failure, which the test may expect

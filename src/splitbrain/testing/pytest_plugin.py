@@ -350,10 +350,17 @@ def _arguments_of(item: pytest.Item) -> tuple[str, ...]:
     return () if function is None else tuple(inspect.signature(function).parameters)
 
 
-def pytest_runtest_makereport(call: pytest.CallInfo[None]) -> None:
+def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
     """Explain a failure and hide splitbrain's frames, before pytest formats the exception."""
     # Not a wrapper, which would run before pytest has collected a unittest test's exception.
     if call.excinfo is not None and "splitbrain._runtime.error_attribution" in sys.modules:
         from splitbrain.testing.tracebacks import prepare_for_report
 
         prepare_for_report(call.excinfo.value)
+        is_failure = call.excinfo.errisinstance((Exception, pytest.fail.Exception))
+        if is_failure and OPEN and OPEN[-1].failed_program is not None:
+            from splitbrain.report.sanitize import printable
+            from splitbrain.search.confirmation import hash_seed_advice
+
+            advice = hash_seed_advice(OPEN[-1].failed_program)
+            item.add_report_section(call.when, "hash seed", printable(advice))

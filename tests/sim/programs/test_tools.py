@@ -17,9 +17,11 @@ from hypothesis import Phase, given, settings
 from hypothesis.stateful import run_state_machine_as_test
 
 import splitbrain as sb
+from splitbrain._runtime import hash_seed
 from splitbrain.classroom.live.session import Session
 from splitbrain.cli import main
 from splitbrain.protocols.commit.messages import Began, Decided, Voted
+from splitbrain.search.confirmation import hash_seed_advice
 from splitbrain.search.crash_map import crash_map
 from splitbrain.sim.programs.python.process import make_process_class
 from splitbrain.sim.testing.stateful import ClusterMachine
@@ -197,6 +199,46 @@ def test_pytest_reports_a_dependence_on_the_hash_seed(tmp_path):
     (tmp_path / "test_order.py").write_text("def test(simulate): simulate('order.yaml')")
     report = python(tmp_path, "pytest")
     assert "NOT REPLAYABLE" in report and "Property: " in report
+    assert "seed 1 of order fails with PYTHONHASHSEED=6640, but with other events" in report
+
+
+@pytest.mark.slow
+def test_pytest_prints_the_hash_seed_only_for_tests_that_fail(tmp_path):
+    write_hash_order(tmp_path)
+    (tmp_path / "test_order.py").write_text(
+        "import splitbrain as sb\n"
+        "def test_fixture(simulate): simulate('order.yaml')\n"
+        "def test_assert(): assert sb.run('order.yaml').passed\n"
+        "def test_passes(): assert not sb.run('order.yaml').passed\n"
+        "def test_unrelated(): assert False\n"
+    )
+    report = python(tmp_path, "pytest", "-rA", PYTHONHASHSEED="7")
+    assert "3 failed, 1 passed" in report
+    assert report.count("seed 1 of order fails with PYTHONHASHSEED=7\n") == 2
+
+
+@pytest.mark.slow
+def test_hash_seed_is_searched_for_if_it_was_random(tmp_path, monkeypatch):
+    """The program fails in this process, and in others only with hash seed 1."""
+    (tmp_path / "picky.py").write_text(
+        "import os\n"
+        f"FAILS = os.getpid() == {os.getpid()} or os.environ['PYTHONHASHSEED'] == '1'\n"
+        "async def main(): assert not FAILS\n"
+    )
+    monkeypatch.syspath_prepend(tmp_path)
+    monkeypatch.setattr(hash_seed, "CURRENT", None)
+    run = sb.run({"protocol": "picky:main", "nodes": 1, "duration": "1s"}, raises=False)
+    assert "fails with PYTHONHASHSEED=1" in hash_seed_advice(run)
+
+
+def test_no_hash_seed_is_named_for_a_program_that_cannot_run_elsewhere(monkeypatch):
+    def refuse(*args):
+        raise ChildProcessError
+
+    monkeypatch.setattr(hash_seed, "CURRENT", None)
+    monkeypatch.setattr("splitbrain.search.confirmation.run_in_new_process", refuse)
+    run = sb.run({"protocol": leaky, "nodes": 1, "duration": "1s"}, raises=False)
+    assert "no fixed one is known" in hash_seed_advice(run)
 
 
 @pytest.mark.slow
