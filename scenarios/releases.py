@@ -98,6 +98,11 @@ class Release(NamedTuple):
         return self >= (0, 6)
 
     @property
+    def orders_starts(self) -> bool:
+        """Whether odd seeds boot kinds in the order listed, and run a new thread first."""
+        return self >= (0, 6)
+
+    @property
     def extends_runs(self) -> bool:
         """Whether a run continues, for the implicit check ``recovers``, until it has recovered."""
         return self >= (0, 6)

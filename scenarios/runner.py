@@ -30,6 +30,7 @@ from splitbrain.scenarios.runs.result import Observation, RunResult, header
 from splitbrain.scenarios.simpy_processes import attach_simpy_processes
 from splitbrain.scenarios.startup import (
     await_startup,
+    order_starts,
     report_unmatched_roles,
     report_unready_nodes,
     report_unused_network,
@@ -132,6 +133,7 @@ def build(scenario: Scenario, seed: int) -> Cluster:
         if node in scenario.clocks:
             hosted.clock = NodeClock(*scenario.clocks[node])
         hosted.refresh_fast_path_flags()
+    order_starts(cluster, scenario)
     return cluster
 
 

@@ -24,10 +24,29 @@ from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.programs.command.keys import CommandKeys
 from splitbrain.sim.programs.lifecycle import AsyncioNode, LinkUsage, ProgramNode
+from splitbrain.sim.programs.start_order import StartOrder
 from splitbrain.sim.units import format_duration
 
 _MIN_RESTART_US = 5 * SECOND
 _NETWORK_FAULTS = (f.Partition, f.Link, f.Hold, f.OneMessage)
+
+
+def order_starts(cluster: Cluster, scenario: Scenario) -> None:
+    """Tell the programs the order of their kinds. A node with ``start_delay`` is left out of it."""
+    if not scenario.kinds.has_asyncio:
+        return
+
+    def has_delay(node: str) -> bool:
+        process = cluster.nodes[node].process
+        return isinstance(process, CommandKeys) and process.start_delay_us > 0
+
+    order = cluster.get_or_create_shared_state(StartOrder)
+    order.is_fixed &= scenario.release.orders_starts
+    order.kinds = [
+        [node for node in kind.nodes if not has_delay(node)]
+        for kind in scenario.kinds
+        if issubclass(kind.protocol.cls, AsyncioNode)
+    ]
 
 
 def await_startup(cluster: Cluster, scenario: Scenario, plan: Plan) -> None:

@@ -237,6 +237,10 @@ class Host:
         """Return whether any executor has unfinished jobs."""
         return self.loop.has_jobs()
 
+    def listens_or_waits(self) -> bool:
+        """Return whether the program serves a port, or has nothing left to do for now."""
+        return self.net.bound.has_served or not (self.loop._ready or self.threads.is_busy)
+
     def mark_wake_timer_unset(self) -> None:
         """Note that the `Wake` timer is no longer set, and run TCP's expired timers."""
         self.wake_us = NEVER

@@ -37,11 +37,13 @@ from splitbrain.sim.programs.python.handle import (
     new_pending_invocation_table,
 )
 from splitbrain.sim.programs.python.isolation import new_machine
+from splitbrain.sim.programs.start_order import StartOrder
 
 T = TypeVar("T")
 # A program's function may not name an argument after a field of `AsyncioProcess`. These fields are
 # exempt, because they were added after release 0.3, whose programs may already use the names.
 _OVERRIDABLE = ("preemption", "localhost")
+_BOOT_POLL_US = 10 * MS  # how often a node checks whether the kinds before its own have started
 
 
 class _HostSlot(AsyncioNode):
@@ -65,7 +67,8 @@ class AsyncioProcess(_HostSlot):
         crash: What a ``crash`` fault does: ``kill`` the process, cut the ``power``, or ``any`` of
             the two, drawn for each crash. ``power-discard`` is a power loss that keeps nothing
             unsynced.
-        boot_us: The maximum random delay before the program starts.
+        boot_us: The maximum random delay before the program starts. On odd seeds, its first boot
+            also waits for the kinds that are listed before its own.
         lateness_us: The maximum random delay of a timer.
         log: The lowest level of log records in the trace: ``debug``, ``info``, ``warning``,
             ``error`` or ``none``.
@@ -152,6 +155,12 @@ class AsyncioProcess(_HostSlot):
         # boot. This step follows the boot only because of the delay, so mark it as no activity.
         if delay_us > 0:
             host.app_usage.delayed_boots += 1
+        order = host.cluster.get_or_create_shared_state(StartOrder)
+        while order.must_wait(host.node.id):
+            await asyncio.sleep(_BOOT_POLL_US / 1e6)
+            delay_us += _BOOT_POLL_US
+            host.app_usage.delayed_boots += 1
+        order.booted_us.setdefault(host.node.id, host.cluster.now)
         host.app_usage.booted.add(host.node.id)
         if host.threads.preemption:
             make_user_code_preemptible(host)

@@ -60,6 +60,7 @@ class RunError(Exception):
     explanation: Any = None
     node: str = ""
     output: tuple[str, ...] = ()  # a program's last lines, if the message quotes them
+    is_start_race: bool = False  # whether its explanation has shown that, and names the remedy
 
 
 class RunHung(RunError):

@@ -83,6 +83,7 @@ class Ports:
         self._descriptors: dict[tuple[int, int], list[list[int]]] = {}
         self.reserved: dict[int, str] = {}  # the TCP ports of lazy sockets, with their addresses
         self._cursor = self._host.rng.randrange(len(_EPHEMERAL))  # where free ports are sought
+        self.has_served = False  # whether a socket has listened, or bound a UDP port of its choice
         self.on_listen: Callable[[int], None] = lambda port: None
 
     def __len__(self) -> int:
@@ -106,6 +107,7 @@ class Ports:
         sock.ip, sock.port = ip, port or self._find_free_port(sock.type)
         self._descriptors.setdefault((sock.type, sock.port), []).append(sock.descriptors)
         if sock.type == socket.SOCK_DGRAM:
+            self.has_served |= port != 0
             self._world.port_history.record_binding(sock)
 
     def reserve(self, ip: str) -> Address:
@@ -125,7 +127,7 @@ class Ports:
         self._check_available(sock, sock.ip, sock.port)
         if sock.options.get(_V6ONLY):  # most servers open an IPv4 socket beside it, in this step
             self._host.loop.call_soon(self._report_unless_ipv4_listens, sock.port)
-        sock.listening = True
+        sock.listening = self.has_served = True
         self._world.port_history.record_binding(sock)
         self.on_listen(sock.port)
 

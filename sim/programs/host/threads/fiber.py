@@ -28,6 +28,7 @@ class Fiber:
     Attributes:
         thread: Its ``threading.Thread``.
         is_main: Whether its ``thread`` is the main thread.
+        has_run: Whether its function has been called.
         waits_for: What it is blocked in, such as ``"socket.recv()"``; empty while it is runnable.
         wanted: The lock or thread for which it waits without a timeout.
         waits: How often `wanted` has been set.
@@ -40,7 +41,7 @@ class Fiber:
 
     def __init__(self, thread: Any, ident: int) -> None:
         self.thread, self.ident = thread, ident
-        self.is_main = self.is_alive = self.timed_out = self.is_poller = False
+        self.is_main = self.is_alive = self.has_run = self.timed_out = self.is_poller = False
         self.waits_for = ""
         self.wanted: Any = None
         self.event_loop: Any = None
@@ -74,7 +75,7 @@ class Fiber:
 
     @one_step
     def _run(self) -> None:
-        self._base = sys._getframe()
+        self._base, self.has_run = sys._getframe(), True
         try:
             assert self._body is not None
             self._body()

@@ -26,6 +26,7 @@ from splitbrain.sim.programs.host.threads.busy_loops import FREE_ITERATIONS, Bus
 from splitbrain.sim.programs.host.threads.fiber import Fiber, Waiters
 from splitbrain.sim.programs.host.threads.joining import HANDLE_ATTRIBUTE, ThreadHandle
 from splitbrain.sim.programs.lifecycle import AppUsage, Checkpoint
+from splitbrain.sim.programs.start_order import StartOrder
 
 __all__ = ["PREEMPTED", "Fiber", "Killed", "Scheduler", "ThreadExit", "Waiters", "wake_all"]
 
@@ -142,6 +143,12 @@ class Scheduler:
         # without threads gets the same random numbers whether or not greenlet is installed.
         return self.host.cluster.streams.new_child_stream(self.host.rng)
 
+    @property
+    def is_busy(self) -> bool:
+        """Whether a thread is only delayed: by a preemption, an fsync or the start of its job."""
+        has_no_worker = self.host.has_jobs() and all(one.is_main for one in self.fibers)
+        return bool(self._runnable or self.preempted or self._syncing or has_no_worker)
+
     # -- starting -------------------------------------------------------------------------
 
     def create_fiber(self, thread: Any) -> Fiber:
@@ -163,11 +170,19 @@ class Scheduler:
         self._resume(fiber)
 
     def hand_over(self, fiber: Fiber) -> None:
-        """Let a new thread run before its creator, as it nearly always does in CPython."""
+        """Let a new thread run before its creator, as it nearly always does in CPython.
+
+        With preemption, even seeds draw the order instead.
+        """
         if (me := self.current) is not None:
-            self._first = None if self.preemption else fiber
+            order = self.host.cluster.get_or_create_shared_state(StartOrder)
+            if self.preemption and order.creator_first:
+                self._first = me
+            else:
+                self._first = fiber if order.is_fixed or not self.preemption else None
             self._schedule(me)
             me.suspend()
+            order.has_overtaken |= not fiber.has_run
             self._unwind_if_dead(me)
             self._run_interrupts(me)
 

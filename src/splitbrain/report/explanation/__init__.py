@@ -23,6 +23,7 @@ from splitbrain.report.explanation.locations import with_locations
 from splitbrain.report.explanation.model import Explanation, Step
 from splitbrain.report.explanation.payloads import add_printable_parts
 from splitbrain.report.explanation.selection import select_steps
+from splitbrain.report.explanation.start_races import describe_start_race
 from splitbrain.report.explanation.state import offending_state, replay_steps
 from splitbrain.report.explanation.steps import StepWriter
 from splitbrain.report.explanation.threads import with_threads
@@ -82,6 +83,12 @@ def _explain_recorded(run: RunResult, kind: str, rerun: bool) -> Explanation:
     if rerun and _needs_clock_faults(run, kind):
         clocks, notes = tuple(describe_clocks(run.scenario)), (*witness.notes, _NEEDS_CLOCKS)
         witness = replace(witness, needs_clocks=True, clocks=clocks, notes=notes)
+    # A copy of the scenario, so that `_rerun` reuses nothing that this run has found out.
+    repeat = partial(_rerun, run, kind, replace(run.scenario), trace=False)
+    if rerun and (race := describe_start_race(run, kind, repeat)):
+        witness = replace(witness, notes=(race, *witness.notes))
+        if run.error is not None:
+            run.error.is_start_race = True
     selected = explain_witness(*with_app_state(run, witness, events, states_at_start(run)))
     located = _or_else(partial(with_locations, selected, run, events), selected)
     return with_threads(with_exception(located, run), run)

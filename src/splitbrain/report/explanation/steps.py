@@ -117,7 +117,9 @@ class StepWriter:
         if event["t"] - sent_us > self._found.late_us:
             remarks.append(f"sent {duration(event['t'] - sent_us)} earlier")
         remark = f" ({', '.join(remarks)})" if remarks else ""
-        return f"receives {label} from {event['src']}{remark}"
+        is_local = _is_local_reset(event, event["src"], event["value"])
+        sender = "localhost" if is_local else event["src"]
+        return f"receives {label} from {sender}{remark}"
 
     def _effects(self, one: EventFacts) -> Iterator[Effect]:
         event = one.event
@@ -135,7 +137,10 @@ class StepWriter:
             line = max(one.errors or one.logged, key=lambda s: concerns(s, self._found.subject))
             more = f" and {len(one.logged) - 1} more" if len(one.logged) > 1 else ""
             yield Effect("text", (f"logs {self._text(line, _PAYLOAD).full}{more}",))
-        if sends := _sends_by_message(effects):
+        resets = [e for e in effects if _is_local_reset(event, e.get("send"), e.get("value"))]
+        if resets:
+            yield Effect("text", ("localhost refuses or resets a connection",))
+        if sends := _sends_by_message([e for e in effects if e not in resets]):
             items, more = self._list(sends, 2)
             text = Phrase.join(["sends ", Phrase.join(items, " and "), more])
             name = self._text(self._most_relevant(sends, 2)[0].value).bare
@@ -320,6 +325,11 @@ def _sends_by_message(effects: list[dict[str, Any]]) -> list[_Item]:
         if "send" in effect and (payload(value) or value["kind"] == "syn"):
             receivers.setdefault(str(value), (value, []))[1].append(effect["send"])
     return [_Item(value, after=f" to {join_nodes(to)}") for value, to in receivers.values()]
+
+
+def _is_local_reset(step: Event, peer: str | None, value: Any) -> bool:
+    """Return whether a packet is a TCP reset within one node, as when nothing has bound a port."""
+    return peer == step["node"] and own_type(value) == "TcpControl" and value["kind"] == "rst"
 
 
 def _paths_in(note: Any) -> list[str]:
