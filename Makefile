@@ -6,7 +6,11 @@ unexport PYTHONDONTWRITEBYTECODE
 PYTHON ?= python3
 PEERS_PYTHON ?= $(shell $(PYTHON) -c 'from tests.interpreters import find_interpreter as find; print(find("3.13") or find("3.14") or "")')
 BIN := .venv/bin
-PIP := $(BIN)/python -m pip install --quiet --disable-pip-version-check -c constraints.txt
+# The pinned versions have no wheels for a later Python than those that they were tested with.
+PINS = $(shell $(BIN)/python -c 'import sys; sys.exit(sys.version_info >= (3, 16))' && echo -c constraints.txt)
+PIP_INSTALL = $(BIN)/python -m pip install --quiet --disable-pip-version-check $(PINS)
+# Without a wheel, pip would silently compile C++ for minutes.
+PIP = $(PIP_INSTALL) --only-binary :all:
 ESLINT := .ci/eslint
 SOURCES := pyproject.toml constraints.txt hatch_build.py src/splitbrain_old_names.pth
 OLD_NAMES := src/splitbrain/_old_names/_splitbrain_old_names.py
@@ -27,22 +31,35 @@ PROGRAMS := tests/sim/programs
 APART := -n 2 --dist loadfile $(EXTERNAL)
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-slow test-long servers durations update-tiers test-release test-lowest test-windows lint lint-js types bench bench-compare bench-peers bench-smoke docs pictures chapters notebooks wheel clean
+.PHONY: help demo test test-slow test-slow-main test-slow-programs test-slow-external test-long servers durations update-tiers test-release test-lowest test-windows lint lint-js types bench bench-compare bench-peers bench-smoke docs pictures chapters notebooks wheel clean
 
 help: ## show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
 
-demo: .venv/.ready ## run the five core protocols, each under a partition and a crash
+demo: .venv/.demo ## run the five core protocols, each under a partition and a crash
 	@$(BIN)/python -m examples.demo
 
-test: .venv/.ready ## run the fast tests
+test: .venv/.ready ## run the fast tests; AREA=protocols runs only those in tests/protocols
+ifdef AREA
+	@test -d 'tests/$(AREA)' || { \
+	  echo "AREA=$(AREA): expected a folder in tests:" $$(cd tests && ls -d [a-z]*/ | tr -d /) >&2; exit 1; }
+	$(TESTS) --tier fast -n 2 --dist loadfile tests/$(AREA)
+else
 	$(TESTS) --tier fast --record fast $(PARALLEL); failed=$$?; \
 	$(TESTS) --tier fast --record fast-external $(APART) && exit $$failed
+endif
 
 test-slow: .venv/.examples ## run the slow tests
-	$(TESTS) --tier expensive --tier slow --record slow $(PARALLEL) --ignore=$(PROGRAMS); failed=$$?; \
-	$(TESTS) --tier expensive --tier slow --record slow-programs $(PARALLEL) $(PROGRAMS) || failed=1; \
-	$(TESTS) --tier expensive --tier slow --record slow-external $(APART) || failed=1; \
+	@$(MAKE) --no-print-directory --keep-going --jobs 1 test-slow-main test-slow-programs test-slow-external
+
+test-slow-main: .venv/.examples
+	$(TESTS) --tier expensive --tier slow --record slow $(PARALLEL) --ignore=$(PROGRAMS)
+
+test-slow-programs: .venv/.examples
+	$(TESTS) --tier expensive --tier slow --record slow-programs $(PARALLEL) $(PROGRAMS)
+
+test-slow-external: .venv/.examples
+	$(TESTS) --tier expensive --tier slow --record slow-external $(APART); failed=$$?; \
 	$(TESTS) --tier realtime --record realtime && exit $$failed
 
 test-long: .venv/.examples ## run the longest tests: full-size reproductions, and every scenario with many seeds
@@ -115,14 +132,27 @@ clean: ## remove build output and environments
 
 # Installing generates these modules; this rule keeps them current afterwards.
 $(OLD_NAMES): $(addprefix src/splitbrain/_compat/,modules.txt generate.py startup.py)
-	@test ! -e .venv/.ready || { $(BIN)/python -m splitbrain._compat.generate && touch $@; }
+	@test ! -e .venv/.demo || { $(BIN)/python -m splitbrain._compat.generate && touch $@; }
 
-.venv/.ready: $(SOURCES) | $(OLD_NAMES)
+$(BIN)/python:
 	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null || { \
 	  echo "splitbrain needs Python 3.11 or newer; '$(PYTHON)' is $$($(PYTHON) -V 2>/dev/null || echo 'not to be found'); try: make PYTHON=python3.12 $(MAKECMDGOALS)" >&2; exit 1; }
-	$(PYTHON) -m venv .venv
-	$(PIP) -e '.[plot,test,rich,dask,grpc,wasm,tracing]'
+	@echo "Creating .venv with $$($(PYTHON) -V)"
+	@$(PYTHON) -m venv .venv || { rm -f $@; exit 1; }
+
+SAY_IF_UNPINNED = @test -n "$(PINS)" || echo "This Python is newer than 3.15, the last one tested, so constraints.txt is ignored"
+
+.venv/.demo: $(SOURCES) | $(BIN)/python $(OLD_NAMES)
+	$(SAY_IF_UNPINNED)
+	@echo "Installing splitbrain, matplotlib, pytest, Hypothesis and gRPC into .venv; this takes about a minute"
+	@$(PIP) -e '.[plot,testing,grpc]'
 	@touch $@
+
+.venv/.ready: $(SOURCES) | $(BIN)/python $(OLD_NAMES)
+	$(SAY_IF_UNPINNED)
+	@echo "Installing what the tests need into .venv"
+	@$(PIP) -e '.[plot,test,rich,dask,grpc,wasm,tracing]'
+	@touch .venv/.demo $@
 
 # Old dependencies trigger deprecation warnings, so warnings are not errors in this environment.
 .venv-lowest/.ready: pyproject.toml constraints-lowest.txt
@@ -157,7 +187,7 @@ $(ESLINT)/node_modules/.package-lock.json: $(ESLINT)/package-lock.json
 	@touch $@
 
 .venv/.examples: .venv/.ready examples/programs/requirements.txt
-	$(PIP) --no-deps -r examples/programs/requirements.txt
+	$(PIP_INSTALL) --no-deps -r examples/programs/requirements.txt
 	@touch $@
 
 .venv/.docs: .venv/.ready
