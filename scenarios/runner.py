@@ -33,6 +33,7 @@ from splitbrain.scenarios.startup import (
     order_starts,
     report_unmatched_roles,
     report_unready_nodes,
+    report_untested_python,
     report_unused_network,
     start_admin_commands,
 )
@@ -461,6 +462,7 @@ def _complete(
     report_unready_nodes(result)
     report_unmatched_roles(result)
     report_unused_network(result)
+    report_untested_python(result)
     run.cluster.warnings += timing_warnings(result)
     result.checks = evaluate_checks(result)
     result.situations = coverage_results(result)

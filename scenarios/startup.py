@@ -14,6 +14,9 @@ start-up. This warning also catches a server that has exited, or that exits at e
 
 from __future__ import annotations
 
+import sys
+
+from splitbrain._runtime.platforms import LAST_TESTED_PYTHON
 from splitbrain.protocols.values import SECOND
 from splitbrain.scenarios.checks.checker_inputs import stable_from
 from splitbrain.scenarios.model import Scenario
@@ -128,6 +131,18 @@ def report_unused_network(run: RunResult) -> None:
         run.cluster.warnings.append(
             "no message crossed a link, so the network's faults tested nothing. Traffic within one "
             "node is always reliable; if a program starts several servers, give each its own node"
+        )
+
+
+def report_untested_python(run: RunResult) -> None:
+    """Warn if programs ran on a later Python, whose internals their simulation may not match."""
+    if sys.version_info[:2] <= LAST_TESTED_PYTHON:
+        return
+    if any(isinstance(node.process, AsyncioNode) for node in run.cluster.nodes.values()):
+        major, minor = LAST_TESTED_PYTHON
+        run.cluster.warnings.append(
+            f"programs are tested only up to Python {major}.{minor}, and this is "
+            f"{sys.version_info.major}.{sys.version_info.minor}; confirm a failure on an older one"
         )
 
 

@@ -8,7 +8,11 @@ from pathlib import Path
 import pytest
 from packaging.requirements import Requirement
 
+import splitbrain as sb
+from splitbrain._runtime.platforms import LAST_TESTED_PYTHON
+from splitbrain.sim.programs.python.process import AsyncioProcess
 from tests import interpreters
+from tests.interpreters import ROOT, VERSIONS
 
 
 def ask(python: Path, program: str, cwd: Path) -> str:
@@ -54,3 +58,21 @@ def test_an_environment_has_only_core_dependencies(every_interpreter: Path, tmp_
     }
     assert core <= installed
     assert installed.isdisjoint({"pytest", "numpy", "matplotlib", "rich", "hypothesis"})
+
+
+def test_last_tested_python_is_the_same_everywhere() -> None:
+    major, minor = LAST_TESTED_PYTHON
+    assert VERSIONS[-1] == f"{major}.{minor}"
+    assert f"sys.version_info >= ({major}, {minor + 1})" in (ROOT / "Makefile").read_text("utf-8")
+
+
+class Idle(AsyncioProcess):
+    async def main(self, node) -> None:
+        pass
+
+
+def test_only_programs_warn_on_a_later_python(monkeypatch) -> None:
+    monkeypatch.setattr("splitbrain.scenarios.startup.LAST_TESTED_PYTHON", (3, 10))
+    assert not sb.run({"protocol": "heartbeat", "nodes": 2, "duration": "1s"}).cluster.warnings
+    with pytest.warns(UserWarning, match="only up to Python 3.10"):
+        sb.run({"protocol": Idle, "nodes": 2, "duration": "1s"})

@@ -41,6 +41,7 @@ def locked(file: str = "constraints.txt") -> dict[str, str]:
     for need in needs:
         exact = [spec.operator for spec in need.specifier]
         assert exact == ["=="] and need.url is None, f"{need} is not pinned to one version"
+    needs = [need for need in needs if need.marker is None or need.marker.evaluate()]
     found = {str(canonicalize_name(need.name)): str(need.specifier)[2:] for need in needs}
     assert len(found) == len(needs), "a distribution is locked twice"
     return found

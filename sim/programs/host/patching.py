@@ -121,6 +121,9 @@ class _Builtin(staticmethod):  # type: ignore[type-arg]
 class _BuiltinClass(_Builtin):
     """Replaces a class, which programs also name in ``isinstance``, annotations and bases."""
 
+    def __new__(cls, function: Callable[..., Any], *_: object) -> _BuiltinClass:
+        return super().__new__(cls, function)  # from Python 3.15, it checks its arguments
+
     def __init__(self, function: Callable[..., Any], real: type, simulated: object) -> None:
         super().__init__(function)
         self._classes = (real, simulated) if isinstance(simulated, type) else (real,)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 
 WINDOWS = sys.platform == "win32"
+LAST_TESTED_PYTHON = (3, 15)
 
 
 class UnsupportedPlatform(RuntimeError):
