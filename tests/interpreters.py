@@ -111,15 +111,15 @@ def _fingerprint(interpreter: Path) -> str:
 
 def _make(interpreter: Path, home: Path) -> None:
     shutil.rmtree(home, ignore_errors=True)
-    _run([str(interpreter), "-m", "venv", "--without-pip", str(home)])
+    _run([str(interpreter), "-m", "venv", str(home)])
     _install(home / "bin" / "python", *core_dependencies())
     packages = next(home.glob("lib/python*/site-packages"))
     (packages / "checkout.pth").write_text(f"{ROOT / 'src'}\n{ROOT}\n")
 
 
 def _install(python: Path, *arguments: str) -> None:
-    """Install pinned packages with this environment's pip, which saves installing another pip."""
-    pip = [sys.executable, "-m", "pip", "--python", str(python), "--disable-pip-version-check"]
+    """Install pinned packages with the environment's own pip; an older one may not run there."""
+    pip = [str(python), "-m", "pip", "--disable-pip-version-check"]
     options = ["--quiet", "--no-compile", "--retries", "1", "-c", str(ROOT / "constraints.txt")]
     _run([*pip, "install", *options, *arguments])
 
