@@ -88,13 +88,20 @@ class TcpShortcuts(_Base):  # type: ignore[misc]
             connection = sock._backlog.popleft()
             lazy = LazySocket(self.host.net, connection, (sock.proto, dict(sock.options)))
             extra = {"peername": (connection.ips[1], connection.peer_port)}
-            self.create_task(self._accept_connection2(factory, lazy, extra, tls, server, *more))
+            # From Python 3.15, the timeouts are followed by a context, which is copied for each.
+            timeouts = more[:2]
+            contexts = [None if one is None else one.copy() for one in more[2:]]
+            accept = self._accept_connection2(
+                factory, lazy, extra, tls, server, *timeouts, *contexts
+            )
+            self.create_task(accept, context=contexts[0] if contexts else None)
 
     def _make_socket_transport(
         self, sock: Any, protocol: Any, waiter: Any = None, **options: Any
     ) -> Any:
         if type(sock) is LazySocket:
             if isinstance(protocol, Protocol) and not isinstance(protocol, BufferedProtocol):
-                return DirectTransport(self, sock, protocol, waiter, options.get("server"))
+                server, context = options.get("server"), options.get("context")
+                return DirectTransport(self, sock, protocol, waiter, server, context)
             sock = sock.materialize()
         return super()._make_socket_transport(sock, protocol, waiter, **options)

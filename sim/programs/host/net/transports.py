@@ -60,12 +60,19 @@ class DirectTransport(_Standard):  # type: ignore[misc]
     _sock: Any = _SocketOnDemand()
 
     def __init__(
-        self, loop: Any, lazy: LazySocket, protocol: Any, waiter: Any, server: Any
+        self,
+        loop: Any,
+        lazy: LazySocket,
+        protocol: Any,
+        waiter: Any,
+        server: Any,
+        context: Any = None,
     ) -> None:
         self._host, self._lazy, self._number = loop.host, lazy, next(loop.numbers)
         # The rest have the meaning that they have in CPython.
         self._loop, self._protocol, self._server = loop, protocol, server
         self._closing, self._conn_lost = False, 0
+        self._context = context  # of all callbacks; None before Python 3.15
         # As in CPython, this cycle leaves a dropped transport to the garbage collector.
         self._on_readable: Any = self._read_ready
         if server is not None:
@@ -73,8 +80,8 @@ class DirectTransport(_Standard):  # type: ignore[misc]
                 server._attach(self)
             else:
                 server._attach()
-        loop.call_soon(protocol.connection_made, self)
-        loop.call_soon(self._start_reading, waiter)
+        loop.call_soon(protocol.connection_made, self, context=context)
+        loop.call_soon(self._start_reading, waiter, context=context)
 
     def __hash__(self) -> int:
         return int(self._number)
@@ -144,7 +151,7 @@ class DirectTransport(_Standard):  # type: ignore[misc]
             self._add_reader(self._sock_fd, self._read_ready)
         elif not self._closing:
             loop, fd, active = self._loop, lazy.fd, lazy.net.active
-            reader = Handle(self._on_readable, (), loop)
+            reader = Handle(self._on_readable, (), loop, self._context)
             loop._selector._fd_to_key[fd] = SelectorKey(fd, fd, EVENT_READ, (reader, None))
             lazy.connection.changed = partial(active.__setitem__, fd, lazy)
             active[fd] = lazy
@@ -198,7 +205,7 @@ class DirectTransport(_Standard):  # type: ignore[misc]
         elif not self._closing:
             self._closing, self._conn_lost, self._on_readable = True, 1, None
             self._stop_reading(self._lazy.fd)
-            self._loop.call_soon(self._call_connection_lost, None)
+            self._loop.call_soon(self._call_connection_lost, None, context=self._context)
 
     @calls_callbacks
     def _call_connection_lost(self, error: BaseException | None) -> None:

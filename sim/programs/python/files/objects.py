@@ -6,6 +6,7 @@ import errno
 import io
 import os
 import stat
+import sys
 from collections.abc import Callable
 from typing import Any
 
@@ -117,7 +118,9 @@ def open_file(
     files = host.get_or_create_component(Descriptors)
     inode = files.get(fd).inode
     raw_mode = f"{kind}b+" if update else f"{kind}b"
-    raw = RawFile(files, fd, file, raw_mode.replace("wb+", "rb+"), closefd)  # as FileIO reports it
+    if raw_mode == "wb+" and sys.version_info < (3, 15):
+        raw_mode = "rb+"  # as FileIO reported it
+    raw = RawFile(files, fd, file, raw_mode, closefd)
     if isinstance(inode, Directory):
         raw.close()
         raise IsADirectoryError(errno.EISDIR, os.strerror(errno.EISDIR), file)
