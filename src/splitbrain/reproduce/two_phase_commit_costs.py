@@ -122,7 +122,7 @@ def measure(participants: int, presume: Any, *, abort: bool = False, inside: boo
 
 def commit_rows(sizes: Sequence[int] = (1, 2, 3, 5, 10, 50)) -> list[Row]:
     """Compare measured commit costs with the formulas, for each number of participants."""
-    return [line for n in sizes for line in (*_commits(n), *_aborts(n), *_three_phases(n))]
+    return [line for n in sizes for line in (*_commits(n), *_aborts(n), *three_phase_rows(n))]
 
 
 def _commits(n: int) -> Iterator[Row]:
@@ -158,7 +158,7 @@ def _aborts(n: int) -> Iterator[Row]:
         yield _DERIVED.row(f"{name}: forced records", forced, got.forced)
 
 
-def _three_phases(n: int) -> Iterator[Row]:
+def three_phase_rows(n: int) -> Iterator[Row]:
     """Compare the measured costs of three-phase commit with the theoretical costs.
 
     The protocol has three request-response rounds: prepare, pre-commit and outcome.

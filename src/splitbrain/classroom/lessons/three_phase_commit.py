@@ -46,10 +46,10 @@ def holds(scene: Scene) -> Result:
 
 def rows(quick: bool) -> Iterator[Row]:
     """Measure the cost of three-phase commit with its extra pre-commit phase."""
-    from splitbrain.reproduce.two_phase_commit_costs import commit_rows
+    from splitbrain.reproduce.two_phase_commit_costs import three_phase_rows
 
     sizes = (3,) if quick else (3, 10)
-    return (row for row in commit_rows(sizes) if "three phases" in row.name)
+    return (row for size in sizes for row in three_phase_rows(size))
 
 
 LESSON = Lesson(

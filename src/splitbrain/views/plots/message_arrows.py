@@ -2,20 +2,18 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.sim.cluster.twins import SUFFIX
+from splitbrain.sim.reasons import decode_drop_reason
 from splitbrain.sim.trace.query import value_type_name
 from splitbrain.views.plots.single_run_results import Span
 from splitbrain.views.plots.trace_observations import event_observations
 
 if TYPE_CHECKING:
-    from splitbrain.sim.trace.validate import Event
-
-
-_FAULT_INDEX_SUFFIX = re.compile(r" \(\d+\)$")  # the number of the fault
+    from splitbrain.sim.reasons import decode_drop_reason
+from splitbrain.sim.trace.validate import Event
 
 
 class MessageArrow(NamedTuple):
@@ -65,9 +63,7 @@ def _message_arrow(event: Event, events: Sequence[Event]) -> MessageArrow:
     if cause is not None:
         sent, by = events[cause]["t"], events[cause]["node"]
         src = by if by == src + SUFFIX else src  # a twin sends under the name of its node
-    lost = (
-        _FAULT_INDEX_SUFFIX.sub("", event.get("reason", "lost")) if event["kind"] == "drop" else ""
-    )
+    lost = decode_drop_reason(event.get("reason", "lost")).kind if event["kind"] == "drop" else ""
     kind = value_type_name(event["value"]) or ""
     return MessageArrow(kind, src, sent, event["node"], event["t"], lost)
 

@@ -9,13 +9,17 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, fields, is_dataclass, replace
 from functools import cache
+from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.scenarios.process.class_loading import protocols_named
 from splitbrain.scenarios.runs.run_directory import read_result
 from splitbrain.sim.check.availability import ClientOperation, to_client_operations
-from splitbrain.sim.faults.plan import describe
+from splitbrain.sim.faults.describe import describe
+from splitbrain.sim.faults.faults import NAMES, Crash, Disk, Fault, Pause, Restart
+from splitbrain.sim.faults.recorded import recorded_fault
+from splitbrain.sim.faults.syntax import FAULT_SYNTAX
 from splitbrain.sim.faults.usage import NodeGroups, groups_of_cut, sort_groups
 from splitbrain.sim.trace.query import value_type_name
 from splitbrain.sim.trace.read import read_trace
@@ -41,6 +45,8 @@ class FaultSpan(NamedTuple):
     """The interval of a fault. ``end_us`` is None if it is instantaneous or permanent.
 
     ``groups`` are the sides of a partition, smallest first, and ``nodes`` the other targets.
+    ``text`` has no times, and gives the nodes ``named`` by name. A fault that ``lasts`` is in force
+    until its end, or else until that of the run.
     """
 
     start_us: int
@@ -48,6 +54,24 @@ class FaultSpan(NamedTuple):
     text: str
     nodes: tuple[str, ...] = ()
     groups: NodeGroups = ()
+    named: tuple[str, ...] = ()
+    lasts: bool = False
+
+    def describing(self, fault: Fault) -> FaultSpan:
+        """Fill in the fields that follow from the fault itself."""
+        lists = [getattr(fault, field, ()) for field in ("targets", "src", "dst")]
+        targets = chain(*lists, *getattr(fault, "groups", ()))
+        named = tuple(one.name for one in targets if one.kind == "node")
+        text = describe(fault, times=False, seconds=True)
+        return self._replace(text=text, named=named, lasts=_lasts(fault))
+
+
+def _lasts(fault: Fault) -> bool:
+    """Return whether a fault is a condition, and not an event such as a crash."""
+    if isinstance(fault, Disk):
+        return fault.kind not in ("wipe", "corrupt")
+    is_event = isinstance(fault, Crash | Pause | Restart) or getattr(fault, "in_flight", False)
+    return FAULT_SYNTAX[NAMES[type(fault)]].lasting and not is_event
 
 
 @dataclass(frozen=True, slots=True)
@@ -197,7 +221,7 @@ def _without_grouped_nodes(fault: FaultSpan) -> FaultSpan:
 
 def _from_result(run: RunResult) -> RunView:
     faults = [
-        FaultSpan(fault.at_us, fault.until_us, describe(fault), usage.targets, usage.groups)
+        FaultSpan(fault.at_us, fault.until_us, "", usage.targets, usage.groups).describing(fault)
         for usage in run.usage
         if (fault := usage.fault_with_actual_times) is not None
     ]
@@ -287,7 +311,7 @@ def _from_trace(trace: Trace, reported: Sequence[Mapping[str, Any]] = ()) -> Run
         lifecycle=tuple(
             (e["t"], e["node"], e["kind"]) for e in happened if e["kind"] in _LIFECYCLE
         ),
-        faults=_sort_faults(_fault_spans(happened, reported)),
+        faults=_sort_faults(_fault_spans(header, happened, reported)),
         thresholds=_thresholds([detectors]),
         accrual_detectors=_accrual_detectors([detectors], len(trace.events)),
         operations=operations,
@@ -331,7 +355,9 @@ def _client_operation(one: TraceOperation, crashed: Mapping[str, Sequence[int]])
     return found if one.outcome == "ok" else found._replace(reason=str(one.value))
 
 
-def _fault_spans(events: Sequence[Event], reported: Sequence[Mapping[str, Any]]) -> list[FaultSpan]:
+def _fault_spans(
+    header: Mapping[str, Any], events: Sequence[Event], reported: Sequence[Mapping[str, Any]]
+) -> list[FaultSpan]:
     """Collect the faults. ``reported`` is their list in the run's result.json, if there is one.
 
     A trace alone shows the targets of only those faults that cause an event on a node.
@@ -347,7 +373,9 @@ def _fault_spans(events: Sequence[Event], reported: Sequence[Mapping[str, Any]])
             known = reported[index] if 0 <= index < len(reported) else {}
             nodes = tuple(known.get("targets", hit.get(event["id"], ())))
             groups = groups_of_cut(event.get("cut", ())) or sort_groups(known.get("groups", ()))
-            found[index] = FaultSpan(event["t"], None, event["text"], nodes, groups)
+            span = FaultSpan(event["t"], None, event["text"], nodes, groups, lasts=bool(groups))
+            fault = recorded_fault(header, event)
+            found[index] = span if fault is None else span.describing(fault)
         elif event["kind"] == "heal" and event["fault"] in found:
             begun = found[event["fault"]]
             found[event["fault"]] = begun._replace(end_us=event["t"])

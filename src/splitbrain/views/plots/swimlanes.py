@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import islice
@@ -139,7 +138,7 @@ def fault_lanes(run: RunView) -> list[Lane]:
     lanes = []
     for letter, fault, lasted in _visible_faults(run):
         marks = () if lasted else (fault.start_us,)
-        text = _name_chosen_nodes(fault, run) + _strip_times(fault.text)
+        text = _name_chosen_nodes(fault, run) + fault.text
         lanes.append(Lane(f"fault {letter}", lasted, FAULT, text=text, marks=marks))
     if rest := lanes[MAX_FAULTS:]:
         bars, instants = [b for one in rest for b in one.bars], [t for o in rest for t in o.marks]
@@ -157,7 +156,7 @@ def _visible_faults(run: RunView) -> Iterator[tuple[str, FaultSpan, list[Span]]]
 
 def _name_chosen_nodes(fault: FaultSpan, run: RunView) -> str:
     """Return a prefix that names a fault's nodes, unless its description would only repeat it."""
-    named = set(re.split(r"[\s,:]+", fault.text))
+    named = set(fault.named)
     if fault.groups:
         implied = sum(not named.issuperset(group) for group in fault.groups) <= 1  # "the others"
     else:
@@ -177,7 +176,7 @@ def cut_off_intervals(run: RunView) -> dict[str, list[Span]]:
 def _fault_interval(fault: FaultSpan, run: RunView) -> Span:
     """Return the interval in which a fault is active; it is empty for an instantaneous fault."""
     if fault.end_us is None:
-        return fault.start_us, run.end_us if _OPEN_ENDED.match(fault.text) else fault.start_us
+        return fault.start_us, run.end_us if fault.lasts else fault.start_us
     return fault.start_us, fault.end_us
 
 
@@ -198,12 +197,3 @@ def shade(axes: Axes, run: RunView, *, letters: bool) -> None:
 
 def _letter(number: int) -> str:
     return chr(ord("A") + number % 26) + (str(number // 26 + 1) if number >= 26 else "")
-
-
-_OPEN_ENDED = re.compile(r"from \S+ on ")
-_TIME_PREFIX = re.compile(r"^(from \S+ (to \S+|on) |at \S+ )")
-
-
-def _strip_times(text: str) -> str:
-    """Strip the leading time range from a fault's description, since the axis shows it."""
-    return _TIME_PREFIX.sub("", text)
