@@ -53,13 +53,14 @@ def echo(seed: int, rounds: int = ROUNDS, *, trace: bool = False) -> int:
     return 2 * rounds
 
 
-def echo_on_simloop(seed: int) -> int:
-    """Run the same program on simloop, which always records."""
+def echo_on_simloop(seed: int, *, trace: bool = True) -> int:
+    """Run the same program on simloop. It always records, so ``trace`` adds only the hash."""
     loop = import_module("simloop").SimLoop(seed=seed)
     loop.net.set_defaults(latency=(0.001, 0.002))
     loop.net.host("n1").create_task(_serve())
     loop.run_until_complete(loop.net.host("n2").create_task(_ping(ROUNDS)))
-    assert loop.trace_hash()
+    if trace:
+        assert loop.trace_hash()
     loop.close()
     return 2 * ROUNDS
 

@@ -14,6 +14,7 @@ from functools import partial
 from importlib.metadata import version
 from importlib.util import find_spec
 from pathlib import Path
+from typing import Any
 
 import click
 
@@ -56,6 +57,15 @@ def _installed(distribution: str, module: str = "") -> str:
     return f"{distribution} {version(distribution)}"
 
 
+def _in_both_modes(
+    workload: str, peer: str, theirs: Callable[..., Any], ours: Callable[..., Any], seeds: int
+) -> Iterator[Row]:
+    """Compare two jobs as they run in a search, without a trace, and then with one."""
+    for mode, trace in (("search", False), ("recorded", True)):
+        jobs = partial(theirs, trace=trace), partial(ours, trace=trace)
+        yield Row(f"{workload}, {mode}", peer, *jobs, seeds)
+
+
 def _happysim() -> Iterator[Row]:
     peer = _installed("happysim", "happysimulator")
     from benchmarks.peers.happysim_raft import idle
@@ -77,12 +87,12 @@ def _simloop_raft() -> Iterator[Row]:
     from benchmarks.peers.simloop_raft import on_simloop, on_splitbrain
 
     yield Row("Raft under faults, each tool's own, recorded", peer, on_simloop, library_raft, 10)
-    yield Row("simloop's asyncio Raft under faults, recorded", peer, on_simloop, on_splitbrain, 4)
+    yield from _in_both_modes("simloop's asyncio Raft", peer, on_simloop, on_splitbrain, 4)
 
 
 def _asyncio() -> Iterator[Row]:
     peer, theirs, ours = _installed("simloop"), programs.echo_on_simloop, programs.echo
-    yield Row("asyncio TCP echo, recorded", peer, theirs, partial(ours, trace=True), 1)
+    yield from _in_both_modes("asyncio TCP echo", peer, theirs, ours, 1)
 
 
 def _simpy() -> Iterator[Row]:

@@ -7,8 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import Iterator
-from contextlib import contextmanager
+from functools import cache
 from random import Random
 from typing import Any, ClassVar
 
@@ -66,22 +65,6 @@ class RaftCluster:
                     return True
         return False
 
-    @contextmanager
-    def counting_messages(self) -> Iterator[None]:
-        """Count the requests and replies received, as opposed to TCP segments."""
-        read = wire.read_message
-
-        async def counted(reader: asyncio.StreamReader) -> Any:
-            message = await read(reader)
-            self.messages += 1
-            return message
-
-        wire.read_message = counted
-        try:
-            yield
-        finally:
-            wire.read_message = read
-
     def check(self) -> dict[str, int]:
         """Check Raft's safety properties and convergence, and count the work."""
         check_invariants({name: node.log for name, node in self.nodes.items()}, self.events)
@@ -90,8 +73,24 @@ class RaftCluster:
         return {"messages": self.messages, "writes": len({entry.command for entry in applied})}
 
 
-def on_simloop(seed: int) -> dict[str, int]:
-    cluster = RaftCluster(seed)
+def _count_messages() -> None:
+    """Count the requests and replies that the current cluster receives, as opposed to segments."""
+    read = wire.read_message
+
+    async def counted(reader: asyncio.StreamReader) -> Any:
+        message = await read(reader)
+        RaftCluster.current.messages += 1
+        return message
+
+    wire.read_message = counted
+
+
+_count_messages()  # only once: after each change to a module, splitbrain searches the heap
+
+
+def on_simloop(seed: int, *, trace: bool = True) -> dict[str, int]:
+    """Run one seed. Without ``trace``, skip the hash, as simloop's search does if a seed passes."""
+    cluster = RaftCluster.current = RaftCluster(seed)
 
     async def main() -> None:
         loop: Any = asyncio.get_running_loop()
@@ -113,10 +112,10 @@ def on_simloop(seed: int) -> dict[str, int]:
                 net.restart(name)
                 net.host(name).create_task(cluster.serve(name))
         await asyncio.sleep(DURATION_MS / 1000 - loop.time())
-        assert loop.trace_hash()
+        if trace:
+            assert loop.trace_hash()
 
-    with cluster.counting_messages():
-        failure = simloop.explore(main, [seed])
+    failure = simloop.explore(main, [seed])
     assert failure is None, failure
     return cluster.check()
 
@@ -126,11 +125,17 @@ async def boot(node: sb.NodeHandle) -> None:
     await (cluster.write() if node.name == CLIENT else cluster.serve(node.name))
 
 
-def on_splitbrain(seed: int) -> dict[str, int]:
-    cluster = RaftCluster.current = RaftCluster(seed)
-    scenario = {"protocol": boot, "nodes": len(SERVERS) + 1, **environment(seed, CLIENT)}
+@cache
+def _load(seed: int) -> sb.Scenario:
+    """Load a seed's scenario during the warm-up, since simloop has nothing to parse."""
     parameters = {"crash": "power", "share": ["benchmarks", "raft"]}  # as simloop behaves
-    with cluster.counting_messages():
-        run = sb.run(scenario, seed, parameters=parameters)
-    assert run.digest and not run.unused
+    program = {"protocol": boot, "nodes": len(SERVERS) + 1, "parameters": parameters}
+    return sb.load(program | environment(seed, CLIENT))
+
+
+def on_splitbrain(seed: int, *, trace: bool = True) -> dict[str, int]:
+    cluster = RaftCluster.current = RaftCluster(seed)
+    run = sb.run(_load(seed), seed, trace=trace)
+    assert bool(run.digest) == trace
+    assert not run.unused
     return cluster.check()
