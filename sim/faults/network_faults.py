@@ -49,6 +49,7 @@ class PartitionRule(LinkRule):
         self.keep_in_flight = False
         self.sides: dict[NodeId, int] = {}  # empty for a ring or a one-way partition
         self.bridge: list[NodeId] = []
+        self._muted: frozenset[NodeId] | None = None  # the senders of a one-way partition
 
     def decide_message_action(self, envelope: Envelope, stage: Stage) -> Verdict:
         if stage == "due" and self.keep_in_flight:
@@ -61,10 +62,17 @@ class PartitionRule(LinkRule):
     def blocked_links(self, nodes: Sequence[NodeId]) -> list[tuple[list[NodeId], list[NodeId]]]:
         """List the blocked links as (senders, destinations they cannot reach) pairs."""
         missing: dict[tuple[NodeId, ...], list[NodeId]] = {}
-        for src in nodes:
-            if lost := tuple(dst for dst in nodes if self.blocked(src, dst)):
-                missing.setdefault(lost, []).append(src)
+        for alike in self._senders_with_equal_links(nodes):
+            if lost := tuple(dst for dst in nodes if self.blocked(alike[0], dst)):
+                missing.setdefault(lost, []).extend(alike)
         return [(srcs, list(lost)) for lost, srcs in missing.items()]
+
+    def _senders_with_equal_links(self, nodes: Sequence[NodeId]) -> list[list[NodeId]]:
+        """Group the senders, since trying every pair of 10,000 nodes takes half a minute."""
+        if self._muted is not None:
+            muted = [node for node in nodes if node in self._muted]
+            return [muted] if muted else []
+        return self.groups(nodes) if self.sides else [[node] for node in nodes]
 
     @classmethod
     def from_shape(
@@ -73,7 +81,9 @@ class PartitionRule(LinkRule):
         """Build the rule for a partition shape, drawing any random groups from ``rng``."""
         if shape == "one_way":
             src, dst = frozenset(groups[0]), frozenset(groups[1])
-            return cls(lambda a, b: a in src and b in dst)
+            rule = cls(lambda a, b: a in src and b in dst)
+            rule._muted = src
+            return rule
         if shape == "ring":
             place, n = {node: i for i, node in enumerate(nodes)}, len(nodes)
             near = (0, 1, n - 1)
