@@ -23,6 +23,7 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
+from uuid import uuid4
 
 from splitbrain.scenarios.model import AUTO
 from splitbrain.search.campaign.auto_nemesis import with_pilot
@@ -123,7 +124,7 @@ def run_campaign(
 
     Unless ``resumable`` is false, the folder also records the data files that the seeds read.
     """
-    job = replace(campaign.job(), limit_s=seed_s, watches_data=resumable)
+    job = replace(campaign.job(), limit_s=seed_s, watches_data=resumable, campaign_id=uuid4().hex)
     passes = _Passes(job, folder, pool, stop, chunk, progress, clock)
     if campaign.scenario.nemesis == AUTO:
         passes.job, settings = with_pilot(campaign.scenario, job, pool, folder.inputs)

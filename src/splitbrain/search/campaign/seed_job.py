@@ -73,6 +73,7 @@ class SeedJob:
         coverage: Whether to measure coverage and flatten the metrics, as a campaign does.
         defers: Whether to abandon long searches. The row is then ``unknown`` and ``deferred``.
         pilot: The pickled pilot of ``nemesis: auto``; if empty, each worker runs its own.
+        campaign_id: Equal for the jobs of one campaign, which share a worker's loaded scenario.
     """
 
     raw: bytes
@@ -89,6 +90,7 @@ class SeedJob:
     coverage: bool = True
     defers: bool = False
     pilot: bytes = b""
+    campaign_id: str = ""
 
     @classmethod
     def for_scenario(cls, raw: Mapping[str, Any], source: Path | None, *, metrics: bool) -> SeedJob:
@@ -193,11 +195,24 @@ def _module_names(sources: tuple[tuple[str, bytes], ...]) -> frozenset[str]:
     return frozenset(path.replace("/", ".") for path in paths)
 
 
-@lru_cache(maxsize=1)  # two campaigns on one worker may have two modules of the same name
+@lru_cache(maxsize=1)
 def job_scenario(job: SeedJob) -> Scenario:
+    """Return a job's scenario. A worker loads it once for a campaign's pilot and all its passes."""
+    owner = job.campaign_id or job.notes
+    scenario = _load(SeedJob(job.raw, job.source, False, job.code, job.own, campaign_id=owner))
+    if job.pilot and isinstance(scenario.draw, AutoNemesis):
+        scenario.draw.set_pilot(scenario, pickle.loads(job.pilot))
+    return with_single_run_metrics(scenario) if job.metrics else replace(scenario, metrics=())
+
+
+@lru_cache(maxsize=1)  # two campaigns on one worker may have two modules of the same name
+def _load(job: SeedJob) -> Scenario:
     """Load a job's scenario in a worker, after installing the user's modules if it lacks them."""
     from splitbrain.scenarios.loader import from_value
-    from splitbrain.scenarios.reading.drawn_configurations import reusing_configurations
+    from splitbrain.scenarios.reading.drawn_configurations import (
+        reusing_configurations,
+        validating_values_late,
+    )
     from splitbrain.scenarios.runs.code_shipping import has_code, install_sources
 
     source = None if job.source is None else Path(job.source)
@@ -208,7 +223,7 @@ def job_scenario(job: SeedJob) -> Scenario:
     if not has_code(job.code, modules_named(raw)) and job.own:
         install_sources(dict(job.own))
     try:
-        with reusing_configurations():
+        with reusing_configurations(), validating_values_late():  # the campaign has tried them
             scenario = from_value(raw, source)
     except ScenarioError as error:
         raise CampaignError(f"a worker could not load the scenario: {error}") from None
@@ -217,6 +232,4 @@ def job_scenario(job: SeedJob) -> Scenario:
             "a worker's code differs from the campaign's, so its results could differ; "
             "install the same splitbrain version on all workers and restart them"
         )
-    if job.pilot and isinstance(scenario.draw, AutoNemesis):
-        scenario.draw.set_pilot(scenario, pickle.loads(job.pilot))
-    return with_single_run_metrics(scenario) if job.metrics else replace(scenario, metrics=())
+    return scenario
