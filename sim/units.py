@@ -71,6 +71,7 @@ _WORDS = {  # spelled-out unit names (singular), for hints
     "day": "d",
 }
 _TEXT = re.compile(rf"\s*([+-]?{NUMBER})\s*(.*?)\s*", re.DOTALL)
+_WHOLE = re.compile(r"([0-9]{1,18})([a-z]+)")
 _SHARE = re.compile(rf"\s*({NUMBER})\s*(%?)\s*")
 
 
@@ -176,6 +177,9 @@ def _format_in_largest_unit(amount: int, kind: _Quantity, names: tuple[str, ...]
 
 
 def _parse_to_whole_base_units(value: object, kind: _Quantity) -> int:
+    match = _WHOLE.fullmatch(value) if isinstance(value, str) else None
+    if match and match[2] in kind.units:  # the usual form needs no fractions, which are slow
+        return int(match[1]) * kind.units[match[2]]
     amount = _parse_quantity_with_unit(value, kind)
     if amount.denominator != 1:
         rounded = max(1, round(amount))

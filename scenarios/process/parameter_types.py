@@ -8,6 +8,7 @@ from __future__ import annotations
 import inspect
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import fields, is_dataclass
+from functools import lru_cache
 from typing import Any
 
 from splitbrain._runtime.parameters import Schema, ValueParser, field_name, written_name
@@ -122,9 +123,12 @@ def check_nodes(cls: type, values: Mapping[str, Any], nodes: Iterable[NodeId]) -
         )
 
 
+_own_annotations = lru_cache(maxsize=1024)(inspect.get_annotations)
+
+
 def _nodes_named(cls: type, values: Mapping[str, Any]) -> Iterator[tuple[Path, str]]:
     for base in cls.__mro__:
-        for field, annotation in inspect.get_annotations(base).items():
+        for field, annotation in _own_annotations(base).items():
             if field not in values:
                 continue
             value, key = values[field], written_name(field)

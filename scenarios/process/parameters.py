@@ -51,10 +51,13 @@ _POSITIVE = ("interval_us", "period_us")
 
 def parameter_names(protocol: Protocol) -> list[str]:
     """Return the standard key of each parameter that a scenario may set for ``protocol``."""
-    spec = spec_of(protocol.cls)
-    return [
-        written_name(spec.documented_parameter_name(name)) for name in _annotations(protocol.cls)
-    ]
+    return list(_parameter_names(protocol.cls))
+
+
+@lru_cache(maxsize=256)  # each setting that a seed draws is looked up in them
+def _parameter_names(cls: type) -> tuple[str, ...]:
+    spec = spec_of(cls)
+    return tuple(written_name(spec.documented_parameter_name(name)) for name in _annotations(cls))
 
 
 def accepted_keys(protocol: Protocol) -> list[str]:

@@ -6,7 +6,7 @@ Protocols do not declare these classes, so they are discovered by inspecting mod
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import is_dataclass
 from inspect import getmodule
 from types import FunctionType, ModuleType
@@ -15,21 +15,27 @@ from splitbrain.sim.programs import output
 from splitbrain.sim.programs.lifecycle import ProgramNode
 
 
-def value_class_names(processes: Iterable[type]) -> list[str]:
-    """Return the names of the classes that a protocol might emit as observations.
+def value_class_names(processes: Iterable[type]) -> Iterator[str]:
+    """Yield the names of the classes that a protocol might emit as observations.
 
-    The scenario loader uses this list to detect misspelled names. Protocols do not declare their
-    observations, so the list is an overestimate: it has every dataclass, named tuple and struct
-    found in the modules that define ``processes`` and in the modules that those import.
+    The scenario loader uses them to detect misspelled names. Protocols do not declare their
+    observations, so this is an overestimate: it has every dataclass, named tuple and struct found
+    in the modules that define ``processes`` and in the modules that those import. The last take
+    long to search, so they come last. A name may occur several times.
     """
     bases = [base for cls in processes for base in cls.__mro__[:-1]]
+    if ProgramNode in bases:
+        yield from _value_names(_members([output]))
     modules = dict.fromkeys(sys.modules.get(base.__module__) for base in bases)
     visible = _members([*bases, *modules])
+    yield from _value_names(visible)
     helpers = [one for one in visible if isinstance(one, (ModuleType, FunctionType, type))]
-    visible += _members(dict.fromkeys(getmodule(one) for one in helpers if not _is_value(one)))
-    if ProgramNode in bases:
-        visible += _members([output])
-    return sorted({one.__name__ for one in visible if isinstance(one, type) and _is_value(one)})
+    imported = dict.fromkeys(getmodule(one) for one in helpers if not _is_value(one))
+    yield from _value_names(_members(imported))
+
+
+def _value_names(members: Iterable[object]) -> Iterator[str]:
+    return (one.__name__ for one in members if isinstance(one, type) and _is_value(one))
 
 
 def _members(namespaces: Iterable[object]) -> list[object]:

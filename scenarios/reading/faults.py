@@ -134,7 +134,9 @@ class FaultContext:
         classes = self.kinds.classes
         known, what = self._known(self.kinds, messages=True)
         if trigger.event == "observes":
-            known, what = value_class_names(classes), "an observation"
+            if trigger.type in value_class_names(classes):  # usually ends the search early
+                return
+            known, what = sorted({*value_class_names(classes)}), "an observation"
         elif Inner.__name__ in known or Signed.__name__ in known:  # contents are not declared
             known = sorted({*known, *value_class_names(classes)})
         elif trigger.event == "receives":  # clients do not trigger faults

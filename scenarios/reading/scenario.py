@@ -393,7 +393,8 @@ def _check_names(fields: Fields, kinds: Kinds | None, checks: tuple[CheckSpec, .
 
     For each name that exists on no node, a validation error is added to ``fields``.
     """
-    if kinds is None or not checks:
+    names = (spec.parameters.get(key) for spec in checks or () for key in ("detector", "field"))
+    if kinds is None or not checks or all(name in (None, "") for name in names):
         return
     try:
         given = _parse_by_kind(kinds, fields.value.get("parameters") or {})

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Callable, Mapping, Sequence
-from functools import partial
+from functools import lru_cache, partial
 from typing import Any, get_type_hints
 
 from splitbrain.protocols.spec import spec_of
@@ -166,9 +166,12 @@ def _read_arguments(
         return {}
 
 
+_argument_types = lru_cache(maxsize=256)(get_type_hints)  # a seed may read the workload again
+
+
 def _parse_arguments(operation: type, given: Mapping[object, object]) -> dict[str, Any]:
     fields = {field.name: field for field in dataclasses.fields(operation)}
-    hints, none = get_type_hints(operation), dataclasses.MISSING
+    hints, none = _argument_types(operation), dataclasses.MISSING
     arguments = read_named(
         given,
         fields,

@@ -148,14 +148,14 @@ class ValueParser:
             return ValueSyntax(partial(self._enum, annotation), {})
         if annotation is int and duration:
             return ValueSyntax(self.duration, _DURATION)
-        scalars: dict[Any, ValueSyntax] = {
-            **dict.fromkeys((None, NoneType), ValueSyntax(self._none, {"type": "null"})),
-            int: ValueSyntax(self.integer, {"type": "integer"}),
-            float: ValueSyntax(self._number, _NUMBER),
-            bool: ValueSyntax(self.boolean, {"type": "boolean"}),
-            str: ValueSyntax(self._string, {"type": "string"}),
+        scalars: dict[Any, tuple[Callable[[object], Any], Schema]] = {
+            **dict.fromkeys((None, NoneType), (self._none, {"type": "null"})),
+            int: (self.integer, {"type": "integer"}),
+            float: (self._number, _NUMBER),
+            bool: (self.boolean, {"type": "boolean"}),
+            str: (self._string, {"type": "string"}),
         }
-        return scalars.get(annotation) or ValueSyntax(partial(self._unsupported, annotation), {})
+        return ValueSyntax(*scalars.get(annotation, (partial(self._unsupported, annotation), {})))
 
     # -- errors and primitives ----------------------------------------------------------------
 
