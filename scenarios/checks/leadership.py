@@ -13,9 +13,12 @@ from collections.abc import Mapping
 from contextlib import nullcontext, suppress
 from enum import Enum
 from functools import cached_property
+from operator import is_
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._runtime.watchdog import one_step
 from splitbrain.protocols.contract import field_of, has_role, kind_of
+from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.checker_inputs import correct_nodes, stable_from
 from splitbrain.scenarios.checks.command_inputs import command_needs
 from splitbrain.sim.check.elections import (
@@ -46,6 +49,7 @@ ONE_LEADER = Obligation(
 )
 OBLIGATIONS = (ONE_LEADER,)
 ELECTION_SAFETY = Obligation("one-leader-per-term", "terms with a leader", "no node ever led")
+_DOWN = object()
 _DOCUMENTED_ROLES = {"leader", "candidate", "follower"}
 _LEADER_ROLE = 'the role "leader" for the node that leads, or an enum with the member LEADER'
 
@@ -59,8 +63,29 @@ class _LeaderMonitor(EventuallyAlways):
         is_needed = cluster.byzantine or is_logged
         self.surplus = EventuallyAlways(cluster, _at_most_one_leader) if is_needed else None
         self.string_roles: set[str] = set()
-        for node in cluster.non_byzantine_nodes.values():
+        self._watched = tuple(cluster.non_byzantine_nodes.values())
+        self._roles: list[object] = []  # at the last evaluation, if that counted
+        for node in self._watched:
             add_after_step_callback(node, self._note_role)
+
+    @one_step
+    def _after_change(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
+        """Evaluate the predicate, unless every node has the role that it had last time."""
+        roles = self._read_roles()
+        if roles and self._roles and all(map(is_, roles, self._roles)):
+            self._evaluations.append(self.cluster.engine.now)
+            return
+        super()._after_change(nodes, events)
+        self._roles = roles if any(one.up for one in self._watched) else []
+
+    def _read_roles(self) -> list[object]:
+        """Return each node's role, or [] if only the predicate's precautions make that safe."""
+        if self._apps.booted or self._apps.commands:
+            return []
+        try:
+            return [getattr(n.process, "role", None) if n.up else _DOWN for n in self._watched]
+        except Exception:  # raised by a property; the predicate will report it
+            return []
 
     def _note_role(self, node: Node) -> None:
         role = field_of(node.process, "role")

@@ -138,8 +138,11 @@ class ClusterState:
 
     def items(self) -> Pairs:
         """Return ``(node id, process)`` for the nodes that are up."""
-        up = [(name, node.process) for name, node in self._nodes.items() if node.up]
-        return Pairs(self._hand_over(up))
+        up = Pairs()
+        for name, node in self._nodes.items():  # most invariants call this after every step
+            if node.up:
+                up.append((name, node.process))
+        return self._hand_over(up)
 
     def local_time(self, node: NodeId) -> int:
         """Return the time on a node's own clock, in µs: what ``ctx.now()`` would return there."""
@@ -233,7 +236,10 @@ class _PredicateCheck:
         """Evaluate the predicate now; return a failure message, or None if it holds."""
         state = self.present
         state._missed = state._received = False
-        if not self._apps.preempted:
+        apps = self._apps
+        if not (apps.booted or apps.commands or apps.preempted):  # no programs, so no precautions
+            why = evaluate_predicate(self.predicate, state, warn=self.cluster.warn)
+        elif not apps.preempted:
             why = self._call_predicate()
         else:
             try:

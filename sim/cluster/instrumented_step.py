@@ -244,7 +244,8 @@ class InstrumentedContext(SimContext):
             if self.listener is not None and type(event) is Receive:
                 self.notify_fault_triggers("receives", event.message)
             dispatch(process, event, self)
-            check_attributes_declared(process)
+            if node.spec.inner or not node.spec.is_attribute_count_as_declared(process):
+                check_attributes_declared(process)
             if holds or recorder is None:
                 self._values, self._changes = self._changed(process, before)
                 if line is None:
@@ -289,10 +290,10 @@ class InstrumentedContext(SimContext):
         if held is None:
             return
         early, self._early = self._early, None
-        durable = self._durable
-        written = {
-            n: now for n, was, now in self._changes if n in durable and has_changed(was, now)
-        }
+        written = {}
+        for name, was, now in self._changes:
+            if name in self._durable and has_changed(was, now):
+                written[name] = now
         if self.escapes:
             escape, usage = self.escapes.pop(0)
             usage.touched += 1
@@ -303,7 +304,7 @@ class InstrumentedContext(SimContext):
         if sent:  # what was observed before a message that leaves cannot be undone either
             hearers = [hear for position, hear in callbacks if position < sent]
             self._outbox.persist_then_send({}, held[:sent], self._number, hearers)
-        hearers = [hear for position, hear in callbacks if position >= sent]
+        hearers = [hear for position, hear in callbacks if position >= sent] if callbacks else []
         self._outbox.persist_then_send(written, held[sent:], self._number, hearers)
 
     def notify_fault_triggers(self, event: str, value: object) -> None:

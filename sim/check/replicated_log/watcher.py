@@ -6,6 +6,7 @@ Only invariants that depend on a changed field are evaluated.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
+from functools import partial
 from itertools import compress
 from operator import attrgetter, is_not
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -105,7 +106,7 @@ _read = attrgetter(*ATTRIBUTES)
 class _NodeMonitor:
     """Monitors one node, keeping its field values as of its last step."""
 
-    __slots__ = ("ask", "fast", "kind", "known", "steps", "values")
+    __slots__ = ("ask", "fast", "kind", "known", "steps", "unsynced", "values")
 
     def __init__(
         self, kind: _ClassRules, known: ClusterRecord, ask: RuleRunner, *, fast: bool
@@ -114,6 +115,7 @@ class _NodeMonitor:
         self.fast = fast  # whether the fast path applies
         self.steps = 0
         self.values: Values = (None,) * len(State._fields)
+        self.unsynced = self.values  # with a disk: the values that are checked after the fsync
 
     def after_step(self, node: Node) -> None:
         """Check the log invariants after a step of this node.
@@ -125,13 +127,11 @@ class _NodeMonitor:
         identity: a field holds the same object until it is assigned.
         """
         self.steps += 1
-        if node.disk is not None:
-            self._check_when_durable(node)
-            return
-        p, before = node.process, self.values
+        p, has_disk = node.process, node.disk is not None
+        before = self.unsynced if has_disk else self.values
         (
             process, commit, number, term, vote, role, log, applied, snapshot, leader, match,
-            following, configurations, acked, lease, configuration, _, _, handed_over,
+            following, configurations, acked, lease, configuration, machine, sessions, handed_over,
         ) = before  # fmt: skip
         if (
             self.fast
@@ -154,6 +154,7 @@ class _NodeMonitor:
                 and p.round is number
                 and p.next_index is following
                 and p.lease_from_us is lease
+                and (not has_disk or (p.machine is machine and p.sessions is sessions))
             ):
                 return
             now = (
@@ -161,15 +162,29 @@ class _NodeMonitor:
                 leader, p.match_index, p.next_index, configurations, p.acked, p.lease_from_us,
                 configuration, p.machine, p.sessions, handed_over,
             )  # fmt: skip
+            if has_disk:
+                self._when_durable(self._check_routine_step, node, now)
+                return
             if passes_fast_path(self.known, node.id, before, now, node.step_cause):
                 self.values = self.known.latest[node.id] = now
                 return
-        self._check_affected_rules(node, (p, *_read(p)), node.step_cause)
+        if has_disk:
+            self._when_durable(self._check_affected_rules, node, (p, *_read(p)))
+        else:
+            self._check_affected_rules(node, (p, *_read(p)), node.step_cause)
 
-    def _check_when_durable(self, node: Node) -> None:
+    def _when_durable(self, check: Callable[..., None], node: Node, now: Values) -> None:
         """Check a step once its writes are durable, since a crash before then would undo it."""
-        now, event = (node.process, *_read(node.process)), node.step_cause
-        node.when_durable(lambda: self._check_affected_rules(node, now, event))
+        self.unsynced = now
+        node.when_durable(partial(check, node, now, node.step_cause))
+
+    def _check_routine_step(self, node: Node, now: Values, event: int) -> None:
+        """Check a step that has changed only fields which the fast path covers."""
+        known, before = self.known, self.values
+        if self.fast and now != before and passes_fast_path(known, node.id, before, now, event):
+            self.values = known.latest[node.id] = now
+        else:
+            self._check_affected_rules(node, now, event)
 
     def _check_affected_rules(self, node: Node, now: Values, event: int) -> None:
         """Check the log invariants that depend on a field changed by the node's step."""
