@@ -149,6 +149,7 @@ class Spec:
         set_somewhere = {
             name
             for base in self.cls.__mro__
+            if not vars(base).get("__assigns_no_fields__")  # set by splitbrain's own base classes
             for member in vars(base).values()
             if isinstance(member, FunctionType)
             and member is not _init_process  # ours, not the user's

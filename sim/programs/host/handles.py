@@ -7,6 +7,9 @@ from typing import Any
 
 _Timer: Any = asyncio.TimerHandle  # its private members have no type stubs
 _Handle: Any = asyncio.Handle
+_is_patched = getattr(_Handle._run, "__globals__", None) is not vars(asyncio.events)
+STANDARD_RUN = None if _is_patched else _Handle._run
+"""CPython's ``Handle._run``. Libraries replace it, for example to find slow callbacks."""
 
 
 class Handle(_Handle):  # type: ignore[misc]

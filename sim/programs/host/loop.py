@@ -10,16 +10,19 @@ from __future__ import annotations
 import asyncio
 import threading
 import weakref
+from asyncio.format_helpers import _format_callback_source
 from collections.abc import Callable
 from contextlib import suppress
 from contextvars import copy_context
 from heapq import heapify, heappop, heappush
 from itertools import count
+from selectors import EVENT_READ
 from typing import Any, Protocol
 
+from splitbrain._runtime.error_attribution import calls_callbacks
 from splitbrain._runtime.watchdog import Overrun, TimeUp
 from splitbrain.sim.programs.host.executors import Executors
-from splitbrain.sim.programs.host.handles import Handle, TimerHandle
+from splitbrain.sim.programs.host.handles import STANDARD_RUN, Handle, TimerHandle
 from splitbrain.sim.programs.host.net.deadlines import NEVER
 from splitbrain.sim.programs.host.net.polling import Selector
 from splitbrain.sim.programs.host.net.stack import NetHost
@@ -108,6 +111,7 @@ class Loop(TcpShortcuts):
     _make_self_pipe = _write_to_self = __del__ = set_debug = _do_nothing
     add_signal_handler = remove_signal_handler = _do_nothing
 
+    @calls_callbacks
     def run_until_idle(self) -> int:
         """Run all ready callbacks. Return the monotonic time in µs of the next one, or `NEVER`.
 
@@ -117,7 +121,7 @@ class Loop(TcpShortcuts):
         ready, active, timers = self._ready, self.host.net.active, self._scheduled
         for _ in _TURNS:
             if active:
-                self._process_events(self._selector.select())
+                self._queue_ready_sockets(active)
             if timers:
                 if 2 * self._timer_cancelled_count > len(timers) > _MAX_UNPRUNED_TIMERS:
                     self._prune_timers()
@@ -130,8 +134,20 @@ class Loop(TcpShortcuts):
             left = len(ready)
             while left:  # faster than creating a range
                 left -= 1
-                if not (handle := ready.popleft())._cancelled:
+                if (handle := ready.popleft())._cancelled:
+                    continue
+                if type(handle)._run is not STANDARD_RUN:
                     handle._run()
+                    continue
+                try:  # the same as `Handle._run`, without its call
+                    if handle._args:
+                        handle._context.run(handle._callback, *handle._args)
+                    else:
+                        handle._context.run(handle._callback)
+                except (SystemExit, KeyboardInterrupt):
+                    raise
+                except BaseException as error:
+                    self._report_failed_callback(handle, error)
             handle = None  # it may be the last reference to a socket
             if idle := not ready and not (active and self._selector.select()):
                 break
@@ -142,6 +158,22 @@ class Loop(TcpShortcuts):
         if timers and timers[0]._cancelled:
             self._pop_cancelled_timers()
         return self.begin_waiting()
+
+    def _queue_ready_sockets(self, active: dict[int, Any]) -> None:
+        """Queue the callbacks of the ready sockets. Usually, one socket has become readable."""
+        if len(active) == 1:
+            [(fd, sock)] = active.items()
+            key = self._selector._fd_to_key.get(fd)
+            is_readable = key and key.events & sock.ready_events() == EVENT_READ
+            if is_readable and (reader := key.data[0]) is not None and not reader._cancelled:
+                self._ready.append(reader)
+                return
+        self._process_events(self._selector.select())
+
+    def _report_failed_callback(self, handle: Any, error: BaseException) -> None:
+        callback = _format_callback_source(handle._callback, handle._args)
+        context = {"message": f"Exception in callback {callback}", "exception": error}
+        self.call_exception_handler({**context, "handle": handle})
 
     def begin_waiting(self) -> int:
         """End an idle step. Return the monotonic time in µs of the next timer, or `NEVER`."""

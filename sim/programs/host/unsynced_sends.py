@@ -19,7 +19,7 @@ class UnsyncedSends:
     def __init__(self, node: Node) -> None:
         self._node = node
         self._unsynced: dict[object, int] = {}  # the number of the latest change to each inode
-        self._has_sent = False
+        self.has_sent = False
 
     def note_change(self, inodes: Iterable[object], number: int) -> None:
         """Record a change to files or directories, and its position among the volume's changes."""
@@ -36,15 +36,15 @@ class UnsyncedSends:
         """Record that data was sent to another node."""
         if self._unsynced:
             self._unsynced.clear()
-            self._has_sent = True
+            self.has_sent = True
 
     def report(self) -> None:
         """Report such a send. Call this before a file operation, and at the end of a step.
 
         Reporting so late lets the step's other messages out, any of which may be the early reply.
         """
-        if self._has_sent:
-            self._has_sent = False
+        if self.has_sent:
+            self.has_sent = False
             stepping = self._node.stepping
             if stepping is not None and stepping.listener is not None and not stepping.escapes:
                 with outside_simulation():
@@ -53,4 +53,4 @@ class UnsyncedSends:
     def clear(self) -> None:
         """Forget the changes and sends of an incarnation that has ended."""
         self._unsynced.clear()
-        self._has_sent = False
+        self.has_sent = False

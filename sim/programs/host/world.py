@@ -46,7 +46,7 @@ class World:
         self.resolved_names: dict[str, str] = {}
         self._ips: dict[str, str] = {}
         self._names: dict[str, str] = {}
-        self._work_left = _STEPS_PER_COLLECTION
+        self.work_left = _STEPS_PER_COLLECTION
         if why := why_not_redirectable():
             cluster.warnings.append(
                 "a clock or random function that was captured at import, as in "
@@ -92,10 +92,10 @@ class World:
 
     def collect_garbage_if_due(self, steps: int) -> None:
         """Collect garbage at reproducible points, since programs see it through weak references."""
-        self._work_left -= steps
-        if self._work_left <= 0:
+        self.work_left -= steps
+        if self.work_left <= 0:
             # A collection traverses the history, so a fixed interval would take quadratic time.
-            self._work_left = max(_STEPS_PER_COLLECTION, len(self.cluster.history))
+            self.work_left = max(_STEPS_PER_COLLECTION, len(self.cluster.history))
             assert self.collector is not None
             run_cleanup_in_dead_host(self.collector, gc.collect)
 

@@ -50,6 +50,7 @@ class _HostSlot(AsyncioNode):
     """Links a process to its host, outside the fields that are validated and traced."""
 
     __slots__ = ("_host",)
+    __assigns_no_fields__ = True  # or `Spec` would take `_host` for a reason to validate each step
     __guest__ = staticmethod(new_machine)  # the node calls it to create its `Machine`
     _has_own_streams = False  # whether sys.stdout and sys.stderr already write to the trace
 
@@ -94,6 +95,7 @@ class AsyncioProcess(_HostSlot):
     # The files are kept outside the process. These fields stand for them; see `host.disk.storage`.
     has_files: bool = durable(False)
     file_changes: int = durable(0)
+    __assigns_no_fields__ = True  # its methods assign only attributes of the host
 
     async def main(self, node: NodeHandle) -> None:
         """Start the program. This is called at every boot.

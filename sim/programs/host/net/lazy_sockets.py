@@ -76,8 +76,14 @@ class LazySocket:
 
 
 def start_connecting(net: PortStack, destination: Address) -> LazySocket:
-    """Send a SYN from a free port, or raise OSError if there is no route."""
+    """Send a SYN from a free port, or raise OSError if there is no route.
+
+    The host must not share ``localhost`` with others.
+    """
     ip, port = destination
+    if (node := net.world.program_node_at_ip(ip)) and node != net.host.name:  # the usual route
+        own_port = net.bound.reserve(net.ip)[1]
+        return LazySocket(net, Connection(net, own_port, node, port, ips=(net.ip, ip)))
     source = net.bound.reserve(net.source_ip_for(ip))
     try:
         node = net.select_node(socket.SOCK_STREAM, source, destination)

@@ -32,6 +32,7 @@ class PortStack(SocketStack, Protocol):
     """`Net`, as its ports see it."""
 
     world: Network
+    ip: str
 
     @property
     def bound(self) -> Ports: ...
@@ -157,7 +158,9 @@ class Ports:
     def _find_free_port(self, kind: int) -> int:
         for _ in _EPHEMERAL:
             port = _EPHEMERAL[self._cursor % len(_EPHEMERAL)]
-            if not self._is_reserved(kind, port) and not self.sockets_on_machine_at(kind, port):
+            may_be_bound = self._world.shares_localhost or (kind, port) in self._descriptors
+            is_bound = may_be_bound and self.sockets_on_machine_at(kind, port)
+            if not is_bound and not self._is_reserved(kind, port):
                 return port
             self._cursor += 1
         raise os_error(errno.EADDRINUSE)

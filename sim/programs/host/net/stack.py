@@ -213,7 +213,8 @@ class Net:
         body = getattr(packet, "body", None)
         if body is None:  # a fault has corrupted the packet
             return
-        self.host.threads.busy_loops.note_activity()
+        if self.host.threads.fibers:
+            self.host.threads.busy_loops.note_activity()
         if type(packet) is Udp:
             self._deliver_datagram(src, packet.port, *body)
             return

@@ -136,7 +136,9 @@ class Connection:
         """Send data, split or merged so as to expose readers that expect one message per read."""
         if self.net.is_frozen():
             return
-        self._maybe_coalesce_with_previous_write()
+        if self._unacked:
+            self._maybe_coalesce_with_previous_write()
+        self._written_us = self.net.clock.now_us
         if len(data) <= _FIRST_BYTES or not split:
             self._send_reliably("data", data, text)
             return
@@ -145,16 +147,18 @@ class Connection:
             self._send_reliably("data", data[at : at + _SEGMENT_BYTES], "(continued)")
 
     def _maybe_coalesce_with_previous_write(self) -> None:
-        now_us = self.net.clock.now_us
-        gap_us, self._written_us = now_us - self._written_us, now_us
-        if self._unacked and self.net.draw_coalescing(gap_us):
+        if self.net.draw_coalescing(self.net.clock.now_us - self._written_us):
             previous = self._unacked[-1][2]
             attach_body(previous, ("more", *previous.body[1:]))
 
     def read(self, size: int) -> bytes:
         """Take received data, which may reopen the window."""
-        data = bytes(self.received[:size])
-        del self.received[:size]
+        if len(self.received) <= size:
+            data = bytes(self.received)
+            self.received.clear()
+        else:
+            data = bytes(self.received[:size])
+            del self.received[:size]
         if self._early and self._deliver_in_order_segments():
             self._send_segment("ack")
         return data
@@ -245,7 +249,18 @@ class Connection:
         if self._unacked and self._unacked[0][0] < ack:
             self._on_new_ack(ack)
         is_next = seq == self._expected
-        if seq != UNNUMBERED:
+        if (  # header prediction: a small segment in order, whose ACK can wait for the reply
+            is_next
+            and type(data) is bytes
+            and 0 < len(data) <= _FIRST_BYTES
+            and not (self.received or self._early or self.eof)
+            and seq == self._acked
+            and "ack" not in self._timers
+        ):
+            self._expected += 1
+            self.received += data
+            self._timers.start("ack", _ACK_DELAY_US, self._send_delayed_ack)
+        elif seq != UNNUMBERED:
             self._buffer_and_ack_segment(kind, seq, data)
         elif kind == "zero-window":  # a slow reader is alive, however long it takes
             self._silences = 0
@@ -332,11 +347,10 @@ class Connection:
         return segment
 
     def _send_reliably(self, kind: str, data: bytes = b"", text: str = "") -> None:
-        self._unacked.append(
-            (self._next, len(data), self._send_segment(kind, self._next, data, text))
-        )
-        self._next += 1
-        self.unacked_bytes += len(data)
+        seq, size = self._next, len(data)
+        self._unacked.append((seq, size, self._send_segment(kind, seq, data, text)))
+        self._next = seq + 1
+        self.unacked_bytes += size
         if "rto" not in self._timers:
             self._start_retransmit_timer()
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Callable
+from functools import cache
 from itertools import compress, count
 from operator import call, is_not
 from typing import Any
@@ -13,6 +14,9 @@ from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.python.globals.copying import Copier
 from splitbrain.sim.programs.python.globals.global_variables import HOOKS, GlobalVariables, Variable
 
+_Exchange = Callable[[list[Any], list[Any]], None]
+_MAX_UNROLLED = 64  # variables; with more, compiling costs more than a short run gains
+_NEXT_LINE = "\n" + 8 * " "
 _PROXIES = ("http", "https", "all", "no", "ftp", "ws", "wss", "socks", "grpc", "no_grpc")
 _HIDDEN = {
     *(f"{scheme.upper()}_PROXY" for scheme in _PROXIES),
@@ -26,6 +30,28 @@ def _copy_environment(data: dict[Any, Any]) -> dict[Any, Any]:
     if sys.platform in ("darwin", "win32"):  # otherwise, urllib asks for the system's proxies
         result[os.environ.encodekey("no_proxy")] = os.environ.encodevalue("*")
     return result
+
+
+@cache
+def _unrolled_exchange(size: int) -> Callable[..., _Exchange]:
+    """Compile `ModuleState._exchange` without its loops. The result takes getters, then setters."""
+
+    def listed(item: str, separator: str = ", ") -> str:
+        return "".join(item.format(index) + separator for index in range(size))
+
+    source = f"""
+def bind({listed("get{}")}{listed("set{}")}):
+    def exchange(new, old):
+        old[:] = {listed("old{}")} = {listed("get{}()")}
+        {listed("new{}")} = new
+        {listed("if new{0} is not old{0}: set{0}(new{0})", _NEXT_LINE)}
+        new.clear()
+    return exchange
+"""
+    scope: dict[str, Any] = {"__name__": __name__}
+    exec(source, scope)
+    bind: Callable[..., _Exchange] = scope["bind"]
+    return bind
 
 
 class ModuleState:
@@ -42,6 +68,7 @@ class ModuleState:
         self._getters: list[Callable[[], Any]] = []  # of the variables that have been copied
         self._values: list[Any] = []  # the host's values; empty while they are in place
         self.originals: list[Any] = []  # empty unless the host's values are in place
+        self._swap: _Exchange = self._exchange  # or its unrolled form
 
     def install_host_values(self) -> None:
         """Put the host's values in place."""
@@ -49,12 +76,12 @@ class ModuleState:
         if len(self._getters) < len(variables.found) or self._watched_enums < len(variables.enums):
             self._copy_new_variables()
         if not self.originals:
-            self._exchange(self._values, self.originals)
+            self._swap(self._values, self.originals)
 
     def restore_originals(self) -> None:
         """Put the originals back, also if this call or `install_host_values` was interrupted."""
         if self.originals:
-            self._exchange(self.originals, self._values)
+            self._swap(self.originals, self._values)
 
     def _exchange(self, new: list[Any], old: list[Any]) -> None:
         """Save the variables in ``old``, and move the values out of ``new`` into them."""
@@ -69,6 +96,7 @@ class ModuleState:
 
     def _copy_new_variables(self) -> None:
         self.restore_originals()
+        self._swap = self._exchange
         getters, found, enums = self._getters, self._variables.found, self._variables.enums
         while (index := len(getters)) < len(found):  # copying may find more variables
             self._values[index:] = [self._copy_variable(found[index])]
@@ -76,6 +104,8 @@ class ModuleState:
         while self._watched_enums < len(enums):
             self._copier.watch(*enums[self._watched_enums])
             self._watched_enums += 1
+        if len(getters) == len(found) <= _MAX_UNROLLED:
+            self._swap = _unrolled_exchange(len(found))(*getters, *(one.set for one in found))
 
     def discard_host_values(self) -> None:
         """Restore the originals and drop the host's values. Call this while the host runs."""
@@ -85,6 +115,7 @@ class ModuleState:
         for _ in range(3):  # a finalizer may assign a variable that has been emptied
             self._empty_variables()
         self.restore_originals()
+        self._swap = self._exchange
         self._getters.clear()
         self._values.clear()
 
