@@ -62,6 +62,8 @@ def _original_hash_method(cls: type) -> Any:
 
 def is_hashed_by_identity(cls: type) -> bool:
     """Return whether a class has the default hash, apart from the numbering."""
+    if vars(cls).get("__hash__") is _reproducible_hash:  # installed only over the default
+        return True
     return _original_hash_method(cls) is object.__hash__
 
 

@@ -168,3 +168,32 @@ def test_an_async_generator_outside_the_hosts_is_closed_during_a_run():
         with pytest.raises(StopIteration):
             anext(numbers()).send(None)
         assert closed == [True]
+
+
+@pytest.mark.parametrize("cls", [asyncio.Handle, asyncio.TimerHandle])
+def test_a_library_may_replace_the_method_that_runs_a_handle(monkeypatch, cls):
+    original, seen = asyncio.Handle._run, []
+
+    def run_and_record(handle):
+        seen.append(handle._args)
+        original(handle)
+
+    async def main():
+        asyncio.get_running_loop().call_later(1, len, "marker")
+        await asyncio.sleep(2)
+
+    monkeypatch.setattr(cls, "_run", run_and_record, raising=False)
+    simulate(main)
+    assert ("marker",) in seen
+
+
+def test_a_failing_callback_is_reported_as_by_cpython():
+    async def main():
+        loop, reports = asyncio.get_running_loop(), []
+        loop.set_exception_handler(lambda _, context: reports.append(context))
+        handle = loop.call_soon(divmod, 1, 0)
+        await asyncio.sleep(0)
+        [context] = reports
+        return list(context), context["message"], context["handle"] is handle
+
+    assert simulate(main) == asyncio.run(main())
