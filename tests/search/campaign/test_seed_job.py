@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from splitbrain.scenarios.reading import drawn_configurations
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.search.campaign.campaign import Campaign, CampaignError, plan_campaign
 from splitbrain.sim.campaign.pools import ProcessPool
@@ -89,3 +90,31 @@ def test_a_run_that_raises_is_a_failure_of_its_own_kind(tmp_path: Path) -> None:
     assert alone[2]["verdict"] == "error"
     assert kind["traceback"][-1].startswith("fragile_dice:") and "roll" in kind["traceback"][-1]
     assert "a six" in kind["why"] and f"--seed {kind['seeds'][0]}" in kind["run"]
+
+
+@pytest.mark.parametrize(
+    ("changes", "reads_per_seed"),
+    [
+        ([], 0),
+        (["draw={link.loss: 0%..20%, parameters.period: 1ms..99ms}"], 1),
+        (["nemesis=auto"], 1),
+    ],
+)
+def test_a_worker_reads_the_scenario_once_per_campaign(
+    tiny: Path, tmp_path: Path, monkeypatch, changes: list[str], reads_per_seed: int
+) -> None:
+    """A seed that draws its own settings or faults also reads the scenario that it has drawn."""
+    campaign, reads, read = plan_campaign(tiny, changes), [], drawn_configurations.read_scenario
+    planned = {key: value for key, value in campaign.scenario.raw.items() if key != "draw"}
+
+    def counted(raw, source=None):
+        reads.append({key: value for key, value in raw.items() if key != "draw"} == planned)
+        return read(raw, source)
+
+    monkeypatch.setattr(drawn_configurations, "read_scenario", counted)
+    monkeypatch.setattr("splitbrain.search.campaign.campaign.FIRST_ROUND", 2)  # three rounds
+    for folder in ("first", "second"):
+        reads.clear()
+        run(campaign, tmp_path / folder, range(1, 7))
+        assert reads.count(True) == 1
+        assert reads.count(False) <= 7 * reads_per_seed  # the report sets up one more run

@@ -376,9 +376,13 @@ def test_correct_server_passes_all_rules(name: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", [*WRONG, "nothing"])
-def test_fast_path_finds_the_same_violations_as_the_full_rules(name: str) -> None:
+@pytest.mark.parametrize("has_disks", [False, pytest.param(True, marks=pytest.mark.slow)])
+def test_fast_path_finds_the_same_violations_as_the_full_rules(name: str, has_disks: bool) -> None:
     server, act, options = wrong(name) if name in WRONG else (RaftServer, None, {})
     cluster, _ = build(server, **options)
+    for node in cluster.nodes.values():
+        if has_disks and isinstance(node.process, RaftServer):
+            node.ensure_disk().sync_us = lambda: 300
     one_by_one = tuple(replace(rule, judge=partial(rule.check)) for rule in RULES)
     swift, thorough = (ReplicatedLogInvariants(cluster, rules) for rules in (RULES, one_by_one))
     run(cluster, act, 3 * SECOND)

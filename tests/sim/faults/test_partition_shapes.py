@@ -1,10 +1,13 @@
 """The sizes of a partition's sides, in a cluster whose clients are nodes too."""
 
+from random import Random
+
 import pytest
 
 import splitbrain as sb
 from splitbrain.scenarios.runner import build
 from splitbrain.sim.faults.inject import Injector
+from splitbrain.sim.faults.network_faults import PartitionRule
 from splitbrain.sim.faults.target_resolver import TargetRules
 
 SERVERS, CLIENTS = ("n1", "n2", "n3"), ("n4", "n5")
@@ -41,3 +44,33 @@ def test_halves_always_separate_servers():
 def test_shape_of_an_earlier_release_counts_the_clients():
     found = sides({"minority": "n1"}, 1, TargetRules(sizes_shapes_over_servers=False))
     assert sorted(map(len, found)) == [2, 3]
+
+
+SHAPES = [
+    ("groups", [["n3", "n1"], ["n7"]]),
+    ("isolate", [["n2", "n5"]]),
+    ("one_way", [["n4", "n2"], ["n2", "n9"]]),
+    ("minority", [["n1"]]),
+    ("majority", [["n1"]]),
+    ("halves", []),
+    ("bridge", []),
+    ("ring", []),
+]
+
+
+@pytest.mark.parametrize(("shape", "groups"), SHAPES)
+def test_listed_links_are_the_blocked_pairs(shape, groups):
+    servers = [f"n{number}" for number in range(1, 12)]
+    rule, nodes = PartitionRule.from_shape(shape, groups, servers, Random(1)), [*servers, "c1"]
+    listed = [(a, b) for senders, lost in rule.blocked_links(nodes) for a in senders for b in lost]
+    assert sorted(listed) == sorted((a, b) for a in nodes for b in nodes if rule.blocked(a, b))
+
+
+@pytest.mark.parametrize(("shape", "groups"), SHAPES)
+def test_listing_links_takes_work_proportional_to_the_links_cut(shape, groups):
+    nodes = [f"n{number}" for number in range(1, 201)]
+    rule, tried = PartitionRule.from_shape(shape, groups, nodes, Random(1)), []
+    blocked = rule.blocked
+    rule.blocked = lambda a, b: tried.append(a) or blocked(a, b)
+    links = rule.blocked_links(nodes)
+    assert 0 < len(tried) <= len(nodes) + 2 * sum(len(lost) for _, lost in links)
