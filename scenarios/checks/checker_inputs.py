@@ -209,6 +209,16 @@ def _default_detector(run: RunResult, node: NodeId) -> str:
 
 
 def _changes(run: RunResult) -> dict[Pair, list[Change]]:
+    """Return each pair's suspicions. All checks and metrics of a run share the result."""
+    # The run may have continued, and a copy of it may have other observations.
+    stamp = id(run.observations), len(run.observations), run.unstored, len(run.cluster.lifecycle)
+    if ("suspicions", stamp) not in run.known:
+        run.known["suspicions", stamp] = _scan_for_changes(run), run.observations  # keeps the id
+    changes: dict[Pair, list[Change]] = run.known["suspicions", stamp][0]
+    return changes
+
+
+def _scan_for_changes(run: RunResult) -> dict[Pair, list[Change]]:
     changes: dict[Pair, list[Change]] = {}
     for position, (at, monitor, seen, event) in enumerate(run.stream):
         kind = kind_of(seen)
