@@ -18,6 +18,7 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import check_writable, default_folder, runs_folder
 from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
+from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.programs.lifecycle import CannotRun
 
 
@@ -93,14 +94,18 @@ def execute(
     namespaces: bool = False,
     progress: Callable[[int, int], None] | None = None,
     has_runtimes: bool = False,
+    prepare: Callable[[Cluster], None] | None = None,
 ) -> RunResult:
     """Run a loaded scenario. ``progress`` receives the current time and the end time in µs.
 
-    Pass ``has_runtimes`` if ``runtime: auto`` has already chosen.
+    Pass ``has_runtimes`` if ``runtime: auto`` has already chosen. ``prepare`` receives a simulated
+    cluster before it starts.
     """
     seed = scenario.seeds[0] if seed is None else seed
     if on == "simulator":
-        simulate = partial(_simulate, trace=trace, raises=raises, progress=progress)
+        simulate = partial(
+            _simulate, trace=trace, raises=raises, progress=progress, prepare=prepare
+        )
         if has_runtimes:
             return simulate(scenario, seed)
         return run_with_chosen_runtimes(scenario, seed, simulate)
@@ -114,11 +119,9 @@ def execute(
     return run_real(scenario, seed, trace=trace, progress=progress, namespaces=namespaces)
 
 
-def _simulate(
-    scenario: Scenario, seed: int, trace: bool, raises: bool, progress: runner.Progress | None
-) -> RunResult:
+def _simulate(scenario: Scenario, seed: int, raises: bool, **options: Any) -> RunResult:
     """Run in the simulator, and confirm a program's failure."""
-    result = runner.run_scenario(scenario, seed, trace=trace, progress=progress, raises=False)
+    result = runner.run_scenario(scenario, seed, raises=False, **options)
     warn_of_client_queues(result)
     if scenario.kinds.has_asyncio:
         from splitbrain.search.confirmation import confirm_failure

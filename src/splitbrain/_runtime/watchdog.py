@@ -18,6 +18,7 @@ from contextlib import contextmanager, suppress
 from types import CodeType, FrameType, SimpleNamespace
 from typing import IO, Any, TypeVar
 
+from splitbrain._runtime import memory_limit
 from splitbrain._runtime.gc_tuning import call_without_gc
 from splitbrain._runtime.limits import HANDLER_S, handler_s
 
@@ -102,7 +103,8 @@ def kill_on_hang(file: IO[Any]) -> Iterator[None]:
     """Allow the watchdog to kill this process if a hung thread cannot be interrupted.
 
     Native code, such as a regular expression match, cannot be: then all stacks are dumped to
-    ``file`` and SIGPROF kills the process.
+    ``file`` and SIGPROF kills the process. The watchdog also ends a process that is about to reach
+    its `memory_limit`.
     """
     global _mortal
     if not hasattr(signal, "SIGPROF"):
@@ -204,7 +206,7 @@ if hasattr(os, "register_at_fork"):
 def _monitor() -> None:
     steps: dict[int, _Deadline] = {}
     sampled = time.monotonic()
-    while not _stop_requested.wait(min(_TICK_S, _limit_s() / 4)):
+    while not _wait_for_stop(min(_TICK_S, _limit_s() / 4)):
         _reset_kill_timer()
         now = time.monotonic()
         passed_s, sampled = min(now - sampled, 2 * _TICK_S), now  # ignore time spent suspended
@@ -217,6 +219,18 @@ def _monitor() -> None:
                     deadline.left_s -= max(0, min(passed_s, now - deadline.started))
                     if deadline.left_s <= 0:
                         _interrupt(deadline, thread, error)
+
+
+def _wait_for_stop(seconds: float) -> bool:
+    """Return whether a stop is requested within ``seconds``. Meanwhile, watch the memory."""
+    if not _mortal or (limit := memory_limit.address_space_limit()) is None:
+        return _stop_requested.wait(seconds)
+    until = time.monotonic() + seconds
+    while not _stop_requested.wait(min(seconds, memory_limit.POLL_S)):
+        memory_limit.exit_if_near(limit)
+        if time.monotonic() >= until:
+            return False
+    return True
 
 
 def _stacks_of_other_threads() -> dict[int, FrameType]:

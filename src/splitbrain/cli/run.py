@@ -34,6 +34,7 @@ from splitbrain.cli.error_handling import (
     close_quietly,
     worst_exit_code,
 )
+from splitbrain.cli.large_trace import LargeTraceNotice
 from splitbrain.cli.options import out_option, time_option
 from splitbrain.cli.progress import progress
 from splitbrain.cli.seed_options import given_seed_option, seed_option, seeds_option
@@ -428,9 +429,10 @@ def run_one(scenario: Scenario, seed: int, settings: Settings) -> RunResult:
     with progress(label, quiet=settings.silent) as report:
         try:
             trace = not settings.no_trace
+            notice = None if report is None else LargeTraceNotice(report, concrete.duration_us)
             run = execute(
-                scenario, seed, trace=trace, raises=False, progress=report,
-                has_runtimes=settings.has_runtimes,
+                scenario, seed, trace=trace, raises=False, progress=notice,
+                has_runtimes=settings.has_runtimes, prepare=notice.watch if notice else None,
             )  # fmt: skip
         except Exception as error:
             stopped = _run_error(scenario, seed, settings)
