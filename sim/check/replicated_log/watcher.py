@@ -115,7 +115,7 @@ class _NodeMonitor:
         self.fast = fast  # whether the fast path applies
         self.steps = 0
         self.values: Values = (None,) * len(State._fields)
-        self.unsynced = self.values  # with a disk: the values that are checked after the fsync
+        self.unsynced: Values = self.values  # with a disk: those that wait for the fsync
 
     def after_step(self, node: Node) -> None:
         """Check the log invariants after a step of this node.
@@ -128,7 +128,7 @@ class _NodeMonitor:
         """
         self.steps += 1
         p, has_disk = node.process, node.disk is not None
-        before = self.unsynced if has_disk else self.values
+        before: Values = self.unsynced if has_disk else self.values
         (
             process, commit, number, term, vote, role, log, applied, snapshot, leader, match,
             following, configurations, acked, lease, configuration, machine, sessions, handed_over,

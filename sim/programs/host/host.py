@@ -279,7 +279,8 @@ class Host:
     def send(self, dst: str, message: object) -> None:
         """Send a packet to a node."""
         if self.ctx is not None:
-            self.threads.reach(Checkpoint.SENDING)
+            if self.threads.on_checkpoint is not None:
+                self.threads.reach(Checkpoint.SENDING)
             if self.threads.fibers:
                 self.threads.busy_loops.note_activity()
             if self.cluster.recorder is None:
