@@ -267,6 +267,16 @@ duration: 3s
 
 
 @pytest.mark.slow
+def test_passing_run_opens_in_the_picture(page: Any) -> None:
+    open_item(page, "small")
+    frame = page.frame_locator("#view")
+    frame.get_by_role("button", name="leads term 1").click()
+    frame.get_by_role("button", name="leader, term 1").wait_for()
+    frame.get_by_role("button", name="All tools").click()
+    assert page.evaluate("lab.viewer().openPanels()") == ["diagram", "events"]
+
+
+@pytest.mark.slow
 def test_classroom_actions_work_without_a_server(page: Any) -> None:
     page.context.grant_permissions(["clipboard-read", "clipboard-write"])
     open_item(page, "small")

@@ -7,7 +7,8 @@ const CLIENT_RADIUS = 19;
 const MAX_NAMED_CLIENTS = 12;
 
 const radius = () => Math.min(FULL_RADIUS, 430 / nodes().length);
-const reach = () => [(sb.narrow.matches ? 267 : 317) - radius(), 267 - radius()];
+const isWide = () => !sb.narrow.matches && innerWidth > 1.55 * innerHeight;
+const reach = () => [(isWide() ? 317 : 267) - radius(), 267 - radius()];
 
 const onRing = (place, scale = 1) => {
   const angle = (2 * Math.PI * place) / nodes().length;
@@ -44,7 +45,7 @@ const hop = ({ from, to, part }) => {
 };
 
 const viewBox = () => {
-  const width = reach()[0] + radius() + (nodes().length > 6 ? 100 : 46);
+  const width = reach()[0] + radius() + (nodes().length > 6 && isWide() ? 100 : 46);
   const bottom = Math.max(282, ringBottom() + (clients().length ? 2 * CLIENT_RADIUS + 4 : 0));
   return `${-width} -318 ${2 * width} ${318 + bottom}`;
 };
