@@ -45,7 +45,7 @@ sb.playground = {
   isOpen,
   fits,
   /** Returns the nodes on the ring: all but the clients of `traffic`. */
-  nodes: () => sb.run.nodes.filter((name) => sb.run.header.nodes?.includes(name.replace(/\.twin$/, ''))),
+  nodes: () => (sb.run.ring ??= sb.run.nodes.filter((name) => sb.run.header.nodes?.includes(name.replace(/\.twin$/, '')))),
   /** Returns the scenario's value at a dotted path. */
   setting: (path) => path.split('.').reduce((value, key) => value?.[key], sb.run.header.scenario),
   /** Returns the time at which an action would take effect. */

@@ -20,13 +20,25 @@ const clients = () => (playground.setting('traffic.pinned') ? [] : sb.run.nodes.
 const clientSpacing = () => Math.min(90, (2 * reach()[0]) / clients().length);
 const ringBottom = () => Math.max(...nodes().map((_, at) => onRing(at)[1])) + radius() + 52;
 
-const position = (name) => {
+const place = (name) => {
   if (nodes().includes(name)) return onRing(nodes().indexOf(name));
   const at = clients().indexOf(name);
   if (at >= 0) return [(at - (clients().length - 1) / 2) * clientSpacing(), ringBottom() + CLIENT_RADIUS];
   const server = sb.src[sb.lane(name).find((i) => sb.src[i] >= 0)] ?? sb.node[sb.src.indexOf(sb.index(name))];
   return onRing(nodes().indexOf(sb.run.nodes[server]), 1.9);
 };
+
+let placed = {}; // the positions are needed hundreds of times in each frame
+
+const position = (name) => {
+  if (placed.run !== sb.run) placed = { run: sb.run, positions: new Map() };
+  if (!placed.positions.has(name)) placed.positions.set(name, place(name));
+  return placed.positions.get(name);
+};
+addEventListener('resize', () => {
+  placed = {};
+  sb.draw();
+});
 
 /** Returns the point at `part` of the way between two nodes' edges, to the right of their link by `aside`. */
 const between = (from, to, part, aside = 0) => {
@@ -46,7 +58,7 @@ const hop = ({ from, to, part }) => {
 
 const viewBox = () => {
   const width = reach()[0] + radius() + (nodes().length > 6 && isWide() ? 100 : 46);
-  const bottom = Math.max(282, ringBottom() + (clients().length ? 2 * CLIENT_RADIUS + 4 : 0));
+  const bottom = Math.max(282, ringBottom() + (clients().length ? 2 * CLIENT_RADIUS + 12 : 0));
   return `${-width} -318 ${2 * width} ${318 + bottom}`;
 };
 
@@ -113,7 +125,8 @@ const partitions = () => {
     const unmarked = closed.filter((ends) => ends.every((name) => drawn.includes(name)) && !(sides.length && ends.every((name) => nodes().includes(name))));
     const gap = [...sides.flatMap(gapsAround), ...nodes().map((_, at) => at + 0.5)].find((one) => !taken.includes(one)) ?? 0.5;
     taken.push(gap);
-    return { index: fault.index, shapes: [sides.map((side) => el('path', { class: 'partition', d: curve(side) })), unmarked.map(barrier)], at: onRing(gap, 1.28) };
+    const [x, y] = onRing(gap, 1.28);
+    return { index: fault.index, shapes: [sides.map((side) => el('path', { class: 'partition', d: curve(side) })), unmarked.map(barrier)], at: [x, Math.min(y, ringBottom() - 24)] };
   });
 };
 
