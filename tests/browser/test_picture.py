@@ -29,6 +29,7 @@ from tests.compat.tools.classroom import serve
 pytestmark = pytest.mark.slow
 
 STORED_BY_0_5 = Path(__file__).parents[1] / "compat" / "75ed3dd2" / "stored"
+SCRIPTS = Path(__file__).parents[2] / "examples" / "scripts"
 RAFT = {
     "protocol": "raft",
     "nodes": 3,
@@ -45,6 +46,17 @@ workload: [{at: 1s, node: n1, invoke: Transact, with: {write: {n2/a: 1, n3/b: 1}
 faults: [{at: 3s, crash: n3, for: 1s}]
 checks: [atomic-commit]
 duration: 8s
+"""
+SCRIPT_FILE = """
+protocol: command
+nodes: 3
+parameters:
+  command: python raft.py {port} {peers:{port}| }
+  port: "{index+5001}"
+  localhost: cluster
+  watch: {role: Node.state, term: Node.current_term}
+checks: [one-leader-per-term]
+duration: 1s
 """
 READ_PICTURE = """(us) => {
   if (us !== null) splitbrain.goTime(us);
@@ -321,6 +333,23 @@ def test_served_file_takes_actions_in_the_picture_and_keeps_its_tools(browser, t
         page.get_by_role("button", name="All tools").click()
         assert {"diagram", "live"} <= set(panels(page))
         page.close()
+
+
+def test_script_is_drawn_from_its_watched_variables_and_datagrams(open_page, tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    shutil.copy(SCRIPTS / "raft.py", tmp_path)
+    file, out = tmp_path / "script.yaml", tmp_path / "run"
+    file.write_text(SCRIPT_FILE)
+    done = CliRunner().invoke(main, ["run", str(file), "--trust", "--json", "--out", str(out)])
+    assert done.exit_code == 0, done.output
+    events, page = [*iter_events(out / "trace.jsonl.gz")], show(open_page, out)
+    assert_picture_shows_trace(page, events, samples=2)
+    _, sent, heartbeat = deliveries(events)[-1]
+    nodes = page.evaluate(READ_PICTURE, sent + 1)["nodes"]
+    assert "leader" in nodes[heartbeat["src"]] and "follower" in nodes[heartbeat["node"]]
+    shown = page.locator(".stage").text_content()
+    assert heartbeat["value"]["text"] in shown and "timeout" not in shown
+    page.close()
 
 
 # -- layout ---------------------------------------------------------------------------------------

@@ -4,6 +4,7 @@ const { perRun, kindOf, classOf, unwrap } = sb.viewParts;
 const TONES = ['accent', 'text/3', 'info', 'text/2', 'text/5', 'ink'];
 const REPLY_SHARE = 0.9; // a request may answer a reply too, as a retry does, but not nearly always
 const MAX_KEY = 6;
+const SEGMENTS = ['Tcp', 'TcpControl', 'Udp']; // the messages of programs
 
 /** The run's message classes in order of appearance: name → {tone, isReply, isClient}. A reply has its request's tone. */
 const classes = perRun(() => {
@@ -31,11 +32,16 @@ const classes = perRun(() => {
   return found;
 });
 
+sb.playground.hasSegments = () => SEGMENTS.some((name) => classes().has(name));
+
+/** A segment's class says little, so it is labelled with the start of its payload, or with its kind. */
+const segmentLook = (value) => SEGMENTS.includes(value?.$) && { detail: String(value.text ?? value.kind ?? '').trim().replace(/^(.{24}).+/su, '$1…') };
+
 /** Returns {name, tone, hollow, answer, detail}. `answer` is 'yes' or 'no' if the message has exactly one boolean field. */
 sb.playground.messageLook = (envelope) => {
   const value = unwrap(envelope);
   const { tone = 'muted', isReply = false } = classes().get(value?.$) ?? {};
-  const own = sb.playground.view().message?.(value) ?? {};
+  const own = segmentLook(value) || (sb.playground.view().message?.(value) ?? {});
   const flags = Object.values(value ?? {}).filter((field) => typeof field === 'boolean');
   // In a request, a false field is an option that is switched off, and "no" would read as a refusal.
   const answers = flags.length === 1 && (flags[0] || isReply || own.answers);

@@ -16,7 +16,10 @@ sb.playground.view = sb.viewParts.perRun(() => {
   if (!view) return undefined;
   view.narration = NARRATION[view.family];
   const messages = view.messageKey ?? sb.playground.messageKey();
-  return Object.assign(view, { legend: [...messages, ...(view.key ?? []), [`◠ ${view.timerKey}`, 'muted']] });
+  // A program has a single timer for all its sleeps and polls, which says nothing about its timeouts.
+  const timerKey = sb.playground.hasSegments() ? [] : [[`◠ ${view.timerKey}`, 'muted']];
+  if (!timerKey.length) view.timer = () => undefined;
+  return Object.assign(view, { legend: [...messages, ...(view.key ?? []), ...timerKey] });
 });
 
 // -- narration ----------------------------------------------------------------------------------

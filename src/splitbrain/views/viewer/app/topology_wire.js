@@ -131,8 +131,8 @@ const drawSides = (pen, fault) => {
     const nodes = side.map(sb.index).filter((node) => node >= 0);
     const most = room(nodes);
     // One line around a scattered side would also enclose nodes of the other side.
-    const groups = most < topology.radius ? nodes.map((node) => [node]) : [nodes];
-    const lines = groups.map((group) => hull(group.flatMap((node) => rim(node, most))));
+    const isScattered = most < topology.radius;
+    const lines = isScattered ? nodes.map((node) => rim(node, 1.6 * topology.radius)) : [hull(nodes.flatMap((node) => rim(node, most)))];
     for (const line of lines) {
       sb.stroke(pen, [...line, line[0]], sb.color('cut'), 2.4, [9, 5]);
       pen.fillStyle = sb.faded('cut', 0.08);
