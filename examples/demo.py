@@ -25,11 +25,11 @@ def heartbeat(metrics: Metrics) -> Iterator[str]:
 def phi_accrual(metrics: Metrics) -> Iterator[str]:
     """Compare phi with the two fixed timeouts."""
     detectors = [metrics["qos"][name] for name in ("phi", "fixed", "long")]
-    others = "the short timeout {}, the long one {}"
-    phi, *times = (duration(one["t_d"]["value"]) for one in detectors)
-    yield f"phi took {phi} to detect the crash; {others.format(*times)}"
+    others = "(fixed: {}, long: {})"
+    phi, *times = (duration(one["t_d"]["largest"]) for one in detectors)
+    yield f"phi detected the crash within {phi} {others.format(*times)}"
     phi, *mistakes = (one["mistakes"] for one in detectors)
-    yield f"phi suspected a live node {phi} times; {others.format(*mistakes)}"
+    yield f"{phi} suspicions of live nodes, counting those in the partition {others.format(*mistakes)}"
 
 
 def gossip(metrics: Metrics) -> Iterator[str]:
@@ -38,7 +38,7 @@ def gossip(metrics: Metrics) -> Iterator[str]:
     reached = round(rumor["n"] * (1 - rumor["residue"]))
     yield f"{reached} of {rumor['n']} nodes learned the rumor, although its source crashed"
     delay, traffic = duration(rumor["t_last"]), rumor["traffic"]
-    yield f"the last one after {delay}; each node sent it {traffic:.0f} times on average"
+    yield f"that took {delay}, and each node sent it {traffic:.0f} times on average"
 
 
 def raft(metrics: Metrics) -> Iterator[str]:
