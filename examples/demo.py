@@ -29,7 +29,7 @@ def phi_accrual(metrics: Metrics) -> Iterator[str]:
     phi, *times = (duration(one["t_d"]["largest"]) for one in detectors)
     yield f"phi detected the crash within {phi} {others.format(*times)}"
     phi, *mistakes = (one["mistakes"] for one in detectors)
-    yield f"{phi} suspicions of live nodes, counting those in the partition {others.format(*mistakes)}"
+    yield f"{phi} suspicions of live nodes, partition included {others.format(*mistakes)}"
 
 
 def gossip(metrics: Metrics) -> Iterator[str]:
