@@ -172,6 +172,13 @@ const parameter = ({ label, path, values, words }) => {
   return slider(label, values, current, shown, (value) => change(() => ({ do: 'set', path, value })));
 };
 
+// Another start may have other nodes than the page was served with.
+sb.on('load', () => {
+  if (!given()?.starts.length) return;
+  const clients = sb.run.nodes.filter((name) => !sb.playground.nodes().includes(name));
+  Object.assign(sb.extra.live.offers, { nodes: sb.run.header.nodes, clients });
+});
+
 const startButton = ({ label }) => button(label, async () => {
   await change(() => ({ do: 'start', label }));
   furthest = 0;

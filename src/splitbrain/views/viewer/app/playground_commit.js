@@ -49,13 +49,19 @@ const role = (name) => {
   return coordinator() ? 'participant' : null;
 };
 
+/** A participant is blocked if it cannot hear from the coordinator, unless it goes on to decide without it. */
+const isBlocked = (name, { began, seen }) => {
+  if (!began) return false;
+  const isUnreachable = (event, us) => !sb.life(began.node, event).up || sb.isCut(began.node, name, us);
+  const decision = seen.find(({ $, node, event }) => $ === 'Decided' && node === name && event > sb.cursor);
+  return isUnreachable(sb.cursor, sb.now) && !(decision && isUnreachable(decision.event, sb.t[decision.event]));
+};
+
 const node = (name) => {
   const known = past(transactions());
   const doubted = known.find((one) => standing(name, one)?.outcome === 'in doubt');
   if (doubted) {
-    const asked = doubted.began?.node;
-    const blocked = asked && (!sb.life(asked, sb.cursor).up || sb.isCut(asked, name));
-    return { lines: ['voted yes', 'in doubt'], tone: 'fail', badge: blocked && `blocked on ${doubted.name}` };
+    return { lines: ['voted yes', 'in doubt'], tone: 'fail', badge: isBlocked(name, doubted) && `blocked on ${doubted.name}` };
   }
   const { outcome, detail, color } = (known.length && standing(name, known.at(-1))) || {};
   const badge = { 'voted no': 'voted no', '(presumed)': 'abort (presumed)' }[detail];
@@ -90,7 +96,7 @@ const state = () => {
   };
   const columns = shown.map((one) => [one?.name, 'minmax(0, 1fr)', (name) => part(name, one)]);
   if (hasDisk) columns.push(['forced records', 'minmax(0, 1.7fr)', forcedRecords]);
-  return grid(columns.map(([head]) => head), nodes().map((name) => [name, columns.map(([, , draw]) => draw(name))]), columns.map(([, width]) => width));
+  return grid(columns.map(([head]) => head), nodes().map((name) => [name, columns.map(([, , draw]) => draw(name))]), { widths: columns.map(([, width]) => width) });
 };
 
 sb.views.commit = () => (transactions().length || hasCheck('atomic-commit') ? {

@@ -4,6 +4,7 @@ const { nodes, setting } = sb.playground;
 const { perRun, kindOf, unwrap, nextTimer, sendingTimers, hasCheck, tone, grid, cell, chart } = sb.viewParts;
 const CHECKS = ['strong-completeness', 'eventual-strong-accuracy', 'eventually-perfect', 'strong-accuracy', 'timely-detection'];
 const ROOMY = 5; // with more nodes, the matrix has marks instead of words
+const MAX_ARROWS = 12; // more would hide the nodes; the badges still tell who is suspected
 const CURVE_POINTS = 240;
 
 const series = () => sb.run.series.suspicion ?? { pairs: [], thresholds: {}, timeouts: {} };
@@ -19,8 +20,18 @@ sb.remember('observer', () => chosen, observe);
 
 // -- suspicions ---------------------------------------------------------------------------------
 
-const suspicions = () => series().pairs.filter(({ suspected }) => suspected.some(([from, until]) => from <= sb.now && (sb.now < until || until >= sb.run.end_us)));
+const covers = ([from, until]) => from <= sb.now && (sb.now < until || until >= sb.run.end_us);
+const latest = perRun(() => ({})); // every cell of the matrix asks for the same time
+const suspicions = () => {
+  if (latest().us !== sb.now) Object.assign(latest(), { us: sb.now, pairs: series().pairs.filter(({ suspected }) => suspected.some(covers)) });
+  return latest().pairs;
+};
 const suspects = (monitor, peer) => suspicions().some((one) => one.monitor === monitor && one.peer === peer);
+
+const arrows = () => {
+  const pairs = [...Map.groupBy(suspicions(), ({ monitor, peer }) => `${monitor} ${peer}`).values()].map(([{ monitor, peer }]) => [monitor, peer]);
+  return pairs.length > MAX_ARROWS ? [] : pairs.filter((pair) => pair.every((name) => nodes().includes(name)));
+};
 
 const suspectedBy = (peer) => {
   const found = suspicions().filter((one) => one.peer === peer);
@@ -58,7 +69,7 @@ const silence = (monitor, peer) => {
 const matrix = () => {
   const roomy = nodes().length <= ROOMY;
   const row = (monitor) => nodes().map((peer) => monitor !== peer && opinion(monitor, peer, roomy && silence(monitor, peer), roomy));
-  return grid(nodes().map((peer) => (roomy ? `about ${peer}` : peer)), nodes().map((monitor) => [monitor, row(monitor)]));
+  return grid(nodes().map((peer) => (roomy ? `about ${peer}` : peer)), nodes().map((monitor) => [monitor, row(monitor)]), { compact: !roomy });
 };
 
 // -- φ ------------------------------------------------------------------------------------------
@@ -196,6 +207,6 @@ sb.views.detector = () => {
     key: [['⇢ suspects', 'fail']],
     timerKey: 'next heartbeat',
     timer: (name) => nextTimer(name, sendingTimers()),
-    suspicions: () => nodes().flatMap((monitor) => nodes().filter((peer) => suspects(monitor, peer)).map((peer) => [monitor, peer])),
+    suspicions: arrows,
   });
 };

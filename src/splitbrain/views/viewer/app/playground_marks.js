@@ -84,7 +84,7 @@ const nodeMenu = (name) => {
 /** Puts a badge outside the ring, above or below its node, and moves it outwards if a neighbour is in the way. */
 const badgeBox = (text, [x, y], r, space) => {
   const scale = Math.min(1, Math.max(0.8, r / 62));
-  const [away, outwards] = [(r + 12 + 16 * scale) * (y < -1 ? -1 : 1), Math.sign(x) * 20];
+  const [away, outwards] = [(r + 12 + 16 * scale) * (y < -1 ? -1 : 1), x > 1 ? 20 : -20];
   const places = [away, -away].flatMap((dy) => [0, 1, 2, 3, 4].map((steps) => pillBox(text, [x + steps * outwards, y + dy], scale)));
   return space.find(places) ?? space.take(space.inside(places[0]));
 };

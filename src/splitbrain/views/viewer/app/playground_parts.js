@@ -51,9 +51,9 @@ const fields = (name, event = sb.cursor) => sb.state(name, event) ?? sb.stored(n
 
 const tone = (number) => `text/${[0, 2, 3, 4, 1, 6][number % 6]}`;
 
-/** Draws rows of [head, cells] that shrink to fit the panel. `widths` are CSS grid tracks. */
-const grid = (heads, rows, widths = heads.map(() => 'minmax(0, 1fr)')) => el(
-  'div', { class: 'cells', role: 'table', style: { '--columns': widths.join(' '), '--rows': rows.length } },
+/** Draws rows of [head, cells] that shrink to fit the panel. `widths` are CSS grid tracks; a `compact` cell has a number or a mark. */
+const grid = (heads, rows, { widths = heads.map(() => 'minmax(0, 1fr)'), compact = false } = {}) => el(
+  'div', { class: compact ? 'cells compact' : 'cells', role: 'table', style: { '--columns': widths.join(' '), '--rows': rows.length } },
   el('div', { role: 'row' }, el('span', { role: 'cell' }), heads.map((head) => el('span', { role: 'columnheader' }, head))),
   rows.map(([head, cells]) => el(
     'div', { role: 'row', data: { key: [head].flat()[0] } },

@@ -4,7 +4,8 @@ const { el } = sb;
 const { nodes, setting } = sb.playground;
 const { perRun, kindOf, classOf, nextTimer, fields, tone, grid, cell } = sb.viewParts;
 const MIN_COLUMNS = 6;
-const MAX_COLUMNS = 13; // figure 7, and the next index of its longest log
+const MAX_COLUMNS = { 1: 9, 2: 13, 3: 8 }; // by the digits of an index
+const RECENT_EVENTS = 200; // for so many of its events, a node shows the entries that it has removed
 const ROOMY = 7; // with more rows or columns, an entry shows its term instead of its command
 
 const roleOf = (name) => sb.role(name, sb.cursor);
@@ -73,36 +74,34 @@ const request = (name) => {
   return [pinned ? 'Request' : 'Request from c1', { client: `c${number}`, put: ['x', value] }];
 };
 
-const roles = () => grid(['role', 'term', 'leader'], servers().map((name) => {
-  const { role, term, leader, up } = roleOf(name);
+const roles = () => grid(['role', 'term'], servers().map((name) => {
+  const { role, term, up } = roleOf(name);
   const color = node(name).tone;
-  return [name, [cell(color ? 'solid' : '', color ?? 'ink', up ? role : 'crashed'), cell('', 'ink', term), cell('', 'ink', leader)]];
+  return [name, [cell(color ? 'solid' : '', color ?? 'ink', up ? role : 'crashed'), cell('', 'ink', term)]];
 }));
 
 // -- logs ---------------------------------------------------------------------------------------
 
 const entryText = ({ text }) => text.replace('noop', 'no-op').replace(/^put (\S+) /, '$1=');
 
-/** By node: the entries that its log lost, among the events that have been `read`. */
-const losses = perRun(() => new Map(nodes().map((name) => [name, { read: 0, entries: [] }])));
+const removals = perRun(() => new Map()); // by event: the entries that it removed
 
-/** Returns the entry that a node last removed at each index. */
+/** Returns the entry that a node has recently removed at each index. */
 const removedEntries = (name) => {
-  const [known, lane] = [losses().get(name), sb.lane(name)];
-  if (!known) return new Map();
-  for (; lane[known.read] <= sb.cursor; known.read += 1) {
-    const event = lane[known.read];
-    for (const [at, entry] of sb.entriesRemovedBy(event)) known.entries.push({ event, index: at, entry });
-  }
-  return new Map(known.entries.filter(({ event }) => event <= sb.cursor).map(({ index, entry }) => [index, entry]));
+  const end = sb.lastAtMost(sb.lane(name), sb.cursor) + 1;
+  const recent = Array.from(sb.lane(name).subarray(Math.max(0, end - RECENT_EVENTS), end));
+  for (const event of recent) if (!removals().has(event)) removals().set(event, sb.entriesRemovedBy(event));
+  return new Map(recent.flatMap((event) => removals().get(event)));
 };
 
 /** Returns the indexes to draw: the latest, and those at which a log ends or the leader's knowledge does. */
 const shownIndexes = (rows) => {
   const top = Math.max(MIN_COLUMNS, ...rows.flatMap(({ last, removed }) => [last, ...removed.keys()]));
-  const wanted = [top, ...rows.map(({ last }) => last), ...rows.map(({ next }) => next)].filter((index) => index >= 1 && index <= top);
-  const shown = new Set([...new Set(wanted)].slice(0, MAX_COLUMNS));
-  for (let index = top; index >= 1 && shown.size < MAX_COLUMNS; index -= 1) shown.add(index);
+  const limit = MAX_COLUMNS[String(top).length] ?? MIN_COLUMNS;
+  const ends = rows.map(({ last }) => last).sort((a, b) => a - b); // the follower that is furthest behind comes first
+  const wanted = [top, ...ends, ...rows.map(({ next }) => next)].filter((index) => index >= 1 && index <= top);
+  const shown = new Set([...new Set(wanted)].slice(0, limit));
+  for (let index = top; index >= 1 && shown.size < limit; index -= 1) shown.add(index);
   return [...shown].sort((a, b) => a - b);
 };
 
@@ -122,19 +121,17 @@ const logs = () => {
   const { rows: held, leader } = sb.logsAt(sb.cursor);
   const rows = held.map((row) => ({ ...row, removed: removedEntries(row.node) }));
   const indexes = shownIndexes(rows);
-  const roomy = Math.max(indexes.length, rows.length) <= ROOMY;
+  const roomy = Math.max(indexes.at(-1), rows.length) <= ROOMY;
   const columns = indexes.flatMap((index, at) => (index > (indexes[at - 1] ?? 0) + 1 ? [null, index] : [index])); // null for omitted indexes
   const known = leader === undefined ? [] : ['next', 'match'];
-  const drawn = grid(
-    [...columns.map((index) => (index === null ? '…' : sb.short(index))), ...known],
+  return grid(
+    [...columns.map((index) => String(index ?? '…')), ...known],
     rows.map((row) => [
       [row.node, el('small', {}, { leader: 'leader', down: 'crashed' }[row.role])],
       [...columns.map((index) => index && logCell(row, index, roomy)), ...known.map((name) => el('b', { class: `index ${name}` }, row[name]))],
     ]),
-    [...columns.map((index) => (index === null ? '.9em' : 'minmax(0, 1fr)')), ...known.map(() => '2.5em')],
+    { widths: [...columns.map((index) => (index === null ? '.9em' : 'minmax(0, 1fr)')), ...known.map((name) => `${Math.max(0.58 * name.length, 0.75 * String(indexes.at(-1)).length)}em`)], compact: !roomy },
   );
-  drawn.classList.toggle('compact', !roomy);
-  return drawn;
 };
 
 /** Names the write that a message carries, or else counts its entries. */
@@ -155,9 +152,12 @@ sb.views.raft = () => {
   return {
     family: 'raft',
     title: hasLogs ? 'Logs' : 'Roles',
-    note: hasLogs ? 'Solid: committed. Dashed: not known to be. ▲ Next to send.' : 'A node leads one term, until it hears of a later one.',
+    get note() {
+      if (servers().some((name) => roleOf(name).up && ignoredCandidate(name))) return 'A server may ignore candidates while its leader seems alive.';
+      return hasLogs ? 'A number is a term. Solid: committed. ▲ Next to send.' : 'Each row is what that node believes.';
+    },
     suggestion: 'Whose election timeout will run out first?',
-    timerKey: 'election timeout',
+    timerKey: electionTimers().size ? 'election timeout' : 'next timer',
     timer: electionTimer,
     fields: ['role', 'current_term', 'term', 'voted_for', 'commit_index', 'last_applied', 'next_index', 'match_index'],
     node,
