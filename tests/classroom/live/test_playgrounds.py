@@ -9,7 +9,8 @@ from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.classroom.live.session import Session
 from splitbrain.classroom.site.offline_classroom import TabRoom
 from splitbrain.cli.serve import _playground
-from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
+from splitbrain.scenarios.loader import load
+from splitbrain.scenarios.process.core_protocols import STARTER_PROTOCOLS
 from splitbrain.sim.validation import FieldError
 
 
@@ -21,7 +22,7 @@ def act(room, action, us):
     room.do({"do": "act", "act": action, "us": us, "run": room.state()["run"]})
 
 
-@pytest.mark.parametrize("core", CORE_PROTOCOLS, ids=lambda core: core.name)
+@pytest.mark.parametrize("core", STARTER_PROTOCOLS, ids=lambda core: core.name)
 def test_core_protocol_has_a_quiet_playground_with_valid_parameters(core):
     playground = _playground(core.short)
     assert not playground.scenario().faults.faults and not playground.scenario().workload
@@ -55,6 +56,7 @@ def test_changed_parameters_keep_the_actions_and_survive_a_restart(tmp_path):
         {"do": "set", "path": "nodes", "value": 7},
         {"do": "set", "path": "parameters.fanout", "value": 99},
         {"do": "save", "us": "soon"},
+        {"do": "start", "label": "Start from figure 7"},
         {"do": "act", "act": {"crash": "n1"}, "us": -1, "run": 0},
     ],
 )
@@ -72,6 +74,19 @@ def test_raft_request_goes_to_the_chosen_server_even_after_a_leader_hint():
     outcomes = [one.outcome for one in room.session.course.cluster.history]
     assert [one.value for one in outcomes[:2]] == ["not-leader"] * 2
     assert outcomes[2].kind == "ok"  # n4 leads
+
+
+def test_another_start_drops_the_actions_and_survives_a_restart(tmp_path):
+    room = room_of("raft")
+    act(room, {"crash": "n2"}, 10_000)
+    room.do({"do": "start", "label": "Start from figure 7"})
+    act(room, {"crash": "n7"}, 10_000)
+    SessionStore(tmp_path).write(room.session)
+    resumed = Session(PLAYGROUNDS["raft"].scenario())
+    assert SessionStore(tmp_path).take_up(resumed)
+    raw = resumed.branch.scenario.raw
+    assert raw["parameters"]["logs"] == load("raft-figure-7").raw["parameters"]["logs"]
+    assert [fault["crash"] for fault in raw["faults"] if "crash" in fault] == ["n7"]
 
 
 def test_scenario_named_like_a_playground_keeps_its_meaning(capsys):

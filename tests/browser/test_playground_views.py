@@ -1,0 +1,309 @@
+"""Browser tests that compare the picture's views with the simulated nodes and the trace.
+
+For a playground, the reference is a new run of the scenario that Save returns.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import sys
+from pathlib import Path
+
+import pytest
+
+from splitbrain.classroom.live.branch_simulation import BranchRun
+from splitbrain.scenarios.loader import from_bytes, load_scenario
+from splitbrain.scenarios.runner import run_scenario
+from tests.browser.conftest import drawn, resize
+from tests.browser.test_playground import Teacher, playing
+
+pytestmark = pytest.mark.slow
+
+TEXTBOOK = Path(__file__).parents[2] / "examples" / "textbook"
+LOG_ROWS = """[...document.querySelectorAll('.state [role=row][data-key]')].map((row) => [
+  row.dataset.key,
+  [...row.querySelectorAll('.cell[title]')].map((cell) => +/term (\\d+)/.exec(cell.title)[1]),
+  row.querySelectorAll('.cell.solid').length,
+  ...[...row.querySelectorAll('.index')].map(({ textContent }) => textContent),
+])"""
+PACKETS = """Object.fromEntries([...document.querySelectorAll('.packet')].map(
+  (packet) => [packet.dataset.key, [packet.ariaLabel, packet.querySelector('.answer')?.textContent]]
+))"""
+CUT_OFF = """[...document.querySelectorAll('html, .playground, .state, .cells, .cell > b')]
+  .filter((e) => e.scrollWidth > e.clientWidth + 1 || (e.matches('.state') && e.scrollHeight > e.clientHeight))
+  .map((e) => e.className || e.textContent)"""  # noqa: E501
+
+
+class Reference:
+    """The nodes and the trace of a scenario at a time."""
+
+    def __init__(self, scenario, us):
+        run = BranchRun(scenario, scenario.seeds[0])
+        run.run_to(us + 1)
+        self.events = [json.loads(line) for line in run.lines()]
+        self.up = {name for name in scenario.nodes if run.cluster.nodes[name].up}
+        self.nodes = {name: run.cluster.nodes[name].process for name in scenario.nodes}
+
+    def observed(self, kind):
+        return [
+            (event["node"], effect["observe"])
+            for event in self.events
+            for effect in event.get("effects", ())
+            if effect.get("observe", {}).get("$") == kind
+        ]
+
+    def voters(self, candidate):
+        vote = (candidate, self.nodes[candidate].current_term)
+        return [name for name, p in self.nodes.items() if (p.voted_for, p.current_term) == vote]
+
+    def role(self, name):
+        role = self.nodes[name].role
+        return getattr(role, "name", role).lower()
+
+
+def saved(teacher):
+    us = round(teacher.page.evaluate("splitbrain.now"))
+    text = teacher.server.room.do({"do": "save", "us": us})["text"]
+    return Reference(from_bytes(text.encode()), us)
+
+
+def go(teacher, us):
+    teacher.page.evaluate("us => splitbrain.goTime(us)", us)
+    drawn(teacher.page)
+
+
+def assert_election(teacher, reference):
+    """Compare roles, terms, votes and answers, and return the answers."""
+    for name in reference.up:
+        role, node = reference.role(name), reference.nodes[name]
+        assert teacher.sees(name).startswith(f"{name}: {role}, term {node.current_term}")
+        if role == "candidate":
+            votes = f"{len(reference.voters(name))} of {len(reference.nodes)} votes"
+            assert teacher.sees(name).endswith(votes)
+    answers = []
+    for key, (label, answer) in teacher.page.evaluate(PACKETS).items():
+        cause, index = map(int, key.split())
+        sent = reference.events[cause]["effects"][index]
+        value = sent["value"]
+        assert label.startswith(f"{value['$']} from {reference.events[cause]['node']} to ")
+        flags = [value[name] for name in ("granted", "vote_granted", "success") if name in value]
+        assert answer == {(): None, (True,): "yes", (False,): "no"}[tuple(flags)]
+        answers.append(answer)
+    return answers
+
+
+def assert_logs(teacher, reference):
+    """Compare each log's terms and committed prefix, and the leader's indexes. Return the terms."""
+    leaders = [reference.nodes[name] for name in reference.up if reference.role(name) == "leader"]
+    logs = {}
+    for name, terms, committed, *indexes in teacher.page.evaluate(LOG_ROWS):
+        node = reference.nodes[name]
+        assert terms == [entry.term for entry in node.log if entry.term]
+        assert committed == node.commit_index
+        if leaders and node is not leaders[0]:
+            assert indexes == [str(leaders[0].next_index[name]), str(leaders[0].match_index[name])]
+        logs[name] = terms
+    assert logs.keys() == reference.nodes.keys()
+    return logs
+
+
+def test_split_vote_takes_two_actions_and_elects_nobody(browser):
+    with playing(browser, "raft") as teacher:
+        teacher.slide("Time", 400)
+        teacher.choose("n4", "Crash")
+        teacher.slide("Time", 495)  # earlier requests arrive while n4 still seems alive
+        teacher.choose("n1", "Split the vote with n2, n3")
+        teacher.slide("Time", 530)
+        reference = saved(teacher)
+        answers = assert_election(teacher, reference)
+        assert sorted(len(reference.voters(name)) for name in ("n1", "n2", "n3")) == [1, 1, 2]
+        sent = [e.get("value", {}) for event in reference.events for e in event.get("effects", ())]
+        refusals = sent.count({"$": "VoteReply", "term": 2, "granted": False})
+        assert (answers.count("yes"), answers.count("no")) == (1, refusals) and refusals >= 6
+        assert teacher.sees("n5").endswith(f"voted for {reference.nodes['n5'].voted_for}")
+        teacher.page.get_by_role("button", name=re.compile(": yes$")).press("Enter")
+        assert teacher.reads(".menu .fields").split()[-4:] == ["term", "2", "granted", "True"]
+        teacher.page.keyboard.press("Escape")
+        teacher.slide("Time", 560)
+        teacher.choose("n5", "Time out: ElectionTimeout")
+        teacher.slide("Time", 620)
+        assert teacher.sees("n5") == "n5: leader, term 3"
+        assert [seen["term"] for _, seen in saved(teacher).observed("BecameLeader")] == [1, 3]
+        teacher.choose("n1", "Time out")
+        teacher.slide("Time", 650)
+        assert teacher.sees("n5") == "n5: leader, term 3, ignores n1"
+
+
+def test_figure_7_is_repaired_one_rejection_at_a_time(browser):
+    with playing(browser, "raft") as teacher:
+        teacher.press("Start from figure 7")
+        go(teacher, 85_000)
+        assert sorted(assert_election(teacher, saved(teacher))) == ["no"] * 2 + ["yes"] * 4
+        next_indexes = []
+        for us in range(120_000, 570_000, 45_000):  # a round trip takes 45 ms on average
+            go(teacher, us)
+            reference = saved(teacher)
+            logs = assert_logs(teacher, reference)
+            next_indexes.append(reference.nodes["n1"].next_index["n7"])
+        assert list(dict.fromkeys(next_indexes)) == [11, 10, 9, 8, 7, 6, 5, 4, 12]
+        assert list(logs.values()) == [[1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 8]] * 7
+        lost = teacher.page.locator(".state [data-key=n7] .old").all_inner_texts()
+        assert lost == list("22233333")
+
+
+def test_no_vote_aborts_and_a_restarted_coordinator_presumes_abort(browser):
+    def column(number):
+        cells = teacher.page.locator(f".state [data-key] > :nth-child({number + 1}) > .cell")
+        return [" ".join(text.split()) for text in cells.all_inner_texts()]
+
+    with playing(browser, "two-phase-commit") as teacher:
+        teacher.choose("n3", "Vote no")
+        teacher.slide("Time", 150)
+        votes = {node: seen["yes"] for node, seen in saved(teacher).observed("Voted")}
+        assert votes == {"n2": True, "n3": False, "n4": True}
+        packets = teacher.page.evaluate(PACKETS).values()
+        assert {label.split()[2]: answer == "yes" for label, answer in packets} == votes
+        assert column(1)[1:] == ["in doubt voted yes", "abort voted no", "in doubt voted yes"]
+        teacher.choose("n1", "Crash")
+        teacher.slide("Time", 300)
+        teacher.choose("n1", "Restart")
+        assert column(1)[0] == "undecided coordinates"
+        teacher.slide("Time", 700)
+        assert teacher.sees("n1").endswith("abort (presumed)")
+        teacher.choose("n1", "Begin a transaction")
+        teacher.slide("Time", 1200)
+        forced = saved(teacher).observed("Forced")
+        assert len(forced) == 9
+        for name in ("n1", "n2", "n3", "n4"):
+            shown = teacher.page.locator(f".state [data-key={name}] .record b").all_inner_texts()
+            assert shown == [seen["record"] for node, seen in forced if node == name][-2:]
+
+
+def test_jitter_control_changes_the_latencies_and_phi_follows_the_detector(browser):
+    with playing(browser, "phi-accrual") as teacher:
+        teacher.slide("Jitter", 2)
+        teacher.slide("Time", 9000)
+        assert "Jitter 2s" in " ".join(teacher.reads(".parameters").split())
+        reference = saved(teacher)
+        events = reference.events
+        latencies = [e["t"] - events[e["cause"]]["t"] for e in events if e["kind"] == "message"]
+        assert 1_500_000 < max(latencies) - min(latencies) <= 2_000_000
+        teacher.choose("n2", "Show its φ")
+        for peer, watch in reference.nodes["n2"].watched.items():
+            assert f"φ = {watch.estimators['phi'].phi(9_000_000):.1f}" in teacher.sees(peer)
+
+
+def test_gossip_table_shows_the_chosen_nodes_counters_and_suspicions(browser):
+    with playing(browser, "gossip-heartbeat") as teacher:
+        teacher.slide("Time", 3000)
+        teacher.choose("n3", "Crash")
+        teacher.choose("n2", "Show its table")
+        teacher.slide("Time", 14_000)
+        assert teacher.reads(".state h2") == "The table of n2"
+        monitor = saved(teacher).nodes["n2"]
+        assert monitor.suspected == {("fixed", "n3")} and len(monitor.table) == 4
+        for member, counter in monitor.table:
+            cells = teacher.page.locator(f".state [data-key={member}] .cell b").all_inner_texts()
+            age_s = (14e6 - monitor.watched[member].estimators["fixed"].last_us) / 1e6
+            opinion = "suspects" if member == "n3" else "trusts"
+            assert cells == [str(list(counter)), f"{age_s:.1f} s ago", opinion]
+
+
+# -- stored runs of other implementations ---------------------------------------------------------
+
+
+@pytest.fixture
+def stored(open_page, tmp_path, monkeypatch):
+    """Return a function that runs an edited textbook example, and opens it in the picture."""
+    monkeypatch.setattr(sys, "path", list(sys.path))
+    pages = []
+
+    def show(example, *changes, names=None):
+        source = (TEXTBOOK / f"{example}.py").read_text(encoding="utf-8")
+        for old, new in (names or {}).items():
+            assert old in source
+            source = source.replace(old, new)
+        module = f"drawn_{tmp_path.name}"
+        (tmp_path / f"{module}.py").write_text(source, encoding="utf-8")
+        text = (TEXTBOOK / f"{example}.yaml").read_text(encoding="utf-8")
+        (tmp_path / "run.yaml").write_text(text.replace(f"{example}:", f"{module}:"), "utf-8")
+        scenario = load_scenario(str(tmp_path / "run.yaml"), changes)
+        size = {"width": 1366, "height": 768}
+        run = run_scenario(scenario, 1)
+        pages.append(open_page(run, data={"picture": True}, viewport=size, reduced_motion="reduce"))
+        return Teacher(pages[-1]), scenario
+
+    yield show
+    for page in pages:
+        page.close()
+
+
+OTHER_NAMES = {
+    "AppendEntries": "Sync",
+    "AppendReply": "Synced",
+    "RequestVote": "Canvass",
+    "VoteReply": "Ballot",
+    "ElectionTimeout": "Bored",
+    "HeartbeatTimeout": "Pulse",
+}
+
+
+@pytest.mark.parametrize("names", [{}, OTHER_NAMES], ids=["textbook", "other-names"])
+def test_other_raft_is_drawn_from_its_fields(stored, names):
+    teacher, scenario = stored("raft", "faults=[]", "duration=1s", "checks=[]", names=names)
+    events = Reference(scenario, 1_000_000).events
+    vote = next(e for e in events if e.get("value", {}).get("vote_granted"))
+    go(teacher, vote["t"] - 1)
+    assert "yes" in assert_election(teacher, Reference(scenario, vote["t"] - 1))
+    assert names.get("VoteReply", "VoteReply") in teacher.reads(".key")
+    go(teacher, 900_000)
+    reference = Reference(scenario, 900_000)
+    assert all(assert_logs(teacher, reference).values())
+    follower = next(name for name in reference.nodes if reference.role(name) == "follower")
+    election_timer = {"$": names.get("ElectionTimeout", "ElectionTimeout")}
+    set_us, after = [
+        (event["t"], effect["after"])
+        for event in reference.events
+        for effect in event.get("effects", ())
+        if event["node"] == follower and effect.get("set") == election_timer
+    ][-1]
+    arc = teacher.node(follower).locator(".timer").get_attribute("stroke-dasharray")
+    assert float(arc.split()[0]) == pytest.approx(1 - (900_000 - set_us) / after)
+
+
+def test_role_and_term_are_enough_for_a_view(stored):
+    names = {"voted_for": "choice", "self.log": "self.journal", "log: tuple": "journal: tuple"}
+    teacher, scenario = stored("raft", "faults=[]", "duration=1s", "checks=[]", names=names)
+    go(teacher, 900_000)
+    reference = Reference(scenario, 900_000)
+    assert_election(teacher, reference)
+    for name, node in reference.nodes.items():
+        cells = teacher.page.locator(f".state [data-key={name}] .cell b").all_inner_texts()
+        assert cells == [node.role, str(node.current_term)]
+
+
+def test_log_panel_fits_nine_nodes_and_shows_a_follower_far_behind(stored):
+    changes = ("nodes=9", "duration=1s", "checks=[]", "traffic.think=5ms")
+    teacher, scenario = stored("raft", *changes, "faults=[{at: 450ms, crash: n9}]")
+    go(teacher, 1_000_000)
+    lengths = {name: len(p.log) - 1 for name, p in Reference(scenario, 999_999).nodes.items()}
+    assert 0 < lengths["n9"] < lengths["n1"] - 20
+    last = teacher.page.locator(".state [data-key=n9] .cell[title]").last
+    assert last.get_attribute("title").startswith(f"entry {lengths['n9']},")
+    for size in ((1920, 1080), (1366, 768), (390, 844)):
+        resize(teacher.page, *size)
+        assert teacher.page.evaluate(CUT_OFF) == []
+
+
+def test_textbook_detector_is_drawn_from_suspect_and_trust(stored):
+    faults = "faults=[{at: 2s, for: 1s, partition: [[n2]]}]"
+    teacher, scenario = stored("phi_accrual", "duration=4s", "checks=[]", "metrics=[]", faults)
+    for us, count in ((2_900_000, 6), (3_900_000, 0)):
+        go(teacher, us)
+        nodes = Reference(scenario, us).nodes
+        assert sum(len(node.suspected) for node in nodes.values()) == count
+        for monitor, node in nodes.items():
+            cells = teacher.page.locator(f".state [data-key={monitor}] .cell b").all_inner_texts()
+            peers = [peer for peer in nodes if peer != monitor]
+            assert cells == ["suspects" if peer in node.suspected else "trusts" for peer in peers]
