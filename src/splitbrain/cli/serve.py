@@ -92,7 +92,7 @@ def command(
 ) -> None:
     """Run a scenario live in the browser: crash, partition and heal nodes, rewind and branch.
 
-    A PROTOCOL opens its playground: heartbeat, phi-accrual, gossip, raft or 2pc.
+    A PROTOCOL opens its playground: heartbeat, phi-accrual, gossip, gossip-heartbeat, raft or 2pc.
 
     Every action that you take is added to the scenario, so the run can be replayed exactly. Each
     modified branch of the run is saved as a scenario file. Ctrl-C stops the server; repeat the
