@@ -199,9 +199,9 @@ const plain = () => ({
 
 sb.views.detector = () => {
   if (!series().pairs.length && !hasCheck(...CHECKS)) return undefined;
-  const hasTable = nodes().some((name) => 'table' in state(name, sb.lane(name)[0]));
-  const levels = !hasTable && (sampledLevels() ?? evaluatedLevels());
-  const view = hasTable ? gossipTable() : levels ? accrual(levels) : plain();
+  const keepsTable = nodes().some((name) => 'table' in state(name, sb.lane(name)[0]));
+  const levels = !keepsTable && (sampledLevels() ?? evaluatedLevels());
+  const view = keepsTable ? gossipTable() : levels ? accrual(levels) : plain();
   if (series().left_out) view.note = `${series().left_out} pairs of nodes are omitted, because the run has too many samples.`;
   return Object.assign(view, {
     key: [['⇢ suspects', 'fail']],
