@@ -143,12 +143,15 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
 
 
 def _unfamiliar_roles(run: RunResult, roles: set[str]) -> str:
-    """Describe the roles of a run without a leader if one of them may mean leader, or return ""."""
+    """Describe the roles of a run without a leader if they may be misnamed, or else return ""."""
+    is_watched = "role" in run.scenario.kinds.watched
+    if is_watched and roles == {"follower"}:  # as a misspelled comparison would give
+        return "`watch` showed only followers: either nobody was elected, or its `role` is wrong"
     if "leader" in roles or roles <= _DOCUMENTED_ROLES:
         return ""
     listed = ", ".join(map(repr, sorted(roles)))
     why = f"no node ever had the role leader, only {listed}: expected {_LEADER_ROLE}"
-    if "role" in run.scenario.kinds.watched:
+    if is_watched:
         return f"{why}; `watch` can compare instead, as in role: \"state == 'primary'\""
     return f"{why}; a property named `role` can translate the names"
 

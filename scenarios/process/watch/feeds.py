@@ -197,7 +197,7 @@ class Membership(Feed):
         host, listed = self._host, set()
         for entry in state:
             if (node := self._peers.find(entry)) is None:  # perhaps it has yet to bind its port
-                self._peers.unknown.setdefault(entry, host.node.id)
+                self._peers.unknown.setdefault(entry, host.name)
             elif node != host.name:
                 listed.add(node)
         if changed := listed ^ self._trusted:

@@ -117,7 +117,7 @@ class Watcher:
         self._expressions = {key: Expression(interpreter, text) for key, text in watch.items()}
         self._key = ""  # that of the latest evaluation
         self._sources = [
-            _Source(feed(host), host.node.id, host.cluster.now)
+            _Source(feed(host), host.name, host.cluster.now)
             for feed in (feeds.Election, feeds.Membership, feeds.Commitment)
             if feed.key in watch
         ]

@@ -82,6 +82,7 @@ def test_role_may_be_spelled_in_many_ways(project, follower, leader):
         ("role, term = 'primary', 1", ["'primary'", "compare"]),
         ("role = 'leader'", ["term", "NameError", "on a leader"]),
         ("state, term = 'leader', 1", ["no value", "NameError", "Likely variables: state"]),
+        ("role, term = 'LEADER' == 'leader', 1", ["only followers"]),
         ("role, term = None, 1", ["was None"]),
         ("role, term = 'leader', me\ntime.sleep(1)\ndel role", ["at 1.0", "NameError"]),
     ],
