@@ -258,6 +258,11 @@ class Commitment(Feed):
             for tx, old in previous.items():
                 if state.get(tx, "over") == "over" and self._reported.get(tx) not in _OUTCOMES:
                     self._report(tx, old)
+        if checkpoint is Checkpoint.SENDING and state != self._settled:
+            # Only a new entry can have inherited its state, as between `tx = …` and `state = …`.
+            for tx, new in state.items():
+                if new in _OUTCOMES and self._reported.get(tx) in ("open", "yes"):
+                    self._report(tx, new)
         if checkpoint < Checkpoint.WAITING or state == self._settled:
             return
         for tx, new in state.items():

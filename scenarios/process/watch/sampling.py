@@ -149,8 +149,12 @@ class Watcher:
                 source.writers.add(thread)
             if checkpoint >= Checkpoint.WAITING:
                 source.writers.discard(thread)
-            is_unfinished = source.writers and checkpoint >= Checkpoint.WAITING
-            self._deliver(source, state, Checkpoint.MIDWAY if is_unfinished else checkpoint)
+            if not source.writers or checkpoint < Checkpoint.WAITING:
+                self._deliver(source, state, checkpoint)
+            elif checkpoint is Checkpoint.STEP_END:  # as final as a send, since a crash may follow
+                self._deliver(source, state, Checkpoint.SENDING)
+            else:
+                self._deliver(source, state, Checkpoint.MIDWAY)
 
     def _read(self, feed: feeds.Feed) -> Any:
         """Return the feed's state, or a `_Failure`."""

@@ -150,6 +150,19 @@ def test_leader_that_adopts_a_term_and_stays_leads_it(project):
     assert "term 7" in result.verdict.why and result.verdict.verdict == "violated"
 
 
+def test_state_is_seen_although_the_node_crashes_before_its_thread_waits(project):
+    script = """
+    role, term, table = "candidate", 1, {1: "prepared"}
+    time.sleep(1)
+    role, table[1] = "leader", bool(me)
+    os.fsync(os.open("log", os.O_CREAT | os.O_WRONLY))
+    """
+    fields = {"disk": {"sync": "900ms"}, "faults": [{"at": "1.5s", "crash": "all"}]}
+    watch = {**ELECTION, "decisions": "table"}
+    result = run(project, script, watch, [*SAFETY, "atomic-commit"], **fields)
+    assert [found.verdict for _, found in result.checks] == ["violated", "violated"]
+
+
 def test_preempted_bystander_hides_no_leader(project):
     script = """
     def work():

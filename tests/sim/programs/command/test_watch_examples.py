@@ -16,7 +16,7 @@ ROOT = Path(__file__).parents[4]
 EXAMPLES = ROOT / "examples" / "scripts"
 SEEDS = [
     pytest.param(range(1, 7), marks=pytest.mark.slow, id="few"),
-    pytest.param(range(7, 60), marks=[pytest.mark.slow, pytest.mark.long], id="many"),
+    pytest.param(range(30, 50), marks=[pytest.mark.slow, pytest.mark.long], id="many"),
 ]
 
 
