@@ -1,4 +1,4 @@
-"""Decodes the texts that give the reason for a drop or a crash, and what a crash damaged.
+"""Decodes the texts that give the reason for a drop, a crash or an exit, and a crash's damage.
 
 They are covered by the trace digest, so their wording is fixed. Only this module reads them.
 """
@@ -8,6 +8,11 @@ from __future__ import annotations
 import re
 from functools import lru_cache
 from typing import NamedTuple
+
+# The simulator's notes in the output of a command.
+EXITED = "the command exited with status "
+SIGTERM = "the command gets SIGTERM"
+START_DELAY = "the node is down until its start_delay"
 
 _DROP = re.compile(r"(.*?)(?: \((?:fault \()?(\d+)\)+)?", re.DOTALL)
 _MESSAGES_OUT = re.compile(r"(\d+) messages out")
@@ -38,3 +43,9 @@ def decode_messages_out(why: str) -> int:
 def decode_damaged_paths(note: str) -> list[str]:
     """Return the paths in a note such as ``power loss: /data/log: lost the last 2 of 3 …``."""
     return _PATH.findall(note)
+
+
+def decode_exit_status(note: str) -> int | None:
+    """Return the status in the simulator's note of a command's exit, or None for another note."""
+    status = note.removeprefix(EXITED)
+    return int(status) if status != note and status.lstrip("-").isdecimal() else None

@@ -306,9 +306,15 @@ def final_term(run: RunResult) -> int:
 def leadership_changes(run: RunResult) -> list[LeaderEvent]:
     """Return a run's leader events: the emitted ones if both kinds occur, else those by role."""
     events = extract_leader_events(run.honest(run.stream))
-    emitted = [kind for _, _, kind, _ in events if kind in (BECAME, STEPPED)]
     monitor: RoleMonitor | None = run.attached.get(ROLE_MONITOR)
-    if monitor is None or len(set(emitted)) == 2:
-        return events
-    by_role = sum(kind in (BECAME, STEPPED) for _, _, kind, _ in monitor.events)
-    return events if emitted and by_role <= len(emitted) else monitor.events
+    return events if monitor is None else choose_leader_events(events, monitor.events)
+
+
+def choose_leader_events(
+    observed: list[LeaderEvent], by_role: list[LeaderEvent]
+) -> list[LeaderEvent]:
+    """Return the more complete of two accounts of a run's leaders, preferring the observed one."""
+    emitted = [kind for _, _, kind, _ in observed if kind in (BECAME, STEPPED)]
+    changes = sum(kind in (BECAME, STEPPED) for _, _, kind, _ in by_role)
+    is_complete = len(set(emitted)) == 2 or (bool(emitted) and changes <= len(emitted))
+    return observed if is_complete else by_role

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -31,9 +32,12 @@ def recorded_fault(header: Mapping[str, Any], event: Mapping[str, Any]) -> Fault
 
     Returns None if the trace has only the fault's text, as that of a stateful test does.
     """
-    scope = _RecordedScope(tuple(header.get("nodes") or ()))
+    entry = recorded_entry(header, event)
+    clients = tuple(re.findall(r"\bc\d+\b", str(entry)))  # the header does not list them
     try:
-        fault = parse_fault(recorded_entry(header, event), scope)
+        fault = parse_fault(
+            entry, _RecordedScope(tuple(header.get("nodes") or ()), clients=clients)
+        )
     except FieldError:
         return None
     # A plan's times count from the end of start-up, and a trace's from the start of the run.

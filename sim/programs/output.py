@@ -7,6 +7,7 @@ holds the rest.
 from __future__ import annotations
 
 import re
+import signal
 
 from splitbrain.protocols.api import observation
 
@@ -99,6 +100,7 @@ class UntracedDetails:
         delayed_starts: The (time, node) of each crash that is no fault, but keeps a node down
             until its ``start_delay`` has passed.
         clean_stops: The (time, node) of each crash that is a command's exit on request.
+        exits: The status of each exit that nobody requested, by (time, node).
     """
 
     def __init__(self, _cluster: object = None) -> None:
@@ -106,3 +108,11 @@ class UntracedDetails:
         self.reads: dict[str, dict[str, int]] = {}
         self.delayed_starts: set[tuple[int, str]] = set()
         self.clean_stops: set[tuple[int, str]] = set()
+        self.exits: dict[tuple[int, str], int] = {}
+
+    def record_exit(self, at_us: int, node: str, status: int, *, is_requested: bool) -> None:
+        """Note the exit of a command, which a fault may have requested with SIGTERM."""
+        if not is_requested:
+            self.exits[at_us, node] = status
+        elif status in (0, 128 + signal.SIGTERM):
+            self.clean_stops.add((at_us, node))

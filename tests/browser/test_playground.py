@@ -94,7 +94,7 @@ def raft(teacher):
     teacher.slide("Time", 1342)
     assert teacher.sees("n4").startswith("n4: follower")
     assert teacher.page.locator(".old").all_inner_texts() == ["was x=1"] * 2
-    assert "x=1 of term 1 is overwritten at n4, n5" in teacher.reads()
+    assert "overwrites entry 2 of term 1 at n4, n5 (uncommitted)" in teacher.reads()
 
 
 def two_phase_commit(teacher):
@@ -199,7 +199,7 @@ def test_plotted_phi_reaches_the_threshold_when_the_detector_suspects(browser, f
 def test_request_reaches_an_added_raft_server(browser):
     with playing(browser, "raft", {"nodes": [*"abcdef"]}) as teacher:
         teacher.choose("f", "Request")
-        assert "a client asks f to write x=1" in teacher.reads()
+        assert "Put(x, 1) at c6, sent to f," in teacher.reads()
 
 
 def test_keyboard_and_touch_act_and_a_student_follows(browser):

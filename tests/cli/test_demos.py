@@ -21,7 +21,7 @@ def test_a_demo_holds_without_a_warning_or_an_unexplained_count(name):
 
 def test_the_last_transaction_of_the_commit_demo_commits():
     run = sb.run("2pc", trace=False)
-    assert [*run.timeline.lines()][-1].endswith("T3 commits")
+    assert [*run.timeline.lines()][-1].endswith("T3 commits: n2–n4 voted yes")
 
 
 def test_the_gossip_demo_says_that_its_count_is_of_live_nodes():

@@ -210,16 +210,7 @@ def timeline_outcomes(runs, verb):
     return found
 
 
-@pytest.mark.parametrize(
-    "verb",
-    [
-        "commits",
-        pytest.param(
-            "aborts",
-            marks=pytest.mark.xfail(reason="the timeline dates an abort after the no vote"),
-        ),
-    ],
-)
+@pytest.mark.parametrize("verb", ["commits", "aborts"])
 def test_timeline_dates_an_outcome_at_the_first_decision(atomic, verb):
     assert_none(
         [
@@ -230,7 +221,6 @@ def test_timeline_dates_an_outcome_at_the_first_decision(atomic, verb):
     )
 
 
-@pytest.mark.xfail(reason="the timeline gives no reason for an abort without a no vote")
 def test_timeline_gives_the_reason_for_an_abort(atomic):
     aborts = timeline_outcomes(atomic, "aborts")
     assert_none([(run, entry.text) for run, _, entry in aborts if ":" not in entry.text])

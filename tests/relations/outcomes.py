@@ -109,7 +109,7 @@ class SameAs:
         is_redrawn: Whether the edit changes which random number goes where, like another seed. A
             count may then differ by less than a factor of 2, and a time by less than 2.5.
             Otherwise counts are equal, and times differ only by their rounding to microseconds.
-        ignored: The figures and kinds of timeline entry that are not compared.
+        ignored: The figures that are not compared.
     """
 
     original: dict
@@ -130,7 +130,7 @@ class SameAs:
             is_equal = isclose(expected, got, rel_tol=0.001)
             if not is_equal and not (self.is_redrawn and _within(2.5, expected, got)):
                 yield f"{name}: {got:.0f} µs instead of {expected:.0f} µs"
-        for kind in sorted((original.timeline ^ outcome.timeline).difference(self.ignored)):
+        for kind in sorted(original.timeline ^ outcome.timeline):
             change = "gains" if kind in outcome.timeline else "loses"
             yield f"the timeline {change} its entries of kind {kind}"
 

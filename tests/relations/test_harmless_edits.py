@@ -29,13 +29,6 @@ STRETCH = {
     "gossip-heartbeat": 2,
 }
 """How many times as long a longer or later run is. An idle 2PC costs nothing to simulate."""
-LOST_FROM_TIMELINE = {
-    ("raft", "a longer run"): "outage",
-    ("raft", "everything later"): "outage",
-    ("2pc", "a longer run"): "doubt",
-    ("2pc", "everything later"): "doubt",
-}
-"""The kind of entry that drops out of the timeline, which has an expected failure of its own."""
 
 
 def postponed(value, delay_us):
@@ -74,8 +67,7 @@ def cases(protocol):
     duration, faults = original["duration"], original["faults"]
 
     def case(edit, scenario, *, is_redrawn, exception=None):
-        lost = LOST_FROM_TIMELINE.get((protocol, edit))
-        same = SameAs(original, is_redrawn=is_redrawn, ignored=(lost,) if lost else ())
+        same = SameAs(original, is_redrawn=is_redrawn)
         return Case(edit, scenario, same, exception)
 
     yield case("keys in reverse order", with_keys_reversed(original), is_redrawn=False)
@@ -110,14 +102,3 @@ def test_a_harmless_edit_keeps_the_outcome(protocol, seed):
 )
 def test_a_sample_of_harmless_edits(protocol, edit):
     assert_as_expected(named(cases(protocol), edit))
-
-
-@pytest.mark.slow
-@pytest.mark.xfail(
-    raises=AssertionError,
-    reason="the timeline omits an outage or a doubt that is shorter than 1% of the duration",
-)
-@pytest.mark.parametrize(("protocol", "edit"), LOST_FROM_TIMELINE)
-def test_the_timeline_of_a_long_run_keeps_its_outages_and_doubts(protocol, edit):
-    (case,) = named(cases(protocol), edit)
-    assert LOST_FROM_TIMELINE[protocol, edit] in outcome_of(case.scenario, seed=1).timeline

@@ -1,7 +1,5 @@
-"""The timeline is compared with what a separate reading of the trace's events gives."""
+"""Examples of timelines. test_narration.py checks the sentences of random runs."""
 
-import json
-import random
 import re
 import subprocess
 import sys
@@ -11,7 +9,6 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.report.run_brief import brief_report
-from splitbrain.report.run_timeline import timeline
 from splitbrain.report.run_timeline.facts import format_nodes
 from splitbrain.report.run_timeline.leaders import leader_facts
 from splitbrain.scenarios.loader import load_scenario
@@ -19,104 +16,14 @@ from splitbrain.sim.check.elections import Leadership
 from splitbrain.views.viewer.run_loading import explained_result
 
 CORE = ("heartbeat", "phi-accrual", "gossip", "raft", "two-phase-commit")
-SEEDS = range(1, 5)
-
-
-def random_run(protocol, seed):
-    """Run a demo with random crashes and partitions instead of its own faults and checks."""
-    scenario, rng = load_scenario(f"demo-{protocol}"), random.Random(seed)
-    end_ms, faults = scenario.duration_us // 1000, []
-    for _ in range(seed * 2):
-        node = rng.choice(scenario.nodes)
-        when = {"at": f"{rng.randrange(end_ms)}ms", "for": f"{rng.randrange(1, end_ms // 4)}ms"}
-        faults.append(when | rng.choice([{"crash": node}, {"partition": [[node]]}]))
-    changes = [f"faults={json.dumps(faults)}", "checks=[]"]
-    if protocol == "two-phase-commit":
-        entry = {"at": "0s", "every": "400ms", "times": 20, "node": "n1", "invoke": "Transact"}
-        changes.append(f"workload={json.dumps([entry | {'with': {'write': {'n2/x': 1}}}])}")
-    return sb.run(load_scenario(f"demo-{protocol}", changes), seed)
 
 
 def observed(run, kind):
-    return [
-        (event["t"], event["node"], effect["observe"])
-        for event in run.cluster.recorder.events()
-        for effect in event.get("effects", ())
-        if effect.get("observe", {}).get("$") == kind
-    ]
-
-
-def within(entry, rows):
-    return [row for row in rows if entry.from_us <= row[0] <= entry.to_us]
+    return [seen for _, _, seen, _ in run.observations if type(seen).__name__ == kind]
 
 
 def entries(run, kind):
     return [entry for entry in run.timeline.entries if entry.kind == kind]
-
-
-def is_down(run, node, at):
-    kinds = ("crash", "recover")
-    events = (e for e in run.cluster.recorder.events() if e["node"] == node and e["t"] <= at)
-    return [e["kind"] for e in events if e["kind"] in kinds][-1:] == ["crash"]
-
-
-@pytest.mark.parametrize("seed", SEEDS)
-def test_leaders_agree_with_the_trace(seed):
-    run = random_run("raft", seed)
-    elected, total = observed(run, "BecameLeader"), 0
-    for entry in entries(run, "leader"):
-        won = [(node, str(body["term"])) for _, node, body in within(entry, elected)]
-        named = re.findall(r"(n\d) leads term (\d+)", entry.text)
-        count = re.match(r"(\d+) election", entry.text)
-        assert named == (won[-1:] if count else won)
-        total += int(count[1]) if count else len(named)
-    assert total == len(elected) > 0
-
-
-@pytest.mark.parametrize("seed", SEEDS)
-def test_suspicions_agree_with_the_trace(seed):
-    run = random_run("heartbeat", seed)
-    suspected = observed(run, "Suspect")
-    lines = [entry for entry in entries(run, "suspicion") if "trust" not in entry.text]
-    assert suspected
-    for at, node, body in suspected:
-        down = is_down(run, body["peer"], at)
-        assert any(
-            one.from_us <= at <= one.to_us and node in one.nodes and down == ("down" in one.text)
-            for one in lines
-        )
-    for entry in (entry for entry in lines if "down" in entry.text):
-        rows = [row for row in within(entry, suspected) if is_down(run, row[2]["peer"], row[0])]
-        assert set(entry.nodes) == {node for _, node, _ in rows}
-        assert format_nodes(body["peer"] for *_, body in rows) in entry.text
-
-
-@pytest.mark.parametrize("seed", SEEDS)
-def test_outcomes_agree_with_the_trace(seed):
-    run = random_run("two-phase-commit", seed)
-    first = {}
-    for row in observed(run, "Decided"):
-        first.setdefault(str(row[2]["tx"]), row)
-    total = 0
-    for entry in entries(run, "transaction"):
-        outcomes = [body["commit"] for *_, body in within(entry, first.values())]
-        counts = re.search(r"(\d+) commit, (\d+) abort", entry.text)
-        said = counts.groups() if counts else map(entry.text.count, ("commits", "aborts"))
-        assert [*map(int, said)] == [outcomes.count(True), outcomes.count(False)]
-        total += len(outcomes)
-    assert total == len(first) > 0
-
-
-@pytest.mark.parametrize("seed", SEEDS)
-def test_spread_agrees_with_the_trace_within_the_size_limit(seed):
-    run = random_run("gossip", seed)
-    learned = observed(run, "Learned")
-    for entry in entries(run, "spread"):
-        said = re.search(r"reaches (?:all )?(\d+)", entry.text)
-        assert int(said[1] if said else 1) == len({n for at, n, _ in learned if at <= entry.to_us})
-    assert 0 < len(run.timeline.entries) <= 12
-    assert max(map(len, run.timeline.lines())) <= 100
-    assert len(timeline(run, max_lines=4).entries) <= 4
 
 
 def said(name, *changes):

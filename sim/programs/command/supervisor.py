@@ -17,7 +17,6 @@ threads are daemons, is taken for a client that has finished, unless it has ``re
 from __future__ import annotations
 
 import re
-import signal
 from collections import deque
 from collections.abc import Callable
 from types import TracebackType
@@ -26,6 +25,7 @@ from typing import NoReturn
 from splitbrain._runtime.error_attribution import RunError, error_location
 from splitbrain._runtime.text import truncate
 from splitbrain.protocols.api import SECOND
+from splitbrain.sim import reasons
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.cluster.roles import LoggedRoles
 from splitbrain.sim.programs.command.keys import Launch
@@ -120,7 +120,7 @@ class Supervisor:
     def stay_down_until_start(self, host: Host) -> None:
         """End the incarnation if ``start_delay`` has not passed, and boot again when it has."""
         if delay_us := self.remaining_start_delay():
-            host.write_trace_line("simulator", "the node is down until its start_delay")
+            host.write_trace_line("simulator", reasons.START_DELAY)
             host.machine.record_delayed_start()
             host.crash_mid_step(delay_us, exited=True)
 
@@ -206,15 +206,14 @@ class Supervisor:
     def record_stop_request(self, host: Host) -> None:
         """Note that a fault has sent SIGTERM. The restart policy will not apply to that exit."""
         self._is_stopping = True
-        host.write_trace_line("simulator", "the command gets SIGTERM")
+        host.write_trace_line("simulator", reasons.SIGTERM)
 
     def exit(self, host: Host, status: int, exit_call: TracebackType | None = None) -> NoReturn:
         """End the current step and the incarnation, whose command has exited."""
-        host.write_trace_line("simulator", f"the command exited with status {status}")
-        is_clean_stop = self._is_stopping and status in (0, 128 + signal.SIGTERM)
-        if is_clean_stop:
-            host.machine.details.clean_stops.add((self._node.cluster.now, self._node.id))
-        elif self.is_unexpected_exit(status):
+        host.write_trace_line("simulator", f"{reasons.EXITED}{status}")
+        details, now, node = host.machine.details, self._node.cluster.now, self._node.id
+        details.record_exit(now, node, status, is_requested=self._is_stopping)
+        if (now, node) not in details.clean_stops and self.is_unexpected_exit(status):
             host.fail_run(self.exit_error(status, exit_call))
             raise Halt
         host.crash_mid_step(None if self._is_stopping else self.record_exit(status), exited=True)

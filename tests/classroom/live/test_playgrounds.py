@@ -111,7 +111,11 @@ def test_participant_that_is_still_in_doubt_is_narrated_apart_from_the_others():
         1000,
     )
     act(room, {"partition": [["n3"]]}, 250_000)
-    (line,) = [line for line in room.data().page.about["narration"] if line["kind"] == "doubt"]
+    (line,) = [
+        line
+        for line in room.data().page.about["narration"]
+        if " in doubt about" in line["wordings"][0][2]
+    ]
     assert (
         line["wordings"][-1][2] == "n2, n4 are in doubt about T1 for 200ms; n3 is in doubt about T1"
     )

@@ -9,6 +9,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.report.run_timeline.faults import find_stops
+from splitbrain.report.run_timeline.record import record_run
 from splitbrain.sim.programs.output import reports_error
 from splitbrain.sim.trace.read import read_trace
 from tests.sim.programs.linux.support import why_no_containers
@@ -281,7 +282,7 @@ def test_start_delay_is_not_a_crash(tmp_path):
     }
     run = sb.run(scenario, seed=1)
     assert [kind for _, _, kind in run.cluster.lifecycle] == ["crash", "recover"]
-    assert not find_stops(run)
+    assert not find_stops(record_run(run))
     assert not any(step.kind == "crash" for step in sb.explain(run).steps)
 
 

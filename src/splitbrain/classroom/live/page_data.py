@@ -6,8 +6,9 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.classroom.live.branch_simulation import BranchRun
-from splitbrain.classroom.live.narration import narrate
 from splitbrain.classroom.live.session import Branch, Session
+from splitbrain.report.run_timeline.narration import narrate
+from splitbrain.report.run_timeline.record import record_run
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.views.viewer.guide import Finding, Guide
 from splitbrain.views.viewer.page_data import PageData, page_data
@@ -46,7 +47,9 @@ class RunSnapshot(NamedTuple):
         course = session.course
         lines = (next(iter(course.recorder.lines())), *course.lines())
         whole = course.over and not course.error
-        narration = narrate(course.result(checked=False))
+        narration = None  # a completed run is narrated from its trace and result
+        if not whole:
+            narration = narrate(record_run(course.result(checked=False)), is_over=False)
         return cls(session.branch, course, lines, course.until_us, whole, narration)
 
     def payload(self, version: int, run: int, guiding: GuideFactory | None) -> LivePayload:
@@ -60,5 +63,5 @@ class RunSnapshot(NamedTuple):
         result = self.course.result(checked=True)
         guide, finding = (None, None) if guiding is None else guiding(self.branch, result)
         trace = b"".join((*self.lines, self.course.recorder.footer_line(result.end_us)))
-        page = page_data(Source(trace, explained_result(result), narration=self.narration))
+        page = page_data(Source(trace, explained_result(result)))
         return LivePayload(version, run, page, guide, finding)

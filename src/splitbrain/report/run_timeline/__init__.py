@@ -1,37 +1,46 @@
 """Says what happened in a run: its faults, and what the system did about them.
 
-Facts are read from the documented observations and roles, never from a protocol's name. Faults and
+Facts are read from the documented observations and fields, and from the event that caused a step,
+never from a protocol's name. A line that needs the trace is left out of an untraced run. Faults and
 repairs divide the run into periods, and the similar facts of one period share a line.
 
 A timeline has at most 12 lines, and ends at the first violation. If more happens than fits, similar
-events are counted instead of listed, and neighbouring faults share a line. A doubt or an outage
-appears only if it lasts more than 1 % of the run, and operations are listed only if there are at
-most eight. T1 is the first transaction to begin, whatever its id. Leaders come from
-``BecameLeader`` and ``SteppedDown`` or, in a traced run, from the field ``role``. Undocumented
-observations appear with their class names and scalar fields.
+events are counted instead of listed, and neighbouring faults share a line. What is notable follows
+the protocol's time scale, never the duration: a doubt of more than three round trips, and an outage
+of more than ten times the usual latency. Operations are listed only if there are at most eight.
+Undocumented observations appear with their class names and scalar fields.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_right
 from collections import Counter
-from collections.abc import Hashable
+from collections.abc import Container, Hashable, Mapping, Sequence
+from functools import partial
 from itertools import chain, pairwise
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
-from splitbrain.report.run_timeline import operations, progress
+import msgspec
+
+from splitbrain.report.run_timeline import leaders, logs, operations, progress, suspicions
 from splitbrain.report.run_timeline.facts import Fact, group_by, nodes_of
-from splitbrain.report.run_timeline.faults import fault_facts, find_stops, fold_repair
-from splitbrain.report.run_timeline.leaders import leader_facts, tenures_by_group
+from splitbrain.report.run_timeline.faults import (
+    RoleAt,
+    fault_facts,
+    find_stops,
+    fold_repair,
+    word_faults,
+)
 from splitbrain.report.run_timeline.model import MAX_LINES, Entry, Timeline
-from splitbrain.report.run_timeline.observations import documented_kind, observation_facts
-from splitbrain.report.run_timeline.suspicions import suspicion_facts
+from splitbrain.report.run_timeline.observations import observation_facts
+from splitbrain.report.run_timeline.record import RunRecord, record_run
+from splitbrain.report.run_timeline.transactions import Transactions
 from splitbrain.scenarios.checks.violation_kinds import failures
-from splitbrain.sim.check.commit import collect_transactions
 from splitbrain.sim.check.stream import NodeEvent
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.check.elections import Leadership
     from splitbrain.sim.check.result import Violated
 
 _RANKS = {"repair": 0, "fault": 1}
@@ -40,22 +49,38 @@ _RANKS = {"repair": 0, "fault": 1}
 def timeline(run: RunResult, max_lines: int = MAX_LINES) -> Timeline:
     """Return the timeline of a run, in at most ``max_lines`` entries. It ends at a violation."""
     if (Timeline, max_lines) not in run.known:
-        facts = read_facts(run)
-        last = []
+        last = None
         for kind, found in failures(run)[:1]:
             at, nodes = found.counterexample.time_us, found.counterexample.nodes
-            facts = [fact for fact in facts if fact.at_us <= at]
             text = (
                 f"the run stops with {kind}" if run.error else _describe_violation(run, kind, found)
             )
-            last = [Entry(at, at, "violation", text, nodes)]
-        entries = [
-            Entry(one[0].at_us, one[-1].at_us, one[0].kind, one[0].describe(one), nodes_of(one))
-            for one in _summarize(facts, max_lines - len(last))
-        ]
-        run.known[Timeline, max_lines] = Timeline((*entries, *last))
+            last = Entry(at, at, "violation", text, nodes)
+        run.known[Timeline, max_lines] = _timeline(record_run(run), last, max_lines)
     result: Timeline = run.known[Timeline, max_lines]
     return result
+
+
+def stored_timeline(record: RunRecord, result: Mapping[str, Any] | None) -> Timeline:
+    """Return the timeline of a stored run. Only the line of its violation is taken as stored."""
+    result = result or {}
+    violations = [one for one in result.get("timeline", ()) if one["kind"] == "violation"]
+    last = msgspec.convert(violations[0], Entry) if violations else None
+    if last is None:  # release 0.4 stored no timeline
+        checks = (one for one in result.get("checks", ()) if "counterexample" in one)
+        for at, check in sorted((c["counterexample"]["time_us"], c["check"]) for c in checks)[:1]:
+            last = Entry(at, at, "violation", f"{check} is violated")
+    return _timeline(record, last, MAX_LINES)
+
+
+def _timeline(record: RunRecord, violation: Entry | None, max_lines: int) -> Timeline:
+    last = [violation] if violation else []
+    facts = read_facts(record, until_us=violation.from_us if violation else None)
+    entries = [
+        Entry(one[0].at_us, one[-1].at_us, one[0].kind, one[0].describe(one), nodes_of(one))
+        for one in summarize(facts, max_lines - len(last))
+    ]
+    return Timeline((*entries, *last))
 
 
 def _describe_violation(run: RunResult, kind: str, found: Violated) -> str:
@@ -65,69 +90,108 @@ def _describe_violation(run: RunResult, kind: str, found: Violated) -> str:
     return f"{check.partition('[')[0]} is violated: {found.obligation.kind}"
 
 
-def read_facts(run: RunResult) -> list[Fact]:
-    """Return everything that a timeline could mention, in time order."""
-    stops = find_stops(run)
-    groups = tenures_by_group(run)
-    try:
-        documented = [record for record in run.stream if _is_readable(record[2])]
-        needs_began = "decisions" not in run.scenario.kinds.watched
-        transactions = collect_transactions(
-            documented, run.cluster.byzantine, needs_began=needs_began
-        )
-    except TypeError:  # users' observations whose fields only share the names
-        transactions = {}
-    spread = [*progress.spread_facts(run), *progress.extinction_facts(run)]
+def read_facts(
+    record: RunRecord,
+    *,
+    until_us: int | None = None,
+    is_detailed: bool = False,
+    is_over: bool = True,
+) -> list[Fact]:
+    """Return everything that a timeline could mention, in time order.
+
+    Args:
+        record: The run.
+        until_us: The time after which nothing is told; by default the end of the run.
+        is_detailed: Whether to include routine events, for a page that plays the run.
+        is_over: Whether the run has ended, so that its results can be told.
+    """
+    until_us = record.end_us if until_us is None else until_us
+    stops, groups = find_stops(record), leaders.tenures_by_group(record)
+    transactions = Transactions(record)
+    faults = [*fault_facts(record, stops, _find_roles(record, groups, transactions), is_detailed)]
+    starts = sorted(fact.at_us for fact in faults if fact.kind == "fault")
+    edges = sorted(fact.at_us for fact in faults if fact.kind in _RANKS)
+    spread = [*progress.spread_facts(record), *progress.extinction_facts(record)]
+    suspected = [*suspicions.suspicion_facts(record, stops)]
+    facts = [
+        *faults,
+        *leaders.election_facts(record, groups, is_detailed),
+        *(fact for own in groups for fact in leaders.leader_facts(own, record.states.roles)),
+        *logs.overwrite_facts(record),
+        *suspected,
+        *spread,
+        *transactions.facts(starts, until_us, is_detailed),
+        *operations.operation_facts(record, edges, bool(spread or transactions.found), is_detailed),
+        *operations.membership_facts(record),
+        *observation_facts(record, bool(transactions.found)),
+    ]
+    if not 0 < len(transactions.found) < MAX_LINES:  # else each outcome has its own line
+        facts += operations.outage_facts(record, starts, bool(transactions.found), is_detailed)
+    late = {  # crashes that interrupt a step, and so follow what the step did
+        (at, node)
+        for before, (at, node, seen, _) in pairwise(record.stream)
+        if seen is NodeEvent.CRASH and before[:2] == (at, node) and type(before[2]) is not NodeEvent
+    }
+    if is_over:
+        facts += logs.lag_facts(record, stops)
+        facts += suspicions.detector_facts(record, suspected, until_us)
+    return sorted((fact for fact in facts if fact.at_us <= until_us), key=partial(_order, late))
+
+
+def fault_words(record: RunRecord) -> dict[int, str]:
+    """Return the timeline's short words for each fault that began, by its index in the plan."""
+    groups = leaders.tenures_by_group(record)
+    return word_faults(record, _find_roles(record, groups, Transactions(record)))
+
+
+def _find_roles(
+    record: RunRecord, groups: Sequence[Sequence[Leadership]], transactions: Transactions
+) -> RoleAt:
     led = group_by(chain(*groups), lambda one: one.node)
-    coordinators = {one.coordinator for one in transactions.values()}
-    few = [*transactions.values()] if len(transactions) < MAX_LINES else []
+    begun = [*transactions.found.values()]
+    coordinators = {one.coordinator for one in begun}
+    origins = progress.find_origins(record)
 
     def role_at(node: str, at: int) -> str:
         own = led.get(node, ())
         if (n := bisect_right(own, at, key=lambda one: one.from_us)) and at <= own[n - 1].to_us:
             return "leader"
-        begun = [one.coordinator for one in few if one.began_us <= at]
-        return "coordinator" * (coordinators == {node} or begun[-1:] == [node])
+        if [origin for since, origin in origins[:2] if since <= at] == [node]:
+            return "origin"
+        latest = [one.coordinator for one in begun[:MAX_LINES] if one.began_us <= at][-1:]
+        is_latest = len(begun) < MAX_LINES and latest == [node]
+        return "coordinator" if coordinators == {node} or is_latest else ""
 
-    facts = [
-        *fault_facts(run, stops, role_at),
-        *chain(*map(leader_facts, groups)),
-        *suspicion_facts(run, stops),
-        *spread,
-        *progress.transaction_facts(transactions, run.end_us),
-        *operations.operation_facts(run, are_covered=bool(spread or transactions)),
-        *operations.membership_facts(run),
-        *observation_facts(run, bool(transactions)),
-    ]
-    if not few:  # else each transaction's outcome has its own line
-        facts += operations.outage_facts(run, [one.at_us for one in facts if one.kind == "fault"])
-    return sorted(facts, key=_order)
+    return role_at
 
 
-def _is_readable(seen: object) -> bool:
-    return isinstance(seen, NodeEvent) or bool(documented_kind(seen))
-
-
-def _order(fact: Fact) -> tuple[int, int]:
+def _order(late: Container[tuple[int, str]], fact: Fact) -> tuple[int, int]:
+    if fact.kind in _RANKS and any((fact.at_us, node) in late for node in fact.nodes):
+        return fact.at_us, 3
     is_instant = isinstance(fact.key, Fact) and fact.key.at_us == fact.at_us
     return fact.at_us, 2 if is_instant else _RANKS.get(fact.kind, 2)  # a repair follows its fault
 
 
-def _summarize(facts: list[Fact], max_lines: int) -> list[list[Fact]]:
+def summarize(facts: list[Fact], max_lines: int) -> list[list[Fact]]:
     """Group facts into lines, giving up the least useful detail until they fit."""
     starts = sorted({fact.at_us for fact in facts if fact.kind in _RANKS})
     merged: set[Hashable] = set()
+    detectors = [fact for fact in facts if fact.kind == "detector"]
+    apart = detectors if len(detectors) <= max_lines // 3 else []  # the point of a comparison
 
     def lines() -> list[list[Fact]]:
         def line_of(fact: Fact) -> Hashable:
+            if fact in apart:
+                return fact
             topic = bisect_right(starts, fact.at_us), fact.describe
             key = (fact.at_us, fact.text) if fact.kind == "repair" else fact.key
             return topic, None if topic in merged or None in merged else key
 
         return [*group_by(facts, line_of).values()]
 
-    topics = Counter((bisect_right(starts, one[0].at_us), one[0].describe) for one in lines())
-    excess = topics.total() - max_lines
+    firsts = [one[0] for one in lines() if one[0] not in apart]
+    topics = Counter((bisect_right(starts, fact.at_us), fact.describe) for fact in firsts)
+    excess = len(firsts) + len(apart) - max_lines
     for topic, count in topics.most_common():
         if excess > 0:
             merged.add(topic)

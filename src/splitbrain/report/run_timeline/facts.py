@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Sequence
-from dataclasses import dataclass, fields, is_dataclass
-from typing import TypeVar
+from dataclasses import dataclass
+from typing import Any, TypeVar
 
 from splitbrain.report.number_format import duration
 from splitbrain.sim.node_lists import format_nodes as format_nodes
@@ -12,8 +12,6 @@ from splitbrain.sim.node_lists import format_nodes as format_nodes
 T = TypeVar("T")
 K = TypeVar("K")
 TEXT_WIDTH = 80
-NOTICEABLE = 100
-"""A wait is mentioned if it takes more than the run's duration divided by this."""
 
 
 @dataclass(slots=True, eq=False)
@@ -30,6 +28,10 @@ class Fact:
         until_us: When it ended; None if it never did, or is not a period.
         label: A category by which ``describe`` counts facts, such as a detector's name.
         is_minor: Whether it is left out before neighbouring faults are merged.
+        data: Anything else that ``describe`` needs.
+        ending: Words that follow ``text`` once the fact has ended.
+        is_period: Whether ``describe`` says how long it lasted.
+        is_ongoing: Whether its end is not known yet, on a page that shows an earlier time.
     """
 
     at_us: int
@@ -41,6 +43,10 @@ class Fact:
     until_us: int | None = None
     label: str = ""
     is_minor: bool = False
+    data: Any = None
+    ending: str = ""
+    is_period: bool = False
+    is_ongoing: bool = False
 
 
 def group_by(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
@@ -63,27 +69,17 @@ def first_fitting(*texts: str) -> str:
 
 def joined(facts: Iterable[Fact]) -> str:
     """Join the texts of some facts."""
-    return "; ".join(fact.text for fact in facts)
-
-
-def format_value(value: object, depth: int = 3) -> str:
-    """Format a user's value, without the parts whose text may vary between processes."""
-    if type(value) in (bool, int, float, str, type(None)):
-        return str(value)
-    if depth and isinstance(value, tuple):
-        return ", ".join(format_value(item, depth - 1) for item in value)
-    if not (depth and is_dataclass(value)):
-        return "…"
-    given = [getattr(value, one.name) for one in fields(value)]
-    while given and given[-1] is fields(value)[len(given) - 1].default:
-        given.pop()
-    arguments = ", ".join(format_value(item, depth - 1) for item in given)
-    return type(value).__name__ + f"({arguments})" * bool(arguments)
+    return "; ".join(fact.text if fact.is_ongoing else fact.text + fact.ending for fact in facts)
 
 
 def with_verb(nodes: Sequence[str], singular: str, plural: str) -> str:
     """Name distinct nodes, followed by the form of a verb that agrees with them."""
     return f"{format_nodes(nodes)} {singular if len(nodes) == 1 else plural}"
+
+
+def format_repeats(facts: Sequence[Fact]) -> str:
+    """Count some facts, as a suffix, if any node has several of them."""
+    return f" ({len(facts):,} times in all)" if len(facts) > len(nodes_of(facts)) else ""
 
 
 def format_range(lengths_us: Sequence[int]) -> str:
@@ -96,8 +92,9 @@ def format_range(lengths_us: Sequence[int]) -> str:
 
 
 def format_lengths(facts: Sequence[Fact]) -> str:
-    """Say how long some periods lasted, without hiding those that never ended."""
+    """Say how long some periods lasted, as a suffix, without hiding those that never ended."""
     ended = [fact.until_us - fact.at_us for fact in facts if fact.until_us is not None]
     if not ended:
-        return "until the end"
-    return f"for {format_range(ended)}" + ", or until the end" * (len(ended) < len(facts))
+        return "" if facts[0].is_ongoing else " until the end"
+    text = f" for {format_range(ended)}"
+    return text if len(ended) == len(facts) else f"{text}, or until the end"

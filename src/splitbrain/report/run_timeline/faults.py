@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
@@ -15,16 +15,21 @@ from splitbrain.report.run_timeline.facts import (
     first_fitting,
     format_nodes,
     format_range,
+    format_repeats,
     group_by,
     joined,
+    nodes_of,
+    with_verb,
 )
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.describe import describe
-from splitbrain.sim.programs.output import UntracedDetails
 
 if TYPE_CHECKING:
-    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.report.run_timeline.record import RunRecord
     from splitbrain.sim.faults.usage import Usage
+
+RoleAt = Callable[[str, int], str]
+"""Returns the role that a node has at a time, if it is worth naming."""
 
 _ENDED_BY = {"recover": "crash", "resume": "pause", "join": "leave"}
 _VERBS = {
@@ -44,23 +49,29 @@ _NOUNS: dict[type[f.Fault], str] = {
 
 @dataclass(slots=True)
 class Stop:
-    """A period in which a node was down, paused or absent."""
+    """A period in which a node was down, paused or absent. ``status`` is that of an exit."""
 
     node: str
     kind: str
     at_us: int
     until_us: int | None = None
+    status: int | None = None
 
 
-def find_stops(run: RunResult) -> list[Stop]:
+def find_stops(record: RunRecord) -> list[Stop]:
     """Return the nodes' stops, except those that only delay a command's start."""
     stops: list[Stop] = []
     current: dict[tuple[str, str], Stop] = {}
-    delayed_starts = run.cluster.get_or_create_shared_state(UntracedDetails).delayed_starts
-    for at, node, kind in run.cluster.lifecycle:
-        has_started = at >= run.startup_us and (at, node) not in delayed_starts
+    exits = sorted(record.programs.exits.items(), reverse=True)
+    statuses: dict[str, int] = {}  # of the programs that have exited, and wait for an fsync
+    for at, node, kind in record.lifecycle:
+        while exits and exits[-1][0][0] <= at:
+            (_, program), statuses[program] = exits.pop()
+        status = statuses.pop(node, None) if kind == "crash" else None
+        is_delayed = (at, node) in record.programs.delayed_starts
+        has_started = at >= record.untraced.startup_us and not is_delayed
         if kind in _VERBS and has_started and (node, kind) not in current:
-            current[node, kind] = Stop(node, kind, at)
+            current[node, kind] = Stop(node, kind, at, status=status)
             stops.append(current[node, kind])
         if kind == "crash":  # a paused node that crashes never resumes
             current.pop((node, "pause"), None)
@@ -69,40 +80,83 @@ def find_stops(run: RunResult) -> list[Stop]:
     return stops
 
 
-def fault_facts(
-    run: RunResult, stops: Sequence[Stop], role_at: Callable[[str, int], str]
-) -> Iterator[Fact]:
-    """Yield each fault, followed by its repair if it had one."""
+def stop_at(stops: Sequence[Stop], at: int) -> Stop | None:
+    """Return the stop, among those of one node, that includes a time."""
+    place = bisect_right(stops, at, key=lambda stop: stop.at_us)
+    is_within = place > 0 and at < (stops[place - 1].until_us or at + 1)
+    return stops[place - 1] if is_within else None
 
-    def name(nodes: Sequence[str], at: int) -> str:
-        roles = {node: role for node in nodes if (role := role_at(node, at))}
-        others = format_nodes(node for node in nodes if node not in roles)
-        return ", ".join(filter(None, [*(f"{n} ({role})" for n, role in roles.items()), others]))
+
+def cuts_at(record: RunRecord, at: int) -> list[Usage]:
+    """Return the partitions that are in effect at a time."""
+    cuts = (one for one in record.usage if one.groups or one.blocked)
+    return [
+        u for u in cuts if u.start_time_us <= at < (u.fault_with_actual_times.until_us or at + 1)
+    ]
+
+
+def _name(role_at: RoleAt, nodes: Sequence[str], at: int) -> str:
+    roles = {node: role for node in nodes if (role := role_at(node, at))}
+    names = [f"{node} ({role})" for node, role in roles.items()]
+    if rest := [node for node in nodes if node not in roles]:
+        others = format_nodes(rest)
+        if names and others == f"{len(rest)} nodes":
+            return f"{', '.join(names)} and {len(rest)} more"
+        names.append(others)
+    return ", ".join(names)
+
+
+def word_faults(record: RunRecord, role_at: RoleAt) -> dict[int, str]:
+    """Return the short words of each fault that began, by its index in the plan."""
+    words = {}
+    for usage in record.usage:
+        name = partial(_name, role_at, at=usage.start_time_us)
+        verbs = _VERBS.get({f.Crash: "crash", f.Pause: "pause"}.get(type(usage.fault), ""))
+        if verbs and usage.targets:
+            words[usage.index] = f"{name(usage.targets)} {verbs[len(usage.targets) > 1]}"
+        else:
+            words[usage.index] = _describe_fault(usage, name)
+    return words
+
+
+def fault_facts(
+    record: RunRecord, stops: Sequence[Stop], role_at: RoleAt, is_detailed: bool
+) -> Iterator[Fact]:
+    """Yield each fault, followed by its repair if it had one, and the exits of programs.
+
+    A partition that has blocked nothing is told only in detail: a teacher may just have drawn it.
+    """
+    name, end_us = partial(_name, role_at), record.end_us
 
     def with_repair(fault: Fact, text: str) -> Iterator[Fact]:
         yield fault
-        if fault.until_us is not None and fault.until_us < run.end_us:
+        if fault.until_us is not None and fault.until_us < end_us:
             yield Fact(fault.until_us, "repair", _describe_repairs, fault.nodes, text, fault)
 
-    clean_stops = run.cluster.get_or_create_shared_state(UntracedDetails).clean_stops
-    for key, same in group_by(stops, lambda s: (s.at_us, s.until_us, s.kind)).items():
+    for one in (stop for stop in stops if stop.status is not None):
+        yield Fact(one.at_us, "exit", _describe_exits, (one.node,), key=one.status, data=one.status)
+        if one.until_us is not None:
+            yield Fact(one.until_us, "exit", _describe_restarts, (one.node,), is_minor=True)
+    injected = (stop for stop in stops if stop.status is None)
+    for key, same in group_by(injected, lambda s: (s.at_us, s.until_us, s.kind)).items():
         (at, until, kind), nodes = key, tuple(stop.node for stop in same)
         stop, restart = _VERBS[kind][len(nodes) > 1 :: 2]
         noun = kind.replace("leave", "departure")
-        if kind == "crash" and all((at, node) in clean_stops for node in nodes):
+        if kind == "crash" and all((at, node) in record.programs.clean_stops for node in nodes):
             stop, noun = "stop cleanly" if len(nodes) > 1 else "stops cleanly", "clean stop"
         text = f"{name(nodes, at)} {stop}"
-        fact = Fact(at, "fault", _describe_faults, nodes, text, key, until, noun)
+        fact = Fact(at, "fault", _describe_faults, nodes, text, key, until, noun, data=stop)
         yield from with_repair(fact, f"{format_nodes(nodes)} {restart}")
-    for node, (at, command) in run.cluster.admin_nodes.items():
-        if run.cluster.startup.is_complete and at >= run.startup_us:
+    for node, (at, command) in record.untraced.commands.items():
+        if at >= record.untraced.startup_us:
             text = f"{node} runs `{command}`"
             yield Fact(at, "fault", _describe_faults, (node,), text, node, None, "command")
-    used = [(u, u.fault_with_actual_times) for u in run.usage if u.touched]
+    shown = (u for u in record.usage if u.touched or (is_detailed and (u.groups or u.blocked)))
+    used = [(usage, usage.fault_with_actual_times) for usage in shown]
     releases = [fault.at_us for _, fault in used if isinstance(fault, f.Release)]
     facts = []
     for usage, fault in used:
-        if fault is None or isinstance(fault, (*_STOPPING, f.Release)):
+        if isinstance(fault, (*_STOPPING, f.Release)):
             continue
         ends = [fault.until_us] if fault.until_us and not isinstance(fault, f.OneMessage) else []
         ends += [at for at in releases if at >= fault.at_us and isinstance(fault, f.Hold)]
@@ -113,11 +167,11 @@ def fault_facts(
     for noun, alike in group_by(facts, lambda fact: fact.label).items():
         ending = "heals" if noun == "partition" else "ends"
         starts = sorted(fact.at_us for fact in alike)
-        ends = sorted(fact.until_us or run.end_us for fact in alike)
+        ends = sorted(fact.until_us or end_us for fact in alike)
         for fact in alike:
-            end = fact.until_us or run.end_us
+            end = fact.until_us or end_us
             active = bisect_left(starts, end) - bisect_left(ends, end)
-            which = f" that began at {format_range([fact.at_us])}" * (active > 1)
+            which = f" that began at {format_range([fact.at_us])}" if active > 1 else ""
             yield from with_repair(fact, f"the {noun}{which} {ending}")
 
 
@@ -127,7 +181,7 @@ def _describe_fault(usage: Usage, name: Callable[[Sequence[str]], str]) -> str:
     if usage.groups:
         split = {node for side in usage.groups for node in side}
         bridge = format_nodes(node for node in usage.targets if node not in split)
-        through = f", connected only through {bridge}" * bool(bridge)
+        through = f", connected only through {bridge}" if bridge else ""
         return f"partition: {' | '.join(map(name, usage.groups))}{through}"
     if usage.blocked and fault.shape == "one_way":
         senders = [node for nodes, _ in usage.blocked for node in nodes]
@@ -145,22 +199,41 @@ def fold_repair(repair: Fact) -> None:
     """Add a fault's duration to its text, so that its repair needs no line."""
     fault = repair.key
     assert isinstance(fault, Fact)
-    down = "down " * (fault.label == "crash")
-    fault.text += f", {down}for {duration(repair.at_us - fault.at_us)}"
+    down = "down " if fault.label == "crash" else ""
+    fault.ending = f", {down}for {duration(repair.at_us - fault.at_us)}"
 
 
 def _describe_faults(facts: Sequence[Fact]) -> str:
     if len(facts) == 1:
-        return facts[0].text
-    counts = (
-        pluralize(len(same), noun, "crashes" if noun == "crash" else "")
-        for noun, same in group_by(facts, lambda fact: fact.label).items()
-    )
-    more = f"{facts[0].text}; {pluralize(len(facts) - 1, 'more fault')}"
-    return first_fitting(joined(facts), *[more] * (len(facts) == 2), ", ".join(counts))
+        return joined(facts)
+    counts = []
+    for noun, same in group_by(facts, lambda fact: fact.label).items():
+        count = sum(len(fact.nodes) if fact.data else 1 for fact in same)  # stops count per node
+        counts.append(pluralize(count, noun, "crashes" if noun == "crash" else ""))
+    wordings = [joined(facts)] if len({fact.text for fact in facts}) > 1 else []
+    if facts[0].data and len({(frozenset(fact.nodes), fact.data) for fact in facts}) == 1:
+        times = "twice" if len(facts) == 2 else f"{len(facts)} times"
+        wordings.append(f"{format_nodes(facts[0].nodes)} {facts[0].data} {times}")
+    elif len(facts) == 2:
+        wordings.append(f"{joined(facts[:1])}; 1 more fault")
+    return first_fitting(*wordings, ", ".join(counts))
 
 
 def _describe_repairs(facts: Sequence[Fact]) -> str:
     count = f"{len(facts)} faults end"
     are_distinct = len({one.text for one in facts}) == len(facts)
     return first_fitting(joined(facts), count) if are_distinct else count
+
+
+def _describe_exits(facts: Sequence[Fact]) -> str:
+    listed = "; ".join(
+        f"{with_verb(nodes_of(same), 'exits', 'exit')} with status {status}{format_repeats(same)}"
+        for status, same in group_by(facts, lambda fact: fact.data).items()
+    )
+    return first_fitting(
+        listed, with_verb(nodes_of(facts), "exits", "exit") + format_repeats(facts)
+    )
+
+
+def _describe_restarts(facts: Sequence[Fact]) -> str:
+    return with_verb(nodes_of(facts), "restarts", "restart") + format_repeats(facts)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from itertools import pairwise
 from typing import TYPE_CHECKING
 
@@ -15,20 +16,40 @@ from splitbrain.report.run_timeline.facts import (
     nodes_of,
     with_verb,
 )
-from splitbrain.scenarios.checks.checker_inputs import is_bundled
-from splitbrain.scenarios.checks.leadership import ROLE_MONITOR, leadership_changes
-from splitbrain.sim.check.elections import STEPPED, Leadership, leader_tenures
+from splitbrain.report.run_timeline.logs import format_terms
+from splitbrain.report.run_timeline.states import RoleChange
+from splitbrain.scenarios.checks.leadership import choose_leader_events
+from splitbrain.sim.check.elections import (
+    BECAME,
+    STEPPED,
+    LeaderEvent,
+    Leadership,
+    extract_leader_events,
+    leader_tenures,
+)
 
 if TYPE_CHECKING:
-    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.report.run_timeline.record import RunRecord
 
 
-def tenures_by_group(run: RunResult) -> list[list[Leadership]]:
+def _leader_events(roles: Sequence[RoleChange]) -> Iterator[LeaderEvent]:
+    leading: dict[str, int] = {}
+    for at, node, role, term, kind, _ in roles:
+        before = leading.pop(node, None)
+        if role == "leader":
+            leading[node] = term
+            yield at, node, BECAME, term
+        elif before is not None:
+            yield at, node, kind if kind in ("crash", "leave") else STEPPED, before
+
+
+def tenures_by_group(record: RunRecord) -> list[list[Leadership]]:
     """Return the tenures in each group of nodes, in the order in which they began."""
-    changes, monitor = leadership_changes(run), run.attached.get(ROLE_MONITOR)
-    tenures = leader_tenures(changes, (), run.end_us)
-    groups = group_by(tenures, lambda one: run.scenario.kinds.at(one.node)[0].name).values()
-    shows_roles = is_bundled(run.scenario) or (monitor is not None and monitor.events)
+    by_role = record.untraced.leaders or [*_leader_events(record.states.roles)]
+    changes = choose_leader_events(extract_leader_events(record.honest), by_role)
+    tenures = leader_tenures(changes, (), record.end_us)
+    groups = group_by(tenures, lambda one: record.group_of.get(one.node)).values()
+    shows_roles = record.is_bundled or by_role
     if shows_roles or any(kind == STEPPED for _, _, kind, _ in changes):
         return [*groups]
     # Stepping down is invisible, so a tenure is known to last only until the next one begins.
@@ -38,9 +59,10 @@ def tenures_by_group(run: RunResult) -> list[list[Leadership]]:
     ]
 
 
-def leader_facts(tenures: Sequence[Leadership]) -> Iterator[Fact]:
+def leader_facts(tenures: Sequence[Leadership], roles: Sequence[RoleChange] = ()) -> Iterator[Fact]:
     """Yield each election, with any node that still considers itself leader, and each step-down."""
     starts = {(one.node, one.from_us) for one in tenures}
+    causes = {(one.node, one.at_us): one for one in reversed(roles) if one.role != "leader"}
     current: list[Leadership] = []
     for one in tenures:
         current = [old for old in current if old.to_us > one.from_us]
@@ -54,15 +76,58 @@ def leader_facts(tenures: Sequence[Leadership]) -> Iterator[Fact]:
         is_renewed = one.to_us > one.from_us and (one.node, one.to_us) in starts
         if one.ended == "stepped down" and not is_renewed:
             text = f"{one.node} steps down"
+            cause = causes.get((one.node, one.to_us))
+            if cause and cause.src and cause.term > one.term > 0:
+                text += f" on seeing term {cause.term} from {cause.src}"
             yield Fact(one.to_us, "leader", _describe_leaders, (one.node,), text, one.to_us)
 
 
 def _leads(tenure: Leadership) -> str:
-    return f"{tenure.node} leads" + f" term {tenure.term}" * bool(tenure.term)
+    return f"{tenure.node} leads term {tenure.term}" if tenure.term else f"{tenure.node} leads"
 
 
 def _describe_leaders(facts: Sequence[Fact]) -> str:
     if not (won := [fact for fact in facts if fact.label]):
-        return with_verb(nodes_of(facts), "steps down", "step down")
+        return (
+            facts[0].text
+            if len(facts) == 1
+            else with_verb(nodes_of(facts), "steps down", "step down")
+        )
     count = f"{pluralize(len(won), 'election')}; after the last, {won[-1].text}"
     return first_fitting(joined(facts), joined(won), count)
+
+
+def election_facts(
+    record: RunRecord, groups: Sequence[Sequence[Leadership]], is_detailed: bool
+) -> Iterator[Fact]:
+    """Yield the candidacies in terms that nobody won, and in detail the others too."""
+    group_of = record.group_of
+    won = {(group_of.get(one.node), one.term) for own in groups for one in own}
+    candidacies = []
+    for own in group_by(record.states.roles, lambda one: one.node).values():
+        for one, after in zip(own, [*own[1:], None], strict=True):
+            if one.role == "candidate" and one.term:
+                candidacies.append((one, after and after.at_us))
+            if one.role == "leader" or (
+                one.role == "candidate" and after and after.role == "leader"
+            ):
+                won.add((group_of[one.node], one.term))
+    for one, until_us in candidacies:
+        fact = Fact(one.at_us, "election", _describe_failed_elections, (one.node,), data=one.term)
+        if (group_of[one.node], one.term) not in won:
+            yield replace(fact, key=group_of[one.node], until_us=until_us, is_period=True)
+        elif is_detailed:
+            yield replace(fact, describe=_describe_candidacies, key=one.term)
+
+
+def _describe_candidacies(facts: Sequence[Fact]) -> str:
+    terms = format_terms([fact.data for fact in facts])
+    return f"{with_verb(nodes_of(facts), 'stands', 'stand')} for election in {terms}"
+
+
+def _describe_failed_elections(facts: Sequence[Fact]) -> str:
+    if facts[0].is_ongoing:
+        return _describe_candidacies(facts)
+    terms = {fact.data for fact in facts}
+    who, count = with_verb(nodes_of(facts), "starts", "start"), pluralize(len(terms), "election")
+    return f"{who} {count} without a winner ({format_terms([*terms])})"

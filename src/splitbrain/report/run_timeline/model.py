@@ -25,9 +25,9 @@ class Entry(Struct, frozen=True):
     Attributes:
         from_us: The time of the first event that the line describes.
         to_us: The time of the last one.
-        kind: ``fault``, ``repair``, ``violation``, ``leader``, ``suspicion``, ``spread``,
-            ``transaction``, ``doubt``, ``operation``, ``membership``, ``outage`` or
-            ``observation``.
+        kind: ``fault``, ``repair``, ``violation``, ``leader``, ``election``,
+            ``overwrite``, ``lag``, ``suspicion``, ``detector``, ``spread``, ``transaction``,
+            ``doubt``, ``operation``, ``membership``, ``outage``, ``exit`` or ``observation``.
         text: What happened, in words.
         nodes: The nodes at which it happened.
     """

@@ -10,15 +10,18 @@ from splitbrain.report.run_timeline.facts import (
     Fact,
     first_fitting,
     format_nodes,
+    format_repeats,
     group_by,
     nodes_of,
     with_verb,
 )
+from splitbrain.report.run_timeline.values import as_data
 from splitbrain.sim.check.commit import parse_vote_or_decision
+from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.programs.output import TRACE_ONLY
 
 if TYPE_CHECKING:
-    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.report.run_timeline.record import RunRecord
 
 _OF_TRANSACTIONS = {
     "Began": ("tx", "participants"),
@@ -27,17 +30,21 @@ _OF_TRANSACTIONS = {
     "Decided": ("tx", "commit"),
     **dict.fromkeys(("InDoubt", "Forced", "Wrote"), ("tx",)),
 }
+_ROUTINE: Mapping[str, tuple[str, ...]] = {
+    **dict.fromkeys(("Committed", "SnapshotTaken"), ("index",)),
+    **dict.fromkeys(("Stamped", "ClientStarted"), ()),
+    "SuspicionLevel": ("peer",),
+    "Sent": ("number",),
+    **{cls.__name__: cls.__match_args__ for cls in TRACE_ONLY},
+}
 _FIELDS: Mapping[str, tuple[str, ...]] = {
+    **_ROUTINE,
     **_OF_TRANSACTIONS,
     **dict.fromkeys(("BecameLeader", "SteppedDown"), ()),
-    **dict.fromkeys(("Suspect", "Trust", "SuspicionLevel", "Forgot"), ("peer",)),
+    **dict.fromkeys(("Suspect", "Trust", "Forgot"), ("peer",)),
     **dict.fromkeys(("Learned", "Removed"), ("rumor",)),
     "Updated": ("key", "version", "writer"),
     "ConfigurationChanged": ("index", "configuration"),
-    # The rest are too routine to mention.
-    **dict.fromkeys(("Committed", "SnapshotTaken"), ("index",)),
-    **dict.fromkeys(("Stamped", "ClientStarted"), ()),
-    "Sent": ("number",),
 }
 _IS_READABLE: Mapping[str, Callable[[object], bool]] = {
     "peer": lambda value: isinstance(value, str),
@@ -57,29 +64,34 @@ def documented_kind(seen: object) -> str:
     return kind
 
 
-def observation_facts(run: RunResult, has_transactions: bool) -> Iterator[Fact]:
+def is_routine(seen: object) -> bool:
+    """Return whether an observation is of a documented kind that is too common to mention."""
+    return kind_of(seen) in _ROUTINE and bool(documented_kind(seen))
+
+
+def observation_facts(record: RunRecord, has_transactions: bool) -> Iterator[Fact]:
     """Yield the observations that no other fact covers, such as those that users define."""
-    for at, node, seen, _ in run.honest(run.settled):
+    for at, node, seen, _ in record.honest:
         known = documented_kind(seen)
         is_covered = known and (has_transactions or known not in _OF_TRANSACTIONS)
-        if not is_covered and type(seen) not in TRACE_ONLY:
-            kind = "a message" if type(seen) is str else kind_of(seen)
-            text = repr(seen) if type(seen) is str else kind + _format_fields(seen)
+        if not is_covered and type(seen) is not NodeEvent:
+            data = as_data(seen)
+            kind = "a message" if type(data) is str else kind_of(seen)
+            text = repr(data) if type(data) is str else kind + _format_fields(data)
             yield Fact(at, "observation", _describe_observations, (node,), text, kind, label=kind)
 
 
-def _format_fields(seen: object) -> str:
-    """Format the scalar fields only: the text of other values may vary between processes."""
-    values = {name: getattr(seen, name, None) for name in getattr(seen, "__match_args__", ())}
-    shown = [f"{name}={v!r}" for name, v in values.items() if type(v) in (bool, int, float, str)]
+def _format_fields(data: object) -> str:
+    """Format the scalar fields only, to keep the line short."""
+    values = [*data.items()][1:] if isinstance(data, dict) and "$" in data else []
+    shown = [f"{name}={v!r}" for name, v in values if type(v) in (bool, int, float, str)]
     return f"({', '.join(shown)})" if shown else ""
 
 
 def _describe_observations(facts: Sequence[Fact]) -> str:
     def listed(groups: Mapping[str, Sequence[Fact]]) -> str:
         return "; ".join(
-            f"{with_verb(nodes_of(same), 'reports', 'report')} {text}"
-            + f" ({len(same):,} times in all)" * (len(same) > len(nodes_of(same)))
+            f"{with_verb(nodes_of(same), 'reports', 'report')} {text}{format_repeats(same)}"
             for text, same in groups.items()
         )
 

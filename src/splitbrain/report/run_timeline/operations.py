@@ -2,32 +2,38 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import is_dataclass
 from typing import TYPE_CHECKING
 
 from splitbrain.protocols.contract import field_of
 from splitbrain.report.number_format import duration
 from splitbrain.report.run_timeline.facts import (
-    NOTICEABLE,
     Fact,
     first_fitting,
     format_lengths,
     format_nodes,
-    format_value,
     group_by,
-    joined,
+    nodes_of,
 )
 from splitbrain.report.run_timeline.observations import documented_kind
-from splitbrain.scenarios.checks.histories import operations_of
-from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
-from splitbrain.sim.check.availability import find_outages, to_client_operations
-from splitbrain.sim.history.from_simulation import call_to_op_key_value
+from splitbrain.report.run_timeline.values import as_data, format_data
+from splitbrain.sim.check.availability import (
+    OUTAGE_LATENCY_FACTOR,
+    ClientOperation,
+    Gap,
+    find_outages,
+    to_client_operations,
+)
+from splitbrain.sim.cluster import OperationRecord
+from splitbrain.sim.history.from_simulation import traced_call_to_op_key_value
 
 if TYPE_CHECKING:
-    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.report.run_timeline.record import RunRecord
 
+_ADMINISTRATIVE = ("ChangeMembership", "TakeSnapshot", "TransferLeadership")
+_MAX_DETAILED_OPERATIONS = 100
 _MAX_OPERATIONS = 8
 _OUTCOMES = {
     "ok": ("succeeded", "succeeds"),
@@ -36,54 +42,89 @@ _OUTCOMES = {
 }
 
 
-def operation_facts(run: RunResult, are_covered: bool) -> Iterator[Fact]:
+def _is_administrative(operation: OperationRecord) -> bool:
+    return type(operation.call).__name__ in _ADMINISTRATIVE
+
+
+def operation_facts(
+    record: RunRecord, fault_times: Sequence[int], are_covered: bool, is_detailed: bool
+) -> Iterator[Fact]:
     """Yield the administrative operations and the others, each with its outcome, if they are few.
 
     Args:
-        run: The run.
+        record: The run.
+        fault_times: When faults began and ended, in order.
         are_covered: Whether other facts, such as transactions, already describe the others.
+        is_detailed: Whether to list more operations, and the server that a client asks first.
     """
-    for is_admin, records in group_by(run.history, is_administrative).items():
-        if len(records) > _MAX_OPERATIONS or (are_covered and not is_admin):
+    limit = _MAX_DETAILED_OPERATIONS if is_detailed else _MAX_OPERATIONS
+    for is_admin, operations in group_by(record.history, _is_administrative).items():
+        if len(operations) > limit or (are_covered and not is_admin):
             continue
-        for one in records:
-            label, outcome, took = "unanswered", "gets no answer", 0
+        servers = _find_first_servers(record) if is_detailed else {}
+        fastest_us = min(
+            (one.completed_us or 0) - one.invoked_us
+            if one.outcome and one.outcome.kind == "ok"
+            else record.end_us
+            for one in operations
+        )
+        for one in operations:
+            label, outcome = "unanswered", "gets no answer"
             if one.outcome is not None and one.completed_us is not None:
                 label, outcome = _OUTCOMES[one.outcome.kind]
-                took = one.completed_us - one.invoked_us
-                outcome += f" after {duration(took)}" * (took > run.end_us / NOTICEABLE)
-                if type(value := one.outcome.value) in (int, str):
+                took_us = one.completed_us - one.invoked_us
+                faults = bisect_left(fault_times, one.completed_us) - bisect_right(
+                    fault_times, one.invoked_us
+                )
+                is_slow = took_us > OUTAGE_LATENCY_FACTOR * fastest_us
+                if took_us and (is_slow or faults > 0 or label != "succeeded"):
+                    outcome += f" after {duration(took_us)}"
+                if type(value := as_data(one.outcome.value)) in (int, str):
                     outcome += f": {value}"
-            (name, call), rest = _format_call(one.call), f" at {one.node} {outcome}"
-            text = first_fitting(call + rest, name + rest)
-            fact = Fact(one.invoked_us, "operation", _describe_operations, (one.node,), text)
-            fact.key, fact.label = one.id, label
+            (name, call), where = format_call(one.call), f" at {one.node}"
+            if one.id in servers:
+                where += f", sent to {servers[one.id]},"
+            text = first_fitting(f"{call}{where} {outcome}", f"{name}{where} {outcome}")
+            fact = Fact(one.invoked_us, "operation", _describe_operations, (one.node,))
+            fact.text, fact.ending = text.removesuffix(outcome), outcome
+            fact.key, fact.label, fact.until_us = one.id, label, one.completed_us
             fact.is_minor = label == "succeeded" and not is_admin
             yield fact
 
 
-def _format_call(call: object) -> tuple[str, str]:
+def _find_first_servers(record: RunRecord) -> dict[int, str]:
+    """Return, by operation, the one server to which a client sent it at once."""
+    servers = {}
+    for event in record.events_with(b'"kind":"operation"'):
+        sent = [effect["send"] for effect in event.get("effects", ()) if "send" in effect]
+        if event["kind"] == "operation" and len(sent) == 1 and event["node"] not in record.group_of:
+            servers[event["operation"]] = sent[0]
+    return servers
+
+
+def format_call(call: object) -> tuple[str, str]:
     """Return a call's name, and the call with its arguments."""
-    name = type(call).__name__
-    if not is_dataclass(call):
+    name, data = type(call).__name__, as_data(call)
+    if not (isinstance(data, dict) and "$" in data):
         return name, name
-    op, *arguments = call_to_op_key_value(call)
+    op, *arguments = traced_call_to_op_key_value(data)
     if op == name.lower():
-        return name, format_value(call)
-    given = tuple(one for one in arguments if one is not None)  # a program names its own calls
-    return op, f"{op}({format_value(given)})"
+        return name, format_data(data)
+    given = [one for one in arguments if one is not None]  # a program names its own calls
+    return op, f"{op}({format_data(given)})"
 
 
 def _describe_operations(facts: Sequence[Fact]) -> str:
-    counts = ", ".join(f"{n} {label}" for label, n in Counter(f.label for f in facts).items())
-    total = f"{len(facts)} operations: {counts}"
-    return joined(facts) if len(facts) == 1 else first_fitting(joined(facts), total)
+    labels = Counter("pending" if fact.is_ongoing else fact.label for fact in facts)
+    total = f"{len(facts)} operations: {', '.join(f'{n} {label}' for label, n in labels.items())}"
+    listed = "; ".join(f.text + ("is pending" if f.is_ongoing else f.ending) for f in facts)
+    return listed if len(facts) == 1 else first_fitting(listed, total)
 
 
-def membership_facts(run: RunResult) -> Iterator[Fact]:
+def membership_facts(record: RunRecord) -> Iterator[Fact]:
     """Yield each configuration that is not joint, when the first node commits it."""
     known = set()
-    for at, node, seen, _ in run.honest(run.settled):
+    for at, node, seen, _ in record.honest:
         if documented_kind(seen) != "ConfigurationChanged":
             continue
         index, new = field_of(seen, "index"), field_of(seen, "configuration")
@@ -96,22 +137,85 @@ def membership_facts(run: RunResult) -> Iterator[Fact]:
 
 
 def _describe_memberships(facts: Sequence[Fact]) -> str:
-    return f"{len(facts)} membership changes; " * (len(facts) > 1) + facts[-1].text
+    last = facts[-1].text
+    return f"{len(facts)} membership changes; {last}" if len(facts) > 1 else last
 
 
-def outage_facts(run: RunResult, fault_times: Sequence[int]) -> Iterator[Fact]:
-    """Yield the periods in which requests were pending and none succeeded."""
-    operations = to_client_operations(operations_of(run), run.cluster.lifecycle)
-    last_us = max((one.completed_us or 0 for one in operations if one.kind == "ok"), default=-1)
-    for gap in find_outages(operations, run.end_us, run.scenario.unavailable_after_us).windows:
-        if gap.length_us > run.end_us / NOTICEABLE:
-            until = gap.to_us if gap.to_us <= last_us else None
-            # A gap begins at the last success, which is often just before the fault that caused it.
-            soon = range(gap.from_us, gap.from_us + gap.length_us // 10)
-            since = min((at for at in fault_times if at in soon), default=gap.from_us)
-            yield Fact(since, "outage", _describe_outages, until_us=until)
+def outage_facts(
+    record: RunRecord, fault_times: Sequence[int], has_aborts: bool, is_detailed: bool
+) -> Iterator[Fact]:
+    """Yield the periods in which no request succeeded: of one type, at some nodes, or at all.
+
+    If the protocol ``has_aborts``, failures amid successes are routine, and are no outage.
+    """
+    requests = [one for one in record.history if not _is_administrative(one)]
+    if is_detailed and len(requests) <= _MAX_DETAILED_OPERATIONS:
+        return  # each has its own line
+    end_us, operations = record.end_us, to_client_operations(requests, record.lifecycle)
+    threshold_us = find_outages(operations, end_us, record.unavailable_after_us).threshold_us
+    successes = sorted(one.completed_us or 0 for one in operations if one.kind == "ok")
+    by_node = group_by(operations, lambda one: one.client)
+    explained: set[ClientOperation] = set()
+
+    def outages(own: Sequence[ClientOperation]) -> Iterator[tuple[Gap, bool]]:
+        """Yield the gaps among some operations, and whether a success ends each."""
+        rest = [one for one in own if one not in explained]
+        last_us = max((one.completed_us or 0 for one in rest if one.kind == "ok"), default=-1)
+        for gap in find_outages(rest, end_us, threshold_us).windows:
+            # The light load that extends a run leaves gaps of its own.
+            if gap.from_us < (record.untraced.extended_us or end_us + 1):
+                yield gap, gap.to_us <= last_us
+
+    def fact(gap: Gap, has_ended: bool, subject: str, nodes: Sequence[str] = ()) -> Fact:
+        # A gap begins at the last success, which is often just before the fault that caused it.
+        soon = range(gap.from_us, gap.from_us + gap.length_us // 10)
+        since = next((at for at in fault_times if at in soon), gap.from_us)
+        until = gap.to_us if has_ended else None
+        return Fact(
+            since, "outage", _describe_outages, (*nodes,), subject, None, until, is_period=True
+        )
+
+    def partial_outages(
+        own: Sequence[ClientOperation], by_type: bool
+    ) -> Iterator[tuple[Gap, bool]]:
+        """Yield the gaps in which some operations kept failing while others succeeded."""
+        failures = [one for one in own if one.kind != "ok" and one not in explained]
+        starts = [one.invoked_us for one in failures]
+        for gap, has_ended in [*outages(own)]:
+            failed = failures[bisect_left(starts, gap.from_us) : bisect_right(starts, gap.to_us)]
+            if not failed or (by_type and (has_ended or len(failed) < 3)):
+                continue
+            last_us = min(gap.to_us, max(one.end_us(end_us) for one in failed))
+            if bisect_left(successes, last_us) - bisect_right(successes, failed[0].invoked_us) > 1:
+                explained.update(failed)
+                yield gap, has_ended
+
+    if len(successes) < len(operations) and not has_aborts:
+        named = zip(requests, operations, strict=True)
+        for name, pairs in group_by(named, lambda pair: format_call(pair[0].call)[0]).items():
+            for gap, has_ended in partial_outages([one for _, one in pairs], by_type=True):
+                yield fact(gap, has_ended, name)
+        for node, own in by_node.items():
+            for gap, has_ended in partial_outages(own, by_type=False):
+                yield fact(gap, has_ended, "request", [node])
+    gaps = [*outages(operations)]
+    if successes and successes[0] < min(fault_times, default=end_us):
+        gaps = [one for one in gaps if one[0].to_us > successes[0]]  # not the wait for start-up
+    starts, ends = [gap.from_us for gap, _ in gaps], [gap.to_us for gap, _ in gaps]
+    waiting: list[dict[str, None]] = [{} for _ in gaps]
+    for one in operations:
+        first = bisect_right(ends, one.invoked_us - 1)
+        for nodes in waiting[first : bisect_right(starts, one.end_us(end_us))]:
+            nodes[one.client] = None
+    for (gap, has_ended), nodes in zip(gaps, waiting, strict=True):
+        yield fact(gap, has_ended, "request", [*nodes] if len(nodes) < len(by_node) else ())
 
 
 def _describe_outages(facts: Sequence[Fact]) -> str:
-    times = f" ({len(facts)} times)" * (len(facts) > 1)
-    return f"no request succeeds {format_lengths(facts)}{times}"
+    clauses = []
+    for (subject, nodes), same in group_by(facts, lambda f: (f.text, frozenset(f.nodes))).items():
+        where = f" at {format_nodes(nodes)}" if nodes else ""
+        times = f" ({len(same)} times)" if len(same) > 1 else ""
+        clauses.append(f"no {subject}{where} succeeds{format_lengths(same)}{times}")
+    where = f" at {format_nodes(nodes_of(facts))}" if all(fact.nodes for fact in facts) else ""
+    return first_fitting("; ".join(clauses), f"{len(facts)} outages{where}{format_lengths(facts)}")

@@ -1,72 +1,106 @@
-"""The spread of updates and the outcomes of transactions, as facts."""
+"""The spread of rumors and updates, as facts."""
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.contract import field_of
 from splitbrain.report.run_timeline.facts import (
-    NOTICEABLE,
     Fact,
     first_fitting,
-    format_lengths,
-    format_value,
+    format_nodes,
+    group_by,
     joined,
     nodes_of,
-    with_verb,
 )
+from splitbrain.report.run_timeline.faults import cuts_at
 from splitbrain.report.run_timeline.observations import documented_kind
-from splitbrain.sim.check.commit import Transaction, in_doubt_periods
-from splitbrain.sim.check.stream import STOPS
+from splitbrain.report.run_timeline.values import as_data, format_value
+from splitbrain.sim.check.stream import STOPS, NodeEvent
 
 if TYPE_CHECKING:
-    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.report.run_timeline.record import RunRecord
 
 _SPREADING = ("Learned", "Updated")
 
 
-def _count_receivers(run: RunResult) -> int:
-    """Count the nodes that an update can reach: those of the protocols that report any."""
-    reporting = {n for _, n, seen, _ in run.settled if documented_kind(seen) in _SPREADING}
-    kinds = [*run.scenario.kinds]
-    names = {kind.protocol.name for kind in kinds if not reporting.isdisjoint(kind.nodes)}
-    return len(reporting.union(*(kind.nodes for kind in kinds if kind.protocol.name in names)))
+def _find_receivers(record: RunRecord) -> set[str]:
+    """Return the nodes that an update can reach: those of the protocols that report any."""
+    reporting = {n for _, n, seen, _ in record.stream if documented_kind(seen) in _SPREADING}
+    groups = record.untraced.groups or [("", tuple(record.nodes))]
+    names = {protocol for protocol, nodes in groups if not reporting.isdisjoint(nodes)}
+    return reporting.union(*(nodes for protocol, nodes in groups if protocol in names))
 
 
-def spread_facts(run: RunResult) -> Iterator[Fact]:
+def spread_facts(record: RunRecord) -> Iterator[Fact]:
     """Yield how far each rumor or write has spread, whenever it reaches another node."""
-    reached: dict[object, dict[str, None]] = {}
-    total = _count_receivers(run)
-    for at, node, seen, _ in run.honest(run.settled):
+    receivers = _find_receivers(record)
+    deletes = {
+        (one.invoked_us, one.node, format_value(field_of(one.call, "key")))
+        for one in record.history
+        if type(one.call).__name__ == "Delete" and one.outcome and one.outcome.kind == "ok"
+    }
+    reached: dict[str, set[str]] = {}
+    names: dict[str, tuple[int, str, bool]] = {}  # by update: its start, name, whether it deletes
+    latest: dict[tuple[str, str], str] = {}  # by node and key
+    down: set[str] = set()
+    for at, node, seen, _ in record.honest:
+        if seen in STOPS and node in receivers:
+            down.add(node)
+        elif seen in (NodeEvent.RECOVER, NodeEvent.JOIN):
+            down.discard(node)
         if (kind := documented_kind(seen)) == "Learned":
-            name, update = f"the rumor {_rumor(seen)}", str(field_of(seen, "rumor"))
-        elif kind == "Updated" and (writer := field_of(seen, "writer")):
-            name = f"{writer}'s write of {format_value(field_of(seen, 'key'))}"
-            update = f"{writer} {field_of(seen, 'key')} {field_of(seen, 'version')}"
+            update = repr(as_data(seen.rumor))
+            names.setdefault(update, (at, f"the rumor {_rumor(seen)}", False))
+        elif kind == "Updated" and seen.writer:
+            key = format_value(seen.key)
+            update, is_delete = f"{seen.writer} {key} {seen.version}", (at, node, key) in deletes
+            name = f"{seen.writer}'s {'delete' if is_delete else 'write'} of {key}"
+            started_us, _, is_delete = names.setdefault(update, (at, name, is_delete))
+            replaced_us, _, was_deleted = names[latest.get((node, key), update)]
+            latest[node, key] = update
+            if was_deleted and not is_delete and started_us < replaced_us:
+                yield Fact(at, "spread", _describe_returns, (node,), key, key)
         else:
             continue
-        if node not in (nodes := reached.setdefault(update, {})):
-            nodes[node] = None
-            count = f"all {total}" if len(nodes) == total else f"{len(nodes)} of {total}"
-            text = f"{name} reaches {count} nodes" if len(nodes) > 1 else f"{name} starts at {node}"
-            fact = Fact(at, "spread", _describe_spread, (node,), text, (update, len(nodes) == 1))
-            fact.label, fact.until_us = update, at if len(nodes) == total else None
+        if node not in (nodes := reached.setdefault(update, set())):
+            nodes.add(node)
+            count, total = len(nodes) - len(nodes & down), len(receivers) - len(down)
+            text = f"reaches all {total}" if count == total else f"reaches {count} of {total}"
+            text += " live nodes" if down else " nodes"
+            if len(nodes) == 1:
+                text = f"starts at {node}{_format_side(record, node, at)}"
+            fact = Fact(at, "spread", _describe_spread, (node,), f"{names[update][1]} {text}")
+            fact.key, fact.label, fact.data = (update, len(nodes) == 1), update, count == total
             yield fact
 
 
+def find_origins(record: RunRecord) -> list[tuple[int, str]]:
+    """Return when and where each rumor started."""
+    learned = (one for one in record.honest if documented_kind(one[2]) == "Learned")
+    return [own[0][:2] for own in group_by(learned, lambda one: _rumor(one[2])).values()]
+
+
+def _format_side(record: RunRecord, node: str, at: int) -> str:
+    sides = [side for cut in cuts_at(record, at) for side in cut.groups if node in side]
+    if len(sides) != 1:
+        return ""
+    return f", on the partition's side with {pluralize(len(sides[0]), 'node')}"
+
+
 def _rumor(seen: object) -> str:
-    return format_value(field_of(seen, "rumor"))
+    rumor = field_of(seen, "rumor")
+    return f"“{rumor}”" if isinstance(rumor, str) else format_value(rumor)
 
 
-def extinction_facts(run: RunResult) -> Iterator[Fact]:
+def extinction_facts(record: RunRecord) -> Iterator[Fact]:
     """Yield each rumor that every node that knew it stopped spreading before it reached all."""
     informed: dict[str, set[str]] = {}
     spreading: dict[str, set[str]] = {}
     last_us: dict[str, int] = {}
-    for at, node, seen, _ in run.honest(run.stream):
+    for at, node, seen, _ in record.honest:
         if (kind := documented_kind(seen)) == "Learned":
             for nodes in (informed, spreading):
                 nodes.setdefault(_rumor(seen), set()).add(node)
@@ -78,7 +112,7 @@ def extinction_facts(run: RunResult) -> Iterator[Fact]:
                 if node in active and rumor in last_us:
                     last_us[rumor] = at
                 active.discard(node)
-    total = _count_receivers(run)
+    total = len(_find_receivers(record))
     for rumor, at in last_us.items():
         if not spreading[rumor] and len(informed[rumor]) < total:
             text = f"the rumor {rumor} dies out after reaching {len(informed[rumor])} of {total}"
@@ -91,43 +125,16 @@ def _describe_extinctions(facts: Sequence[Fact]) -> str:
 
 def _describe_spread(facts: Sequence[Fact]) -> str:
     latest = {fact.label: fact for fact in facts}.values()
-    complete = sum(fact.until_us is not None for fact in latest)
-    count = f"{pluralize(len(latest), 'update')} spread, {complete} of them to every node"
+    complete = sum(fact.data for fact in latest)
+    count = f"{pluralize(len(latest), 'update')} spread, {complete} of them to every live node"
     return joined(latest) if len(latest) == 1 else first_fitting(joined(latest), count)
 
 
-def transaction_facts(found: Mapping[Any, Transaction], end_us: int) -> Iterator[Fact]:
-    """Yield outcomes, conflicting decisions and long doubts. T1 is the first to begin."""
-    names = {tx: f"T{number}" for number, tx in enumerate(found, 1)}
-    for tx, one in found.items():
-        for at, node, commit, _ in one.decided[:1]:
-            verb = "commit" if commit else "abort"
-            text = f"{names[tx]} {verb}s"
-            if one.no and not commit:
-                text += f": {with_verb([*one.no], 'votes', 'vote')} no"
-            yield Fact(at, "transaction", _describe_outcomes, (node,), text, tx, label=verb)
-        for at, node, commit, _ in one.decided:
-            if commit != one.outcome:
-                does, did = ("commits", "aborted") if commit else ("aborts", "committed")
-                text = f"{node} {does} {names[tx]}, which {one.decided[0][1]} has {did}"
-                yield Fact(at, "transaction", _describe_conflicts, (node,), text, tx)
-    for tx, node, since, until in in_doubt_periods(found, end_us):
-        if (end_us if until is None else until) - since > end_us / NOTICEABLE:
-            yield Fact(since, "doubt", _describe_doubts, (node,), names[tx], tx, until)
-
-
-def _describe_outcomes(facts: Sequence[Fact]) -> str:
-    counts = Counter(fact.label for fact in facts)
-    total = f"{len(facts)} transactions: {counts['commit']} commit, {counts['abort']} abort"
-    return first_fitting(joined(facts), total) if len(facts) < 4 else total
-
-
-def _describe_conflicts(facts: Sequence[Fact]) -> str:
-    return first_fitting(joined(facts), f"{facts[0].text}; {len(facts) - 1} more such decisions")
-
-
-def _describe_doubts(facts: Sequence[Fact]) -> str:
-    names = {fact.text: None for fact in facts}
-    about = ", ".join(names) if len(names) < 4 else f"{len(names)} transactions"
-    who = with_verb(nodes_of(facts), "is", "are")
-    return f"{who} in doubt about {about} {format_lengths(facts)}"
+def _describe_returns(facts: Sequence[Fact]) -> str:
+    keys = {fact.text for fact in facts}
+    what = (
+        f"the deleted key {facts[0].text} comes"
+        if len(keys) == 1
+        else f"{len(keys)} deleted keys come"
+    )
+    return f"{what} back at {format_nodes(nodes_of(facts))}"

@@ -2,49 +2,48 @@
 
 from __future__ import annotations
 
-from bisect import bisect_right
-from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Any
+from collections.abc import Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING
 
-from splitbrain._runtime.text import pluralize
+from splitbrain._runtime.text import join_with_and, pluralize
 from splitbrain.protocols.contract import field_of
 from splitbrain.report.run_timeline.facts import (
     Fact,
     first_fitting,
     format_lengths,
     format_nodes,
+    format_range,
     group_by,
     nodes_of,
     with_verb,
 )
-from splitbrain.report.run_timeline.faults import Stop
+from splitbrain.report.run_timeline.faults import Stop, cuts_at, stop_at
 from splitbrain.report.run_timeline.observations import documented_kind
-from splitbrain.scenarios.checks.checker_inputs import boot_times
 from splitbrain.sim.check.stream import STOPS
 
 if TYPE_CHECKING:
-    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.report.run_timeline.record import RunRecord
     from splitbrain.sim.faults.usage import Usage
 
 
-def suspicion_facts(run: RunResult, stops: Sequence[Stop]) -> Iterator[Fact]:
+def find_detectors(record: RunRecord) -> tuple[str, ...]:
+    """Return the names of the detectors that a run compares; none if it has only one."""
+    suspicions = (seen for *_, seen, _ in record.honest if documented_kind(seen) == "Suspect")
+    names = {str(field_of(seen, "detector")): None for seen in suspicions}
+    listed = (record.scenario.get("parameters") or {}).get("detectors")
+    if isinstance(listed, Mapping) and names.keys() <= listed.keys():
+        names = dict.fromkeys(listed)  # includes one that never suspects anybody
+    return tuple(names) if len(names) > 1 else ()
+
+
+def suspicion_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
     """Yield suspicions, forgotten peers, and returns of trust in nodes that were down or apart."""
-    stream: list[tuple[int, str, Any, int]] = run.honest(run.stream)
-    detectors = {str(field_of(o, "detector")) for *_, o, _ in stream if _is_suspicion(o)}
+    detectors, boots = find_detectors(record), record.boots
     down = group_by((stop for stop in stops if stop.kind != "pause"), lambda stop: stop.node)
-    cuts = [usage for usage in run.usage if usage.touched and (usage.groups or usage.blocked)]
-    cuts.sort(key=lambda usage: -usage.start_time_us)
-    active: list[Usage] = []
-    boots = boot_times(run)
-
-    def is_down(node: str, at: int) -> bool:
-        own = down.get(node, ())
-        index = bisect_right(own, at, key=lambda stop: stop.at_us)
-        return index > 0 and at < (own[index - 1].until_us or at + 1)
-
     held: dict[str, dict[tuple[str, str], Fact]] = {}
     false: dict[str, list[Fact]] = {}
-    for at, node, seen, _ in stream:
+    detected: set[tuple[str, str, str, int]] = set()
+    for at, node, seen, _ in record.honest:
         if seen in STOPS:
             for fact in held.pop(node, {}).values():
                 fact.until_us = fact.until_us or at
@@ -55,30 +54,58 @@ def suspicion_facts(run: RunResult, stops: Sequence[Stop]) -> Iterator[Fact]:
         if kind not in ("Suspect", "Trust"):
             continue
         peer, own = str(seen.peer), held.setdefault(node, {})
-        detector = str(field_of(seen, "detector")) if len(detectors) > 1 else ""
+        detector = str(field_of(seen, "detector")) if detectors else ""
+        stop = stop_at(down.get(peer, ()), at)
         if kind == "Suspect" and peer != node and (peer, detector) not in own:
-            while cuts and cuts[-1].start_time_us <= at:
-                active.append(cuts.pop())
-            active = [u for u in active if at < (u.fault_with_actual_times.until_us or at + 1)]
-            is_apart = any(_separates(cut, node, peer) for cut in active)
-            apart = _describe_apart if is_apart else _describe_false
-            describe = _describe_down if is_down(peer, at) else apart
-            is_early = at in boots.get(node, ()) or at < min(boots.get(peer, ()), default=0)
-            if is_early and describe is not _describe_down:
-                describe = _describe_initial
-            own[peer, detector] = Fact(at, "suspicion", describe, (node,), peer, label=detector)
-            if describe is _describe_false:
-                false.setdefault(peer, []).append(own[peer, detector])
-            yield own[peer, detector]
+            fact = Fact(at, "suspicion", _describe_false, (node,), peer, label=detector)
+            if stop is not None:
+                since_us = max([stop.at_us, *(us for us in boots.get(node, ()) if us <= at)])
+                is_first = (node, peer, detector, since_us) not in detected
+                detected.add((node, peer, detector, since_us))
+                fact.describe = _describe_down if is_first else _describe_down_again
+                fact.data = at - since_us
+            elif at in boots.get(node, ()) or at < min(boots.get(peer, ()), default=0):
+                fact.describe = _describe_initial
+            elif any(_separates(cut, node, peer) for cut in cuts_at(record, at)):
+                fact.describe = _describe_apart
+            else:
+                fact.is_period, fact.data = not detectors, detectors
+                false.setdefault(peer, []).append(fact)
+            own[peer, detector] = fact
+            yield fact
         elif kind == "Trust" and (was := own.pop((peer, detector), None)):
-            if was.describe is _describe_false and was.until_us is None:
+            if stop is not None:
+                yield Fact(at, "suspicion", _describe_false_trust, (node,), peer)
+            elif was.describe is _describe_false and was.until_us is None:
                 was.until_us = at
             else:
                 yield Fact(at, "suspicion", _describe_trust, (node,), peer, is_minor=True)
 
 
-def _is_suspicion(seen: object) -> bool:
-    return documented_kind(seen) == "Suspect"
+def detector_facts(record: RunRecord, suspicions: Sequence[Fact], at: int) -> Iterator[Fact]:
+    """Yield each compared detector's detection time and mistakes, up to a time."""
+    known = [fact for fact in suspicions if fact.at_us <= at]
+    is_split = any(fact.describe is _describe_apart for fact in known)
+    for name in find_detectors(record):
+        own = group_by((fact for fact in known if fact.label == name), lambda fact: fact.describe)
+        mistakes = _count_mistakes(own.get(_describe_false, ()))
+        text, brief = f"makes {mistakes}", mistakes
+        if is_split:
+            text += " apart from the partition"
+        if detections := own.get(_describe_down):
+            delays = format_range([fact.data for fact in detections])
+            text, brief = f"detects a crash in {delays} and {text}", f"{delays}, {brief}"
+        elif any(fact.describe is _describe_down for fact in known):
+            text = f"does not react to a crash and {text}"
+        yield Fact(at, "detector", _describe_detectors, (), f"{name} {text}", name, data=brief)
+
+
+def _count_mistakes(facts: Sequence[Fact]) -> str:
+    return pluralize(len(facts), "mistake") if facts else "no mistake"
+
+
+def _describe_detectors(facts: Sequence[Fact]) -> str:
+    return facts[0].text if len(facts) == 1 else "; ".join(f"{f.key}: {f.data}" for f in facts)
 
 
 def _separates(cut: Usage, node: str, peer: str) -> bool:
@@ -112,6 +139,10 @@ def _describe_down(facts: Sequence[Fact]) -> str:
     return _describe(down, facts, by_name=len(pairs) == len(peers) * len(nodes_of(facts)))
 
 
+def _describe_down_again(facts: Sequence[Fact]) -> str:
+    return _describe(" once more", facts, by_name=True)
+
+
 def _describe_initial(facts: Sequence[Fact]) -> str:
     return _describe(" at boot", facts, by_name=True)
 
@@ -125,20 +156,25 @@ def _describe(circumstance: str, facts: Sequence[Fact], by_name: bool) -> str:
     text += circumstance
     if by_name:
         text = first_fitting(_who(facts, "suspects", "suspect") + circumstance, text)
-    by_detector = group_by(facts, lambda fact: fact.label).items()
-    times = ", ".join(f"{name}: {same[-1].at_us / 1e6:.1f}s" for name, same in by_detector)
-    return first_fitting(f"{text} ({times})", text) if facts[0].label else text
+    order = ", then ".join({fact.label: None for fact in facts})
+    return first_fitting(f"{text} ({order})", text) if order else text
 
 
 def _describe_false(facts: Sequence[Fact]) -> str:
-    by_detector = group_by(facts, lambda fact: fact.label).items()
-    counts = ", ".join(f"{len(same)} by {name}" for name, same in by_detector)
-    who = _who(facts, "wrongly suspects", "wrongly suspect")
-    total, lengths = pluralize(len(facts), "false suspicion"), format_lengths(facts)
-    repeats = len(facts) > len({(fact.nodes, fact.text) for fact in facts})
-    split = f" ({counts})" if facts[0].label else f" ({len(facts)} times)" * repeats
-    counted = f"{total}{split * bool(facts[0].label)}, each {lengths}", f"{total}, each {lengths}"
-    return first_fitting(f"{who} {lengths}{split}", *counted)
+    who, lengths = _who(facts, "wrongly suspects", "wrongly suspect"), format_lengths(facts)
+    if detectors := facts[0].data:
+        made = group_by(facts, lambda fact: fact.label)
+        (name, first), *rest = made.items()
+        clauses = [f"{name} makes {_count_mistakes(first)}"]
+        clauses += (f"{name} {len(own)}" for name, own in rest)
+        if faultless := [name for name in detectors if name not in made]:
+            clauses.append(f"{join_with_and(faultless)} none")
+        counts = ", ".join(clauses)
+        return first_fitting(f"{who}: {counts}", f"live nodes are suspected: {counts}", counts)
+    is_repeated = len(facts) > len({(fact.nodes, fact.text) for fact in facts})
+    times = f" ({len(facts)} times)" if is_repeated else ""
+    total = pluralize(len(facts), "false suspicion")
+    return first_fitting(f"{who}{lengths}{times}", f"{total}, each{lengths}" if lengths else total)
 
 
 def _describe_forgetting(facts: Sequence[Fact]) -> str:
@@ -147,6 +183,12 @@ def _describe_forgetting(facts: Sequence[Fact]) -> str:
     return first_fitting(_who(facts, "forgets", "forget"), counted)
 
 
-def _describe_trust(facts: Sequence[Fact]) -> str:
-    counted = f"{pluralize(len(facts), 'suspicion')} of {format_nodes(f.text for f in facts)} end"
-    return first_fitting(f"{_who(facts, 'trusts', 'trust')} again", counted)
+def _describe_trust(facts: Sequence[Fact], circumstance: str = "") -> str:
+    peers = [*{fact.text: None for fact in facts}]
+    counted = f"{with_verb(peers, 'is', 'are')} trusted again{circumstance}"
+    return first_fitting(f"{_who(facts, 'trusts', 'trust')} again{circumstance}", counted)
+
+
+def _describe_false_trust(facts: Sequence[Fact]) -> str:
+    is_one = len({fact.text for fact in facts}) == 1
+    return _describe_trust(facts, f", although {'it is' if is_one else 'they are'} still down")

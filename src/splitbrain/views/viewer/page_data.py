@@ -16,6 +16,9 @@ from typing import Any
 import msgspec
 
 from splitbrain.report.explanation import explain_stored
+from splitbrain.report.run_timeline import stored_timeline
+from splitbrain.report.run_timeline.narration import narrate
+from splitbrain.report.run_timeline.record import record_trace
 from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.sim.trace.read import iter_events
 from splitbrain.sim.trace.validate import TraceError, check_header
@@ -214,6 +217,13 @@ class _TraceScan:
         parts = chain([self._text.line(0)[1]], self._text.parts(self._start, self._stop))
         return b"".join((*map(packer.compress, parts), packer.flush()))
 
+    def _narration(self) -> dict[str, Any]:
+        if self.source.narration is not None:
+            return {"narration": self.source.narration, "timeline": []}
+        result = self.source.result
+        record = record_trace(self._text, self.end["t"], result, self.initial_states)
+        return {"narration": narrate(record), "timeline": stored_timeline(record, result).to_json()}
+
     def about(self, *, check_history: bool) -> dict[str, Any]:
         """Return the run's metadata and summaries as JSON-compatible values."""
         part, columns, collector = self.part, self.columns, self._collector
@@ -223,11 +233,7 @@ class _TraceScan:
         return {
             "header": self.header,
             "result": self.source.result,
-            "narration": self.source.narration
-            or [
-                {**line, "wordings": [[line["from_us"], line["to_us"], line["text"]]]}
-                for line in (self.source.result or {}).get("timeline", ())
-            ],
+            **self._narration(),
             "explanation": self.explanation and self.explanation.to_json(),
             "story": "" if self.explanation else self.source.story,
             "nodes": columns.nodes.listed,

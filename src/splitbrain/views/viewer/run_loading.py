@@ -18,9 +18,10 @@ import msgspec
 
 from splitbrain.protocols.contract import declaration_of
 from splitbrain.report.explanation import explain
+from splitbrain.report.run_timeline.record import untraced_of
 from splitbrain.scenarios.runs.result import header
 from splitbrain.scenarios.runs.run_directory import RESULT, StoredRun, read_result, trace_file
-from splitbrain.sim.cluster.recorder import Recorder
+from splitbrain.sim.cluster.recorder import Recorder, encode_json
 from splitbrain.sim.trace.read import read_trace
 from splitbrain.sim.validation import FieldError
 from splitbrain.views.viewer.initial_state import read_initial_states
@@ -182,6 +183,8 @@ def explained_result(run: RunResult) -> dict[str, Any]:
     """Return the run's result as JSON data, with its timeline and any explanation."""
     found = explain(run)
     result = run.to_json() | {"timeline": run.timeline.to_json()}
+    if untraced := msgspec.json.decode(encode_json(msgspec.to_builtins(untraced_of(run)))):
+        result["untraced"] = untraced
     if contracts := _contracts(run):
         result["contracts"] = contracts
     return result | ({} if found is None else {"explanation": found.to_json()})

@@ -8,7 +8,7 @@ const draw = () => {
     sb.recorded() ? '' : sb.el('p', { class: 'note' }, 'This run was not recorded: run it again with a trace to see its events.'),
     result?.verdict === 'violated' ? verdicts() : '',
     paragraphs(header.scenario?.text ?? ''),
-    result?.timeline?.length ? timeline(result.timeline) : '',
+    sb.run.timeline.length ? timeline(sb.run.timeline) : '',
     result && result.verdict !== 'violated' ? verdicts() : '',
     story ? sb.el('section', {}, sb.el('h3', {}, 'Failure summary'), sb.el('p', { class: 'text' }, story)) : '',
     sb.run.faults.length ? faults() : '',

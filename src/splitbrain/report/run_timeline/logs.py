@@ -1,0 +1,100 @@
+"""Overwritten log entries, and members that stay behind, as facts."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from statistics import median
+from typing import TYPE_CHECKING
+
+from splitbrain._runtime.text import pluralize
+from splitbrain.protocols.contract import field_of
+from splitbrain.report.run_timeline.facts import (
+    Fact,
+    first_fitting,
+    format_nodes,
+    group_by,
+    nodes_of,
+    with_verb,
+)
+from splitbrain.report.run_timeline.faults import Stop
+from splitbrain.report.run_timeline.observations import documented_kind
+from splitbrain.report.run_timeline.states import Overwrite
+
+if TYPE_CHECKING:
+    from splitbrain.report.run_timeline.record import RunRecord
+
+_FAR_BEHIND = 10
+"""A member is far behind by this many entries, and this many times the usual time to commit."""
+
+
+def overwrite_facts(record: RunRecord) -> Iterator[Fact]:
+    """Yield each step in which a node removed entries that conflict with the sender's."""
+    steps = group_by(record.states.overwrites, lambda one: (one.at_us, one.node, one.by))
+    for (at, node, by), lost in steps.items():
+        key = by, *((one.log_index, one.term) for one in lost)
+        yield Fact(at, "overwrite", _describe_overwrites, (node,), key=key, data=lost)
+
+
+def _describe_overwrites(facts: Sequence[Fact]) -> str:
+    lost: list[Overwrite] = [one for fact in facts for one in fact.data]
+    fates = {one.is_committed for one in lost}
+    note = " (uncommitted)" if fates == {False} else ""
+    if True in fates:
+        note = " (committed)" if fates == {True} else " (some committed)"
+    where = format_nodes(nodes_of(facts))
+    count = pluralize(len({(one.log_index, one.term) for one in lost}), "entry", "entries")
+    counted = f"{format_nodes(one.by for one in lost)} overwrite"
+    if len({one.by for one in lost}) == 1:
+        counted += "s"
+    counted += f" {count} at {where}{note}"
+    if len({fact.key for fact in facts}) > 1:
+        return counted
+    first, last = facts[0].data[0], facts[0].data[-1]
+    which = f"entry {first.log_index}"
+    if last != first:
+        which = f"entries {first.log_index}–{last.log_index}"
+    if fates == {False} and 2 * last.copies > last.servers:
+        note = f" (uncommitted, but on {last.copies} of {last.servers} nodes)"
+    terms = format_terms([one.term for one in lost])
+    return first_fitting(f"{first.by} overwrites {which} of {terms} at {where}{note}", counted)
+
+
+def format_terms(terms: Sequence[int]) -> str:
+    """Format the range in which some terms lie."""
+    low, high = min(terms), max(terms)
+    return f"term {low}" if low == high else f"terms {low}–{high}"
+
+
+def lag_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
+    """Yield the members that are up at the end, and have long been far behind the others."""
+    down = {stop.node for stop in stops if stop.until_us is None}
+    resumed = {stop.node: stop.until_us or 0 for stop in stops}
+    members = {one.node for one in record.states.roles if one.term}  # a spare server has no term
+    for *_, seen, _ in record.honest:
+        if documented_kind(seen) == "ConfigurationChanged":
+            roles = "voters", "learners"
+            members = {node for role in roles for node in field_of(seen.configuration, role, ())}
+    for group, own in group_by(record.states.commits, lambda one: record.group_of[one[1]]).items():
+        times: list[int] = []  # when each entry was first committed
+        delays, final = [], {}
+        for at, node, index in own:
+            if 0 < index <= len(times):
+                delays.append(at - times[index - 1])
+            times += [at] * (index - len(times))
+            final[node] = index
+        live = [n for n in record.nodes if n in members - down and record.group_of[n] == group]
+        ahead = max((final.get(node, 0) for node in live), default=0)
+        patience_us = _FAR_BEHIND * median(delays or [0])
+        for node in live:
+            index = final.get(node, 0)
+            if ahead - index >= _FAR_BEHIND:
+                since_us = max(times[index + _FAR_BEHIND - 1], resumed.get(node, 0))
+                if record.end_us - since_us > patience_us:
+                    yield Fact(record.end_us, "lag", _describe_lag, (node,), data=(index, ahead))
+
+
+def _describe_lag(facts: Sequence[Fact]) -> str:
+    index, ahead = max(fact.data for fact in facts)
+    limit = "at most " if len({fact.data for fact in facts}) > 1 else ""
+    who = with_verb(nodes_of(facts), "is up, but ends", "are up, but end")
+    return f"{who} far behind, with {limit}{index:,} of {ahead:,} entries committed"

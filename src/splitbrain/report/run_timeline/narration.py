@@ -1,0 +1,72 @@
+"""Narrates a run for a page that plays it, without revealing what comes later.
+
+A line can summarize a long period, so it has a wording for each time at which more of it becomes
+known. The page only selects among them. In a run with very many facts, a line has fewer wordings,
+and lags behind until its next one.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Any
+
+from splitbrain.report.run_timeline import read_facts, summarize
+from splitbrain.report.run_timeline.facts import Fact, group_by
+from splitbrain.report.run_timeline.record import RunRecord
+
+MAX_LINES = 200
+MAX_WORDINGS = 1600
+"""The limit for all lines together. It bounds the size of a page, and the time to update one."""
+_FACTS_PER_LINE = 20  # a line that covers more is continued by another, if there is room
+
+
+def narrate(record: RunRecord, *, is_over: bool = True) -> list[dict[str, Any]]:
+    """Return the lines in time order, as ``{from_us, kind, wordings}``.
+
+    A wording is ``[since_us, to_us, text]``: from ``since_us`` on, the line has this text, and
+    describes the events from ``from_us`` to ``to_us``. Unless the run ``is_over``, there are no
+    lines about its end.
+    """
+    facts = read_facts(record, is_detailed=True, is_over=is_over)
+    lines = summarize(facts, MAX_LINES)
+    size = _FACTS_PER_LINE
+    parts = [line[start : start + size] for line in lines for start in range(0, len(line), size)]
+    if len(parts) <= MAX_LINES:
+        places = {fact: place for place, fact in enumerate(facts)}
+        lines = sorted(parts, key=lambda line: places[line[0]])
+    times = [
+        sorted({us for fact in line for us in (fact.at_us, fact.until_us) if us is not None})
+        for line in lines
+    ]
+    limit = max(map(len, times), default=0)
+    while sum(min(len(own), limit) for own in times) > MAX_WORDINGS:
+        limit = limit * 3 // 4
+    return [
+        {"from_us": own[0], "kind": line[0].kind, "wordings": [*_word(line, _sample(own, limit))]}
+        for line, own in zip(lines, times, strict=True)
+    ]
+
+
+def _sample(times: Sequence[int], limit: int) -> Sequence[int]:
+    """Choose at most ``limit`` of the times evenly, including the first and the last."""
+    if len(times) <= limit:
+        return times
+    return [times[number * (len(times) - 1) // (limit - 1)] for number in range(limit)]
+
+
+def _word(facts: Sequence[Fact], times: Sequence[int]) -> Iterator[tuple[int, int, str]]:
+    unfinished = [replace(fact, until_us=None, is_ongoing=True) for fact in facts]
+    previous = None
+    for now in times:
+        known = [
+            fact if fact.until_us is not None and fact.until_us <= now else ongoing
+            for fact, ongoing in zip(facts, unfinished, strict=True)
+            if fact.at_us <= now
+        ]
+        # Described together, periods that still last would seem to be as short as the others.
+        parts = group_by(known, lambda fact: fact.is_period and fact.is_ongoing)
+        text = "; ".join(facts[0].describe(parts[is_open]) for is_open in sorted(parts))
+        if (wording := (known[-1].at_us, text)) != previous:
+            yield now, *wording
+        previous = wording

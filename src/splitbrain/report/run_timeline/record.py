@@ -1,0 +1,305 @@
+"""The input of the timeline: a run as data, read from memory or from its trace and result.
+
+A trace lacks a few things, such as an operation that was invoked at a crashed node. A result stores
+them under the key ``untraced``. Results of release 0.5 and before have no such key, and the lines
+that need it are left out.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property, partial
+from itertools import islice
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from splitbrain.protocols.client import Outcome
+from splitbrain.report.run_timeline.observations import is_routine
+from splitbrain.report.run_timeline.states import States, read_states
+from splitbrain.report.run_timeline.values import as_data, revive
+from splitbrain.scenarios.checks.checker_inputs import boot_times, is_bundled
+from splitbrain.scenarios.checks.leadership import ROLE_MONITOR
+from splitbrain.scenarios.runs.initial_states import initial_states
+from splitbrain.sim import reasons
+from splitbrain.sim.check.stream import NODE_EVENTS, NodeEvent
+from splitbrain.sim.cluster import OperationRecord
+from splitbrain.sim.cluster.twins import SUFFIX
+from splitbrain.sim.faults.recorded import recorded_fault
+from splitbrain.sim.faults.usage import Usage, groups_of_cut
+from splitbrain.sim.programs.output import UntracedDetails
+from splitbrain.sim.trace.replay import OperationReplay
+from splitbrain.sim.units import parse_duration
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+Observed = tuple[int, str, Any, int]
+"""``(time in µs, node, an observation or a NodeEvent, trace event id or -1)``."""
+
+_decode = msgspec.json.Decoder().decode
+
+
+class Untraced(msgspec.Struct, omit_defaults=True):
+    """What the timeline needs to know about a run beyond its trace.
+
+    Attributes:
+        startup_us: How long the run waited for its servers to become ready.
+        extended_us: The time from which the check ``recovers`` extended the run.
+        groups: The protocol and the nodes of each group, if there are several.
+        commands: When each administrative command began, and its text, by node.
+        leaders: The leader events by ``role``, which may be a property.
+        needs_began: False if ``watch`` reports decisions, which may come without ``Began``.
+        lost_steps: The steps that emitted an observation and never became durable.
+        operations: The operations that waited for a stopped node or a disk, which the trace omits
+            or misdates, as (id, node, call, invoked, completed, outcome, value).
+    """
+
+    startup_us: int = 0
+    extended_us: int | None = None
+    groups: list[tuple[str, tuple[str, ...]]] = []
+    commands: dict[str, tuple[int, str]] = {}
+    leaders: list[tuple[int, str, str, int]] = []
+    needs_began: bool = True
+    lost_steps: list[int] = []
+    operations: list[tuple[int, str, Any, int, int | None, Any, Any]] = []
+
+
+@dataclass
+class RunRecord:
+    """A run, as far as the timeline reads it. Make one with `record_run` or `record_trace`.
+
+    Attributes:
+        scenario: The scenario as data.
+        nodes: The scenario's nodes, without its clients.
+        end_us: The end of the run.
+        untraced: What the trace does not show.
+        lines: Returns the trace's lines, header first; none if the run was not recorded.
+        initial_states: Returns the states to which the trace's deltas apply.
+        stream: The notable observations of durable steps, and the node events, in order.
+        history: The client operations in invocation order.
+        usage: The faults that began, with their effects.
+        boots: The times at which each node booted.
+        programs: The exits and delayed starts of programs.
+        byzantine: The nodes that have a twin, and their twins.
+        is_bundled: Whether all protocols are bundled ones, which report every step-down.
+    """
+
+    scenario: Mapping[str, Any]
+    nodes: Sequence[str]
+    end_us: int
+    untraced: Untraced
+    lines: Callable[[], Iterable[bytes]]
+    initial_states: Callable[[], Mapping[str, Any]]
+    stream: list[Observed] = field(default_factory=list)
+    history: list[OperationRecord] = field(default_factory=list)
+    usage: list[Usage] = field(default_factory=list)
+    boots: dict[str, tuple[int, ...]] = field(default_factory=dict)
+    programs: UntracedDetails = field(default_factory=UntracedDetails)
+    byzantine: Collection[str] = ()
+    is_bundled: bool = False
+
+    @cached_property
+    def honest(self) -> list[Observed]:
+        """The stream without the Byzantine nodes."""
+        return [one for one in self.stream if one[1] not in self.byzantine]
+
+    @cached_property
+    def lifecycle(self) -> list[tuple[int, str, str]]:
+        """The node events, as (time in µs, node, kind)."""
+        return [(at, n, seen.value) for at, n, seen, _ in self.stream if type(seen) is NodeEvent]
+
+    @cached_property
+    def group_of(self) -> dict[str, int]:
+        """The number of each node's group. Separate groups elect separate leaders."""
+        groups = [nodes for _, nodes in self.untraced.groups] or [self.nodes]
+        return {node: number for number, nodes in enumerate(groups) for node in nodes}
+
+    @cached_property
+    def states(self) -> States:
+        """The changes of the documented fields; none without a trace."""
+        groups = {node: n for node, n in self.group_of.items() if node not in self.byzantine}
+        return read_states(islice(self.lines(), 1, None), groups, self.initial_states)
+
+    @property
+    def unavailable_after_us(self) -> int | None:
+        """The scenario's own threshold for an outage."""
+        given = self.scenario.get("unavailable_after")
+        return None if given is None else parse_duration(given)
+
+    def events(self, ids: Collection[int]) -> dict[int, dict[str, Any]]:
+        """Return some events by id; none without a trace."""
+        lines = enumerate(islice(self.lines(), 1, max(ids, default=-1) + 2))
+        return {one["id"]: one for one in (_decode(line) for n, line in lines if n in ids)}
+
+    def events_with(self, *texts: bytes) -> Iterator[dict[str, Any]]:
+        """Yield the events whose JSON contains any of the texts."""
+        for line in islice(self.lines(), 1, None):
+            for text in texts:  # any() would take twice as long
+                if text in line:
+                    yield _decode(line)
+                    break
+
+
+def record_run(run: RunResult) -> RunRecord:
+    """Read a run that is in memory, with or without a trace."""
+    cluster = run.cluster
+    return RunRecord(
+        run.scenario.raw,
+        run.scenario.nodes,
+        run.end_us,
+        untraced_of(run),
+        cluster.recorder.lines if cluster.recorder else tuple,
+        partial(initial_states, run),
+        stream=[one for one in run.stream if not is_routine(one[2])],
+        history=run.history,
+        usage=[u for u in run.usage if u.fault_with_actual_times and u.start_time_us <= run.end_us],
+        boots=boot_times(run),
+        programs=cluster.get_or_create_shared_state(UntracedDetails),
+        byzantine=cluster.byzantine,
+        is_bundled=is_bundled(run.scenario),
+    )
+
+
+def untraced_of(run: RunResult) -> Untraced:
+    """Collect what the trace of a run does not show."""
+    cluster, kinds = run.cluster, [*run.scenario.kinds]
+    found = Untraced(run.startup_us, needs_began="decisions" not in run.scenario.kinds.watched)
+    if run.end_us > (planned_us := run.startup_us + run.scenario.duration_us):
+        found.extended_us = planned_us
+    if len(kinds) > 1:
+        found.groups = [(kind.protocol.name, tuple(kind.nodes)) for kind in kinds]
+    if cluster.startup.is_complete:
+        found.commands = dict(cluster.admin_nodes)
+    if monitor := run.attached.get(ROLE_MONITOR):
+        found.leaders = list(monitor.events)
+    if cluster.recorder is None:
+        return found
+    found.lost_steps = sorted({run.observations[number][3] for number in run.unstored})
+    stopped = {node for _, node, kind in cluster.lifecycle if kind in NODE_EVENTS}
+    stopped |= {name for name, node in cluster.nodes.items() if node.disk is not None}
+    if doubtful := [one for one in run.history if one.node in stopped]:
+        replay = OperationReplay()
+        for line in cluster.recorder.lines():
+            if b'"kind":"operation"' in line or b'"reply":' in line:
+                replay.apply({"kind": "", **_decode(line)})
+        traced = {n: (one.start_us, one.end_us) for n, one in replay.operations.items()}
+        for one in doubtful:
+            if traced.get(one.id) != (times := (one.invoked_us, one.completed_us)):
+                kind, value = (one.outcome.kind, one.outcome.value) if one.outcome else (None, None)
+                row = one.id, one.node, as_data(one.call), *times, kind, as_data(value)
+                found.operations.append(row)
+    return found
+
+
+def record_trace(
+    lines: Iterable[bytes],
+    end_us: int,
+    result: Mapping[str, Any] | None = None,
+    initial_states: Mapping[str, Any] | None = None,
+) -> RunRecord:
+    """Read a stored run, without running or importing anything.
+
+    Args:
+        lines: The trace's lines, header first. They are iterated more than once.
+        end_us: The end of the run.
+        result: The contents of ``result.json``.
+        initial_states: The nodes' states before their first step, as in ``nodes.json``.
+    """
+    header, result = _decode(next(iter(lines))), result or {}
+    scenario, nodes = header.get("scenario") or {}, header.get("nodes", ())
+    untraced = msgspec.convert(result.get("untraced", {}), Untraced)
+    untraced.groups = untraced.groups or _written_groups(scenario, nodes)
+    record = RunRecord(
+        scenario, nodes, end_us, untraced, lambda: lines, lambda: initial_states or {}
+    )
+    protocols = [name for name, _ in untraced.groups] or [str(scenario.get("protocol", ":"))]
+    record.is_bundled = not any(":" in name for name in protocols)  # else `module:Class`
+    twinned = [fault.get("twin", ()) for fault in header.get("plan") or ()]
+    names = [name for one in twinned for name in ([one] if isinstance(one, str) else one)]
+    record.byzantine = {*names, *(name + SUFFIX for name in names)}
+    _read_events(record, header, result)
+    return record
+
+
+def _written_groups(scenario: Mapping[str, Any], nodes: Sequence[str]) -> list[Any]:
+    protocols, sizes = scenario.get("protocol"), scenario.get("nodes")
+    if not (isinstance(protocols, Mapping) and isinstance(sizes, Mapping)):
+        return []
+    unassigned = iter(nodes)
+    return [
+        (str(protocols.get(kind)), (*islice(unassigned, size if type(size) is int else len(size)),))
+        for kind, size in sizes.items()
+    ]
+
+
+def _read_events(record: RunRecord, header: Mapping[str, Any], result: Mapping[str, Any]) -> None:
+    kinds = (*NODE_EVENTS, "start", "operation", "fault", "heal")
+    texts = b'"observe":', b'"reply":', *(f'"kind":"{kind}"'.encode() for kind in kinds)
+    replay, lost, contracts = (
+        OperationReplay(),
+        {*record.untraced.lost_steps},
+        result.get("contracts"),
+    )
+    usage: dict[int, Usage] = {}
+    visitors: set[str] = set()  # twins and administrative commands, whose stops are no faults
+    stopping: set[str] = set()
+    for event in record.events_with(*texts):
+        at, node, kind, number = event["t"], event["node"], event["kind"], event["id"]
+        replay.apply(event)
+        if kind == "join" and node not in record.nodes:
+            visitors.add(node)
+        if kind == "start":
+            record.boots[node] = (*record.boots.get(node, ()), at)
+            stopping.discard(node)
+        elif kind in NODE_EVENTS and node not in visitors:
+            record.stream.append((at, node, NODE_EVENTS[kind], number))
+        elif kind == "fault" and (one := _read_usage(header, event, result.get("faults") or ())):
+            usage[one.index] = one
+        elif kind == "heal" and (one := usage.get(event["fault"])) and one.fired:
+            one.fired = replace(one.fired, until_us=at)
+        for data in (
+            effect["observe"] for effect in event.get("effects", ()) if "observe" in effect
+        ):
+            seen = revive(data, contracts)
+            if not is_routine(seen):
+                if number not in lost:
+                    record.stream.append((at, node, seen, number))
+            elif data.get("stream") == "simulator":
+                _read_program_note(record.programs, stopping, at, node, data["text"])
+    record.usage = [usage[index] for index in sorted(usage)]
+    rows = {
+        n: (n, one.client, one.call, one.start_us, one.end_us, one.outcome, one.value)
+        for n, one in replay.operations.items()
+    } | {row[0]: row for row in record.untraced.operations}
+    for _, (number, node, call, invoked_us, completed_us, ending, value) in sorted(rows.items()):
+        outcome = ending and Outcome(ending, revive(value))
+        operation = OperationRecord(number, node, revive(call), invoked_us, completed_us, outcome)
+        record.history.append(operation)
+
+
+def _read_usage(
+    header: Mapping[str, Any], event: Mapping[str, Any], effects: Sequence[Mapping[str, Any]]
+) -> Usage | None:
+    if (fault := recorded_fault(header, event)) is None:
+        return None
+    index, cut = event["fault"], event.get("cut", ())
+    stored = effects[index] if index < len(effects) else {}
+    usage = Usage(index, fault, stored.get("touched", 1), tuple(stored.get("targets", ())))
+    if fault.after is not None:
+        usage.fired = replace(fault, at_us=event["t"], until_us=None, after=None)
+    usage.groups = tuple(map(tuple, stored.get("groups", ()))) or groups_of_cut(cut)
+    usage.blocked = () if usage.groups else cut
+    return usage
+
+
+def _read_program_note(
+    programs: UntracedDetails, stopping: set[str], at: int, node: str, text: str
+) -> None:
+    if text == reasons.START_DELAY:
+        programs.delayed_starts.add((at, node))
+    elif text == reasons.SIGTERM:
+        stopping.add(node)
+    elif (status := reasons.decode_exit_status(text)) is not None:
+        programs.record_exit(at, node, status, is_requested=node in stopping)

@@ -1,0 +1,186 @@
+"""Follows the documented fields through a trace: roles, terms, logs and commit indexes."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple, TypedDict
+
+import msgspec
+
+from splitbrain.sim.check.elections import TERM_FIELDS
+from splitbrain.sim.cluster.recorder import encode_json
+from splitbrain.sim.trace.replay import UP_AFTER, StateReplay
+
+
+class RoleChange(NamedTuple):
+    """A node's new role and term, after an event of some ``kind``, perhaps a message from ``src``.
+
+    A node that is down has the role "", and a node without a term has the term 0.
+    """
+
+    at_us: int
+    node: str
+    role: str
+    term: int
+    kind: str
+    src: str | None
+
+
+class Overwrite(NamedTuple):
+    """A log entry that ``node`` removed on a message from ``by``.
+
+    ``is_committed`` is None if the trace does not tell. ``copies`` of the ``servers`` held the
+    entry just before.
+    """
+
+    at_us: int
+    node: str
+    by: str
+    log_index: int
+    term: int
+    is_committed: bool | None
+    copies: int
+    servers: int
+
+
+@dataclass
+class States:
+    """The changes in a run, in time order. ``commits`` are (time in µs, node, commit index)."""
+
+    roles: list[RoleChange] = field(default_factory=list)
+    overwrites: list[Overwrite] = field(default_factory=list)
+    commits: list[tuple[int, str, int]] = field(default_factory=list)
+
+
+class _Delta(TypedDict, total=False):
+    role: Any
+    current_term: Any
+    term: Any
+    ballot: Any
+    view: Any
+    log: Any
+    commit_index: Any
+
+
+class _Step(msgspec.Struct):
+    t: int = 0
+    node: str | None = None
+    kind: str = ""
+    src: str | None = None
+    value: msgspec.Raw = msgspec.Raw()
+    delta: _Delta | None = None
+
+
+def read_states(
+    lines: Iterable[bytes], groups: Mapping[str, int], initial: Callable[[], Mapping[str, Any]]
+) -> States:
+    """Read the events' lines. ``groups`` gives the group of each node that is to be followed."""
+    reader = None
+    for step in map(msgspec.json.Decoder(_Step).decode, lines):
+        if step.node in groups:
+            if step.delta and reader is None:  # most protocols have none of the fields
+                reader = _Reader(groups, initial())
+            if reader and (step.delta or step.kind in UP_AFTER):
+                reader.add(step.node, step)
+    return reader.states if reader else States()
+
+
+class _Reader:
+    def __init__(self, groups: Mapping[str, int], initial: Mapping[str, Any]) -> None:
+        self.states = States()
+        self._groups, self._initial, self._replay = groups, initial, StateReplay(initial)
+        self._roles: dict[str, tuple[str, int]] = {}
+        self._commits: dict[str, int] = {}
+        # By group, the term of each committed entry, or None if it was compacted at once.
+        self._committed: dict[int, list[int | None]] = defaultdict(list)
+        self._sliced: set[str] = set()
+
+    def add(self, node: str, step: _Step) -> None:
+        if step.delta and "log" in step.delta and step.kind == "message":
+            self._replace_entries(node, step, step.delta["log"])
+        self._replay.apply({"node": node, "kind": step.kind, "delta": step.delta})
+        fields = self._replay.fields(node)
+        role = fields.get("role") if UP_AFTER.get(step.kind, True) else ""
+        now = role.lower() if isinstance(role, str) else "", _term_of(fields)
+        if now != self._roles.get(node, ("", 0)):
+            self._roles[node] = now
+            self.states.roles.append(RoleChange(step.t, node, *now, step.kind, step.src))
+        if type(index := fields.get("commit_index")) is int:
+            if self._initial.get(node, {}).get("fields", {}).get("commit_index") == -1:
+                index += 1  # reports count from 1
+            if index != self._commits.get(node, 0):
+                self._commits[node] = index
+                self.states.commits.append((step.t, node, index))
+                known = self._committed[self._groups[node]]
+                first, entries = _entries_of(fields.get("log"))
+                last = min(index, first + len(entries) - 1)
+                known += (self._term_at(node, at) for at in range(len(known) + 1, last + 1))
+
+    def _term_at(self, node: str, index: int) -> int | None:
+        first, entries = _entries_of(self._replay.fields(node).get("log"))
+        is_known = 0 <= index - first < len(entries) and node not in self._sliced
+        return _entry_term(entries[index - first]) if is_known else None
+
+    def _replace_entries(self, node: str, step: _Step, change: Any) -> None:
+        """Note the entries that a change to the log removes. Call this before applying it."""
+        first, entries = _entries_of(self._replay.fields(node).get("log"))
+        if isinstance(change, dict) and "~from" in change:
+            start, new, kept_from = change["~from"], change["~entries"], change["~first"]
+        else:
+            start, new = _entries_of(change)
+            kept_from = start
+            if new[: len(entries)] == entries and start == first:
+                return
+        lost = []
+        for index in range(max(start, first, kept_from), first + len(entries)):
+            term = _entry_term(entries[index - first])
+            successor = new[index - start] if index - start < len(new) else None
+            if term is not None and term != _entry_term(successor):
+                lost.append((index, term, successor))
+        # Compaction may shift a tuple's indexes, so only the sender's entry proves a conflict.
+        if isinstance(change, list) and not (
+            lost and lost[0][2] and encode_json(lost[0][2]) in bytes(step.value)
+        ):
+            self._sliced.add(node)
+        if not lost or node in self._sliced or step.src is None:
+            return
+        group = self._groups[node]
+        servers = [other for other, own in self._groups.items() if own == group]
+        known = self._committed[group]
+        for index, term, _ in lost:
+            if index > len(known):
+                is_reported = "commit_index" in self._replay.fields(node)
+                is_committed = False if is_reported else None
+            else:
+                is_committed = None if known[index - 1] is None else known[index - 1] == term
+            copies = sum(self._term_at(other, index) == term for other in servers)
+            self.states.overwrites.append(
+                Overwrite(step.t, node, step.src, index, term, is_committed, copies, len(servers))
+            )
+
+
+def _term_of(fields: Mapping[str, Any]) -> int:
+    for name in TERM_FIELDS:
+        value = fields.get(name)
+        number = value[0] if isinstance(value, list) and value else value
+        if type(number) is int:
+            return number
+    return 0
+
+
+def _entries_of(log: Any) -> tuple[int, list[Any]]:
+    """Return the index of a log's first entry, and the entries. A sentinel has the index 0."""
+    if isinstance(log, dict) and isinstance(log.get("entries"), list):
+        return log.get("first", 1), log["entries"]
+    if not (isinstance(log, list) and log):
+        return 1, []
+    return (0 if log[0] is None or _entry_term(log[0]) == 0 else 1), log
+
+
+def _entry_term(entry: Any) -> int | None:
+    if isinstance(entry, list) and len(entry) == 2:
+        entry = {"term": entry[0]}
+    term = entry.get("term") if isinstance(entry, dict) else None
+    return term if type(term) is int else None

@@ -1,0 +1,296 @@
+"""The course of transactions, as facts: votes, outcomes and their reasons, and doubts."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from statistics import median
+from typing import TYPE_CHECKING, Any
+
+from splitbrain._runtime.text import pluralize
+from splitbrain.report.number_format import duration
+from splitbrain.report.run_timeline.facts import (
+    Fact,
+    first_fitting,
+    format_lengths,
+    format_nodes,
+    format_range,
+    group_by,
+    joined,
+    nodes_of,
+    with_verb,
+)
+from splitbrain.report.run_timeline.faults import find_stops, stop_at
+from splitbrain.report.run_timeline.model import MAX_LINES
+from splitbrain.report.run_timeline.observations import documented_kind
+from splitbrain.report.run_timeline.operations import format_call
+from splitbrain.sim.check.commit import Transaction, collect_transactions, in_doubt_periods
+from splitbrain.sim.check.stream import NodeEvent
+from splitbrain.sim.cluster import OperationRecord
+
+if TYPE_CHECKING:
+    from splitbrain.report.run_timeline.record import RunRecord
+
+_LONG_DOUBT = 3
+"""A doubt is notable if it lasts more than this many round trips."""
+
+
+class Transactions:
+    """The transactions of a run, and their names.
+
+    Attributes:
+        found: The transactions by id, in the order in which they began.
+        names: The name of each: its id if that is a string or a number, and otherwise T1 for the
+            first that was invoked, whether or not that one began.
+    """
+
+    def __init__(self, record: RunRecord) -> None:
+        self._record = record
+        self._stops = group_by(
+            (stop for stop in find_stops(record) if stop.kind != "pause"), lambda stop: stop.node
+        )
+        readable = [r for r in record.stream if type(r[2]) is NodeEvent or documented_kind(r[2])]
+        try:
+            needs_began = record.untraced.needs_began
+            self.found = collect_transactions(readable, record.byzantine, needs_began=needs_began)
+        except TypeError:  # users' observations whose fields only share the names
+            self.found = {}
+        invocations = self._match_invocations()
+        calls = {type(one.call) for one in invocations.values()}
+        others = [one.id for one in record.history if type(one.call) not in calls]
+        self.names: dict[Any, str] = {}
+        for place, tx in enumerate(self.found):
+            if len(invocations) == len(self.found):
+                place = invocations[tx].id - bisect_left(others, invocations[tx].id)
+            own = {str: tx, int: f"transaction {tx}"}.get(type(tx))
+            self.names[tx] = own or f"T{place + 1}"
+        is_numbered = len(invocations) == len(self.found) and not any(
+            type(tx) in (str, int) for tx in self.found
+        )
+        begun = {one.id for one in invocations.values()}
+        self._refused = [
+            (one, f"T{one.id - bisect_left(others, one.id) + 1}" if is_numbered else "")
+            for one in record.history
+            if type(one.call) in calls and one.id not in begun and self._was_refused(one)
+        ]
+
+    def _match_invocations(self) -> dict[Any, OperationRecord]:
+        """Find the operation that began each transaction, if it was invoked at the coordinator."""
+        matched = {}
+        accepted = (one for one in self._record.history if not self._was_refused(one))
+        waiting = group_by(accepted, lambda one: one.node) if self.found else {}
+        for tx, one in self.found.items():
+            queue = waiting.get(one.coordinator, [])
+            place = bisect_left(queue, one.began_us, key=lambda call: call.invoked_us)
+            if place == len(queue) or queue[place].invoked_us > one.began_us:
+                # A paused node begins later, and in the order of invocation.
+                waited = (n for n in range(place) if self._waited(queue[n], one.began_us))
+                place = next(waited, -1)
+            if place >= 0:
+                matched[tx] = queue.pop(place)
+        return matched
+
+    def _was_refused(self, call: OperationRecord) -> bool:
+        is_immediate = call.completed_us == call.invoked_us
+        return is_immediate and bool(stop_at(self._stops.get(call.node, ()), call.invoked_us))
+
+    def _waited(self, call: OperationRecord, until_us: int) -> bool:
+        is_pending = call.completed_us is None or call.completed_us >= until_us
+        return is_pending and not self._crashed(call.node, call.invoked_us, until_us)
+
+    def _crashed(self, node: str, from_us: int, to_us: int) -> bool:
+        stops = self._stops.get(node, ())
+        return any(from_us <= one.at_us < to_us and one.until_us != from_us for one in stops)
+
+    def facts(self, fault_times: Sequence[int], until_us: int, is_detailed: bool) -> Iterator[Fact]:
+        """Yield all facts about transactions.
+
+        Args:
+            fault_times: When the faults began, in order.
+            until_us: The end of the story, which is earlier than the run's after a violation.
+            is_detailed: Whether to tell what is routine too, such as a short doubt.
+        """
+        for call, name in self._refused:
+            text = f"{name or format_call(call.call)[1]} does not begin: {call.node} is down"
+            fact = Fact(
+                call.invoked_us, "transaction", _describe_outcomes, (call.node,), text, call.id
+            )
+            fact.label = "refused"
+            yield fact
+        threshold_us = 0 if is_detailed else _LONG_DOUBT * self._round_trip_us()
+        doubts = [
+            (tx, node, since, until)
+            for tx, node, since, until in in_doubt_periods(self.found, self._record.end_us)
+            if (self._record.end_us if until is None else until) - since > threshold_us
+            or (is_detailed and until is None)
+        ]
+        decisions = {
+            (tx, one[1]): one for tx, own in self.found.items() for one in reversed(own.decided)
+        }
+        aborts = [one.decided[0][3] for one in self.found.values() if one.outcome is False]
+        ends = [decisions[tx, node][3] for tx, node, _, until in doubts if until is not None]
+        steps = self._record.events({*aborts, *ends})
+        silent = self._find_silent_participants(steps)
+        for tx, one in self.found.items():
+            is_notable = not one.outcome and len(self.found) < MAX_LINES
+            if one.coordinator and (is_detailed or is_notable):
+                text = f"{one.coordinator} begins {self.names[tx]}"
+                if one.participants:
+                    text += f" with {format_nodes(one.participants)}"
+                nodes = (one.coordinator,)
+                yield Fact(
+                    one.began_us, "transaction", _describe_begins, nodes, text, tx, is_minor=True
+                )
+            yield from self._outcome_facts(one, steps, silent.get(tx, ()))
+        for tx, node, since, until in doubts:
+            name, is_told = self.names[tx], until is not None and until <= until_us
+            if is_told:
+                at, _, commit, step = decisions[tx, node]
+                src, one = steps.get(step, {}).get("src"), self.found[tx]
+                if one.decided[0][1] == node and src != one.coordinator:
+                    src = None  # the first to decide had nobody to learn it from
+                key = name, commit, src
+                yield Fact(at, "doubt", _describe_resolutions, (node,), name, key, data=at - since)
+            if is_detailed or not is_told:
+                if until is None and not is_detailed:  # tell it after the fault that prolongs it
+                    later = fault_times[bisect_left(fault_times, since) :][:1]
+                    since = next((at for at in later if at <= since + threshold_us), since)
+                yield Fact(
+                    since, "doubt", _describe_doubts, (node,), name, tx, until, is_period=True
+                )
+        yield from self._conflict_facts()
+
+    def _round_trip_us(self) -> float:
+        """Return the usual time from asking a remote participant until its vote arrives."""
+        counted, voted = [], []
+        for one in self.found.values():
+            if not one.coordinator:  # then it begins with its first vote
+                voted += [at - one.began_us for at, *_ in one.decided[-1:]]
+                continue
+            counted += [at - one.began_us for n, at in one.counted.items() if n != one.coordinator]
+            voted += [2 * (at - one.began_us) for n, at in one.yes.items() if n != one.coordinator]
+        return median(counted or voted or [0])
+
+    def _find_silent_participants(self, steps: Mapping[int, Any]) -> dict[Any, list[str]]:
+        """Return whose votes each coordinator lacked when a timer made it abort."""
+        timed_out = [
+            one
+            for one in self.found.values()
+            if one.outcome is False
+            and one.decided[0][1] == one.coordinator
+            and steps.get(one.decided[0][3], {}).get("kind") == "timer"
+        ]
+        heard: dict[tuple[str, str], list[int]] = {}
+        is_counted = any(one.counted for one in self.found.values())
+        if timed_out and not is_counted:  # then only silence proves that a vote is missing
+            for event in self._record.events_with(b'"kind":"message"'):
+                heard.setdefault((event["node"], event.get("src")), []).append(event["t"])
+
+        def was_heard(one: Transaction, node: str) -> bool:
+            at = one.decided[0][0]
+            if is_counted:
+                return one.counted.get(node, at + 1) <= at
+            times = heard.get((one.coordinator, node), [])
+            place = bisect_left(times, one.began_us)
+            return node == one.coordinator or (place < len(times) and times[place] <= at)
+
+        return {one.tx: [n for n in one.participants if not was_heard(one, n)] for one in timed_out}
+
+    def _outcome_facts(
+        self, one: Transaction, steps: Mapping[int, Any], silent: Sequence[str]
+    ) -> Iterator[Fact]:
+        name = self.names[one.tx]
+
+        def outcome(at: int, nodes: Sequence[str], verb: str, reason: str) -> Fact:
+            text = f"{name} {verb}s: {reason}" if reason else f"{name} {verb}s"
+            fact = Fact(at, "transaction", _describe_outcomes, tuple(nodes), text, one.tx)
+            fact.label, fact.data = verb, reason
+            return fact
+
+        at, node, commit, step = one.decided[0] if one.decided else (self._record.end_us, "", 0, -1)
+        if one.no and (no_us := min(one.no.values())) <= at:
+            voters = [voter for voter, us in one.no.items() if us == no_us]
+            votes = f"{with_verb(voters, 'votes', 'vote')} no"
+            if commit:  # a crash erased the vote, or the protocol ignores it
+                text = f"{votes} on {name}"
+                yield Fact(no_us, "transaction", _describe_conflicts, (*voters,), text, one.tx)
+            else:  # it needs nobody's consent, so the transaction is aborted from now on
+                yield outcome(no_us, voters, "abort", votes)
+        elif one.outcome is False:
+            yield outcome(at, [node], "abort", self._abort_reason(one, steps.get(step, {}), silent))
+        if commit:
+            yes = [voter for voter, us in one.yes.items() if us <= at]
+            reason = f"{format_nodes(yes)} voted yes" if yes else ""
+            if yes and (others := {*one.participants}.difference(yes)):
+                reason += f", but not {format_nodes(sorted(others))}"
+            yield outcome(at, [node], "commit", reason)
+
+    def _conflict_facts(self) -> Iterator[Fact]:
+        for tx, one in self.found.items():
+            for at, node, commit, _ in one.decided:
+                if commit != one.outcome:
+                    does, did = ("commits", "aborted") if commit else ("aborts", "committed")
+                    text = f"{node} {does} {self.names[tx]}, which {one.decided[0][1]} has {did}"
+                    yield Fact(at, "transaction", _describe_conflicts, (node,), text, tx)
+
+    def _abort_reason(
+        self, one: Transaction, step: Mapping[str, Any], silent: Sequence[str]
+    ) -> str:
+        """Say why the first node aborted, given its step, or return "" if the run does not tell."""
+        (at, node, _, _), src = one.decided[0], step.get("src")
+        if one.coordinator in (node, src) and self._crashed(one.coordinator, one.began_us, at):
+            return f"{one.coordinator} crashed before it decided"
+        waited = duration(at - one.began_us)
+        if silent:
+            return f"no vote from {format_nodes(silent)} within the vote timeout ({waited})"
+        if step.get("kind") == "timer":
+            return f"{node} times out"
+        is_asked = one.yes.get(src or "", at + 1) <= at < one.yes.get(node, at + 1)
+        if is_asked and one.coordinator not in (node, src):
+            return f"{node} has not voted yet when it hears from {src}, who is in doubt"
+        return f"{node} decides so on a message from {src}" if src else ""
+
+
+def _describe_begins(facts: Sequence[Fact]) -> str:
+    return first_fitting(joined(facts), f"{pluralize(len(facts), 'transaction')} begin")
+
+
+def _describe_outcomes(facts: Sequence[Fact]) -> str:
+    if len(facts) == 1:
+        return facts[0].text
+    counts = Counter(fact.label for fact in facts)
+    total = f"{len(facts)} transactions: {counts['commit']} commit, {counts['abort']} abort"
+    if counts["refused"]:
+        total += f", {counts['refused']} cannot begin"
+    reasons = {fact.data for fact in facts if fact.label == "abort"}
+    if len(reasons) == 1 and all(reasons) and not counts["refused"]:
+        total = first_fitting(f"{total} ({reasons.pop()})", total)
+    return first_fitting(joined(facts), total) if len(facts) < 4 else total
+
+
+def _describe_conflicts(facts: Sequence[Fact]) -> str:
+    return first_fitting(joined(facts), f"{facts[0].text}; {len(facts) - 1} more such conflicts")
+
+
+def _format_names(facts: Sequence[Fact]) -> str:
+    names = {fact.text: None for fact in facts}
+    return ", ".join(names) if len(names) < 4 else f"{len(names)} transactions"
+
+
+def _describe_doubts(facts: Sequence[Fact]) -> str:
+    who = with_verb(nodes_of(facts), "is", "are")
+    return f"{who} in doubt about {_format_names(facts)}{format_lengths(facts)}"
+
+
+def _describe_resolutions(facts: Sequence[Fact]) -> str:
+    nodes, after = nodes_of(facts), f"after {format_range([f.data for f in facts])} in doubt"
+    if len({fact.key for fact in facts}) > 1:
+        return f"{with_verb(nodes, 'decides', 'decide')} {_format_names(facts)}, {after}"
+    assert isinstance(facts[0].key, tuple)
+    name, commit, src = facts[0].key
+    if src is None:
+        verb = "commit" if commit else "abort"
+        return f"{with_verb(nodes, f'{verb}s', verb)} {name}, {after}"
+    outcome = "committed" if commit else "aborted"
+    return f"{with_verb(nodes, 'learns', 'learn')} from {src} that {name} {outcome}, {after}"

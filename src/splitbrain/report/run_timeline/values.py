@@ -1,0 +1,79 @@
+"""Users' values, so that they read alike whether they are objects in memory or JSON in a trace."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import lru_cache
+from operator import attrgetter
+from typing import Any
+
+from splitbrain.protocols.canonical import to_json_data
+from splitbrain.protocols.contract import Declaration
+
+
+class _Revived:
+    """Stands in for an instance of a class that a trace names, without importing the class."""
+
+    def __init__(self, data: dict[str, Any]) -> None:
+        self._data = data
+
+    def __getattr__(self, name: str) -> Any:
+        if name not in self._data:
+            raise AttributeError(name)
+        return revive(self._data[name])
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, _Revived) and self._data == other._data
+
+    def __hash__(self) -> int:
+        return hash(repr(self._data))
+
+
+@lru_cache(maxsize=1024)
+def _stand_in(name: str, kind: str, roles: tuple[tuple[str, str | None], ...]) -> type[_Revived]:
+    aliases = {role: property(attrgetter(own)) for role, own in roles if own and own != role}
+    return type(
+        name, (_Revived,), {**aliases, "__contract__": Declaration(kind, None, dict(roles))}
+    )
+
+
+def revive(data: Any, contracts: Mapping[str, Any] | None = None) -> Any:
+    """Turn a trace's JSON into objects that checks can read, given a result's ``contracts``."""
+    if isinstance(data, list):
+        return tuple(map(revive, data))
+    if not (isinstance(data, dict) and isinstance(data.get("$"), str)):
+        return data
+    declared = (contracts or {}).get(data["$"])
+    kind, roles = (declared["kind"], (*declared["fields"].items(),)) if declared else ("", ())
+    return _stand_in(data["$"], kind, roles)(data)
+
+
+def as_data(value: object) -> Any:
+    """Return a value as a trace has it, or an empty mapping if no trace could hold it."""
+    if isinstance(value, _Revived):
+        return value._data
+    if isinstance(value, tuple):
+        return [*map(as_data, value)]
+    try:
+        return to_json_data(value)
+    except TypeError:
+        return {}
+
+
+def format_value(value: object) -> str:
+    """Format a value briefly: without field names, and without unset fields at the end."""
+    return format_data(as_data(value))
+
+
+def format_data(data: Any, depth: int = 3) -> str:
+    """Format a trace's JSON as `format_value` does."""
+    if not isinstance(data, list | tuple | dict):
+        return str(data)
+    if not depth or (isinstance(data, dict) and "$" not in data):
+        return "…"
+    if not isinstance(data, dict):
+        return ", ".join(format_data(item, depth - 1) for item in data)
+    name, *given = data.values()
+    while given and given[-1] in (None, [], {}):
+        given.pop()
+    return f"{name}({format_data(given, depth)})" if given else str(name)

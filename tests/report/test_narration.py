@@ -1,0 +1,211 @@
+"""Every sentence of random runs agrees with the trace: at the end, and as a page shows it."""
+
+import json
+import random
+import warnings
+from pathlib import Path
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.report.run_timeline import fault_words, narration, stored_timeline, timeline
+from splitbrain.report.run_timeline.narration import narrate
+from splitbrain.report.run_timeline.record import record_run, record_trace
+from splitbrain.scenarios.runs.initial_states import initial_states
+from splitbrain.views.viewer.page_data import page_data
+from splitbrain.views.viewer.run_loading import source_of
+from tests.report.timeline_oracle import SENTENCES, KnownRun, Line, check_line
+
+TEXTBOOK = Path(__file__).parents[2] / "examples" / "textbook"
+
+
+def raft(rng):
+    return 3000, {
+        "protocol": "raft",
+        "nodes": rng.choice([3, 5]),
+        "parameters": {"pre_vote": False, "check_quorum": rng.random() < 0.3},
+        "traffic": {
+            "clients": 2,
+            "think": rng.choice(["30ms", "80ms", "1s"]),
+            "mix": {"put": "80%", "get": "20%"},
+            "client": {"timeout": "80ms", "deadline": "300ms"},
+            "pinned": rng.random() < 0.3,
+        },
+    }
+
+
+def detectors(rng):
+    several = {"short": {"use": "fixed", "timeout": "1200ms"}, "phi": {"threshold": 6}}
+    one = {"fixed": {"timeout": rng.choice(["1200ms", "3s"])}}
+    return 30_000, {
+        "protocol": "heartbeat",
+        "nodes": 4,
+        "link": "10ms..400ms",
+        "parameters": {"detectors": rng.choice([one, several])},
+    }
+
+
+def gossiped_heartbeats(rng):
+    parameters = {"detectors": {"fixed": {"timeout": "3s"}}, "cleanup": "0s"}
+    return 30_000, {"protocol": "gossip-heartbeat", "nodes": 5, "parameters": parameters}
+
+
+def gossip(rng):
+    publish = {"at": "2s", "node": "n1", "invoke": "Publish", "with": {"rumor": "news"}}
+    parameters = {"k": rng.choice([1, None]), "mode": rng.choice(["push", "push-pull"])}
+    return 12_000, {
+        "protocol": "gossip",
+        "nodes": 7,
+        "parameters": parameters,
+        "workload": [publish],
+    }
+
+
+def commit(rng):
+    workload = []
+    for number, at in enumerate(sorted(rng.sample(range(1, 1500), rng.choice([2, 3, 6])))):
+        shards = rng.sample(["n2", "n3", "n4"], rng.choice([2, 3]))
+        amounts = {f"{node}/k{number}": rng.choice([1] * 7 + [-1]) for node in shards}
+        workload.append(
+            {"at": f"{at}ms", "node": "n1", "invoke": "Transact", "with": {"add": amounts}}
+        )
+    parameters = {"cooperative": rng.random() < 0.5, "vote_timeout": "400ms", "inquire": "200ms"}
+    scenario = {"protocol": "2pc", "nodes": 4, "link": "30ms..60ms", "parameters": parameters}
+    return 2500, scenario | {"workload": workload}
+
+
+def unequal_stale_logs(rng):
+    faults = [
+        {"at": "500ms", "for": "1s", "partition": [["n4", "n5"]]},
+        {"at": "520ms", "for": "1s", "crash": "n5"},
+    ]
+    traffic = {
+        "clients": 5,
+        "think": "20ms",
+        "mix": {"put": "100%"},
+        "from": "400ms",
+        "until": "800ms",
+    }
+    traffic["client"] = {"timeout": "50ms"}
+    scenario = {"protocol": "raft", "nodes": 5, "parameters": {"check_quorum": False}}
+    return 2000, scenario | {"traffic": traffic, "faults": faults}
+
+
+def three_nodes_cut_off(rng):
+    faults = [{"at": f"{n}s", "until": "9s", "partition": [[f"n{n}"]]} for n in (1, 2, 3)]
+    return 12_000, {"protocol": "heartbeat", "nodes": 5, "faults": faults}
+
+
+def random_run(family, seed):
+    rng = random.Random(seed)
+    end_ms, scenario = family(rng)
+    faults = []
+    for at in rng.sample(range(1, end_ms * 2 // 3), rng.choice([1, 2, 3, 7])):
+        node, length = f"n{rng.randint(1, scenario['nodes'])}", rng.randrange(1, end_ms // 2)
+        fault = rng.choice([{"crash": node}, {"pause": node}, *[{"partition": [[node]]}] * 2])
+        faults.append({"at": f"{at}ms", **fault, **rng.choice([{}, *[{"for": f"{length}ms"}] * 4])})
+    with warnings.catch_warnings(action="ignore"):  # random settings may deserve a warning
+        return sb.run(
+            {"faults": faults} | scenario | {"duration": f"{end_ms}ms", "checks": []}, seed
+        )
+
+
+def shown_at(lines, now):
+    """Select the wordings as ``sb.narrationAt`` does."""
+    for line in (line for line in lines if line["from_us"] <= now):
+        *_, (_, to_us, text) = (one for one in line["wordings"] if one[0] <= now)
+        yield Line(line["from_us"], to_us, text)
+
+
+def check_run(run, rng):
+    """Check a run's timeline, and its narration at some moments. Return the sentences met."""
+    events, met = run.cluster.recorder.events(), set()
+    invocations = [(one.invoked_us, one.node, type(one.call).__name__) for one in run.history]
+    lines = narrate(record_run(run))
+    changes = [wording[0] for line in lines for wording in line["wordings"]]
+    moments = [*rng.sample(changes, min(2, len(changes))), rng.randrange(run.end_us), run.end_us]
+    entries = [*run.timeline.entries, *timeline(run, max_lines=6).entries]  # which counts more
+    assert len(run.timeline.entries) <= 12 and len(entries) <= len(run.timeline.entries) + 6
+    told = [Line(one.from_us, one.to_us, one.text) for one in entries if one.kind != "violation"]
+    cases = [(now, False, shown_at(lines, now)) for now in moments]
+    for now, is_over, shown in [*cases, (run.end_us, True, told)]:
+        known = KnownRun(events, run.scenario.nodes, invocations, now)
+        known.is_over = is_over
+        for line in shown:
+            try:
+                assert line.from_us <= line.to_us <= now
+                met |= check_line(known, line)
+            except (AssertionError, LookupError, ValueError) as error:
+                error.add_note(f"{line} at {now}, seed {run.seed}: {json.dumps(run.scenario.raw)}")
+                raise
+    return met
+
+
+def assert_stored_like_live(run):
+    source = source_of(run)
+    result = json.loads(json.dumps(source.result))
+    stored, live = (
+        record_trace(source.trace, run.end_us, result, initial_states(run)),
+        record_run(run),
+    )
+    assert stored_timeline(stored, result) == run.timeline
+    assert narrate(stored) == narrate(live)
+    assert fault_words(stored) == fault_words(live)
+
+
+SEEDS = {raft: 11, detectors: 8, gossiped_heartbeats: 3, gossip: 10, commit: 30}
+SEEDS |= {unequal_stale_logs: 2, three_nodes_cut_off: 1}  # for sentences that are rare at random
+
+
+def check_families(seeds_of):
+    met = set()
+    for family, count in SEEDS.items():
+        for seed in seeds_of(count):
+            run = random_run(family, seed)
+            met |= check_run(run, random.Random(seed))
+            assert_stored_like_live(run)
+    return met
+
+
+@pytest.mark.slow
+def test_every_kind_of_sentence_agrees_with_the_trace():
+    assert check_families(range) == SENTENCES.keys()
+
+
+@pytest.mark.long
+def test_sentences_of_many_more_runs_agree_with_the_trace():
+    assert check_families(lambda count: range(count, 4 * count))
+
+
+def test_oracle_rejects_a_sentence_with_another_node():
+    run = random_run(commit, 1)
+    known = KnownRun(run.cluster.recorder.events(), run.scenario.nodes, [], run.end_us)
+    entry = next(one for one in run.timeline.entries if one.text.endswith("voted yes"))
+    line = Line(entry.from_us, entry.to_us, entry.text)
+    assert check_line(known, line) == {"commit"}
+    with pytest.raises(AssertionError):
+        check_line(known, line._replace(text=line.text.replace(": ", ": n1, ")))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["raft", "two_phase_commit", "phi_accrual", "gossip"])
+def test_stored_run_of_a_textbook_protocol_has_the_lines_of_the_live_one(name):
+    assert_stored_like_live(sb.run(TEXTBOOK / f"{name}.yaml"))
+
+
+def test_page_of_a_busy_run_has_a_bounded_narration_that_ends_up_to_date(monkeypatch):
+    monkeypatch.setattr(narration, "MAX_LINES", 5)
+    monkeypatch.setattr(narration, "MAX_WORDINGS", 20)
+    parameters = {"detectors": {"fixed": {"timeout": "1s"}}}
+    run = sb.run(
+        "heartbeat",
+        nodes=3,
+        link="1ms..200ms",
+        parameters=parameters,
+        duration="60s",
+        faults=[],
+        checks=[],
+    )
+    (line,) = page_data(run).about["narration"]
+    assert 2 < len(line["wordings"]) <= 20
+    assert line["wordings"][-1][1] == run.timeline.entries[-1].to_us

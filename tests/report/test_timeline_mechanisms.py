@@ -1,0 +1,402 @@
+"""The timeline tells how a protocol did what it did, and why."""
+
+import warnings
+from dataclasses import replace
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.report.run_timeline import fault_words
+from splitbrain.report.run_timeline.record import record_run
+from splitbrain.views.viewer.page_data import page_data
+from splitbrain.views.viewer.run_loading import source_of
+from tests.report.test_narration import TEXTBOOK, assert_stored_like_live, shown_at
+
+
+def run_of(scenario, **changes):
+    with warnings.catch_warnings(action="ignore"):  # some settings are bad on purpose
+        run = sb.run(scenario, **changes)
+    if run.digest is not None:
+        assert_stored_like_live(run)
+    return run
+
+
+def texts(run, *kinds):
+    return [one.text for one in run.timeline.entries if not kinds or one.kind in kinds]
+
+
+# -- Raft -----------------------------------------------------------------------------------------
+
+RAFT = {"protocol": "raft", "nodes": 3, "checks": [], "duration": "3s"}
+WRITES = {"clients": 1, "think": "30ms", "mix": {"put": "100%"}}
+
+
+@pytest.mark.slow
+def test_figure_8_tells_that_an_entry_on_a_majority_is_overwritten():
+    run = run_of("raft-figure-8", checks=[], duration="5.1s", **{"traffic.until": "5.1s"})
+    assert texts(run, "overwrite") == [
+        "n5 overwrites entry 2 of term 2 at n1, n3 (uncommitted, but on 3 of 5 nodes)",
+        "n5 overwrites entry 2 of term 2 at n2 (uncommitted)",
+    ]
+
+
+@pytest.mark.slow
+def test_figure_7_tells_each_log_that_loses_entries():
+    run = run_of("raft-figure-7", checks=[], duration="2.1s", **{"traffic.until": "2.1s"})
+    assert texts(run, "overwrite") == [
+        "n1 overwrites entries 6–7 of term 4 at n6 (uncommitted)",
+        "n1 overwrites entries 4–11 of terms 2–3 at n7 (uncommitted)",
+        "n1 overwrites entry 11 of term 6 at n4 (uncommitted)",
+        "n1 overwrites entries 11–12 of term 7 at n5 (uncommitted)",
+    ]
+
+
+@pytest.mark.slow
+def test_lost_committed_entry_is_called_committed():
+    faults = [
+        {"at": "0s", "until": "1s", "crash": "n3"},
+        {"at": "1s", "until": "2500ms", "crash": "n1"},
+        {"at": "1s", "for": "10ms", "crash": "n2"},
+        {"at": "1005ms", "disk": "n2", "fault": "wipe"},
+    ]
+    parameters = {"terms": {"n3": 9}}
+    run = run_of(RAFT, faults=faults, parameters=parameters)
+    assert [text.split(" at ")[1] for text in texts(run, "overwrite")] == ["n1 (committed)"]
+
+
+@pytest.mark.parametrize("is_textbook", [False, True])
+@pytest.mark.slow
+def test_rejoining_follower_deposes_the_leader_with_the_terms_of_its_failed_elections(is_textbook):
+    plain = RAFT | {"parameters": {"pre_vote": False, "sticky_leader": False}}
+    scenario = TEXTBOOK / "raft.yaml" if is_textbook else plain
+    faults = [
+        {"at": "500ms", "for": "1s", "partition": {"isolate": {"role": "follower", "random": 1}}}
+    ]
+    run = run_of(scenario, faults=faults, duration="2s", checks=[], traffic=WRITES)
+    (node,) = run.usage[0].groups[0]
+    steps = [e for e in run.cluster.recorder.events() if e["node"] == node and e["t"] < 1_500_000]
+    last = max(e.get("delta", {}).get("current_term", 0) for e in steps)
+    expected = f"{node} starts {last - 1} elections without a winner (terms 2–{last})"
+    assert texts(run, "election")[0] == expected
+    assert any("steps down on seeing term" in t and t.endswith(node) for t in texts(run, "leader"))
+
+
+def test_elections_that_always_split_the_vote_are_counted():
+    run = run_of(RAFT, parameters={"election_timeout": "400ms"})
+    assert texts(run) == ["n1–n3 start 7 elections without a winner (terms 1–7)"]
+
+
+@pytest.mark.slow
+def test_wiped_follower_ends_far_behind_and_a_restarted_one_does_not():
+    crash = {"at": "1s", "for": "200ms", "crash": "n1"}
+    wipe = {"at": "1100ms", "disk": "n1", "fault": "wipe"}
+    run = run_of(RAFT, traffic=WRITES, faults=[crash, wipe], duration="2s")
+    ahead = max(run.cluster.nodes[node].process.commit_index for node in ("n2", "n3"))
+    assert texts(run, "lag") == [
+        f"n1 is up, but ends far behind, with 0 of {ahead} entries committed"
+    ]
+    assert not texts(run_of(RAFT, traffic=WRITES, faults=[crash], duration="2s"), "lag")
+
+
+@pytest.mark.slow
+def test_follower_that_snapshots_never_reach_ends_far_behind():
+    parameters = {"snapshot_every": 10, "trailing": 0, "chunk": 2}
+    faults = [
+        {"at": "500ms", "for": "500ms", "crash": "n2"},
+        {"at": "1s", "link": "n2", "delay": "60ms"},
+    ]
+    traffic = WRITES | {"think": "15ms", "keys": 100}
+    run = run_of(RAFT, parameters=parameters, traffic=traffic, faults=faults, duration="2.5s")
+    (text,) = texts(run, "lag")
+    assert text.startswith("n2 is up") and not texts(run, "overwrite")
+
+
+@pytest.mark.slow
+def test_untraced_run_omits_the_lines_that_need_a_trace():
+    changes = {"checks": [], "duration": "5.1s", "traffic.until": "5.1s"}
+    traced, untraced = (sb.run("raft-figure-8", trace=one, **changes) for one in (True, False))
+    kinds = "fault", "repair", "leader"
+    assert texts(untraced, *kinds) == texts(traced, *kinds)
+    assert texts(traced, "overwrite") and not texts(untraced, "overwrite")
+
+
+@sb.message
+class Append:
+    term: int
+
+
+@sb.timer
+class Tick:
+    pass
+
+
+@sb.process
+class Slicer:
+    """Compacts its log by slicing, which shifts the entries without overwriting any."""
+
+    peers: tuple[sb.NodeId, ...]
+    log: tuple[tuple[int, str], ...] = sb.durable(((1, "a"), (2, "b")))
+
+    def on_start(self, ctx):
+        ctx.send(self.peers[0], Append(3))
+
+    @sb.on(Append)
+    def append(self, ctx, src, message):
+        self.log = (*self.log[1:], (message.term, "c"))
+
+
+def test_compaction_by_slicing_is_no_overwrite():
+    assert texts(run_of({"protocol": Slicer, "nodes": 2, "duration": "1s"})) == []
+
+
+@sb.process
+class Hopeful:
+    me: sb.NodeId
+    role: str = sb.volatile("follower")
+    term: int = sb.durable(0)
+
+    def on_start(self, ctx):
+        ctx.set_timer(Tick(), after=sb.SECOND)
+
+    @sb.on_timer(Tick)
+    def tick(self, ctx, timer):
+        if self.term == 3:
+            self.role = "leader"
+        else:
+            self.role, self.term = "candidate", self.term + 1
+            ctx.set_timer(timer, after=sb.SECOND)
+
+
+def test_role_and_term_suffice_also_in_a_result_without_untraced_details():
+    run = run_of({"protocol": Hopeful, "nodes": 1, "duration": "5s"})
+    assert texts(run) == ["n1 starts 2 elections without a winner (terms 1–2)", "n1 leads term 3"]
+    source = source_of(run)
+    old = replace(source, result={k: v for k, v in source.result.items() if k != "untraced"})
+    assert page_data(old).about["timeline"] == run.timeline.to_json()
+
+
+@pytest.mark.slow
+def test_crashes_are_counted_per_node():
+    loop = {"at": "200ms", "until": "2800ms", "crash_loop": "all", "up": "80ms", "down": "20ms"}
+    counted = texts(run_of(RAFT, faults=[loop]), "fault")
+    assert all(text.startswith("n1–n3 crash") for text in counted)
+    assert sum(int(text.replace("twice", "2").split()[2]) for text in counted) == 26
+
+
+# -- outages --------------------------------------------------------------------------------------
+
+
+@pytest.mark.slow
+def test_outage_is_the_same_at_any_duration():
+    changes = {"traffic": WRITES | {"until": "2s"}, "faults": [{"at": "1s", "crash": "leader"}]}
+    short, long = (sb.run(RAFT, trace=False, duration=end, **changes) for end in ("3s", "60s"))
+    assert texts(short, "outage") and long.timeline == short.timeline
+
+
+@pytest.mark.slow
+def test_outage_names_the_client_that_it_affects():
+    traffic = WRITES | {"clients": 2, "client": {"timeout": "50ms", "deadline": "200ms"}}
+    faults = [{"at": "1s", "link": "c2", "loss": "100%"}]
+    run = run_of(RAFT, traffic=traffic, faults=faults, duration="2s")
+    assert texts(run, "outage") == ["no request at c2 succeeds until the end"]
+
+
+@sb.process
+class ReadOnlyAfterRestart:
+    initial: sb.Machine | None = None
+    boots: int = sb.durable(0)
+
+    def on_start(self, ctx):
+        self.boots += 1
+
+    @sb.on(sb.Request)
+    def serve(self, ctx, src, request):
+        is_refused = self.boots > 1 and type(request.command).__name__ == "Put"
+        outcome = sb.fail("read-only") if is_refused else sb.ok()
+        ctx.send(src, sb.Response(request.session, request.sequence, outcome))
+
+
+def test_operation_that_never_recovers_is_one_outage_also_under_the_light_load():
+    scenario = {
+        "protocol": ReadOnlyAfterRestart,
+        "nodes": 1,
+        "traffic": {"clients": 1, "think": "50ms", "mix": {"get": "50%", "put": "50%"}},
+        "faults": [{"at": "500ms", "for": "1ms", "crash": "n1"}],
+        "checks": [{"recovers": {"bound": "5s"}}],
+        "duration": "1s",
+    }
+    run = run_of(scenario)
+    assert run.end_us > sb.SECOND
+    assert texts(run, "outage") == ["no Put succeeds until the end"]
+
+
+# -- two-phase commit -----------------------------------------------------------------------------
+
+
+def transact(at, **amounts):
+    added = {f"{node}/{at}": amount for node, amount in amounts.items()}
+    return {"at": at, "node": "n1", "invoke": "Transact", "with": {"add": added}}
+
+
+COMMIT = {"protocol": "2pc", "nodes": 3, "link": "20ms", "checks": [], "duration": "5s"}
+COMMIT["workload"] = [transact("1s", n2=1, n3=1)]
+BLOCKING = [{"at": "1030ms", "for": "2s", "crash": "n1"}]
+
+
+def test_no_vote_is_told_when_it_is_cast():
+    run = run_of(COMMIT, workload=[transact("1s", n2=1, n3=-1)], faults=BLOCKING)
+    begin, abort, *_ = run.timeline.entries
+    assert begin.text == "n1 begins T1 with n2, n3"
+    assert (abort.from_us, abort.text) == (1_020_000, "T1 aborts: n3 votes no")
+
+
+@pytest.mark.parametrize(
+    ("changes", "reason"),
+    [
+        ({"link": "280ms"}, "no vote from n2, n3 within the vote timeout (500ms)"),
+        ({"topology": "line"}, "no vote from n3 within the vote timeout (500ms)"),
+        ({"faults": BLOCKING}, "n1 crashed before it decided"),
+    ],
+)
+def test_abort_has_its_reason(changes, reason):
+    assert f"T1 aborts: {reason}" in texts(run_of(COMMIT, **changes))
+
+
+def test_abort_of_an_untraced_run_has_no_guessed_reason():
+    assert "T1 aborts" in texts(run_of(COMMIT, topology="line", trace=False))
+
+
+def test_cooperative_termination_names_the_participant_that_ends_the_doubt():
+    crash = {
+        "at": "0s",
+        "after": {"sends": "Decide", "node": "n1"},
+        "crash": "trigger",
+        "escape": 1,
+    }
+    commit, fault, learning = texts(
+        run_of(COMMIT, faults=[crash], parameters={"cooperative": True})
+    )
+    assert (commit, fault) == ("T1 commits: n2, n3 voted yes", "n1 (coordinator) crashes")
+    assert learning.startswith("n3 learns from n2 that T1 committed, after")
+
+
+def test_doubt_is_the_same_at_any_duration():
+    short, long = (run_of(COMMIT, faults=BLOCKING, duration=end) for end in ("4s", "1h"))
+    assert texts(short, "doubt") and long.timeline == short.timeline
+
+
+def test_blocked_participants_are_told_after_the_crash_that_blocks_them():
+    run = run_of(COMMIT, faults=[{"at": "1030ms", "crash": "n1"}])
+    assert texts(run)[1:] == [
+        "n1 (coordinator) crashes",
+        "n2, n3 are in doubt about T1 until the end",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("fault", "first"),
+    [("crash", "T1 does not begin: n1 is down"), ("pause", "T1 commits: n2 voted yes")],
+)
+def test_transactions_are_numbered_by_invocation(fault, first):
+    workload = [transact("1s", n2=1), transact("3s", n3=1)]
+    run = run_of(COMMIT, workload=workload, faults=[{"at": "900ms", "for": "1s", fault: "n1"}])
+    assert texts(run, "transaction") == [first, "T2 commits: n3 voted yes"]
+
+
+def test_textbook_commit_keeps_its_ids_and_gets_the_same_sentences():
+    told = texts(run_of(TEXTBOOK / "two_phase_commit.yaml"))
+    assert "t1 commits: n2–n4 voted yes; t2 aborts: n3 votes no" in told
+    assert "t5 aborts: n1 crashed before it decided" in told
+    assert any(text.startswith("n3, n4 learn from n1 that t4 committed") for text in told)
+
+
+def test_id_of_a_transaction_that_never_began_is_not_given_to_another():
+    faults = [{"at": "1400ms", "for": "500ms", "crash": "n1"}]
+    run = run_of(TEXTBOOK / "two_phase_commit.yaml", faults=faults, **{"workload.0.times": 3})
+    assert [text.split(":")[0] for text in texts(run, "transaction")] == [
+        *("t1 commits", "Begin(t2) does not begin", "t3 commits")
+    ]
+
+
+# -- detectors and gossip -------------------------------------------------------------------------
+
+
+def test_each_compared_detector_gets_its_detection_time_and_mistakes():
+    detectors = {
+        "short": {"use": "fixed", "timeout": "1100ms"},
+        "long": {"use": "fixed", "timeout": "4s"},
+        "patient": {"use": "fixed", "timeout": "1h"},
+    }
+    scenario = {"protocol": "heartbeat", "nodes": 2, "link": "1ms..300ms", "duration": "30s"}
+    faults = [{"at": "20s", "crash": "n2"}]
+    run = run_of(scenario, parameters={"detectors": detectors}, faults=faults, metrics=["qos"])
+    short, long, patient = texts(run, "detector")
+    assert short.endswith(f"and makes {run.metrics['qos']['short']['mistakes']} mistakes")
+    assert long.startswith("long detects a crash in 4.08s") and long.endswith("makes no mistake")
+    assert patient == "patient does not react to a crash and makes no mistake"
+
+
+@pytest.mark.slow
+def test_ghost_member_is_trusted_while_it_is_down_and_then_suspected_once_more():
+    parameters = {"detectors": {"fixed": {"timeout": "4s"}}, "cleanup": "0s"}
+    scenario = {"protocol": "gossip-heartbeat", "nodes": 5, "parameters": parameters}
+    told = texts(run_of(scenario, faults=[{"at": "5s", "crash": "n3"}], duration="30s", seed=2))
+    assert "n1, n2, n4, n5 suspect n3, who is down" in told
+    assert any(text.endswith("n3 again, although it is still down") for text in told)
+    assert any(text.endswith("n3 once more") for text in told)
+
+
+def test_page_never_shows_two_counts_for_one_rumor():
+    publish = {"at": "1s", "node": "n2", "invoke": "Publish", "with": {"rumor": "hi"}}
+    scenario = {"protocol": "gossip", "nodes": 8, "workload": [publish], "duration": "10s"}
+    run = run_of(scenario, parameters={"k": None})
+    learned = [at for at, _, seen, _ in run.observations if type(seen).__name__ == "Learned"]
+    lines = page_data(run).about["narration"]
+    assert [*shown_at(lines, learned[4])][1:] == [
+        (learned[1], learned[4], "the rumor “hi” reaches 5 of 8 nodes")
+    ]
+    assert [*shown_at(lines, run.end_us)][1:] == [
+        (learned[1], learned[7], "the rumor “hi” reaches all 8 nodes")
+    ]
+
+
+@pytest.mark.slow
+def test_gossip_demo_places_the_origin_and_counts_live_nodes():
+    run = run_of("demo-gossip")
+    start, *_, end = texts(run, "spread")
+    assert start.endswith("starts at n1, on the partition's side with 11 nodes")
+    assert end.endswith("reaches all 19 live nodes")
+    assert fault_words(record_run(run)) == {
+        0: "partition: 9 nodes | 11 nodes",
+        1: "n1 (origin) crashes",
+    }
+
+
+def test_deleted_key_that_comes_back_is_told():
+    workload = [
+        {"at": "1s", "node": "n2", "invoke": "Put", "with": {"key": "k", "value": 1}},
+        {"at": "8s", "node": "n2", "invoke": "Delete", "with": {"key": "k"}},
+    ]
+    scenario = {"protocol": "anti-entropy", "nodes": 3, "workload": workload, "duration": "30s"}
+    scenario["faults"] = [{"at": "7s", "for": "15s", "partition": [["n3"]]}]
+    forgetful, careful = (run_of(scenario, parameters={"retention": one}) for one in ("5s", "1h"))
+    assert "n2's delete of k reaches 2 of 3 nodes" in texts(forgetful)
+    assert texts(forgetful)[-1] == "the deleted key k comes back at n1, n2"
+    assert texts(careful)[-1] == "n2's delete of k reaches all 3 nodes"
+
+
+# -- programs -------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("trace", [True, False])
+@pytest.mark.slow
+def test_exit_of_a_program_is_no_crash(tmp_path, monkeypatch, trace):
+    (tmp_path / "job.py").write_text("import time\ntime.sleep(0.5)\n")
+    monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
+    monkeypatch.chdir(tmp_path)
+    scenario = {"protocol": "command", "nodes": 2, "parameters": {"command": "python job.py"}}
+    run = run_of(scenario, faults=[{"at": "100ms", "crash": "n2"}], duration="1s", trace=trace)
+    assert [(one.kind, one.text) for one in run.timeline.entries] == [
+        ("fault", "n2 crashes"),
+        ("exit", "n1 exits with status 0"),
+    ]
