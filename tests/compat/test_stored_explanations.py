@@ -7,6 +7,8 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from splitbrain.cli.replay import rerun
+from splitbrain.scenarios.runs.run_directory import read_run
 from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import source_of
 from tests.compat.support import cli, cli_json, read_json, since
@@ -72,3 +74,12 @@ def test_stored_story_of_a_failure_is_read_whole(stored: Path) -> None:
     assert {"auto", "bundled", "slow_phi", "tie"} <= {run.name for run in stories}
     for run, old in stories.items():
         assert source_of(run).story == old, run
+
+
+@since("75ed3dd2")
+def test_stored_run_gets_the_timeline_of_its_replay(stored: Path) -> None:
+    for name in ("cut", "lossy", "slow_phi", "saved-raft", "saved-two-phase-commit"):
+        found = read_run(Path("runs", name))
+        replayed = rerun(found.trace, found.path).timeline.to_json()
+        told = page_data(found).about["timeline"]
+        assert told and told == replayed, name

@@ -101,6 +101,11 @@ class CommitRun(Run):
             else:
                 transaction.recovered_in_doubt[one.node] = one.time
         self.transactions = list(found.values())
+        self.by_invocation = {
+            event["operation"]: found[tuple(one.fields["tx"])]
+            for event in events
+            for one in observations([event], "Began")
+        }
         self.is_failure_free = not any(event["kind"] in ("fault", "drop") for event in events)
         self.timeline = result.timeline.entries
 
@@ -201,7 +206,7 @@ def test_transactions_are_counted_by_outcome(atomic):
 def timeline_outcomes(runs, verb):
     """Return (run, transaction, entry) for each line of a timeline that tells just one outcome."""
     found = [
-        (run, run.transactions[int(match[1]) - 1], entry)
+        (run, run.by_invocation[int(match[1]) - 1], entry)
         for run in runs
         for entry in run.timeline
         if (match := re.fullmatch(rf"T(\d) {verb}[^;]*", entry.text))

@@ -153,7 +153,7 @@ def assert_stored_like_live(run):
     assert fault_words(stored) == fault_words(live)
 
 
-SEEDS = {raft: 11, detectors: 8, gossiped_heartbeats: 3, gossip: 10, commit: 30}
+SEEDS = {raft: 11, detectors: 8, gossiped_heartbeats: 3, gossip: 10, commit: 40}
 SEEDS |= {unequal_stale_logs: 2, three_nodes_cut_off: 1}  # for sentences that are rare at random
 
 

@@ -123,7 +123,7 @@ def read_facts(
         *transactions.facts(starts, until_us, is_detailed),
         *operations.operation_facts(record, edges, bool(spread or transactions.found), is_detailed),
         *operations.membership_facts(record),
-        *observation_facts(record, bool(transactions.found)),
+        *observation_facts(record.honest, bool(transactions.found)),
     ]
     if not 0 < len(transactions.found) < MAX_LINES:  # else each outcome has its own line
         facts += operations.outage_facts(record, starts, bool(transactions.found), is_detailed)

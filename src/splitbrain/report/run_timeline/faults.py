@@ -37,6 +37,7 @@ _VERBS = {
     "pause": ("pauses", "pause", "resumes", "resume"),
     "leave": ("leaves", "leave", "joins", "join"),
 }
+_STOP_KINDS: dict[type[f.Fault], str] = {f.Crash: "crash", f.Pause: "pause"}
 _STOPPING = (f.Crash, f.Recover, f.CrashLoop, f.Restart, f.Pause, f.Resume)
 _NOUNS: dict[type[f.Fault], str] = {
     f.Partition: "partition",
@@ -111,7 +112,7 @@ def word_faults(record: RunRecord, role_at: RoleAt) -> dict[int, str]:
     words = {}
     for usage in record.usage:
         name = partial(_name, role_at, at=usage.start_time_us)
-        verbs = _VERBS.get({f.Crash: "crash", f.Pause: "pause"}.get(type(usage.fault), ""))
+        verbs = _VERBS.get(_STOP_KINDS.get(type(usage.fault), ""))
         if verbs and usage.targets:
             words[usage.index] = f"{name(usage.targets)} {verbs[len(usage.targets) > 1]}"
         else:

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Any
 
 from splitbrain.protocols.contract import has_role, kind_of
 from splitbrain.report.run_timeline.facts import (
@@ -20,9 +20,6 @@ from splitbrain.sim.check.commit import parse_vote_or_decision
 from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.programs.output import TRACE_ONLY
 
-if TYPE_CHECKING:
-    from splitbrain.report.run_timeline.record import RunRecord
-
 _OF_TRANSACTIONS = {
     "Began": ("tx", "participants"),
     "Voted": ("tx", "yes"),
@@ -35,7 +32,7 @@ _ROUTINE: Mapping[str, tuple[str, ...]] = {
     **dict.fromkeys(("Stamped", "ClientStarted"), ()),
     "SuspicionLevel": ("peer",),
     "Sent": ("number",),
-    **{cls.__name__: cls.__match_args__ for cls in TRACE_ONLY},
+    **{cls.__name__: vars(cls)["__match_args__"] for cls in TRACE_ONLY},
 }
 _FIELDS: Mapping[str, tuple[str, ...]] = {
     **_ROUTINE,
@@ -69,9 +66,11 @@ def is_routine(seen: object) -> bool:
     return kind_of(seen) in _ROUTINE and bool(documented_kind(seen))
 
 
-def observation_facts(record: RunRecord, has_transactions: bool) -> Iterator[Fact]:
+def observation_facts(
+    stream: Iterable[tuple[int, str, Any, int]], has_transactions: bool
+) -> Iterator[Fact]:
     """Yield the observations that no other fact covers, such as those that users define."""
-    for at, node, seen, _ in record.honest:
+    for at, node, seen, _ in stream:
         known = documented_kind(seen)
         is_covered = known and (has_transactions or known not in _OF_TRANSACTIONS)
         if not is_covered and type(seen) is not NodeEvent:

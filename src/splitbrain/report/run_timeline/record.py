@@ -113,7 +113,7 @@ class RunRecord:
     @cached_property
     def group_of(self) -> dict[str, int]:
         """The number of each node's group. Separate groups elect separate leaders."""
-        groups = [nodes for _, nodes in self.untraced.groups] or [self.nodes]
+        groups = [nodes for _, nodes in self.untraced.groups] or [tuple(self.nodes)]
         return {node: number for number, nodes in enumerate(groups) for node in nodes}
 
     @cached_property

@@ -79,7 +79,7 @@ def read_states(
     """Read the events' lines. ``groups`` gives the group of each node that is to be followed."""
     reader = None
     for step in map(msgspec.json.Decoder(_Step).decode, lines):
-        if step.node in groups:
+        if step.node is not None and step.node in groups:
             if step.delta and reader is None:  # most protocols have none of the fields
                 reader = _Reader(groups, initial())
             if reader and (step.delta or step.kind in UP_AFTER):

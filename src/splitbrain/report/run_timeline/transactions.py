@@ -63,8 +63,8 @@ class Transactions:
         for place, tx in enumerate(self.found):
             if len(invocations) == len(self.found):
                 place = invocations[tx].id - bisect_left(others, invocations[tx].id)
-            own = {str: tx, int: f"transaction {tx}"}.get(type(tx))
-            self.names[tx] = own or f"T{place + 1}"
+            name = str(tx) if type(tx) in (str, int) and tx != "" else f"T{place + 1}"
+            self.names[tx] = f"transaction {name}" if name.isdecimal() else name
         is_numbered = len(invocations) == len(self.found) and not any(
             type(tx) in (str, int) for tx in self.found
         )
@@ -185,7 +185,7 @@ class Transactions:
         is_counted = any(one.counted for one in self.found.values())
         if timed_out and not is_counted:  # then only silence proves that a vote is missing
             for event in self._record.events_with(b'"kind":"message"'):
-                heard.setdefault((event["node"], event.get("src")), []).append(event["t"])
+                heard.setdefault((event["node"], event.get("src", "")), []).append(event["t"])
 
         def was_heard(one: Transaction, node: str) -> bool:
             at = one.decided[0][0]

@@ -372,7 +372,7 @@ def test_only_a_kind_named_coordinator_is_called_one(project, name):
     kinds = {"protocol": {name: "command", "store": "command"}, "nodes": {name: 1, "store": 2}}
     faults = [{"at": "1s", "crash": "n1"}]
     result = run(project, "table = {1: True}", DECISIONS, ["atomic-commit"], faults=faults, **kinds)
-    assert result.passed and "T1 commits" in str(result.timeline)
+    assert result.passed and "transaction 1 commits" in str(result.timeline)
     assert ("coordinator" in str(result.timeline)) == (name == "coordinator")
 
 

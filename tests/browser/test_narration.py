@@ -1,0 +1,33 @@
+"""A page shows the lines that Python has worded, and no others."""
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.report.run_timeline.narration import narrate
+from splitbrain.report.run_timeline.record import record_run
+from tests.report.test_narration import shown_at
+
+READ_LINES = """(us) => {
+  splitbrain.goTime(us);
+  splitbrain.drawNow();
+  const lines = document.querySelectorAll('.narration li:not(.later) span');
+  return [...lines].map((one) => one.textContent);
+}"""
+
+
+@pytest.mark.slow
+def test_picture_and_run_panel_show_the_text_of_python(open_page):
+    run = sb.run("demo-gossip")
+    page = open_page(run, data={"picture": False})
+    page.evaluate("splitbrain.openPanels(['about'])")
+    section = page.locator(".about section", has_text="What happened")
+    times = [dict.fromkeys((one.from_us, one.to_us)) for one in run.timeline.entries]
+    assert section.locator("li").all_inner_texts() == [
+        f"{'–'.join(f'{us / 1e6:.3f}' for us in own)} s {entry.text}"
+        for own, entry in zip(times, run.timeline.entries, strict=True)
+    ]
+
+    run = sb.run("demo-two-phase-commit")
+    page, lines = open_page(run, data={"picture": True}), narrate(record_run(run))
+    for us in (1_015_000, 2_000_000, 6_000_000, run.end_us):
+        assert page.evaluate(READ_LINES, us) == [line.text for line in shown_at(lines, us)] != []
