@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from statistics import median
 from typing import TYPE_CHECKING
@@ -75,20 +76,22 @@ def lag_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
             roles = "voters", "learners"
             members = {node for role in roles for node in field_of(seen.configuration, role, ())}
     for group, own in group_by(record.states.commits, lambda one: record.group_of[one[1]]).items():
-        times: list[int] = []  # when each entry was first committed
+        advances: list[tuple[int, int]] = []  # (index, time), whenever the highest index grew
         delays, final = [], {}
         for at, node, index in own:
-            if 0 < index <= len(times):
-                delays.append(at - times[index - 1])
-            times += [at] * (index - len(times))
+            if index > (advances[-1][0] if advances else 0):
+                advances.append((index, at))
+            elif index > 0:
+                delays.append(at - advances[bisect_left(advances, (index, 0))][1])
             final[node] = index
         live = [n for n in record.nodes if n in members - down and record.group_of[n] == group]
         ahead = max((final.get(node, 0) for node in live), default=0)
         patience_us = _FAR_BEHIND * median(delays or [0])
         for node in live:
             index = final.get(node, 0)
-            if ahead - index >= _FAR_BEHIND:
-                since_us = max(times[index + _FAR_BEHIND - 1], resumed.get(node, 0))
+            if index >= 0 and ahead - index >= _FAR_BEHIND:
+                _, since_us = advances[bisect_left(advances, (index + _FAR_BEHIND, 0))]
+                since_us = max(since_us, resumed.get(node, 0))
                 if record.end_us - since_us > patience_us:
                     yield Fact(record.end_us, "lag", _describe_lag, (node,), data=(index, ahead))
 

@@ -93,8 +93,9 @@ class _Reader:
         self._groups, self._initial, self._replay = groups, initial, StateReplay(initial)
         self._roles: dict[str, tuple[str, int]] = {}
         self._commits: dict[str, int] = {}
-        # By group, the term of each committed entry, or None if it was compacted at once.
-        self._committed: dict[int, list[int | None]] = defaultdict(list)
+        # By group: the highest commit index, and the terms of the entries that were seen to commit.
+        self._highest: dict[int, int] = defaultdict(int)
+        self._committed: dict[int, dict[int, int | None]] = defaultdict(dict)
         self._sliced: set[str] = set()
 
     def add(self, node: str, step: _Step) -> None:
@@ -113,10 +114,14 @@ class _Reader:
             if index != self._commits.get(node, 0):
                 self._commits[node] = index
                 self.states.commits.append((step.t, node, index))
-                known = self._committed[self._groups[node]]
-                first, entries = _entries_of(fields.get("log"))
-                last = min(index, first + len(entries) - 1)
-                known += (self._term_at(node, at) for at in range(len(known) + 1, last + 1))
+                self._note_committed(node, index)
+
+    def _note_committed(self, node: str, index: int) -> None:
+        group = self._groups[node]
+        first, entries = _entries_of(self._replay.fields(node).get("log"))
+        for at in range(max(first, self._highest[group] + 1), min(index + 1, first + len(entries))):
+            self._committed[group][at] = self._term_at(node, at)
+        self._highest[group] = max(self._highest[group], index)
 
     def _term_at(self, node: str, index: int) -> int | None:
         first, entries = _entries_of(self._replay.fields(node).get("log"))
@@ -150,11 +155,11 @@ class _Reader:
         servers = [other for other, own in self._groups.items() if own == group]
         known = self._committed[group]
         for index, term, _ in lost:
-            if index > len(known):
+            if index > self._highest[group]:
                 is_reported = "commit_index" in self._replay.fields(node)
                 is_committed = False if is_reported else None
             else:
-                is_committed = None if known[index - 1] is None else known[index - 1] == term
+                is_committed = None if known.get(index) is None else known[index] == term
             copies = sum(self._term_at(other, index) == term for other in servers)
             self.states.overwrites.append(
                 Overwrite(step.t, node, step.src, index, term, is_committed, copies, len(servers))
@@ -172,8 +177,8 @@ def _term_of(fields: Mapping[str, Any]) -> int:
 
 def _entries_of(log: Any) -> tuple[int, list[Any]]:
     """Return the index of a log's first entry, and the entries. A sentinel has the index 0."""
-    if isinstance(log, dict) and isinstance(log.get("entries"), list):
-        return log.get("first", 1), log["entries"]
+    if isinstance(log, dict) and (type(log.get("first")), type(log.get("entries"))) == (int, list):
+        return log["first"], log["entries"]
     if not (isinstance(log, list) and log):
         return 1, []
     return (0 if log[0] is None or _entry_term(log[0]) == 0 else 1), log
