@@ -17,6 +17,7 @@ import pytest
 from splitbrain._compat.old_names import TOP_LEVEL_PACKAGES
 from splitbrain._compat.tables import moved_modules, renamed_names
 from tests.lint.set_order import ordered_uses_of_sets
+from tests.lint.text_matching import text_matches
 
 ROOT = Path(__file__).resolve().parents[2]
 APPLICATION = ("scenarios", "src/splitbrain")
@@ -281,6 +282,73 @@ def test_no_decision_depends_on_the_text_of_a_result(path: Path) -> None:
             one for one in read if getattr(one, "attr", "") in ("why", "happened", "explanation")
         ]
         assert not texts, f"line {node.lineno}: decide on the result's rule"
+
+
+RENDERERS = (*(f"src/splitbrain/{name}" for name in ("report", "views", "classroom")), "sim/faults")
+EXPECTED_MATCHES = {
+    # The texts of other programs.
+    "classroom/grading/autograder.py": ("extra ==",),
+    "classroom/grading/spec_file.py": (" - at `$", "unknown field"),
+    "classroom/grading/stack_dump.py": (", line ", "def "),
+    "classroom/grading/worker.py": (" at 0x",),
+    "classroom/live/server.py": ("Bearer ",),
+    "classroom/site/pyodide_runtime.py": ("python -m ",),
+    "views/sql/query.py": ("why.partition", "not authorized", "readonly"),
+    "views/viewer/page_data.py": (" - at `$",),
+    # The user's input, and the payloads of the user's programs.
+    "faults/targets.py": ("| the others",),
+    "report/explanation/facts.py": ("_CHECKSUM", "re.sub"),
+    "report/explanation/payloads.py": (" bytes",),
+    # Placeholders, for which the writer and the reader share a constant.
+    "report/explanation/properties.py": ("CUSTOM_INVARIANT", "RAFT_CLAUSE"),
+}
+"""For the files that may match text, a part of each expression that does."""
+
+
+@each_file_of(*RENDERERS)
+def test_no_renderer_parses_our_own_english(path: Path) -> None:
+    """Render from fields. The fixed texts of stored traces are decoded in ``sim/reasons.py``."""
+    name = path.as_posix()
+    expected = next((parts for end, parts in EXPECTED_MATCHES.items() if name.endswith(end)), ())
+    found = [f"line {node.lineno}: {ast.unparse(node)}" for node in text_matches(parse(path))]
+    assert [one for one in found if not any(part in one for part in expected)] == []
+    assert [part for part in expected if not any(part in one for one in found)] == []
+
+
+@pytest.mark.parametrize(
+    ("program", "found"),
+    [
+        ('pattern = r" stop(s?)(?= at \\S+ and restart)"; re.sub(pattern, fix, line)', True),
+        ('re.sub(r"(\\d+) ppm too (fast|slow)", fix, line)', True),
+        ('re.compile(r"(\\d+) messages out")', True),
+        ('re.compile("(, each)? until the end")', True),
+        ("event['reason'].partition(' (')[0]", True),
+        ('_INDEX.search(event["reason"])', True),
+        ('_SUFFIX.sub("", event.get("reason", "lost"))', True),
+        ('"loss" in event["reason"]', True),
+        ('re.split(r"[\\s,:]+", fault.text)', True),
+        ('_LISTS = ("emits ", "sends "); line.startswith(_LISTS)', True),
+        ('line.removeprefix(f"at {zero} ")', True),
+        ("line = describe(fault); line.replace(old, new)", True),
+        ("result.why.lower().endswith(other)", True),
+        ('check.partition("[")', False),
+        ('found.why.partition("\\n")', False),
+        ('event["reason"] == DOWN and "reason" in event', False),
+        ('re.fullmatch(r"\\w+\\.json", name)', False),
+    ],
+)
+def test_matches_of_english_are_seen(program: str, found: bool) -> None:
+    assert bool(text_matches(ast.parse(program))) == found
+
+
+def test_the_viewer_takes_apart_no_reason_or_description_of_a_fault() -> None:
+    """``sb.dropReason`` in words.js decodes a reason, and a fault comes with its ``label``."""
+    text = r"(\breason|\bfault\.text)"
+    methods = r"\.(replace|match|split|includes|\w+sWith)\("
+    pattern = re.compile(rf"{text}{methods}|\.(exec|test)\({text}")
+    scripts = sorted((ROOT / "src/splitbrain/views/viewer/app").glob("*.js"))
+    found = [path.name for path in scripts if pattern.search(path.read_text(encoding="utf-8"))]
+    assert found == ["words.js"]
 
 
 # --- hygiene of the repository ---------------------------------------------------------------
