@@ -100,7 +100,6 @@ const state = () => {
 };
 
 sb.views.commit = () => (transactions().length || hasCheck('atomic-commit') ? {
-  family: 'commit',
   title: 'Transactions',
   note: 'In doubt: it voted yes, so it may neither commit nor abort alone.',
   suggestion: 'Click n1 and begin a transaction. What if n1 crashes while the votes are in flight?',

@@ -150,11 +150,12 @@ sb.views.raft = () => {
   if (!named || !hasTerm(named)) return undefined;
   const hasLogs = sb.logNames().includes('log');
   return {
-    family: 'raft',
     title: hasLogs ? 'Logs' : 'Roles',
     get note() {
       if (servers().some((name) => roleOf(name).up && ignoredCandidate(name))) return 'A server may ignore candidates while its leader seems alive.';
-      return hasLogs ? 'A number is a term. Solid: committed. ▲ Next to send.' : 'Each row is what that node believes.';
+      if (!hasLogs) return 'Each row is what that node believes.';
+      const { leader } = sb.logsAt(sb.cursor); // of two leaders, the one whose indexes are shown
+      return `An entry shows its term. Solid: committed.${leader ? ` ▲ ${leader}'s next index.` : ''}`;
     },
     suggestion: 'Whose election timeout will run out first?',
     timerKey: electionTimers().size ? 'election timeout' : 'next timer',
