@@ -78,11 +78,11 @@ const isLinked = (...ends) => {
   return sb.run.network?.links.some(([src, dst]) => src === from && dst === to) ?? true;
 };
 
-const arrowhead = (from, to) => el('path', { class: 'link', d: `M${between(from, to, 0.88, -7)}L${between(from, to, 1)}L${between(from, to, 0.88, 7)}` });
+const arrowhead = (from, to) => el('path', { class: 'link sparse', d: `M${between(from, to, 0.88, -7)}L${between(from, to, 1)}L${between(from, to, 0.88, 7)}` });
 
 /** Draws the topology's links, and a client's link while it carries one of `messages`. */
 const links = (messages) => {
-  const line = (from, to, look) => el('path', { class: `link ${look}`, d: `M${position(from)}L${position(to)}`, data: { key: `${from} ${to}` } });
+  const line = (from, to, look) => el('path', { class: `link ${look} ${sb.run.network ? 'sparse' : ''}`, d: `M${position(from)}L${position(to)}`, data: { key: `${from} ${to}` } });
   const fixed = pairs().map(([a, b]) => {
     const [forth, back] = [isLinked(a, b), isLinked(b, a)];
     if (!forth && !back) return null;
