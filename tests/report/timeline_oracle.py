@@ -528,11 +528,6 @@ def begin(run, line, node, name, participants):
     assert (began["node"], {*began["participants"]}) == (node, nodes(participants))
 
 
-@sentence(r"(\d+) transactions begin")
-def counted_begins(run, line, count):
-    assert int(count) == len(run.observed("Began", line))
-
-
 @sentence(r"T(\d+) does not begin: (n\d) is down")
 def refusal(run, line, number, node):
     at, invoked_at, _ = run.invocations[int(number) - 1]

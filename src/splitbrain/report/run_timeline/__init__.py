@@ -189,6 +189,8 @@ def summarize(facts: list[Fact], max_lines: int) -> list[list[Fact]]:
 
         return [*group_by(facts, line_of).values()]
 
+    if len(lines()) > max_lines:  # an outcome's reason matters more than a transaction's start
+        facts = [fact for fact in facts if not (fact.kind == "transaction" and fact.is_minor)]
     firsts = [one[0] for one in lines() if one[0] not in apart]
     topics = Counter((bisect_right(starts, fact.at_us), fact.describe) for fact in firsts)
     excess = len(firsts) + len(apart) - max_lines

@@ -8,7 +8,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from statistics import median
 from typing import TYPE_CHECKING, Any
 
-from splitbrain._runtime.text import pluralize
 from splitbrain.report.number_format import duration
 from splitbrain.report.run_timeline.facts import (
     Fact,
@@ -139,9 +138,7 @@ class Transactions:
                 if one.participants:
                     text += f" with {format_nodes(one.participants)}"
                 nodes = (one.coordinator,)
-                yield Fact(
-                    one.began_us, "transaction", _describe_begins, nodes, text, tx, is_minor=True
-                )
+                yield Fact(one.began_us, "transaction", joined, nodes, text, tx, is_minor=True)
             yield from self._outcome_facts(one, steps, silent.get(tx, ()))
         for tx, node, since, until in doubts:
             name, is_told = self.names[tx], until is not None and until <= until_us
@@ -250,10 +247,6 @@ class Transactions:
         if is_asked and one.coordinator not in (node, src):
             return f"{node} has not voted yet when it hears from {src}, who is in doubt"
         return f"{node} decides so on a message from {src}" if src else ""
-
-
-def _describe_begins(facts: Sequence[Fact]) -> str:
-    return first_fitting(joined(facts), f"{pluralize(len(facts), 'transaction')} begin")
 
 
 def _describe_outcomes(facts: Sequence[Fact]) -> str:
