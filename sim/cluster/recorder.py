@@ -26,6 +26,8 @@ Event = dict[str, Any]
 
 BLOCK = 128
 """Number of trace lines that are encoded and hashed in one batch."""
+_MAX_BATCH_BYTES = 4 * 2**20
+"""Above this, lines are encoded singly, because msgspec crashes if its buffer cannot grow."""
 _ENCODER = msgspec.json.Encoder()
 
 
@@ -98,7 +100,7 @@ class Recorder:
         self.next_id = 0
         self.pending: list[Any] = [msgspec.Raw(encode_json(self.header))]
         self._header_line = self.pending[0]
-        self._keep = keep
+        self._keep, self._has_long_lines = keep, False
         self._kept = TraceBuffer()
         self._hash = hashlib.blake2b(digest_size=16)
 
@@ -112,14 +114,20 @@ class Recorder:
 
     def flush(self) -> None:
         """Encode, hash and store the pending events. Must not be called during a step."""
-        try:
-            data = _ENCODER.encode_lines(self.pending)
-        except UnicodeEncodeError:
-            data = b"".join(encode_json(line) + b"\n" for line in self.pending)
+        batches = [[line] for line in self.pending] if self._has_long_lines else [self.pending]
+        self._has_long_lines = sum(map(self._store, batches)) > _MAX_BATCH_BYTES
         self.pending.clear()
+
+    def _store(self, lines: list[Any]) -> int:
+        """Encode, hash and store some lines, and return their size in bytes."""
+        try:
+            data = _ENCODER.encode_lines(lines)
+        except UnicodeEncodeError:
+            data = b"".join(encode_json(line) + b"\n" for line in lines)
         self._hash.update(data)
         if self._keep:
             self._kept.append_lines(data)
+        return len(data)
 
     def allocate_event_id(self) -> int:
         """Allocate the next event id. The caller appends the event to ``pending``."""

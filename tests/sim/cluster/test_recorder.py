@@ -48,3 +48,14 @@ def test_half_of_a_surrogate_pair_reads_back_as_its_escape() -> None:
         return list(recorder.lines())
 
     assert lines("a\ud800") == lines(r"a\ud800")
+
+
+def test_long_lines_are_encoded_singly_with_the_same_bytes(monkeypatch) -> None:
+    usual, sizes, store = record(keep=True), [], Recorder._store
+    expected = list(usual.lines()), usual.digest
+    monkeypatch.setattr("splitbrain.sim.cluster.recorder._MAX_BATCH_BYTES", 0)
+    monkeypatch.setattr("splitbrain.sim.cluster.instrumented_step.BLOCK", 4)
+    monkeypatch.setattr(Recorder, "_store", lambda r, b: sizes.append(len(b)) or store(r, b))
+    singly = record(keep=True)
+    assert set(sizes[1:]) == {1}
+    assert (list(singly.lines()), singly.digest) == expected
