@@ -44,7 +44,7 @@ def test_faults_are_in_order_of_time_and_end_with_the_run(tmp_path: Path) -> Non
     raw = {**DETECTORS, "faults": [late, *DETECTORS["faults"]]}
     faults = view(ran(raw)).faults
     assert [fault.start_us // SECOND for fault in faults] == [8, 18, 20, 25]
-    assert faults[2] == FaultSpan(20 * SECOND, None, "n4 crashes", ("n4",), named=("n4",))
+    assert faults[2] == FaultSpan(20 * SECOND, None, "n4 crashes", ("n4",))
 
 
 def test_a_window_outside_of_the_run_is_refused() -> None:

@@ -34,7 +34,7 @@ def test_suspicion_plot_is_fully_labelled(run: RunResult, written: Written) -> N
         "timeout",
         "phi",
         "threshold",
-        "the network is split: n1, n2 | n3, n4",
+        "partition: n1, n2 | n3, n4",
         "fault A",
         "time, s",
         "phi: n1 suspects n4",

@@ -29,7 +29,7 @@ def test_groups_are_the_sides_that_the_trace_cuts(shape, tmp_path) -> None:
     assert sorted([small, large]) == sorted(senders for senders, _ in cut)
     assert ran(with_fault(partition=shape), trace=False).usage[0].groups == run.usage[0].groups
     for data in (view(run), view(tmp_path)):
-        assert fault_lanes(data)[0].text.startswith(f"{', '.join(small)} | {', '.join(large)}")
+        assert f"partition: {', '.join(small)} | {', '.join(large)}" in fault_lanes(data)[0].text
         assert cut_off_intervals(data) == {node: [(SECOND, 3 * SECOND)] for node in small}
 
 
@@ -43,7 +43,7 @@ def test_bridge_is_named_after_the_sides() -> None:
 def test_random_node_is_named(fault, tmp_path) -> None:
     run = sb.run(with_fault(**fault), out=tmp_path)
     (node,) = run.to_json()["faults"][0]["targets"]
-    assert fault_lanes(view(run))[0].text.startswith(f"{node}: ")
+    assert node in fault_lanes(view(run))[0].text
     assert fault_lanes(view(tmp_path)) == fault_lanes(view(run))
 
 
@@ -55,7 +55,7 @@ def test_overlapping_faults_have_edges_and_whole_labels() -> None:
     nodes, lanes, *_ = sb.figure({**BASE, "faults": faults}, "timeline").axes
     assert len(nodes.patches) == 2
     assert all(band.get_linewidth() and band.get_facecolor()[3] < 1 for band in nodes.patches)
-    assert lanes.texts[0].get_text().endswith("from the rest")
+    assert lanes.texts[0].get_text() == "partition: n3, n4 | n1, n2, n5"
 
 
 def test_faults_beyond_the_limit_share_a_row_and_show_in_a_window() -> None:

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import islice
 from typing import Any, NamedTuple, TypedDict
 
 import msgspec
@@ -52,6 +53,7 @@ class States:
     roles: list[RoleChange] = field(default_factory=list)
     overwrites: list[Overwrite] = field(default_factory=list)
     commits: list[tuple[int, str, int]] = field(default_factory=list)
+    has_sliced_logs: bool = False  # then the indexes of their entries are unknown
 
 
 class _Delta(TypedDict, total=False):
@@ -85,6 +87,30 @@ def read_states(
             if reader and (step.delta or step.kind in UP_AFTER):
                 reader.add(step.node, step)
     return reader.states if reader else States()
+
+
+def read_log_terms(
+    lines: Iterable[bytes], nodes: Sequence[str], initial: Mapping[str, Any], times: Sequence[int]
+) -> list[dict[str, dict[int, int]]]:
+    """Return the term of each entry in the nodes' logs, by index, at each of some ordered times.
+
+    ``lines`` are those of a trace, header first.
+    """
+    replay, found = StateReplay(initial), []
+    steps = map(msgspec.json.Decoder(_Step).decode, islice(lines, 1, None))
+    step = next(steps, None)
+    for at_us in times:
+        while step is not None and step.t <= at_us:
+            if step.node in nodes:
+                replay.apply({"node": step.node, "kind": step.kind, "delta": step.delta})
+            step = next(steps, None)
+        logs = {}
+        for node in nodes:
+            first, entries = _entries_of(replay.fields(node).get("log"))
+            terms = enumerate(map(_entry_term, entries), first)
+            logs[node] = {index: term for index, term in terms if term}
+        found.append(logs)
+    return found
 
 
 class _Reader:
@@ -149,6 +175,7 @@ class _Reader:
             lost and lost[0][2] and encode_json(lost[0][2]) in bytes(step.value)
         ):
             self._sliced.add(node)
+            self.states.has_sliced_logs = True
         if not lost or node in self._sliced or step.src is None:
             return
         group = self._groups[node]

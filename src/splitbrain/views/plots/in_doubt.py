@@ -67,13 +67,17 @@ def transaction_outcomes(run: RunView) -> list[TransactionOutcome]:
     for t, _, tx, commit in _decisions(run):
         decided.setdefault(tx, {}).setdefault(commit, t)
     found: dict[str, TransactionOutcome] = {}
+    names = {begun: iter(own) for begun, own in run.story.transactions.items()}
     for t, node, _, fields in run.of_kind("Began"):
         if "tx" in fields:
             tx = fields["tx"]
-            name = truncate_label(tx, 16) if isinstance(tx, str) else f"T{len(found) + 1}"
+            if repr(tx) in found:
+                continue
+            name = tx if isinstance(tx, str) else f"T{len(found) + 1}"
+            name = truncate_label(next(names.get((node, t), iter(())), name), 16)
             first_us = decided.get(repr(tx), {})
             outcome, at_us = _OUTCOMES[tuple(sorted(first_us))], max(first_us.values(), default=t)
-            found.setdefault(repr(tx), TransactionOutcome(name, node, t, outcome, at_us))
+            found[repr(tx)] = TransactionOutcome(name, node, t, outcome, at_us)
     return list(found.values())
 
 

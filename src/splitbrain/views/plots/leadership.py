@@ -9,6 +9,7 @@ from splitbrain.sim.check.availability import find_outages
 from splitbrain.sim.check.elections import BECAME, STEPPED, Leadership, summarize_elections
 from splitbrain.views.plots.canvas import ink
 from splitbrain.views.plots.client_operations import draw_latencies, outcome_lanes
+from splitbrain.views.plots.diverging_logs import logs_panel
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.single_run_results import RunView, Span
 from splitbrain.views.plots.style import (
@@ -35,27 +36,30 @@ if TYPE_CHECKING:
 
 
 LEADER_COLOUR = COLOURS[0]
+CANDIDATE_COLOUR = COLOURS[5]
 _LABEL_WIDTH = 0.075  # width of a term label, as a fraction of the axis
 _WITHOUT_TERMS = frozenset(("bully", "chang-roberts", "omega"))
 """Protocols whose observed ``term`` is only a local counter, which two leaders may share."""
 
 
 def roles_figure(run: RunView) -> Figure:
-    """Plot each node's terms as leader, plus faults, latencies and operation outcomes.
+    """Plot each node's candidacies and terms as leader, plus faults and client operations.
 
-    Periods of unavailability are shaded. Raises PlotError if no leader was ever elected.
+    Periods of unavailability are shaded, and logs that diverge are drawn below. Raises PlotError if
+    there was no election.
     """
-    found = summarize_elections(
+    observed = summarize_elections(
         ((o.t, o.node, o.kind, o.fields["term"]) for o in run.of_kind(BECAME, STEPPED)),
         run.lifecycle,
         run.end_us,
     )
-    if found is None:
+    leaderships = run.story.leaderships or (observed.leaderships if observed else ())
+    if not leaderships and not run.story.candidacies:
         raise PlotError(
             "no leader was elected in this run; the roles plot needs a protocol such as raft "
             "that elects leaders"
         )
-    led = _clip_leaderships(found.leaderships, run.span)
+    led = _clip_leaderships(leaderships, run.span)
     nodes = _select_nodes(run, led)
     out = find_outages(run.operations, run.end_us, run.unavailable_after_us)
     panels: list[Panel] = [
@@ -65,7 +69,10 @@ def roles_figure(run: RunView) -> Figure:
     if outcomes := lanes_panel(outcome_lanes(run, out), run.span):
         panels += [(1.6, lambda axes: draw_latencies(axes, run, out)), *outcomes]
     more = hidden_nodes_note(run, nodes, (one.node for one in led), "never led")
-    return time_figure(run, panels, more)
+    if logs := logs_panel(run):
+        note = "each cell of a log shows its entry's term; a red outline marks an overwritten entry"
+        more = f"{more} · {note}" if more else note
+    return time_figure(run, panels, more, logs)
 
 
 # -- leaders ------------------------------------------------------------------------------------
@@ -83,7 +90,7 @@ def _clip_leaderships(led: Iterable[Leadership], span: Span) -> list[Leadership]
 def _select_nodes(run: RunView, led: Iterable[Leadership]) -> list[str]:
     if len(run.nodes) <= MAX_NODE_LANES:
         return list(run.nodes)
-    leaders = dict.fromkeys(one.node for one in led)
+    leaders = {one.node for one in led} or {node for node, _, _ in run.story.candidacies}
     return [node for node in run.nodes if node in leaders][:MAX_NODE_LANES]
 
 
@@ -92,12 +99,19 @@ def _draw_leaders(
 ) -> None:
     from matplotlib.patches import Patch
 
-    draw_nodes(axes, run, nodes, [Patch(facecolor=LEADER_COLOUR, label="leader")])
+    legend = [Patch(facecolor=LEADER_COLOUR, label="leader")]
+    if run.story.candidacies:
+        legend.append(Patch(facecolor=CANDIDATE_COLOUR, label="candidate"))
+    draw_nodes(axes, run, nodes, legend)
+    for row, node in enumerate(nodes):
+        bars = [(start, end) for who, start, end in run.story.candidacies if who == node]
+        # The outline keeps an election of a few milliseconds visible.
+        draw_bars(axes, row, Lane(node, bars, CANDIDATE_COLOUR), run.span, linewidth=1.5)
     for one in led:
         if one.node in nodes:
             row = nodes.index(one.node)
             lane = Lane(one.node, [(one.from_us, one.to_us)], LEADER_COLOUR)
-            draw_bars(axes, row, lane, run.span, edgecolor="white")
+            draw_bars(axes, row, lane, run.span, linewidth=0.3, edgecolor="white")
             if _WITHOUT_TERMS.isdisjoint(run.protocols):
                 _label_term(axes, row, one, run, led)
 

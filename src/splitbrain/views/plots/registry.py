@@ -46,7 +46,7 @@ KINDS: dict[str, PlotKind] = {
         "fraction of nodes that know each rumor over time", lambda run, _: gossip_figure(run)
     ),
     "roles": PlotKind(
-        "leader of each term, faults, latencies and outcomes of client operations, unavailability",
+        "candidates and leaders, faults, client operations, unavailability, logs that diverge",
         lambda run, _: roles_figure(run),
     ),
     "in-doubt": PlotKind(
@@ -97,6 +97,8 @@ def default_plot_kind(run: RunView, choice: Choice) -> str:
     if choice.pairs or choice.only:
         return "suspicion" if choice.pairs else "spacetime"
     found = kind_for(seen.kind for seen in run.observations)
+    if found in (None, "gossip") and (run.story.leaderships or run.story.candidacies):
+        return "roles"
     if found is None and doubt_intervals(run.within(choice.window) if choice.window else run):
         return "in-doubt"
     return found or ("operations" if run.operations else "timeline")

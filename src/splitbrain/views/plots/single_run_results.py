@@ -9,14 +9,14 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, fields, is_dataclass, replace
 from functools import cache
-from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain.report.run_timeline.record import record_run, record_trace
 from splitbrain.scenarios.process.class_loading import protocols_named
 from splitbrain.scenarios.runs.run_directory import read_result
 from splitbrain.sim.check.availability import ClientOperation, to_client_operations
-from splitbrain.sim.faults.describe import describe
+from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.sim.faults.faults import NAMES, Crash, Disk, Fault, Pause, Restart
 from splitbrain.sim.faults.recorded import recorded_fault
 from splitbrain.sim.faults.syntax import FAULT_SYNTAX
@@ -27,7 +27,9 @@ from splitbrain.sim.trace.replay import OperationReplay, TraceOperation
 from splitbrain.sim.trace.validate import ENVIRONMENT, TraceError
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.views.plots.errors import PlotError
+from splitbrain.views.plots.story import Story, read_story
 from splitbrain.views.plots.trace_observations import ObservationReader, TraceObservation
+from splitbrain.views.stored_states import build_initial_states, read_initial_states
 
 if TYPE_CHECKING:
     from splitbrain.protocols.detectors.estimator import Estimator
@@ -45,8 +47,8 @@ class FaultSpan(NamedTuple):
     """The interval of a fault. ``end_us`` is None if it is instantaneous or permanent.
 
     ``groups`` are the sides of a partition, smallest first, and ``nodes`` the other targets.
-    ``text`` has no times, and gives the nodes ``named`` by name. A fault that ``lasts`` is in force
-    until its end, or else until that of the run.
+    ``text`` is in the timeline's words, without times. A fault that ``lasts`` is in force until its
+    end, or else until that of the run.
     """
 
     start_us: int
@@ -54,16 +56,7 @@ class FaultSpan(NamedTuple):
     text: str
     nodes: tuple[str, ...] = ()
     groups: NodeGroups = ()
-    named: tuple[str, ...] = ()
     lasts: bool = False
-
-    def describing(self, fault: Fault) -> FaultSpan:
-        """Fill in the fields that follow from the fault itself."""
-        lists = [getattr(fault, field, ()) for field in ("targets", "src", "dst")]
-        targets = chain(*lists, *getattr(fault, "groups", ()))
-        named = tuple(one.name for one in targets if one.kind == "node")
-        text = describe(fault, times=False, seconds=True)
-        return self._replace(text=text, named=named, lasts=_lasts(fault))
 
 
 def _lasts(fault: Fault) -> bool:
@@ -90,6 +83,7 @@ class RunView:
         accrual_detectors: The φ estimators, before their first heartbeat, whose levels may be
             computed from the trace.
         violation_nodes: The nodes that the first violation names.
+        story: The facts that the timeline derives.
     """
 
     name: str
@@ -110,6 +104,7 @@ class RunView:
     protocols: tuple[str, ...] = ()
     accrual_detectors: Mapping[str, Estimator] = field(default_factory=dict, compare=False)
     violation_nodes: tuple[str, ...] = ()
+    story: Story = field(default_factory=Story, compare=False, repr=False)
 
     @property
     def span(self) -> Span:
@@ -189,8 +184,8 @@ def _from_file(path: Path) -> RunView:
     try:
         trace, result = read_trace(path), read_result(path.parent) or {}
         if result.get("digest") != trace.digest:
-            return _from_trace(trace)
-        shown = _from_trace(trace, result.get("faults", ()))
+            result = {}
+        shown = _from_trace(trace, result, read_initial_states(path.parent, trace.digest))
         return _with_first_violation(shown, result.get("checks", ()))
     except TraceError as error:
         raise error if error.path else error.with_location(error.line, str(path)) from None
@@ -220,11 +215,15 @@ def _without_grouped_nodes(fault: FaultSpan) -> FaultSpan:
 
 
 def _from_result(run: RunResult) -> RunView:
-    faults = [
-        FaultSpan(fault.at_us, fault.until_us, "", usage.targets, usage.groups).describing(fault)
-        for usage in run.usage
-        if (fault := usage.fault_with_actual_times) is not None
-    ]
+    if Story not in run.known:
+        run.known[Story] = read_story(record_run(run))
+    story: Story = run.known[Story]
+    faults = []
+    for usage in run.usage:
+        fault, text = usage.fault_with_actual_times, story.fault_words.get(usage.index)
+        if fault is not None and text is not None:
+            span = FaultSpan(fault.at_us, fault.until_us, text, usage.targets, usage.groups)
+            faults.append(span._replace(lasts=_lasts(fault)))
     hosted = [getattr(node.process, "detectors", ()) for node in run.cluster.nodes.values()]
     hosted = [detectors for detectors in hosted if _are_named_detectors(detectors)]
     recorder = run.cluster.recorder
@@ -251,6 +250,7 @@ def _from_result(run: RunResult) -> RunView:
             if one.reason != f"{one.client} is down"  # rejected operations are not in traces
         ),
         recorded=lambda: () if recorder is None else recorder.events(),
+        story=story,
     )
     return _with_first_violation(shown, [found.to_json() for _, found in run.checks])
 
@@ -293,12 +293,18 @@ def _thresholds(hosted: Iterable[Iterable[tuple[str, Any]]]) -> dict[str, float]
 # -- from a trace ---------------------------------------------------------------------------------
 
 
-def _from_trace(trace: Trace, reported: Sequence[Mapping[str, Any]] = ()) -> RunView:
+def _from_trace(
+    trace: Trace, result: Mapping[str, Any], stored_states: Mapping[str, Any]
+) -> RunView:
     header = trace.header
     raw = header.get("scenario") or {}
     last = trace.events[-1]["t"] if trace.events else 0
     observations, happened, operations = _read(trace)
     detectors = _configured_detectors(header)
+    end_us = last if trace.end_us is None else trace.end_us
+    lines = [*map(encode_json, (header, *trace.events))]
+    states = stored_states or build_initial_states(header)
+    story = read_story(record_trace(lines, end_us, result, states))
     return RunView(
         name=str(header.get("name", "")),
         title=str(raw.get("title", "")),
@@ -306,12 +312,13 @@ def _from_trace(trace: Trace, reported: Sequence[Mapping[str, Any]] = ()) -> Run
         seed=int(header.get("seed", 0)),
         digest=trace.digest,
         nodes=tuple(map(str, header.get("nodes") or trace.nodes)),  # excludes clients
-        end_us=last if trace.end_us is None else trace.end_us,
+        end_us=end_us,
         observations=tuple(observations),
         lifecycle=tuple(
             (e["t"], e["node"], e["kind"]) for e in happened if e["kind"] in _LIFECYCLE
         ),
-        faults=_sort_faults(_fault_spans(header, happened, reported)),
+        faults=_sort_faults(_fault_spans(header, happened, result.get("faults", ()), story)),
+        story=story,
         thresholds=_thresholds([detectors]),
         accrual_detectors=_accrual_detectors([detectors], len(trace.events)),
         operations=operations,
@@ -356,7 +363,10 @@ def _client_operation(one: TraceOperation, crashed: Mapping[str, Sequence[int]])
 
 
 def _fault_spans(
-    header: Mapping[str, Any], events: Sequence[Event], reported: Sequence[Mapping[str, Any]]
+    header: Mapping[str, Any],
+    events: Sequence[Event],
+    reported: Sequence[Mapping[str, Any]],
+    story: Story,
 ) -> list[FaultSpan]:
     """Collect the faults. ``reported`` is their list in the run's result.json, if there is one.
 
@@ -373,9 +383,9 @@ def _fault_spans(
             known = reported[index] if 0 <= index < len(reported) else {}
             nodes = tuple(known.get("targets", hit.get(event["id"], ())))
             groups = groups_of_cut(event.get("cut", ())) or sort_groups(known.get("groups", ()))
-            span = FaultSpan(event["t"], None, event["text"], nodes, groups, lasts=bool(groups))
-            fault = recorded_fault(header, event)
-            found[index] = span if fault is None else span.describing(fault)
+            fault, text = recorded_fault(header, event), story.fault_words.get(index, event["text"])
+            lasts = bool(groups) if fault is None else _lasts(fault)
+            found[index] = FaultSpan(event["t"], None, text, nodes, groups, lasts)
         elif event["kind"] == "heal" and event["fault"] in found:
             begun = found[event["fault"]]
             found[event["fault"]] = begun._replace(end_us=event["t"])

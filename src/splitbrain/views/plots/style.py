@@ -121,11 +121,19 @@ def panels_of(figure: Figure) -> list[Axes]:
     return current_canvas().panels or figure.axes
 
 
-def time_figure(run: RunView, panels: Sequence[Panel], more: str = "") -> Figure:
-    """Draw stacked panels on the run's time axis. ``more`` is appended to the caption."""
-    figure, axes = new_figure([height for height, _ in panels])
-    for axis, (_, draw) in zip(axes, panels, strict=True):
+def time_figure(
+    run: RunView, panels: Sequence[Panel], more: str = "", below: Panel | None = None
+) -> Figure:
+    """Draw stacked panels on the run's time axis, and ``below`` under that axis.
+
+    ``more`` is appended to the caption.
+    """
+    stacked = [*panels, below] if below else panels
+    figure, axes = new_figure([height for height, _ in stacked])
+    for axis, (_, draw) in zip(axes, stacked, strict=True):
         draw(axis)
+    axes = axes[: len(panels)]
+    axes[-1].tick_params(labelbottom=True)
     _mark_violation(axes, run)
     axes[-1].set_xlim(*map(seconds, run.span))
     axes[-1].set_xlabel("time, s")

@@ -7,7 +7,6 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.sim.faults.usage import format_chosen_nodes
 from splitbrain.views.plots.canvas import current_canvas, font_scale, ink, paper
 from splitbrain.views.plots.single_run_results import FaultSpan, RunView, Span
 from splitbrain.views.plots.style import (
@@ -138,8 +137,7 @@ def fault_lanes(run: RunView) -> list[Lane]:
     lanes = []
     for letter, fault, lasted in _visible_faults(run):
         marks = () if lasted else (fault.start_us,)
-        text = _name_chosen_nodes(fault, run) + fault.text
-        lanes.append(Lane(f"fault {letter}", lasted, FAULT, text=text, marks=marks))
+        lanes.append(Lane(f"fault {letter}", lasted, FAULT, text=fault.text, marks=marks))
     if rest := lanes[MAX_FAULTS:]:
         bars, instants = [b for one in rest for b in one.bars], [t for o in rest for t in o.marks]
         lanes[MAX_FAULTS:] = [Lane(f"{len(rest)} more", bars, FAULT, marks=instants)]
@@ -152,16 +150,6 @@ def _visible_faults(run: RunView) -> Iterator[tuple[str, FaultSpan, list[Span]]]
         lasted = clip_spans([_fault_interval(fault, run)], run.span)
         if lasted or run.begin_us <= fault.start_us < run.end_us:
             yield _letter(number), fault, lasted
-
-
-def _name_chosen_nodes(fault: FaultSpan, run: RunView) -> str:
-    """Return a prefix that names a fault's nodes, unless its description would only repeat it."""
-    named = set(fault.named)
-    if fault.groups:
-        implied = sum(not named.issuperset(group) for group in fault.groups) <= 1  # "the others"
-    else:
-        implied = named.issuperset(fault.nodes) or set(fault.nodes) == set(run.nodes)
-    return "" if implied else f"{format_chosen_nodes(fault.nodes, fault.groups)}: "
 
 
 def cut_off_intervals(run: RunView) -> dict[str, list[Span]]:

@@ -1,0 +1,112 @@
+"""What the plots take from a run's timeline, so that both tell the same story."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import chain
+
+from splitbrain.report.run_timeline import fault_words
+from splitbrain.report.run_timeline.facts import group_by
+from splitbrain.report.run_timeline.leaders import tenures_by_group
+from splitbrain.report.run_timeline.record import RunRecord
+from splitbrain.report.run_timeline.states import read_log_terms
+from splitbrain.report.run_timeline.transactions import Transactions
+from splitbrain.sim.check.elections import Leadership
+
+LogTerms = Mapping[int, int]
+"""The term of each entry of a log, by index."""
+
+
+@dataclass(frozen=True, slots=True)
+class Divergence:
+    """The logs of a group when they conflict at ``first_index``, and at the end of the run.
+
+    Attributes:
+        at_us: When ``leader``, which went on to overwrite entries, was elected. If no entry was
+            overwritten, this is the end of the run, and ``leader`` is None.
+        overwritten: The (node, index, term) of each entry that was overwritten later.
+    """
+
+    at_us: int
+    leader: Leadership | None
+    first_index: int
+    before: Mapping[str, LogTerms]
+    after: Mapping[str, LogTerms]
+    overwritten: frozenset[tuple[str, int, int]]
+
+
+@dataclass(frozen=True, slots=True)
+class Story:
+    """The facts of a run beyond its observations.
+
+    Attributes:
+        fault_words: The short description of each fault, by its index in the plan.
+        leaderships: The tenures of the leaders.
+        candidacies: The (node, start in µs, end in µs) of each candidacy.
+        divergence: The first conflict between logs, if there is one.
+        transactions: The names of the transactions that a coordinator began at a time.
+    """
+
+    fault_words: Mapping[int, str] = field(default_factory=dict)
+    leaderships: Sequence[Leadership] = ()
+    candidacies: Sequence[tuple[str, int, int]] = ()
+    divergence: Divergence | None = None
+    transactions: Mapping[tuple[str, int], Sequence[str]] = field(default_factory=dict)
+
+
+def read_story(record: RunRecord) -> Story:
+    """Collect the facts. An untraced run has neither candidacies nor logs."""
+    leaderships = sorted(chain(*tenures_by_group(record)), key=lambda one: one.from_us)
+    candidacies = []
+    for node, changes in group_by(record.states.roles, lambda one: one.node).items():
+        ends = [*(one.at_us for one in changes[1:]), record.end_us]
+        for one, end_us in zip(changes, ends, strict=True):
+            if one.role == "candidate":
+                candidacies.append((node, one.at_us, end_us))
+    transactions = Transactions(record)
+    names: dict[tuple[str, int], list[str]] = {}
+    for tx, begun in transactions.found.items():
+        names.setdefault((begun.coordinator, begun.began_us), []).append(transactions.names[tx])
+    divergence = _find_divergence(record, leaderships)
+    return Story(fault_words(record), leaderships, candidacies, divergence, names)
+
+
+def _find_divergence(record: RunRecord, leaderships: Sequence[Leadership]) -> Divergence | None:
+    overwrites, end_us = record.states.overwrites, record.end_us
+    if record.states.has_sliced_logs:
+        return None
+    if not overwrites:
+        return _final_divergence(record) if len(leaderships) > 1 else None
+    # The loss of a committed entry is a bug, and matters more than an earlier, routine repair.
+    first = next((one for one in overwrites if one.is_committed), overwrites[0])
+    earlier = [one for one in leaderships if one.node == first.by and one.from_us < first.at_us]
+    leader = earlier[-1] if earlier else None
+    at_us = leader.from_us if leader else first.at_us - 1
+    nodes = _group(record, record.group_of[first.node])
+    before, after = read_log_terms(record.lines(), nodes, record.initial_states(), [at_us, end_us])
+    if before.get(first.node, {}).get(first.log_index) != first.term:  # it was appended later
+        leader, at_us = None, first.at_us - 1
+        (before,) = read_log_terms(record.lines(), nodes, record.initial_states(), [at_us])
+    lost = frozenset(
+        (one.node, one.log_index, one.term)
+        for one in overwrites
+        if one.at_us > at_us and before.get(one.node, {}).get(one.log_index) == one.term
+    )
+    index = min((index for _, index, _ in lost), default=first.log_index)
+    return Divergence(at_us, leader, index, before, after, lost)
+
+
+def _final_divergence(record: RunRecord) -> Divergence | None:
+    for group in dict.fromkeys(record.group_of[node] for _, node, _ in record.states.commits):
+        nodes, end_us = _group(record, group), record.end_us
+        (logs,) = read_log_terms(record.lines(), nodes, record.initial_states(), [end_us])
+        entries = {entry for log in logs.values() for entry in log.items()}
+        terms_at = group_by(entries, lambda entry: entry[0])
+        if conflicts := [index for index, terms in terms_at.items() if len(terms) > 1]:
+            return Divergence(end_us, None, min(conflicts), logs, logs, frozenset())
+    return None
+
+
+def _group(record: RunRecord, number: int) -> list[str]:
+    return [node for node, group in record.group_of.items() if group == number]
