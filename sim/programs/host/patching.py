@@ -122,7 +122,8 @@ class _BuiltinClass(_Builtin):
     """Replaces a class, which programs also name in ``isinstance``, annotations and bases."""
 
     def __new__(cls, function: Callable[..., Any], *_: object) -> _BuiltinClass:
-        return super().__new__(cls, function)  # from Python 3.15, it checks its arguments
+        # From Python 3.15, staticmethod checks its arguments here.
+        return super().__new__(cls, function)  # type: ignore[call-arg]
 
     def __init__(self, function: Callable[..., Any], real: type, simulated: object) -> None:
         super().__init__(function)
