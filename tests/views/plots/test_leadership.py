@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.views.artifacts import write_run
 from splitbrain.views.plots import (
     PlotError,
     plot_run,
@@ -42,7 +41,8 @@ def test_roles_plot_labels_terms_outcomes_and_faults(led: RunResult, written: Wr
 
 @pytest.mark.slow
 def test_roles_plot_from_trace_equals_plot_from_result(led: RunResult, tmp_path: Path) -> None:
-    write_run(led, tmp_path)
+    assert led.cluster.recorder is not None
+    led.cluster.recorder.write(tmp_path / "trace.jsonl.gz", led.end_us)
     assert view(tmp_path).operations == view(led).operations
     assert view(tmp_path).nodes == ("n1", "n2", "n3")
     first = plot_run(led, "roles", tmp_path / "a.svg").read_bytes()

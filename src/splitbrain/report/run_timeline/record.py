@@ -245,6 +245,7 @@ def _read_events(record: RunRecord, header: Mapping[str, Any], result: Mapping[s
     usage: dict[int, Usage] = {}
     visitors: set[str] = set()  # twins and administrative commands, whose stops are no faults
     stopping: set[str] = set()
+    unreported: dict[int, Usage] = {}  # by event id; only the events they cause show their targets
     for event in record.events_with(*texts):
         at, node, kind, number = event["t"], event["node"], event["kind"], event["id"]
         replay.apply(event)
@@ -255,8 +256,12 @@ def _read_events(record: RunRecord, header: Mapping[str, Any], result: Mapping[s
             stopping.discard(node)
         elif kind in NODE_EVENTS and node not in visitors:
             record.stream.append((at, node, NODE_EVENTS[kind], number))
+            if (cause := unreported.get(event.get("cause", -1))) and node not in cause.targets:
+                cause.targets += (node,)
         elif kind == "fault" and (one := _read_usage(header, event, result.get("faults") or ())):
             usage[one.index] = one
+            if not result.get("faults"):
+                unreported[number] = one
         elif kind == "heal" and (one := usage.get(event["fault"])) and one.fired:
             one.fired = replace(one.fired, until_us=at)
         for data in (
