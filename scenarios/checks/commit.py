@@ -64,6 +64,9 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     if is_watched:
         failure_free = False
         may_block = _limit_to_watched(run, found, may_block, evidence)
+        if bound_us and found and not any(one.yes for one in found.values()):
+            why = "no node's `decisions` showed 'prepared', so none is known to await a decision"
+            evidence.undecided(AC5, f"{why}; translate the state after a yes vote, or drop `bound`")
     if given and given != "any-crash" and not bound_us:
         why = "add one, such as bound: 3s, to say how long a node may take to decide"
         evidence.undecided(AC5, f"may_block: {may_block} needs a deadline; {why}")

@@ -27,7 +27,11 @@ Evaluate = Callable[[str], Any]
 
 _DETECTOR = "alive"
 _ROLES = ("leader", "candidate", "follower")
-_FAILED = ("dead", "down", "failed", "faulty", "inactive", "left", "suspect", "suspected")
+_FAILED = re.compile(
+    "(is)?(crashed|dead|down|fail(ed)?|faulty|inactive|left|offline|suspect(ed)?|suspicious"
+    "|unhealthy|unreachable)"
+)
+_UP = re.compile("(is)?(active|alive|healthy|live|online|reachable|up)")
 _STATES = {
     word: state
     for state, words in {
@@ -87,6 +91,7 @@ class Election(Feed):
     key = "role"
     _leads: int | None = None  # the term of the last `BecameLeader`, until `SteppedDown`
     _claim: int | None = None  # the term of a leadership that began in an unfinished update
+    _sent_in: int | None = None  # the term in which it last sent something as the leader
     _has_had_role = False
 
     def read(self, evaluate: Evaluate) -> tuple[str | None, int] | None:
@@ -126,6 +131,10 @@ class Election(Feed):
     def update(self, state: tuple[str | None, int], checkpoint: Checkpoint) -> None:
         """Report a new leader once it sends or waits, and its next term once the step ends."""
         role, term = state
+        if role == "leader" and checkpoint is Checkpoint.SENDING:
+            self._sent_in = term
+        # A deposed leader may await the write of its successor's term before it steps down.
+        may_be_saving = self._sent_in != term and self._host.threads.is_busy
         if role != "leader":
             if self._claim is not None:
                 self._lead(self._claim)
@@ -133,7 +142,7 @@ class Election(Feed):
         elif self._leads is None and checkpoint is Checkpoint.MIDWAY:
             self._claim = term
             return
-        elif self._leads is None or checkpoint is Checkpoint.STEP_END:
+        elif self._leads is None or (checkpoint is Checkpoint.STEP_END and not may_be_saving):
             self._lead(term)
         else:
             return
@@ -148,6 +157,22 @@ class Election(Feed):
             self._host.observe(SteppedDown(before))
         if before != term and term is not None:
             self._host.observe(BecameLeader(term))
+
+
+def _shows_failure(record: object) -> bool:
+    """Return whether a member's status, or a field of its record, marks the member as failed."""
+    fields: Iterable[tuple[object, object]]
+    if isinstance(record, str | Enum):
+        fields = [(None, record)]
+    elif isinstance(record, tuple | list):
+        fields = enumerate(record)
+    else:
+        fields = (record if isinstance(record, dict) else getattr(record, "__dict__", {})).items()
+    for name, value in fields:
+        pattern = _UP if value is False else _FAILED
+        if pattern.fullmatch(_word(name if isinstance(value, bool) else value) or ""):
+            return True
+    return False
 
 
 class Membership(Feed):
@@ -172,7 +197,7 @@ class Membership(Feed):
         if (entries := evaluate("alive")) is None:
             return None
         if isinstance(entries, Mapping):
-            if any(_word(status) in _FAILED for status in entries.values()):
+            if any(map(_shows_failure, entries.values())):
                 example = "[peer for peer, status in TABLE.items() if status == 'alive']"
                 raise UnusableValue(f"also lists failed peers; select the others, as in {example}")
             entries = [peer for peer, status in entries.items() if status is not False]
@@ -258,11 +283,8 @@ class Commitment(Feed):
             for tx, old in previous.items():
                 if state.get(tx, "over") == "over" and self._reported.get(tx) not in _OUTCOMES:
                     self._report(tx, old)
-        if checkpoint is Checkpoint.SENDING and state != self._settled:
-            # Only a new entry can have inherited its state, as between `tx = …` and `state = …`.
-            for tx, new in state.items():
-                if new in _OUTCOMES and self._reported.get(tx) in ("open", "yes"):
-                    self._report(tx, new)
+        # An outcome that a crash erases before its fsync returns was never a decision. If the
+        # program has already sent it, the receivers show it.
         if checkpoint < Checkpoint.WAITING or state == self._settled:
             return
         for tx, new in state.items():
@@ -281,14 +303,15 @@ class Commitment(Feed):
             state = "open"  # it does not vote
         if state in (before, "over"):
             return
-        is_recovered = before is None and tx in self._of_any_boot
+        # A crash, or a duplicate request for its vote, may put a node back in doubt.
+        is_repeated = before in _OUTCOMES or (before is None and tx in self._of_any_boot)
         if self._is_coordinator and tx not in self._of_any_boot:
             observe(Began(tx, ()))
         self._of_any_boot.add(tx)
         self._reported[tx] = state
         if state in _OUTCOMES:
             observe(Decided(tx, state == "commit"))
-        elif state == "yes" and is_recovered:
+        elif state == "yes" and is_repeated:
             observe(InDoubt(tx))
         elif state != "open":
             observe(Voted(tx, state == "yes"))

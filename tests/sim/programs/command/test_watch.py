@@ -150,17 +150,34 @@ def test_leader_that_adopts_a_term_and_stays_leads_it(project):
     assert "term 7" in result.verdict.why and result.verdict.verdict == "violated"
 
 
-def test_state_is_seen_although_the_node_crashes_before_its_thread_waits(project):
+@pytest.mark.parametrize(("meanwhile", "verdict"), [("int", "ok"), ("send", "violated")])
+def test_leader_that_awaits_the_write_of_a_term_leads_it_if_it_sends(project, meanwhile, verdict):
+    script = f"""
+    role, term = "leader", me
+    def save():
+        os.fsync(os.open("term", os.O_CREAT | os.O_WRONLY))
+    async def main():
+        global role, term
+        await asyncio.to_thread(save)
+        await asyncio.sleep(1)
+        term = 7
+        asyncio.get_running_loop().call_later(0.01, {meanwhile})
+        await asyncio.to_thread(save)
+        role = "follower"
+    asyncio.run(main())
+    """
+    assert run(project, script, ELECTION, SAFETY, disk={"sync": "50ms"}).verdict.verdict == verdict
+
+
+def test_leader_is_seen_although_the_node_crashes_before_its_thread_waits(project):
     script = """
-    role, term, table = "candidate", 1, {1: "prepared"}
+    role, term = "candidate", 1
     time.sleep(1)
-    role, table[1] = "leader", bool(me)
+    role = "leader"
     os.fsync(os.open("log", os.O_CREAT | os.O_WRONLY))
     """
     fields = {"disk": {"sync": "900ms"}, "faults": [{"at": "1.5s", "crash": "all"}]}
-    watch = {**ELECTION, "decisions": "table"}
-    result = run(project, script, watch, [*SAFETY, "atomic-commit"], **fields)
-    assert [found.verdict for _, found in result.checks] == ["violated", "violated"]
+    assert run(project, script, ELECTION, SAFETY, **fields).verdict.verdict == "violated"
 
 
 def test_preempted_bystander_hides_no_leader(project):
@@ -248,6 +265,7 @@ def test_node_parameters_may_give_the_expressions_but_no_node_may_lack_them(proj
         "[('127.0.0.1', 7001), ['localhost', 7002]]",
         "{1: 'up', 2: 'up'}",
         "{0: False, 1: True, 2: True}",
+        "dict.fromkeys([1, 2], {'alive': True, 'failed': False, 'seed': False, 'status': 'up'})",
     ],
 )
 def test_peers_may_be_named_in_many_ways(project, peers):
@@ -262,6 +280,11 @@ def test_peers_may_be_named_in_many_ways(project, peers):
         ("[1, 2, 3]", ["lists '3'", "host name"]),
         ("[]", ["never listed a peer"]),
         ("{0: 'dead', 1: 'alive'}", ["failed peers"]),
+        ("{0: 'offline', 1: 'online'}", ["failed peers"]),
+        ("{0: {'status': 'DOWN'}, 1: {'status': 'UP'}}", ["failed peers"]),
+        ("{0: [12, 'failed'], 1: [15, 'running']}", ["failed peers"]),
+        ("{0: {'failed': True}, 1: {'failed': False}}", ["failed peers"]),
+        ("{0: type(sys.implementation)(is_alive=False), 1: None}", ["failed peers"]),
         ("[True, True, False]", ["lists True"]),
         ("[object()]", ["type object"]),
         ("'n1'", ["a collection"]),
@@ -365,6 +388,44 @@ def test_participant_that_recovers_prepared_must_decide_again(project):
     faults = [{"at": "500ms", "for": "100ms", "crash": "n2"}]
     result = run(project, script, DECISIONS, checks, {"crash": "kill"}, faults=faults)
     assert result.verdict.rule == "AC5"
+
+
+COMMIT_KINDS = {
+    "protocol": {"coordinator": "command", "store": "command"},
+    "nodes": {"coordinator": 1, "store": 2},
+}
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "verdict"),
+    [
+        ("{1: 'prepared'}", "{1: 'commit'}", "ok"),
+        ("{1: 'prepared'}", "{1: 'prepared'}", "violated"),
+        ("{1: 'prepared'}", "{1: 'commit'}; time.sleep(0.1); table[1] = 'prepared'", "violated"),
+        ("{1: 'pending'}", "{1: 'pending'}", "unknown"),
+        ("{}", "{}", "unknown"),
+    ],
+)
+def test_participant_that_stays_in_doubt_never_passes_a_bound(project, before, after, verdict):
+    script = f"table = {before}\ntime.sleep(0.1)\ntable = {{1: 'commit'}}\n"
+    script += f"if me == 1: table = {after}"
+    checks = [{"atomic-commit": {"bound": "1s"}}]
+    assert run(project, script, DECISIONS, checks, **COMMIT_KINDS).verdict.verdict == verdict
+
+
+def test_outcome_that_a_crash_erases_during_its_fsync_is_no_decision(project):
+    script = """
+    table = {1: "prepared"}
+    time.sleep(1)
+    if socket.gethostname() == "n1":
+        table[1] = "commit"
+        threading.Timer(0.1, sock.sendto, [b"x", ("n2", 7000)]).start()
+        os.fsync(os.open("log", os.O_CREAT | os.O_WRONLY))
+    time.sleep(1)
+    table[1] = "abort"
+    """
+    fields = {"disk": {"sync": "900ms"}, "faults": [{"at": "1.5s", "crash": "n1"}]}
+    assert run(project, script, DECISIONS, ["atomic-commit"], **fields, **COMMIT_KINDS).passed
 
 
 @pytest.mark.parametrize("name", ["coordinator", "manager"])
