@@ -199,6 +199,8 @@ def check_one_leader_per_term(run: RunResult, parameters: Mapping[str, Any]) -> 
         rival, since_us, rival_event = first.setdefault(term, (node, at, event))
         if term is not None and rival != node:
             why = f"{node} leads term {term}, which {rival} won at {format_duration(since_us)}"
+            if any((node in own) != (rival in own) for own in run.cluster.kinds.values()):
+                why += "; their kinds differ, but this check takes all nodes for one group"
             events, fields = (rival_event, event), ("role", *TERM_FIELDS)
             return evidence.violate(ELECTION_SAFETY, why, (rival, node), at, events, fields=fields)
     processes = [run.cluster.nodes[node].process for node in correct_nodes(run)]

@@ -180,6 +180,14 @@ def test_leader_is_seen_although_the_node_crashes_before_its_thread_waits(projec
     assert run(project, script, ELECTION, SAFETY, **fields).verdict.verdict == "violated"
 
 
+@pytest.mark.parametrize(("role", "is_mixed"), [("me == 0", True), ("host < 'n3'", False)])
+def test_leaders_of_different_kinds_are_rivals_and_the_message_says_so(project, role, is_mixed):
+    kinds = {"protocol": {"a": "command", "b": "command"}, "nodes": {"a": 2, "b": 1}}
+    script = f"host = socket.gethostname()\nrole, term = {role}, 1"
+    verdict = run(project, script, ELECTION, SAFETY, **kinds).verdict
+    assert verdict.verdict == "violated" and ("one group" in verdict.why) == is_mixed
+
+
 def test_preempted_bystander_hides_no_leader(project):
     script = """
     def work():
