@@ -198,7 +198,9 @@ class Supervisor:
             self._startup.unready.pop(self._node.id, None)
             self._last_exit = ""
         if self.is_idle and not self.has_sent:
-            self._failed_start = f"it waited for input. Set `stdin`{self._last_output()}"
+            self._failed_start = self._with_last_actions(
+                "never started: it waited for input. Set `stdin`"
+            )
         else:
             self._has_started |= self._node.cluster.now - self._booted_us >= _MIN_UPTIME_US
         self._booted_us = None
@@ -226,11 +228,11 @@ class Supervisor:
             self._has_started = True
         else:
             unused = "" if self.has_sent else ", without having used the network"
-            self._failed_start = (
-                f"it exited with status {status} after {format_duration(uptime_us)}{unused}"
-                f"{self.describe_last_actions()}"
+            what = "never started" if status else "took no part in the run"
+            self._failed_start = self._with_last_actions(
+                f"{what}: it exited with status {status} after {format_duration(uptime_us)}{unused}"
             )
-        self._last_exit = f"it exited with status {status}{self.describe_last_actions()}"
+        self._last_exit = self._with_last_actions(f"it exited with status {status}")
         self._record_unready()
         keys = self._node.process
         restarts = keys.restart == "always" or (
@@ -268,11 +270,15 @@ class Supervisor:
         if self._last_exit:
             return self._last_exit
         if self._ready_port is not None:
-            return f"it did not listen on TCP port {self._ready_port}{self.describe_last_actions()}"
+            return self._with_last_actions(f"it did not listen on TCP port {self._ready_port}")
         unmatched = f"no line matched `ready: {self._node.process.ready_pattern}`"
         if not self._output:
             unmatched += "; it printed nothing (is its output buffered, or sent to a file?)"
-        return unmatched + self.describe_last_actions()
+        return self._with_last_actions(unmatched)
+
+    def _with_last_actions(self, sentence: str) -> str:
+        actions = self.describe_last_actions()
+        return f"{sentence}.{actions}" if actions else sentence
 
     def describe_last_actions(self) -> str:
         """Return lines to append to an error: the last output, and the calls that failed."""
@@ -298,11 +304,12 @@ class Supervisor:
     def _report_failed_start(self) -> None:
         self.record_kill()
         if self._start_delay_us and self._first_boot_us >= self._node.cluster.now:
-            self._failed_start = f"its `start_delay` is {format_duration(self._start_delay_us)}"
+            delay = format_duration(self._start_delay_us)
+            self._failed_start = f"never started: its `start_delay` is {delay}"
         if self.has_never_been_ready:
             return  # `Startup` reports that, with its own description
         if self._failed_start and not self._has_started:
-            why = f"{self._node.id} never started: {self._failed_start}"
+            why = f"{self._node.id} {self._failed_start}"
             self._node.cluster.inconclusive.setdefault("never-started", why)
 
 

@@ -108,7 +108,16 @@ def test_missing_dependency_says_where_to_install_it(project, unhandled):
 def test_node_that_never_started_cannot_pass(project, script, parameters, why):
     verdict = run_script(project, script, **parameters).verdict
     assert verdict.verdict == "unknown"
-    assert "never started" in verdict.why and why in verdict.why
+    assert verdict.rule == "never-started" and why in verdict.why
+
+
+def test_script_that_finishes_without_the_network_is_not_said_to_have_never_started(project):
+    why = run_script(project, "print('done')").verdict.why
+    assert why.partition(" ")[2].splitlines()[:2] == [
+        "took no part in the run: it exited with status 0 after 0s, without having used the "
+        "network.",
+        "  Its last output was:",
+    ]
 
 
 def test_client_script_may_finish_at_once(project):

@@ -79,4 +79,4 @@ def test_invariant_need_not_allow_for_an_exit(tmp_path):
 )
 def test_node_that_has_done_no_work_has_not_started(tmp_path, script):
     verdict = verdict_of(tmp_path, script, logs_are_short)
-    assert isinstance(verdict, sb.Unknown) and "never started" in verdict.why
+    assert isinstance(verdict, sb.Unknown) and verdict.rule == "never-started"
