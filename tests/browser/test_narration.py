@@ -31,3 +31,15 @@ def test_picture_and_run_panel_show_the_text_of_python(open_page):
     page, lines = open_page(run, data={"picture": True}), narrate(record_run(run))
     for us in (1_015_000, 2_000_000, 6_000_000, run.end_us):
         assert page.evaluate(READ_LINES, us) == [line.text for line in shown_at(lines, us)] != []
+
+
+@pytest.mark.slow
+def test_run_panel_does_not_repeat_the_name_of_a_check(open_page):
+    faults = [{"at": "1s", "pause": "n2"}]
+    changes = {"nodes": 2, "duration": "10s", "faults": faults, "checks": ["strong-accuracy"]}
+    run = sb.run("demo-heartbeat", **changes)
+    page = open_page(run, data={"picture": False})
+    page.evaluate("splitbrain.openPanels(['about'])")
+    (row,) = page.locator(".about li.check").all_inner_texts()
+    assert "strong accuracy: " in run.checks[0][1].why
+    assert "strong-accuracy" in row and "strong accuracy" not in row

@@ -25,7 +25,11 @@ const WORDS = { ok: '✓ holds', violated: '✗ violated', unknown: '? unknown' 
 /** The results of the checks: the explained one, other violated ones, undecided ones, then the rest. */
 sb.checks = () => {
   const rank = ({ check, verdict }) => (check === sb.run.explanation?.check ? -1 : ['violated', 'unknown', 'ok'].indexOf(verdict));
-  return (sb.run.result?.checks ?? []).toSorted((a, b) => rank(a) - rank(b));
+  const withoutName = ({ check, why }) => {
+    const title = `${check.split('[')[0].replaceAll('-', ' ')}: `;
+    return why.startsWith(title) ? why.slice(title.length) : why;
+  };
+  return (sb.run.result?.checks ?? []).map((one) => ({ ...one, why: withoutName(one) })).sort((a, b) => rank(a) - rank(b));
 };
 
 const verdicts = () => {
