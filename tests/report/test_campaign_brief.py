@@ -30,3 +30,11 @@ def test_warnings_and_a_doubt_about_the_whole_campaign_are_shown():
     text = text_of(summary)
     assert "the clock was read" in text and summary["why"] in text
     assert "may have been missed" not in text
+
+
+def test_checked_row_counts_in_the_unit_of_its_rule():
+    summary = dict(sb.campaign("two-phase-commit", seeds=1).summary)
+    summary["evaluated"] = {"atomic-commit": {"decisions": 1234}}
+    assert "checked 1,234 decided transactions" in text_of(summary)
+    summary["evaluated"] = {"always[bank:balanced]": {"always[bank:balanced]": 7}}
+    assert "checked 7 instances of always[balanced]" in text_of(summary)

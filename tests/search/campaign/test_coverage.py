@@ -226,3 +226,11 @@ def test_usages_are_summed_by_kind() -> None:
     crash = f.Crash(at_us=1, targets=ALL)
     usages = [Usage(0, crash, 3), Usage(1, crash, 0), Usage(2, crash, 2)]
     assert faults_of(usages) == {"crash": [3, 2, 5]}
+
+
+def test_handlers_of_the_simulated_clients_are_not_expected_to_be_reached() -> None:
+    run = run_scenario(replace(load("demo-raft"), duration_us=1000, checks=()), 1, trace=False)
+    assert len(run.cluster.nodes) > len(run.scenario.nodes)
+    handlers = declared_coverage(run.cluster, run.scenario.nodes)["handled"]
+    assert "RaftServer.AppendEntries" in handlers
+    assert not [name for name in handlers if "Client." in name]
