@@ -206,6 +206,6 @@ def test_page_of_a_busy_run_has_a_bounded_narration_that_ends_up_to_date(monkeyp
         faults=[],
         checks=[],
     )
-    (line,) = page_data(run).about["narration"]
-    assert 2 < len(line["wordings"]) <= 20
-    assert line["wordings"][-1][1] == run.timeline.entries[-1].to_us
+    lines = page_data(run).about["narration"]
+    assert len(lines) <= 10 and 10 < sum(len(line["wordings"]) for line in lines) <= 20
+    assert lines[-1]["wordings"][-1][1] == run.timeline.entries[-1].to_us

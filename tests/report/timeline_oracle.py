@@ -478,13 +478,13 @@ def forgetting(run, line, pairs):
 def detector(run, line, name, delays, count, apart):
     assert count.replace("no", "0") == str(sum(s["detector"] == name for s in mistakes(run, None)))
     assert bool(apart) == (len(suspicions(run, None, False)) > len(mistakes(run, None)))
-    first = {}
+    last = {}
     for row in (row for row in suspicions(run, None, True) if row["detector"] == name):
         causes = [e["t"] for e in run.of_kind("crash") if e["node"] == row["peer"]]
         causes += [e["t"] for e in run.of_kind("start") if e["node"] == row["node"]]
         since = max(at for at in causes if at <= row["t"])
-        first.setdefault((row["node"], row["peer"], since), row["t"] - since)
-    assert is_span(delays, first.values()) if delays else not first
+        last[row["node"], row["peer"], since] = row["t"] - since
+    assert is_span(delays, last.values()) if delays else not last
 
 
 @sentence(r"(\d+) cleanups? of NODES")

@@ -20,8 +20,6 @@ from functools import partial
 from itertools import chain, pairwise
 from typing import TYPE_CHECKING, Any
 
-import msgspec
-
 from splitbrain.report.run_timeline import leaders, logs, operations, progress, suspicions
 from splitbrain.report.run_timeline.facts import Fact, group_by, nodes_of
 from splitbrain.report.run_timeline.faults import (
@@ -33,7 +31,7 @@ from splitbrain.report.run_timeline.faults import (
 )
 from splitbrain.report.run_timeline.model import MAX_LINES, Entry, Timeline
 from splitbrain.report.run_timeline.observations import observation_facts
-from splitbrain.report.run_timeline.record import RunRecord, record_run
+from splitbrain.report.run_timeline.record import RunRecord, read_part, record_run
 from splitbrain.report.run_timeline.transactions import Transactions
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.sim.check.stream import NodeEvent
@@ -64,8 +62,8 @@ def timeline(run: RunResult, max_lines: int = MAX_LINES) -> Timeline:
 def stored_timeline(record: RunRecord, result: Mapping[str, Any] | None) -> Timeline:
     """Return the timeline of a stored run. Only the line of its violation is taken as stored."""
     result = result or {}
-    violations = [one for one in result.get("timeline", ()) if one["kind"] == "violation"]
-    last = msgspec.convert(violations[0], Entry) if violations else None
+    entries = read_part(result, "timeline", list[Entry]) or ()
+    last = next((one for one in entries if one.kind == "violation"), None)
     if last is None:  # release 0.4 stored no timeline
         checks = (one for one in result.get("checks", ()) if "counterexample" in one)
         for at, check in sorted((c["counterexample"]["time_us"], c["check"]) for c in checks)[:1]:

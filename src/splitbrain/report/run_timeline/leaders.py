@@ -17,7 +17,7 @@ from splitbrain.report.run_timeline.facts import (
     with_verb,
 )
 from splitbrain.report.run_timeline.logs import format_terms
-from splitbrain.report.run_timeline.states import RoleChange
+from splitbrain.report.run_timeline.states import CANDIDATES, RoleChange
 from splitbrain.scenarios.checks.leadership import choose_leader_events
 from splitbrain.sim.check.elections import (
     BECAME,
@@ -108,13 +108,14 @@ def election_facts(
         for one, after in zip(own, [*own[1:], None], strict=True):
             if one.role == "candidate" and one.term:
                 candidacies.append((one, after and after.at_us))
-            if one.role == "leader" or (
-                one.role == "candidate" and after and after.role == "leader"
-            ):
+            # An unfamiliar role, such as "primary", may be the protocol's name for the leader.
+            is_promoted = after is not None and after.role not in ("", "follower", *CANDIDATES)
+            if one.role == "leader" or (one.role == "candidate" and is_promoted):
                 won.add((group_of[one.node], one.term))
     for one, until_us in candidacies:
         fact = Fact(one.at_us, "election", _describe_failed_elections, (one.node,), data=one.term)
-        if (group_of[one.node], one.term) not in won:
+        # The roles of a node with a twin are not followed, and it may have won.
+        if (group_of[one.node], one.term) not in won and not record.byzantine:
             yield replace(fact, key=group_of[one.node], until_us=until_us, is_period=True)
         elif is_detailed:
             yield replace(fact, describe=_describe_candidacies, key=one.term)

@@ -18,8 +18,8 @@ from splitbrain.report.run_timeline.facts import (
     with_verb,
 )
 from splitbrain.report.run_timeline.faults import Stop
-from splitbrain.report.run_timeline.observations import documented_kind
-from splitbrain.report.run_timeline.states import Overwrite
+from splitbrain.report.run_timeline.operations import find_configurations
+from splitbrain.report.run_timeline.states import CANDIDATES, Overwrite
 
 if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
@@ -68,13 +68,12 @@ def format_terms(terms: Sequence[int]) -> str:
 
 def lag_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
     """Yield the members that are up at the end, and have long been far behind the others."""
-    down = {stop.node for stop in stops if stop.until_us is None}
-    resumed = {stop.node: stop.until_us or 0 for stop in stops}
-    members = {one.node for one in record.states.roles if one.term}  # a spare server has no term
-    for *_, seen, _ in record.honest:
-        if documented_kind(seen) == "ConfigurationChanged":
-            roles = "voters", "learners"
-            members = {node for role in roles for node in field_of(seen.configuration, role, ())}
+    resumed = {stop.node: stop.until_us for stop in stops}
+    down = {node for node, at in resumed.items() if at is None}
+    # A spare server has no term, and never stands for election.
+    members = {one.node for one in record.states.roles if one.term or one.role in CANDIDATES}
+    for *_, newest in find_configurations(record)[-1:]:
+        members = {node for role in ("voters", "learners") for node in field_of(newest, role, ())}
     for group, own in group_by(record.states.commits, lambda one: record.group_of[one[1]]).items():
         advances: list[tuple[int, int]] = []  # (index, time), whenever the highest index grew
         delays, final = [], {}
@@ -91,7 +90,7 @@ def lag_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
             index = final.get(node, 0)
             if index >= 0 and ahead - index >= _FAR_BEHIND:
                 _, since_us = advances[bisect_left(advances, (index + _FAR_BEHIND, 0))]
-                since_us = max(since_us, resumed.get(node, 0))
+                since_us = max(since_us, resumed.get(node) or 0)
                 if record.end_us - since_us > patience_us:
                     yield Fact(record.end_us, "lag", _describe_lag, (node,), data=(index, ahead))
 

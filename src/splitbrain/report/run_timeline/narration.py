@@ -16,9 +16,10 @@ from splitbrain.report.run_timeline.facts import Fact, group_by
 from splitbrain.report.run_timeline.record import RunRecord
 
 MAX_LINES = 200
+"""The limit for lines, and also for their continuations."""
 MAX_WORDINGS = 1600
 """The limit for all lines together. It bounds the size of a page, and the time to update one."""
-_FACTS_PER_LINE = 20  # a line that covers more is continued by another, if there is room
+_FACTS_PER_LINE = 20  # a line that covers more is continued by another
 
 
 def narrate(record: RunRecord, *, is_over: bool = True) -> list[dict[str, Any]]:
@@ -29,12 +30,15 @@ def narrate(record: RunRecord, *, is_over: bool = True) -> list[dict[str, Any]]:
     lines about its end.
     """
     facts = read_facts(record, is_detailed=True, is_over=is_over)
-    lines = summarize(facts, MAX_LINES)
-    size = _FACTS_PER_LINE
-    parts = [line[start : start + size] for line in lines for start in range(0, len(line), size)]
-    if len(parts) <= MAX_LINES:
-        places = {fact: place for place, fact in enumerate(facts)}
-        lines = sorted(parts, key=lambda line: places[line[0]])
+    # Each wording reads its whole line, so one long line would take minutes.
+    size = max(_FACTS_PER_LINE, len(facts) // MAX_LINES + 1)
+    places = {fact: place for place, fact in enumerate(facts)}
+    lines = [
+        line[start : start + size]
+        for line in summarize(facts, MAX_LINES)
+        for start in range(0, len(line), size)
+    ]
+    lines.sort(key=lambda line: places[line[0]])
     times = [
         sorted({us for fact in line for us in (fact.at_us, fact.until_us) if us is not None})
         for line in lines

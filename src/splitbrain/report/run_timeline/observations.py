@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from splitbrain.protocols.contract import has_role, kind_of
+from splitbrain.protocols.contract import field_of, has_role, kind_of
 from splitbrain.report.run_timeline.facts import (
     Fact,
     first_fitting,
@@ -43,9 +43,22 @@ _FIELDS: Mapping[str, tuple[str, ...]] = {
     "Updated": ("key", "version", "writer"),
     "ConfigurationChanged": ("index", "configuration"),
 }
+
+
+def _are_names(value: object) -> bool:
+    if isinstance(value, str) or not isinstance(value, Collection):
+        return False
+    return all(isinstance(one, str) for one in value)
+
+
+def _is_configuration(value: object) -> bool:
+    return _are_names(field_of(value, "voters")) and _are_names(field_of(value, "learners") or ())
+
+
 _IS_READABLE: Mapping[str, Callable[[object], bool]] = {
     "peer": lambda value: isinstance(value, str),
-    "configuration": lambda value: has_role(value, "voters"),
+    "configuration": _is_configuration,
+    "participants": _are_names,
     **dict.fromkeys(("yes", "commit"), lambda value: parse_vote_or_decision(value) is not None),
 }
 

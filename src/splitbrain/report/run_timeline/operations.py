@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.contract import field_of
 from splitbrain.report.number_format import duration
@@ -121,19 +121,23 @@ def _describe_operations(facts: Sequence[Fact]) -> str:
     return listed if len(facts) == 1 else first_fitting(listed, total)
 
 
+def find_configurations(record: RunRecord) -> list[tuple[int, str, Any]]:
+    """Return when and where each configuration was first committed, and the configuration."""
+    first: dict[object, tuple[int, str, Any]] = {}
+    for at, node, seen, _ in record.honest:
+        if documented_kind(seen) == "ConfigurationChanged":
+            first.setdefault(field_of(seen, "index"), (at, node, field_of(seen, "configuration")))
+    return [*first.values()]
+
+
 def membership_facts(record: RunRecord) -> Iterator[Fact]:
     """Yield each configuration that is not joint, when the first node commits it."""
-    known = set()
-    for at, node, seen, _ in record.honest:
-        if documented_kind(seen) != "ConfigurationChanged":
-            continue
-        index, new = field_of(seen, "index"), field_of(seen, "configuration")
-        if index not in known and not field_of(new, "voters_outgoing"):
-            known.add(index)
+    for number, (at, node, new) in enumerate(find_configurations(record)):
+        if not field_of(new, "voters_outgoing"):
             text = f"the voters become {format_nodes(field_of(new, 'voters', ()))}"
             if learners := format_nodes(field_of(new, "learners", ())):
                 text += f", and the learners {learners}"
-            yield Fact(at, "membership", _describe_memberships, (node,), text, index)
+            yield Fact(at, "membership", _describe_memberships, (node,), text, number)
 
 
 def _describe_memberships(facts: Sequence[Fact]) -> str:

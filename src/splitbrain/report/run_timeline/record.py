@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from itertools import islice
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import msgspec
 
@@ -38,6 +38,7 @@ if TYPE_CHECKING:
 Observed = tuple[int, str, Any, int]
 """``(time in µs, node, an observation or a NodeEvent, trace event id or -1)``."""
 
+T = TypeVar("T")
 _decode = msgspec.json.Decoder().decode
 
 
@@ -51,7 +52,8 @@ class Untraced(msgspec.Struct, omit_defaults=True):
         commands: When each administrative command began, and its text, by node.
         leaders: The leader events by ``role``, which may be a property.
         needs_began: False if ``watch`` reports decisions, which may come without ``Began``.
-        lost_steps: The steps that emitted an observation and never became durable.
+        lost_steps: The steps that emitted an observation and never became durable; None if no node
+            has a disk, or the result does not tell.
         operations: The operations that waited for a stopped node or a disk, which the trace omits
             or misdates, as (id, node, call, invoked, completed, outcome, value).
     """
@@ -62,8 +64,14 @@ class Untraced(msgspec.Struct, omit_defaults=True):
     commands: dict[str, tuple[int, str]] = {}
     leaders: list[tuple[int, str, str, int]] = []
     needs_began: bool = True
-    lost_steps: list[int] = []
+    lost_steps: list[int] | None = None
     operations: list[tuple[int, str, Any, int, int | None, Any, Any]] = []
+
+
+class _FaultEffect(msgspec.Struct):
+    touched: int = 1
+    targets: tuple[str, ...] = ()
+    groups: tuple[tuple[str, ...], ...] = ()
 
 
 @dataclass
@@ -176,9 +184,10 @@ def untraced_of(run: RunResult) -> Untraced:
         found.leaders = list(monitor.events)
     if cluster.recorder is None:
         return found
-    found.lost_steps = sorted({run.observations[number][3] for number in run.unstored})
-    stopped = {node for _, node, kind in cluster.lifecycle if kind in NODE_EVENTS}
-    stopped |= {name for name, node in cluster.nodes.items() if node.disk is not None}
+    stopped = {name for name, node in cluster.nodes.items() if node.disk is not None}
+    if stopped:
+        found.lost_steps = sorted({run.observations[number][3] for number in run.unstored})
+    stopped |= {node for _, node, kind in cluster.lifecycle if kind in NODE_EVENTS}
     if doubtful := [one for one in run.history if one.node in stopped]:
         replay = OperationReplay()
         for line in cluster.recorder.lines():
@@ -209,7 +218,7 @@ def record_trace(
     """
     header, result = _decode(next(iter(lines))), result or {}
     scenario, nodes = header.get("scenario") or {}, header.get("nodes", ())
-    untraced = msgspec.convert(result.get("untraced", {}), Untraced)
+    untraced = read_part(result, "untraced", Untraced) or Untraced()
     untraced.groups = untraced.groups or _written_groups(scenario, nodes)
     record = RunRecord(
         scenario, nodes, end_us, untraced, lambda: lines, lambda: initial_states or {}
@@ -221,6 +230,36 @@ def record_trace(
     record.byzantine = {*names, *(name + SUFFIX for name in names)}
     _read_events(record, header, result)
     return record
+
+
+def read_part(result: Mapping[str, Any], key: str, shape: type[T]) -> T | None:
+    """Return a part of ``result.json``, or None if it is missing or damaged."""
+    try:
+        return msgspec.convert(result.get(key), shape)
+    except msgspec.ValidationError:
+        return None
+
+
+def _find_lost_steps(record: RunRecord, plan: Iterable[Mapping[str, Any]]) -> set[int]:
+    """Find the steps from a node's first unsynced write until the crash that lost that write."""
+    if record.untraced.lost_steps is not None:
+        return {*record.untraced.lost_steps}
+    lost: set[int] = set()
+    if any(fault.get("fault") == "lose-unsynced" for fault in plan):
+        return lost  # such a disk also loses the writes of steps that took effect
+    for node in {event["node"] for event in record.events_with(b'"lost_writes":')}:
+        durable = {*record.initial_states().get(node, {}).get("durable", ())}
+        steps: list[int] = []
+        writes: list[int] = []  # places in `steps`
+        for event in record.events_with(b'"node":' + msgspec.json.encode(node)):
+            if event["node"] != node:
+                continue
+            if 0 < event.get("lost_writes", 0) <= len(writes):
+                lost.update(steps[writes[-event["lost_writes"]] :])
+            elif not durable.isdisjoint(event.get("delta", ())):
+                writes.append(len(steps))
+            steps.append(event["id"])
+    return lost
 
 
 def _written_groups(scenario: Mapping[str, Any], nodes: Sequence[str]) -> list[Any]:
@@ -237,11 +276,9 @@ def _written_groups(scenario: Mapping[str, Any], nodes: Sequence[str]) -> list[A
 def _read_events(record: RunRecord, header: Mapping[str, Any], result: Mapping[str, Any]) -> None:
     kinds = (*NODE_EVENTS, "start", "operation", "fault", "heal")
     texts = b'"observe":', b'"reply":', *(f'"kind":"{kind}"'.encode() for kind in kinds)
-    replay, lost, contracts = (
-        OperationReplay(),
-        {*record.untraced.lost_steps},
-        result.get("contracts"),
-    )
+    replay, contracts = OperationReplay(), result.get("contracts")
+    lost = _find_lost_steps(record, header.get("plan") or ())
+    effects = read_part(result, "faults", list[_FaultEffect]) or ()
     usage: dict[int, Usage] = {}
     visitors: set[str] = set()  # twins and administrative commands, whose stops are no faults
     stopping: set[str] = set()
@@ -258,9 +295,9 @@ def _read_events(record: RunRecord, header: Mapping[str, Any], result: Mapping[s
             record.stream.append((at, node, NODE_EVENTS[kind], number))
             if (cause := unreported.get(event.get("cause", -1))) and node not in cause.targets:
                 cause.targets += (node,)
-        elif kind == "fault" and (one := _read_usage(header, event, result.get("faults") or ())):
+        elif kind == "fault" and (one := _read_usage(header, event, effects)):
             usage[one.index] = one
-            if not result.get("faults"):
+            if not effects:
                 unreported[number] = one
         elif kind == "heal" and (one := usage.get(event["fault"])) and one.fired:
             one.fired = replace(one.fired, until_us=at)
@@ -285,16 +322,16 @@ def _read_events(record: RunRecord, header: Mapping[str, Any], result: Mapping[s
 
 
 def _read_usage(
-    header: Mapping[str, Any], event: Mapping[str, Any], effects: Sequence[Mapping[str, Any]]
+    header: Mapping[str, Any], event: Mapping[str, Any], effects: Sequence[_FaultEffect]
 ) -> Usage | None:
     if (fault := recorded_fault(header, event)) is None:
         return None
     index, cut = event["fault"], event.get("cut", ())
-    stored = effects[index] if index < len(effects) else {}
-    usage = Usage(index, fault, stored.get("touched", 1), tuple(stored.get("targets", ())))
+    stored = effects[index] if index < len(effects) else _FaultEffect()
+    usage = Usage(index, fault, stored.touched, stored.targets)
     if fault.after is not None:
         usage.fired = replace(fault, at_us=event["t"], until_us=None, after=None)
-    usage.groups = tuple(map(tuple, stored.get("groups", ()))) or groups_of_cut(cut)
+    usage.groups = stored.groups or groups_of_cut(cut)
     usage.blocked = () if usage.groups else cut
     return usage
 

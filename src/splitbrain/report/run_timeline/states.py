@@ -14,6 +14,8 @@ from splitbrain.sim.check.elections import TERM_FIELDS
 from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.sim.trace.replay import UP_AFTER, StateReplay
 
+CANDIDATES = ("candidate", "precandidate", "pre_candidate", "pre-candidate")
+
 
 class RoleChange(NamedTuple):
     """A node's new role and term, after an event of some ``kind``, perhaps a message from ``src``.

@@ -19,6 +19,7 @@ from splitbrain.report.run_timeline.facts import (
 )
 from splitbrain.report.run_timeline.faults import Stop, cuts_at, stop_at
 from splitbrain.report.run_timeline.observations import documented_kind
+from splitbrain.report.run_timeline.values import format_value
 from splitbrain.sim.check.stream import STOPS
 
 if TYPE_CHECKING:
@@ -29,7 +30,7 @@ if TYPE_CHECKING:
 def find_detectors(record: RunRecord) -> tuple[str, ...]:
     """Return the names of the detectors that a run compares; none if it has only one."""
     suspicions = (seen for *_, seen, _ in record.honest if documented_kind(seen) == "Suspect")
-    names = {str(field_of(seen, "detector")): None for seen in suspicions}
+    names = {format_value(field_of(seen, "detector")): None for seen in suspicions}
     listed = (record.scenario.get("parameters") or {}).get("detectors")
     if isinstance(listed, Mapping) and names.keys() <= listed.keys():
         names = dict.fromkeys(listed)  # includes one that never suspects anybody
@@ -37,12 +38,16 @@ def find_detectors(record: RunRecord) -> tuple[str, ...]:
 
 
 def suspicion_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
-    """Yield suspicions, forgotten peers, and returns of trust in nodes that were down or apart."""
+    """Yield suspicions, forgotten peers, and returns of trust in nodes that were down or apart.
+
+    A suspicion of a live peer before both have booted is the detector's initial state, and no news.
+    """
     detectors, boots = find_detectors(record), record.boots
     down = group_by((stop for stop in stops if stop.kind != "pause"), lambda stop: stop.node)
     held: dict[str, dict[tuple[str, str], Fact]] = {}
     false: dict[str, list[Fact]] = {}
     detected: set[tuple[str, str, str, int]] = set()
+    initial: set[Fact] = set()
     for at, node, seen, _ in record.honest:
         if seen in STOPS:
             for fact in held.pop(node, {}).values():
@@ -54,7 +59,7 @@ def suspicion_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
         if kind not in ("Suspect", "Trust"):
             continue
         peer, own = str(seen.peer), held.setdefault(node, {})
-        detector = str(field_of(seen, "detector")) if detectors else ""
+        detector = format_value(field_of(seen, "detector")) if detectors else ""
         stop = stop_at(down.get(peer, ()), at)
         if kind == "Suspect" and peer != node and (peer, detector) not in own:
             fact = Fact(at, "suspicion", _describe_false, (node,), peer, label=detector)
@@ -65,15 +70,16 @@ def suspicion_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
                 fact.describe = _describe_down if is_first else _describe_down_again
                 fact.data = at - since_us
             elif at in boots.get(node, ()) or at < min(boots.get(peer, ()), default=0):
-                fact.describe = _describe_initial
+                initial.add(fact)
             elif any(_separates(cut, node, peer) for cut in cuts_at(record, at)):
                 fact.describe = _describe_apart
             else:
                 fact.is_period, fact.data = not detectors, detectors
                 false.setdefault(peer, []).append(fact)
             own[peer, detector] = fact
-            yield fact
-        elif kind == "Trust" and (was := own.pop((peer, detector), None)):
+            if fact not in initial:
+                yield fact
+        elif kind == "Trust" and (was := own.pop((peer, detector), None)) and was not in initial:
             if stop is not None:
                 yield Fact(at, "suspicion", _describe_false_trust, (node,), peer)
             elif was.describe is _describe_false and was.until_us is None:
@@ -92,8 +98,10 @@ def detector_facts(record: RunRecord, suspicions: Sequence[Fact], at: int) -> It
         text, brief = f"makes {mistakes}", mistakes
         if is_split:
             text += " apart from the partition"
-        if detections := own.get(_describe_down):
-            delays = format_range([fact.data for fact in detections])
+        # A late heartbeat can undo a detection, so the last one counts (Chen's T_D).
+        detections = [*own.get(_describe_down, ()), *own.get(_describe_down_again, ())]
+        if last := {(one.nodes, one.text, one.at_us - one.data): one.data for one in detections}:
+            delays = format_range([*last.values()])
             text, brief = f"detects a crash in {delays} and {text}", f"{delays}, {brief}"
         elif any(fact.describe is _describe_down for fact in known):
             text = f"does not react to a crash and {text}"
@@ -141,10 +149,6 @@ def _describe_down(facts: Sequence[Fact]) -> str:
 
 def _describe_down_again(facts: Sequence[Fact]) -> str:
     return _describe(" once more", facts, by_name=True)
-
-
-def _describe_initial(facts: Sequence[Fact]) -> str:
-    return _describe(" at boot", facts, by_name=True)
 
 
 def _describe_apart(facts: Sequence[Fact]) -> str:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.report.number_format import duration
 from splitbrain.report.run_timeline.facts import (
+    TEXT_WIDTH,
     Fact,
     first_fitting,
     format_lengths,
@@ -133,20 +134,21 @@ class Transactions:
         silent = self._find_silent_participants(steps)
         for tx, one in self.found.items():
             is_notable = not one.outcome and len(self.found) < MAX_LINES
-            if one.coordinator and (is_detailed or is_notable):
-                text = f"{one.coordinator} begins {self.names[tx]}"
-                if one.participants:
-                    text += f" with {format_nodes(one.participants)}"
-                nodes = (one.coordinator,)
+            # `watch` names no participants, and may first see a transaction when it is decided.
+            if one.participants and (is_detailed or is_notable):
+                nodes, others = (one.coordinator,), format_nodes(one.participants)
+                text = f"{one.coordinator} begins {self.names[tx]} with {others}"
                 yield Fact(one.began_us, "transaction", joined, nodes, text, tx, is_minor=True)
             yield from self._outcome_facts(one, steps, silent.get(tx, ()))
         for tx, node, since, until in doubts:
             name, is_told = self.names[tx], until is not None and until <= until_us
             if is_told:
                 at, _, commit, step = decisions[tx, node]
-                src, one = steps.get(step, {}).get("src"), self.found[tx]
-                if one.decided[0][1] == node and src != one.coordinator:
-                    src = None  # the first to decide had nobody to learn it from
+                src = steps.get(step, {}).get("src")
+                known = decisions.get((tx, src or ""))
+                is_informed = known is not None and known[2] == commit and known[3] < step
+                if not is_informed and src != self.found[tx].coordinator:
+                    src = None  # the message only prompted a decision of the node's own
                 key = name, commit, src
                 yield Fact(at, "doubt", _describe_resolutions, (node,), name, key, data=at - since)
             if is_detailed or not is_told:
@@ -162,8 +164,9 @@ class Transactions:
         """Return the usual time from asking a remote participant until its vote arrives."""
         counted, voted = [], []
         for one in self.found.values():
-            if not one.coordinator:  # then it begins with its first vote
-                voted += [at - one.began_us for at, *_ in one.decided[-1:]]
+            if not one.participants:  # then its first vote may be the first that is known of it
+                since_us = min([one.began_us, *one.yes.values()])
+                voted += [at - since_us for at, *_ in one.decided[-1:]]
                 continue
             counted += [at - one.began_us for n, at in one.counted.items() if n != one.coordinator]
             voted += [2 * (at - one.began_us) for n, at in one.yes.items() if n != one.coordinator]
@@ -241,7 +244,8 @@ class Transactions:
         waited = duration(at - one.began_us)
         if silent:
             return f"no vote from {format_nodes(silent)} within the vote timeout ({waited})"
-        if step.get("kind") == "timer":
+        # A watched script's timer may as well be a sleep, or its thread's turn to run.
+        if step.get("kind") == "timer" and self._record.untraced.needs_began:
             return f"{node} times out"
         is_asked = one.yes.get(src or "", at + 1) <= at < one.yes.get(node, at + 1)
         if is_asked and one.coordinator not in (node, src):
@@ -268,7 +272,9 @@ def _describe_conflicts(facts: Sequence[Fact]) -> str:
 
 def _format_names(facts: Sequence[Fact]) -> str:
     names = {fact.text: None for fact in facts}
-    return ", ".join(names) if len(names) < 4 else f"{len(names)} transactions"
+    listed = ", ".join(names)
+    is_short = len(names) == 1 or (len(names) < 4 and len(listed) < TEXT_WIDTH // 3)
+    return listed if is_short else f"{len(names)} transactions"
 
 
 def _describe_doubts(facts: Sequence[Fact]) -> str:
