@@ -1,12 +1,10 @@
 """Run the five core protocols under a partition and a crash, and print what happened."""
 
 import sys
-from collections.abc import Iterator, Mapping
-from typing import Any
+from collections.abc import Iterator
 
 import splitbrain as sb
-
-Metrics = Mapping[str, Any]
+from splitbrain.protocols.detectors.observations import Suspect
 
 
 def duration(us: float) -> str:
@@ -14,44 +12,49 @@ def duration(us: float) -> str:
     return f"{us / 1e6:.2f}s"
 
 
-def heartbeat(metrics: Metrics) -> Iterator[str]:
+def heartbeat(run: sb.RunResult) -> Iterator[str]:
     """Weigh the detection time against mistakes and traffic."""
-    (qos,) = metrics["qos"].values()
+    (qos,) = run.metrics["qos"].values()
     yield f"every live node detected the crash within {duration(qos['t_d']['largest'])}"
-    rate = metrics["bandwidth"]["messages_per_node_s"]
+    rate = run.metrics["bandwidth"]["messages_per_node_s"]
     yield f"{qos['mistakes']} suspicions of live nodes, and {rate:.1f} messages per node per second"
 
 
-def phi_accrual(metrics: Metrics) -> Iterator[str]:
+def phi_accrual(run: sb.RunResult) -> Iterator[str]:
     """Compare phi with the two fixed timeouts."""
-    detectors = [metrics["qos"][name] for name in ("phi", "fixed", "long")]
-    others = "(fixed: {}, long: {})"
-    phi, *times = (duration(one["t_d"]["largest"]) for one in detectors)
-    yield f"phi detected the crash within {phi} {others.format(*times)}"
-    phi, *mistakes = (one["mistakes"] for one in detectors)
-    yield f"{phi} suspicions of live nodes, partition included {others.format(*mistakes)}"
+    names, others = ("phi", "fixed", "long"), "(fixed: {}, long: {})"
+    phi, *times = (duration(run.metrics["qos"][name]["t_d"]["largest"]) for name in names)
+    yield f"on a calm network, phi detected the crash within {phi} {others.format(*times)}"
+    cut_us = run.plan.faults[-1].at_us
+    delays = {
+        seen.detector: duration(at_us - cut_us)  # that of its last suspicion remains
+        for at_us, _, seen, _ in run.observations
+        if isinstance(seen, Suspect)
+    }
+    phi, *times = (delays[name] for name in names)
+    yield f"after heavy jitter, it took {phi} to notice the partition {others.format(*times)}"
 
 
-def gossip(metrics: Metrics) -> Iterator[str]:
+def gossip(run: sb.RunResult) -> Iterator[str]:
     """Weigh the rumor's reach against its delay and traffic."""
-    (rumor,) = metrics["gossip"].values()
+    (rumor,) = run.metrics["gossip"].values()
     reached = round(rumor["n"] * (1 - rumor["residue"]))
-    yield f"{reached} of {rumor['n']} nodes learned the rumor, although its source crashed"
+    yield f"{reached} of {rumor['n']} nodes learned the rumor, counting its crashed source"
     delay, traffic = duration(rumor["t_last"]), rumor["traffic"]
-    yield f"that took {delay}, and each node sent it {traffic:.0f} times on average"
+    yield f"that took {delay}; nodes never stop sending it, and sent it {traffic:.0f} times each"
 
 
-def raft(metrics: Metrics) -> Iterator[str]:
+def raft(run: sb.RunResult) -> Iterator[str]:
     """Weigh consistency against availability."""
-    operations, changes = metrics["operations"], metrics["elections"]["elected"] - 1
+    operations, changes = run.metrics["operations"], run.metrics["elections"]["elected"] - 1
     yield f"{operations['ok']} requests succeeded, as if on a single copy of the data"
     outage = duration(operations["unavailable"]["total_us"])
     yield f"no request succeeded for {outage} in all, during {changes} changes of leader"
 
 
-def two_phase_commit(metrics: Metrics) -> Iterator[str]:
+def two_phase_commit(run: sb.RunResult) -> Iterator[str]:
     """Weigh atomicity against blocking."""
-    found = metrics["in-doubt"]
+    found = run.metrics["in-doubt"]
     outcomes = f"{found['committed']} committed, {found['aborted']} aborted"
     yield f"all nodes agreed on each transaction: {outcomes}"
     yield f"nodes that had voted yes were blocked for up to {duration(found['longest_us'])}"
@@ -76,7 +79,7 @@ def main() -> int:
         print(f"{protocol}: {run.scenario.title} (checks: {run.verdict.verdict})")
         print(run.timeline)
         if run.passed:  # the sentences claim what the checks have verified
-            achieved, cost = outcome(run.metrics)
+            achieved, cost = outcome(run)
             print(f"  achieved: {achieved}\n  cost:     {cost}")
     print("Watch one in the browser: .venv/bin/splitbrain view raft --open")
     return int(not passed)
