@@ -79,4 +79,5 @@ def test_no_vote_is_marked_as_an_abort_when_it_is_cast(run: RunResult) -> None:
     )
     axes = sb.figure(replace(view(run), observations=seen), "in-doubt").axes[0]
     marks = {line.get_label(): line.get_xydata().tolist() for line in axes.lines}
+    assert ("a aborted", 3) in {(text.get_text(), text.xy[0]) for text in axes.texts}
     assert marks == {"votes no": [[3, 2]], "abort": [[9, 1], [3, 2]]}

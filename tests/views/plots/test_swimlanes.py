@@ -30,7 +30,8 @@ def test_groups_are_the_sides_that_the_trace_cuts(shape, tmp_path) -> None:
     assert ran(with_fault(partition=shape), trace=False).usage[0].groups == run.usage[0].groups
     for data in (view(run), view(tmp_path)):
         assert f"partition: {', '.join(small)} | {', '.join(large)}" in fault_lanes(data)[0].text
-        assert cut_off_intervals(data) == {node: [(SECOND, 3 * SECOND)] for node in small}
+        cut_off = small + large if len(small) == len(large) else small
+        assert cut_off_intervals(data) == {node: [(SECOND, 3 * SECOND)] for node in cut_off}
 
 
 def test_bridge_is_named_after_the_sides() -> None:

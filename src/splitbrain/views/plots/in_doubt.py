@@ -61,11 +61,22 @@ def _decisions(run: RunView) -> list[_Decision]:
     return [(t, *decision) for decision, t in first.items()]
 
 
+def _no_votes(run: RunView) -> list[_Decision]:
+    return [
+        (t, node, repr(fields["tx"]), False)
+        for t, node, _, fields in run.of_kind("Voted")
+        if "tx" in fields and parse_vote_or_decision(fields.get("yes")) is False
+    ]
+
+
 def transaction_outcomes(run: RunView) -> list[TransactionOutcome]:
     """Return the transactions in the order in which they began."""
     decided: dict[str, dict[bool, int]] = {}
     for t, _, tx, commit in _decisions(run):
         decided.setdefault(tx, {}).setdefault(commit, t)
+    for t, _, tx, _ in _no_votes(run):
+        if True not in (first_us := decided.setdefault(tx, {})):  # the vote aborts it
+            first_us[False] = min(t, first_us.get(False, t))
     found: dict[str, TransactionOutcome] = {}
     names = {begun: iter(own) for begun, own in run.story.transactions.items()}
     for t, node, _, fields in run.of_kind("Began"):
@@ -144,11 +155,7 @@ def in_doubt_figure(run: RunView) -> Figure:
 
 def _draw_decisions(axes: Axes, run: RunView, nodes: Sequence[str]) -> list[Artist]:
     """Mark each node's decisions and no votes, and return the legend entries."""
-    no_votes = [
-        (t, node, repr(fields["tx"]), False)
-        for t, node, _, fields in run.of_kind("Voted")
-        if "tx" in fields and parse_vote_or_decision(fields.get("yes")) is False
-    ]
+    no_votes = _no_votes(run)
     # A node that votes no has aborted, whether or not it emits Decided.
     decisions = [*_decisions(run), *no_votes]
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from itertools import islice
+from itertools import chain, islice
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.views.plots.canvas import current_canvas, font_scale, ink, paper
@@ -153,10 +153,15 @@ def _visible_faults(run: RunView) -> Iterator[tuple[str, FaultSpan, list[Span]]]
 
 
 def cut_off_intervals(run: RunView) -> dict[str, list[Span]]:
-    """Return the intervals in which each node is outside the largest group of a partition."""
+    """Return the intervals in which each node is outside the largest group of a partition.
+
+    If several groups are the largest, all are cut off.
+    """
     found: dict[str, list[Span]] = {}
     for _, fault, lasted in _visible_faults(run):
-        for node in (node for group in fault.groups[:-1] for node in group):
+        sizes = [*map(len, fault.groups)]
+        is_tied = len(sizes) > 1 and sizes[-1] == sizes[-2]
+        for node in chain(*(fault.groups if is_tied else fault.groups[:-1])):
             found.setdefault(node, []).extend(lasted)
     return found
 
