@@ -23,5 +23,6 @@ faults:
 checks:
   - replicated-log
   - linearizable
+  - one-leader-per-term
 duration: 7s
 seeds: [1, 2, 3]
