@@ -18,6 +18,7 @@ from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.check.suspicion_timeline import PairRecord, Span
 from splitbrain.sim.faults import faults as f
+from splitbrain.sim.programs.output import UntracedDetails
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
@@ -245,6 +246,16 @@ def down_times(run: RunResult) -> dict[NodeId, list[Span]]:
     for node, at in since.items():
         downs[node].append((at, run.end_us + 1))
     return downs
+
+
+def crashed_nodes(run: RunResult) -> list[NodeId]:
+    """Return the nodes that are down at the end, except commands that finished with status 0."""
+    exits = run.cluster.get_or_create_shared_state(UntracedDetails).exits
+    booted_us = {node: at for at, node in run.cluster.boots}
+    finished = {
+        node for (at, node), status in exits.items() if status == 0 and at >= booted_us.get(node, 0)
+    }
+    return [name for name, node in run.cluster.nodes.items() if not (node.up or name in finished)]
 
 
 def _record(

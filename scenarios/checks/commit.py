@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 from splitbrain.protocols.commit.transactions import Transact, Work
 from splitbrain.protocols.contract import MAY_BLOCK, MayBlock, declaration_of, kind_of
 from splitbrain.protocols.values import Map
-from splitbrain.scenarios.checks.checker_inputs import is_bundled, stable_from
+from splitbrain.scenarios.checks.checker_inputs import crashed_nodes, is_bundled, stable_from
 from splitbrain.scenarios.checks.search_budget import search_budget
 from splitbrain.sim.check.commit import (
     AC1,
@@ -53,7 +53,7 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     """
     byzantine = [name for name in run.scenario.nodes if name in run.cluster.byzantine]
     bound_us = parameters["bound_us"] or None
-    down = [name for name in run.scenario.nodes if not run.cluster.nodes[name].up]
+    down = [name for name in crashed_nodes(run) if name in run.scenario.nodes]
     given = parameters.get("may_block")
     may_block = given or _promised_blocking(run, frozenset(down))
     crashed = {node for _, node, kind in run.cluster.lifecycle if kind == "crash"}

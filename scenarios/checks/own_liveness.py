@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from splitbrain.scenarios.checks.checker_inputs import stable_from
+from splitbrain.scenarios.checks.checker_inputs import crashed_nodes, stable_from
 from splitbrain.scenarios.checks.definition import Parameters, display_name, monitor_key
 from splitbrain.sim.check.result import Ok, Result
 
@@ -34,7 +34,7 @@ def _with_crash_caveat(run: RunResult, result: Result) -> Result:
     """Add a caveat to a pass under ``nemesis: auto`` if every node is up at the end."""
     if not (isinstance(result, Ok) and run.scenario.from_auto_nemesis):
         return result
-    if "crashes" in run.scenario.assumptions or not all(n.up for n in run.cluster.nodes.values()):
+    if "crashes" in run.scenario.assumptions or crashed_nodes(run):
         return result
     return replace(
         result, evidence={**result.facts(), "caveat": f"not tried: {NO_PERMANENT_CRASH}"}

@@ -16,7 +16,12 @@ from dataclasses import dataclass, replace
 from statistics import fmean
 from typing import TYPE_CHECKING
 
-from splitbrain.scenarios.checks.checker_inputs import fault_ends, is_part_of_network, stable_from
+from splitbrain.scenarios.checks.checker_inputs import (
+    crashed_nodes,
+    fault_ends,
+    is_part_of_network,
+    stable_from,
+)
 from splitbrain.scenarios.checks.deadline_advice import describe_unending_faults
 from splitbrain.scenarios.checks.failed_operations import describe_failures, has_succeeded
 from splitbrain.scenarios.process.client_settings import ClientSettings
@@ -274,7 +279,7 @@ def _is_always_refused(run: RunResult, kind: type) -> bool:
 
 def _is_permanent(run: RunResult, fault: f.Fault) -> bool:
     if isinstance(fault, f.Crash) and fault.until_us is None:  # a `recover` may have ended it
-        return not all(node.up for node in run.cluster.nodes.values())
+        return bool(crashed_nodes(run))
     is_erasure = isinstance(fault, f.Disk) and fault.kind in ("wipe", "corrupt")
     return is_erasure or isinstance(fault, f.Twin)
 
