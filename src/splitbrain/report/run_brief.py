@@ -14,6 +14,7 @@ from splitbrain.report.metrics_brief import brief_metric_lines, describe_transac
 from splitbrain.report.run_timeline import timeline
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
+from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.commit import in_doubt
 from splitbrain.scenarios.checks.contracts import is_measurable
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
@@ -140,15 +141,21 @@ def _not_tested(run: RunResult) -> Iterator[str]:
     if idle and run.verdict.rule != "faults-take-effect":
         listed = "; ".join(idle) if len(idle) < 3 else f"{len(idle)} faults{_MORE}"
         yield f"no effect: {listed}"
-    for listed in dict.fromkeys(filter(None, (_list_unused_rules(*one) for one in held))):
+    for listed in dict.fromkeys(filter(None, (_list_unused_rules(run, *one) for one in held))):
         yield f"did not apply to this run: {listed}"
 
 
-def _list_unused_rules(name: str, found: Result) -> str:
+def _list_unused_rules(run: RunResult, name: str, found: Result) -> str:
     """Name the optional rules of which a run had no instance, or what they are about."""
     rules = [rule for rule in found.not_tested if rule not in untested_required_rules(found)]
+    skipped = {invariant for invariant, _ in found.skipped}
+    if not is_bundled(run.scenario):  # the report then lists the skipped rules with their reasons
+        rules = [rule for rule in rules if rule.id not in skipped]
     if len(rules) <= 2:
-        return "; ".join(f"“{rule.text}”" if rule.text else rule.id for rule in rules)
+        listed = "; ".join(f"“{rule.text}”" if rule.text else rule.id for rule in rules)
+        if rules and all(rule.unit and rule.id not in skipped for rule in rules):
+            listed += f", since it had no {' or '.join(rule.unit for rule in rules)}"
+        return listed
     units = [*dict.fromkeys(rule.unit for rule in rules)]
     if len(units) > _MAX_LISTED or not all(units):
         return f"{len(rules)} rules of {name} (see --json)"

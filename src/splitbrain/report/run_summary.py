@@ -23,6 +23,7 @@ from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.overrides import format_settings
+from splitbrain.sim.check import commit
 from splitbrain.sim.check.result import Unknown, Violated
 from splitbrain.sim.faults.describe import describe
 from splitbrain.sim.faults.usage import Usage, format_chosen_nodes, postponed
@@ -207,11 +208,12 @@ def _skipped(run: RunResult) -> Iterator[str]:
     """List the invariants that checks could not evaluate, grouped by what would enable them."""
     if is_bundled(run.scenario):
         return  # nothing for the reader to change; the JSON result still has them
+    numbered = {rule.id: f"{rule.id} ({rule.text})" for rule in commit.OBLIGATIONS if rule.text}
     for name, found in run.checks:
         groups: dict[str, list[str]] = {}
         for invariant, needs in found.skipped:
             if not is_repetition(needs, found.why):
-                groups.setdefault(needs, []).append(invariant)
+                groups.setdefault(needs, []).append(numbered.get(invariant, invariant))
         if groups:
             yield from ("", f"not evaluated by {name} (see docs/contracts.md)")
         for needs, invariants in groups.items():

@@ -200,7 +200,8 @@ def _with_steps(
         notes += (found.backlog.note,)
     faults = [*witness.clocks]
     faults += [found.faults.describe(fault) for fault in found.faults.began if fault in causes]
-    others = [found.faults.describe(fault) for fault in found.faults.began if fault not in causes]
+    effective = filter(found.faults.has_found_target, found.faults.began)
+    others = [found.faults.describe(fault) for fault in effective if fault not in causes]
     steps = tuple(map(StepWriter(found, changes).step, chosen))
     return msgspec.structs.replace(
         explanation,

@@ -83,6 +83,13 @@ class FaultIndex:
             return f"{text} ({blocked_links(fault)})"
         return text
 
+    def has_found_target(self, fault: Event) -> bool:
+        """Return False if a partition, crash or pause hit no node, as when there was no leader."""
+        entry = self._entry(fault)
+        if "crash" in entry or "pause" in entry:
+            return any(one["id"] > fault["id"] for one in self._outages)
+        return fault.get("cut") != []
+
     def is_clock_fault(self, fault: Event) -> bool:
         """Return whether a ``fault`` event changes a clock."""
         return any(NAMES[cls] in self._entry(fault) for cls in CLOCK_FAULTS)
