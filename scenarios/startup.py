@@ -123,7 +123,7 @@ def report_unused_network(run: RunResult) -> None:
     """Warn if programs were given an unreliable network, but talked only within their own nodes."""
     if not all(isinstance(node.process, AsyncioNode) for node in run.cluster.nodes.values()):
         return
-    if not run.cluster.network.sent or run.cluster.get_or_create_shared_state(LinkUsage).is_used:
+    if not run.cluster.network.sent or run.cluster.get_or_create_shared_state(LinkUsage).used:
         return
     link = run.scenario.topology.common_link_spec
     is_unreliable = link and (link.loss or link.burst or link.duplicate or link.corrupt)

@@ -23,7 +23,7 @@ from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import SearchDeferred
 from splitbrain.sim.check.result import Obligation, Result, Violated
-from splitbrain.sim.programs.lifecycle import ADMIN_FAILED, AppUsage
+from splitbrain.sim.programs.lifecycle import ADMIN_FAILED, AppUsage, LinkUsage
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import CheckSpec, Scenario
@@ -65,6 +65,7 @@ def _parameters(spec: CheckSpec) -> Parameters:
 
 _STARTUP = Obligation("never-ready", "runs")
 _UNREADABLE = Obligation("unreadable-state", "runs")
+_ISOLATED = Obligation("isolated-nodes", "runs")
 
 
 def check_under_contract(
@@ -104,6 +105,14 @@ def _withdraw_if_unread(check: Check, result: Result, why: str) -> Result:
     return Evidence().undecided(_UNREADABLE, why)
 
 
+def _withdraw_if_isolated(run: RunResult, result: Result) -> Result:
+    """Make a violation of liveness unknown if wrong addresses kept the nodes from talking."""
+    is_liveness = isinstance(result, Violated) and result.obligation and result.obligation.liveness
+    if is_liveness and (why := run.cluster.get_or_create_shared_state(LinkUsage).why_isolated()):
+        return Evidence().undecided(_ISOLATED, why)
+    return result
+
+
 def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
     """Evaluate the scenario's checks in order and return (name, result) pairs."""
     results: list[tuple[str, Result]] = []
@@ -134,6 +143,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
     stall = None if _why_untested(run) else recovers.implicit_result(run)
     run.stall = "" if stall is None else stall.why
     run.known.clear()  # drop the cache: the run may continue and be checked again
+    results = [(name, _withdraw_if_isolated(run, result)) for name, result in results]
     results = [(name, with_failures(result, run.history)) for name, result in results]
     results = with_deadline_advice(run, results, bounds_us)
     if stall is None or any(result.verdict == "violated" for _, result in results):

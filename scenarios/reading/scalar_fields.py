@@ -204,6 +204,8 @@ def _parse_node(value: object) -> NodeId:
     allowed = "a node id: a letter, then letters, digits, _ and -, not the word all"
     tried = corrected_range(str(value)) or "-".join(re.findall(r"[A-Za-z0-9_]+", str(value)))
     hint = f"try {tried if tried[0].isalpha() else f'n{tried}'}" if tried not in ("", "all") else ""
+    if isinstance(value, str) and re.fullmatch(r"[\w-]+(\.[\w-]+)+", value):
+        hint = "use no dots; map hard-coded hosts to nodes in a launcher (docs/test-your-raft.md)"
     raise FieldError(value, allowed, hint=hint)
 
 

@@ -96,10 +96,16 @@ class AsyncioNode(ProgramNode):
 
 
 class LinkUsage:
-    """Whether any of a run's hosts has sent a packet to another node."""
+    """The links on which a run's hosts have sent packets.
+
+    Attributes:
+        used: The (sender, receiver) pairs.
+        why_isolated: Says why commands could not reach each other, or returns "" if they could.
+    """
 
     def __init__(self, cluster: Cluster) -> None:
-        self.is_used = False
+        self.used: set[tuple[str, str]] = set()
+        self.why_isolated: Callable[[], str] = str
 
 
 class HostModel:

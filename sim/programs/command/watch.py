@@ -39,7 +39,9 @@ def check_watch(keys: CommandKeys, launch: Launch) -> None:
     """Raise FieldError if ``watch`` is invalid."""
     watch = keys.command_watch
     if watch and launch.is_traced:
-        hint = f"a traced command has no variables; read its role from its log: {ROLES_EXAMPLE}"
+        hint = "a traced command has no variables"
+        if "role" in watch:
+            hint += f"; read its role from its log: {ROLES_EXAMPLE}"
         raise FieldError(dict(watch), "no `watch`", path=("watch",), hint=hint)
     for key, text in watch.items():
         path = "watch", key

@@ -288,7 +288,7 @@ class Host:
             elif type(message) is not TcpControl:
                 self.machine.record_payload(dst, message)
             if dst != self.name:
-                self.world.links.is_used = True
+                self.world.links.used.add((self.name, dst))
                 if type(message) is not TcpControl:
                     self.machine.unsynced_sends.note_send()
             self.ctx.send(dst, message)

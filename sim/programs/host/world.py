@@ -17,6 +17,7 @@ from splitbrain.sim.programs.host.net.packets import Udp
 from splitbrain.sim.programs.host.net.port_history import PortHistory
 from splitbrain.sim.programs.host.net.ports import PortStack
 from splitbrain.sim.programs.host.net.stack import host_of_node
+from splitbrain.sim.programs.host.running import running
 from splitbrain.sim.programs.lifecycle import AppUsage, LinkUsage
 
 _STEPS_PER_COLLECTION = 4000
@@ -38,6 +39,7 @@ class World:
         self.collector: MachineHost | None = None  # a dead host, in which finalizers have no effect
         self.port_history = PortHistory()
         self.links = cluster.get_or_create_shared_state(LinkUsage)
+        self.links.why_isolated = self._why_isolated
         # If any node has `localhost: cluster`, all nodes share one localhost. Clients can then
         # reach the servers there without having the setting themselves.
         self.shares_localhost = any(
@@ -75,6 +77,18 @@ class World:
         """Return the nodes that run a program."""
         return [name for name, node in self.cluster.nodes.items() if _runs_program(node)]
 
+    def record_unknown_name(self, name: str) -> None:
+        """Record that the running program has looked up a host name that no node has."""
+        if running.host is not None:
+            self.port_history.record_foreign(running.host.node.id, (name, 0))
+
+    def _why_isolated(self) -> str:
+        if not self.cluster.get_or_create_shared_state(AppUsage).commands:
+            return ""
+        history = self.port_history
+        foreign = history.describe_foreign_traffic(self.program_node_ids(), self.links.used)
+        return next(history.describe_misdirected_traffic(self._ips), "") or next(foreign, "")
+
     def nets_on_machine_of(self, net: PortStack) -> list[PortStack]:
         """Return the network stacks that share ``localhost`` with this one, which is among them."""
         if not self.shares_localhost:
@@ -108,8 +122,8 @@ class World:
         finally:
             self.isolation.end_run()
         self.cluster.warnings += (f"{what} is not modelled" for what in self.unmodelled)
-        if text := next(self.port_history.describe_misdirected_traffic(self._ips), None):
-            if self.cluster.get_or_create_shared_state(AppUsage).commands:
-                self.cluster.inconclusive.setdefault("isolated-nodes", text)
-            else:  # release 0.3 let such runs of functions pass, so for compatibility only warn
-                self.cluster.warnings.append(text)
+        if text := self._why_isolated():
+            self.cluster.inconclusive.setdefault("isolated-nodes", text)
+        elif text := next(self.port_history.describe_misdirected_traffic(self._ips), ""):
+            # Release 0.3 let such runs of functions pass, so for compatibility only warn.
+            self.cluster.warnings.append(text)

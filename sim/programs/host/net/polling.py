@@ -61,7 +61,14 @@ def _file_descriptor_of(file: Any) -> int:
 
 
 def _require_simulated_fd(host: SocketHost, file: Any) -> int:
-    if (fd := _file_descriptor_of(file)) not in SOCKET_FDS:
+    if (fd := _file_descriptor_of(file)) == 0:
+        host.raise_not_simulated(
+            "waiting for stdin with add_reader, select or poll",
+            "read it in a thread, or disable the program's console in a launcher "
+            "(docs/test-your-raft.md)",
+            is_traceable=not getattr(host.process, "command_watch", None),
+        )
+    if fd not in SOCKET_FDS:
         host.raise_not_simulated(
             "waiting for a pipe, a terminal or a real socket",
             "use a socket that the node creates, such as one of socket.socketpair()",

@@ -20,6 +20,7 @@ class PortHistory:
         # The (node, IP) pairs, by (socket type, port).
         self._bindings: dict[tuple[int, int], list[tuple[str, str]]] = {}
         self._unserved: set[tuple[str, int, Address]] = set()
+        self._foreign: set[tuple[str, Address]] = set()
 
     def record_binding(self, sock: Socket) -> None:
         """Record that a socket can receive datagrams or connections."""
@@ -41,6 +42,26 @@ class PortHistory:
     def record_unserved(self, node: str, kind: int, address: Address) -> None:
         """Record that a node has sent to an address of its own at which nothing was bound."""
         self._unserved.add((node, kind, address))
+
+    def record_foreign(self, node: str, address: Address) -> None:
+        """Record that a node has tried an address that no node has. A name lookup has port 0."""
+        self._foreign.add((node, address))
+
+    def describe_foreign_traffic(
+        self, nodes: list[str], used_links: set[tuple[str, str]]
+    ) -> Iterator[str]:
+        """Describe the foreign addresses that nodes tried instead of talking to each other."""
+        for node, (host, port) in sorted(self._foreign):
+            # If peers serve that port, they were meant, and traffic with clients proves nothing.
+            peers = self.nodes_at_port(port) - {node}
+            group = {node, *(peers or nodes)}
+            if len(group) > 1 and not any(map(group.issuperset, used_links)):
+                address = f"{host}:{port}" if port else host
+                yield (
+                    f"{node} tried to reach {address}, which is no node, and exchanged no packet "
+                    "with its peers. Give the program the nodes' names, as with `{peers}`, or map "
+                    "its addresses to them in a launcher (docs/test-your-raft.md)"
+                )
 
     def describe_misdirected_traffic(self, ips: dict[str, str]) -> Iterator[str]:
         """Describe the traffic that nodes sent to themselves but evidently meant for a peer."""

@@ -43,6 +43,7 @@ class Addresses(Protocol):
     def ip_of(self, name: str) -> str | None: ...
     def program_node_at_ip(self, ip: str) -> str | None: ...
     def program_node_ids(self) -> list[str]: ...
+    def record_unknown_name(self, name: str) -> None: ...
 
 
 class _Host(Protocol):
@@ -69,6 +70,7 @@ def _look_up(world: Addresses, name: str) -> str:
         return number
     if ip := _ALIASES.get(name) or world.ip_of(name.removesuffix(".")):
         return ip
+    world.record_unknown_name(name)
     why = f"Name or service not known: {name!r} is not a node of the simulated cluster"
     raise socket.gaierror(socket.EAI_NONAME, why)
 

@@ -171,6 +171,8 @@ class Net:
         """Return the node to which a datagram or a SYN goes, or raise OSError."""
         (ip, port), world = destination, self.world
         if not self.is_on_machine(ip):
+            if world.program_node_at_ip(ip) is None:
+                world.port_history.record_foreign(self.host.name, destination)
             return self.node_for_ip(ip)
         if receivers := select_receivers(self.bound.sockets_on_machine_at(kind, port), source, ip):
             return str(receivers[0].net.host.name)

@@ -17,6 +17,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from enum import Enum, EnumType
 from functools import lru_cache, partial
+from glob import glob
 from importlib import import_module
 from logging import Logger
 from operator import attrgetter
@@ -134,6 +135,9 @@ class Interpreter:
         # A shared package may have kept the list itself, as in `def main(argv=sys.argv)`.
         self.overlay.set_items(sys.argv, entry.argv)
         self.importer.optimize = entry.optimize
+        # pkg_resources looks for distributions (*.dist-info, *.egg-info) only when it is imported.
+        if any(glob("*-info", root_dir=folder) for folder in folders):
+            self.importer.isolated.add("pkg_resources")
         # If the command is an installed program, each incarnation imports its package afresh.
         package = entry.target.partition(":")[0].partition(".")[0]
         if entry.kind != "script" and package not in (*_LAUNCHERS, *sys.stdlib_module_names):
@@ -209,6 +213,10 @@ class Interpreter:
         elif host.process.unhandled == "fail" and not self._supervisor.has_never_been_ready:
             advice = "The main thread raised this. To continue, set `unhandled: log`."
             mark_unhandled(error, f"{advice} The command then exits, and `restart` applies.")
+            if isinstance(error, SyntaxError) and str(error.filename).endswith(".py"):
+                text = f"the command cannot run: {error}. Correct the file, or port it to "
+                text += f"Python {sys.version_info.major}.{sys.version_info.minor}"
+                error = NotSimulatedError(text).with_traceback(error.__traceback__)
             host.fail_run(error)
         elif sys.excepthook is sys.__excepthook__:
             print(describe_exception(error), file=sys.stderr)
