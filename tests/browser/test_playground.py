@@ -199,7 +199,7 @@ def test_plotted_phi_reaches_the_threshold_when_the_detector_suspects(browser, f
 def test_request_reaches_an_added_raft_server(browser):
     with playing(browser, "raft", {"nodes": [*"abcdef"]}) as teacher:
         teacher.choose("f", "Request")
-        assert "Put(x, 1) at c6, sent to f," in teacher.reads()
+        assert "Put(x, 1) at c6, first sent to f," in teacher.reads()
 
 
 def test_keyboard_and_touch_act_and_a_student_follows(browser):

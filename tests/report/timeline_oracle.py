@@ -325,17 +325,26 @@ def lag(run, line, names, index, ahead):
 
 
 @sentence(
-    r"(\w+)(?:\([^;]*\))? at ([nc]\d)(?:, sent to (n\d),)? "
+    r"(\w+)(?:\([^;]*\))? at ([nc]\d)(?:, first sent to (n\d),)? "
     r"(is pending|gets no answer|succeeds|fails|has an unknown outcome)"
-    r"(?: after SPAN)?(?:: [^;]*)?"
+    r"(?: at (n\d))?(?: after SPAN)?(?:: [^;]*)?"
 )
-def operation(run, line, name, client, server, outcome, took):
+def operation(run, line, name, client, server, outcome, other_server, took):
     ending = {"succeeds": "ok", "fails": "fail", "has an unknown outcome": "info"}.get(outcome)
     assert any(
         (one["node"], one["value"]["$"], one.get("outcome")) == (client, name, ending)
         and (not server or any(effect.get("send") == server for effect in one["effects"]))
+        and (not server or ending != "ok" or answering_server(run, one) == (other_server or server))
         and (not took or is_span(took, [one["end"] - one["t"]]))
         for one in within(line, run.replies())
+    )
+
+
+def answering_server(run, invocation):
+    return next(
+        event.get("src")
+        for event in run.events
+        if any(one.get("reply") == invocation["operation"] for one in event.get("effects", ()))
     )
 
 
@@ -417,6 +426,23 @@ def detection(run, line, pairs, circumstance, order):
 def suspicion_across_a_partition(run, line, pairs, order):
     rows = [s for s in suspicions(run, line, False) if s not in mistakes(run, line)]
     check_order(order, check_pairs(pairs, rows))
+
+
+@sentence(r"the partition is noticed by (\w+ after [^;]*)")
+def partition_by_detector(run, line, clauses):
+    rows = [s for s in suspicions(run, line, False) if s not in mistakes(run, line)]
+    ends = {event["fault"]: event["t"] for event in run.of_kind("heal")}
+
+    def delay_of(row):
+        return max(
+            row["t"] - one["t"]
+            for one in run.of_kind("fault")
+            if one["t"] <= row["t"] < ends.get(one["fault"], inf)
+            if any(row["node"] in src and row["peer"] in dst for src, dst in one.get("cut", ()))
+        )
+
+    for name, delay in (clause.split(" after ") for clause in clauses.split(", ")):
+        assert is_span(delay, [max(delay_of(row) for row in rows if row["detector"] == name)])
 
 
 @sentence(rf"(\d+) suspicions? of NODES(, who \w+ down| across the partition){_ORDER}")

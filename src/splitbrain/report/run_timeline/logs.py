@@ -14,6 +14,7 @@ from splitbrain.report.run_timeline.facts import (
     first_fitting,
     format_nodes,
     group_by,
+    joined,
     nodes_of,
     with_verb,
 )
@@ -93,6 +94,18 @@ def lag_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
                 since_us = max(since_us, resumed.get(node) or 0)
                 if record.end_us - since_us > patience_us:
                     yield Fact(record.end_us, "lag", _describe_lag, (node,), data=(index, ahead))
+                    yield from _compaction_facts(record, node, live)
+
+
+def _compaction_facts(record: RunRecord, node: str, live: Sequence[str]) -> Iterator[Fact]:
+    """Say so if no other live member's log still holds the next entry that a member needs."""
+    ranges = record.states.log_ranges
+    others = [ranges[other].start for other in live if other != node and other in ranges]
+    if node in ranges and min(others, default=0) > ranges[node].stop:
+        text = f"{node} needs a snapshot: the others have compacted the entries that it lacks"
+        if node in record.states.installed:
+            text = f"{node} installed a snapshot, but the others have compacted past it since"
+        yield Fact(record.end_us, "lag", joined, (node,), text, node)
 
 
 def _describe_lag(facts: Sequence[Fact]) -> str:

@@ -61,7 +61,7 @@ def operation_facts(
     for is_admin, operations in group_by(record.history, _is_administrative).items():
         if len(operations) > limit or (are_covered and not is_admin):
             continue
-        servers = _find_first_servers(record) if is_detailed else {}
+        servers, answering = _find_servers(record) if is_detailed else ({}, {})
         fastest_us = min(
             (one.completed_us or 0) - one.invoked_us
             if one.outcome and one.outcome.kind == "ok"
@@ -77,13 +77,17 @@ def operation_facts(
                     fault_times, one.invoked_us
                 )
                 is_slow = took_us > OUTAGE_LATENCY_FACTOR * fastest_us
-                if took_us and (is_slow or faults > 0 or label != "succeeded"):
+                # Else it would seem that a server which is down or cut off had answered.
+                is_redirected = one.id in answering and answering[one.id] != servers[one.id]
+                if is_redirected:
+                    outcome += f" at {answering[one.id]}"
+                if took_us and (is_slow or is_redirected or faults > 0 or label != "succeeded"):
                     outcome += f" after {duration(took_us)}"
                 if type(value := as_data(one.outcome.value)) in (int, str):
                     outcome += f": {value}"
             (name, call), where = format_call(one.call), f" at {one.node}"
             if one.id in servers:
-                where += f", sent to {servers[one.id]},"
+                where += f", first sent to {servers[one.id]},"
             text = first_fitting(f"{call}{where} {outcome}", f"{name}{where} {outcome}")
             fact = Fact(one.invoked_us, "operation", _describe_operations, (one.node,))
             fact.text, fact.ending = text.removesuffix(outcome), outcome
@@ -92,14 +96,18 @@ def operation_facts(
             yield fact
 
 
-def _find_first_servers(record: RunRecord) -> dict[int, str]:
-    """Return, by operation, the one server to which a client sent it at once."""
-    servers = {}
-    for event in record.events_with(b'"kind":"operation"'):
-        sent = [effect["send"] for effect in event.get("effects", ()) if "send" in effect]
+def _find_servers(record: RunRecord) -> tuple[dict[int, str], dict[int, str]]:
+    """Return, by operation, the one server that a client asked first, and the one that answered."""
+    first, answering = {}, {}
+    for event in record.events_with(b'"kind":"operation"', b'"reply":'):
+        effects = event.get("effects", ())
+        sent = [effect["send"] for effect in effects if "send" in effect]
         if event["kind"] == "operation" and len(sent) == 1 and event["node"] not in record.group_of:
-            servers[event["operation"]] = sent[0]
-    return servers
+            first[event["operation"]] = sent[0]
+        for effect in effects if event["kind"] == "message" else ():
+            if effect.get("reply") in first:
+                answering.setdefault(effect["reply"], event["src"])
+    return first, answering
 
 
 def format_call(call: object) -> tuple[str, str]:

@@ -55,6 +55,8 @@ class States:
     roles: list[RoleChange] = field(default_factory=list)
     overwrites: list[Overwrite] = field(default_factory=list)
     commits: list[tuple[int, str, int]] = field(default_factory=list)
+    log_ranges: dict[str, range] = field(default_factory=dict)  # the indexes that each holds last
+    installed: set[str] = field(default_factory=set)  # the nodes that received a snapshot
     has_sliced_logs: bool = False  # then the indexes of their entries are unknown
 
 
@@ -131,6 +133,12 @@ class _Reader:
             self._replace_entries(node, step, step.delta["log"])
         self._replay.apply({"node": node, "kind": step.kind, "delta": step.delta})
         fields = self._replay.fields(node)
+        if step.delta and isinstance(step.delta.get("log"), dict):
+            first, entries = _entries_of(fields["log"])
+            before = self.states.log_ranges.get(node)
+            if before is not None and step.kind == "message" and first > before.stop:
+                self.states.installed.add(node)
+            self.states.log_ranges[node] = range(first, first + len(entries))
         role = fields.get("role") if UP_AFTER.get(step.kind, True) else ""
         now = role.lower() if isinstance(role, str) else "", _term_of(fields)
         if now != self._roles.get(node, ("", 0)):

@@ -71,8 +71,9 @@ def suspicion_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
                 fact.data = at - since_us
             elif at in boots.get(node, ()) or at < min(boots.get(peer, ()), default=0):
                 initial.add(fact)
-            elif any(_separates(cut, node, peer) for cut in cuts_at(record, at)):
+            elif cuts := [cut for cut in cuts_at(record, at) if _separates(cut, node, peer)]:
                 fact.describe = _describe_apart
+                fact.data = at - min(cut.start_time_us for cut in cuts)
             else:
                 fact.is_period, fact.data = not detectors, detectors
                 false.setdefault(peer, []).append(fact)
@@ -152,7 +153,14 @@ def _describe_down_again(facts: Sequence[Fact]) -> str:
 
 
 def _describe_apart(facts: Sequence[Fact]) -> str:
-    return _describe(" across the partition", facts, by_name=True)
+    text = _describe(" across the partition", facts, by_name=True)
+    by_detector = group_by(facts, lambda fact: fact.label)
+    if len(by_detector) < 2:
+        return text
+    # How long each detector takes is the point of a comparison, and matters more than the nodes.
+    delays = sorted((max(fact.data for fact in own), name) for name, own in by_detector.items())
+    clauses = ", ".join(f"{name} after {format_range([us])}" for us, name in delays)
+    return first_fitting(f"the partition is noticed by {clauses}", text)
 
 
 def _describe(circumstance: str, facts: Sequence[Fact], by_name: bool) -> str:

@@ -68,7 +68,8 @@ def format_value(value: object) -> str:
 def format_data(data: Any, depth: int = 3) -> str:
     """Format a trace's JSON as `format_value` does."""
     if not isinstance(data, list | tuple | dict):
-        return str(data)
+        is_ambiguous = depth < 3 and isinstance(data, str) and "," in data
+        return f"“{data}”" if is_ambiguous else str(data)
     if not depth or (isinstance(data, dict) and "$" not in data):
         return "…"
     if not isinstance(data, dict):
