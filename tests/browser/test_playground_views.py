@@ -6,6 +6,7 @@ For a playground, the reference is a new run of the scenario that Save returns.
 from __future__ import annotations
 
 import json
+import math
 import re
 import sys
 from pathlib import Path
@@ -13,9 +14,10 @@ from pathlib import Path
 import pytest
 
 from splitbrain.classroom.live.branch_simulation import BranchRun
-from splitbrain.scenarios.loader import from_bytes, load_scenario
+from splitbrain.scenarios.loader import from_bytes, from_value, load_scenario
 from splitbrain.scenarios.runner import run_scenario
 from tests.browser.conftest import drawn, resize
+from tests.browser.test_picture import READ_PICTURE, deliveries, events_of, show
 from tests.browser.test_playground import Teacher, playing
 
 pytestmark = pytest.mark.slow
@@ -132,7 +134,7 @@ def test_split_vote_takes_two_actions_and_elects_nobody(browser):
         assert [seen["term"] for _, seen in saved(teacher).observed("BecameLeader")] == [1, 3]
         teacher.choose("n1", "Time out")
         teacher.slide("Time", 650)
-        assert teacher.sees("n5") == "n5: leader, term 3, ignores n1"
+        assert teacher.sees("n5") == "n5: leader, term 3, ignored n1"
 
 
 def test_figure_7_is_repaired_one_rejection_at_a_time(browser):
@@ -219,7 +221,7 @@ def stored(open_page, tmp_path, monkeypatch):
     monkeypatch.setattr(sys, "path", list(sys.path))
     pages = []
 
-    def show(example, *changes, names=None):
+    def show_example(example, *changes, names=None):
         source = (TEXTBOOK / f"{example}.py").read_text(encoding="utf-8")
         for old, new in (names or {}).items():
             assert old in source
@@ -234,7 +236,7 @@ def stored(open_page, tmp_path, monkeypatch):
         pages.append(open_page(run, data={"picture": True}, viewport=size, reduced_motion="reduce"))
         return Teacher(pages[-1]), scenario
 
-    yield show
+    yield show_example
     for page in pages:
         page.close()
 
@@ -307,3 +309,63 @@ def test_textbook_detector_is_drawn_from_suspect_and_trust(stored):
             cells = teacher.page.locator(f".state [data-key={monitor}] .cell b").all_inner_texts()
             peers = [peer for peer in nodes if peer != monitor]
             assert cells == ["suspects" if peer in node.suspected else "trusts" for peer in peers]
+
+
+def test_detector_with_its_own_observations_is_not_drawn_as_trusting(stored):
+    faults = "faults=[{at: 2s, crash: n2}]"
+    names = {"Suspect": "Doubt", "Trust": "Believe"}
+    teacher, _ = stored("phi_accrual", "duration=4s", "metrics=[]", faults, names=names)
+    assert not teacher.page.evaluate("splitbrain.playground.fits()")
+
+
+def test_transactions_have_the_protocols_own_ids(stored):
+    workload = "workload=[{at: 100ms, node: n1, invoke: Begin, with: {tx: T7}}]"
+    teacher, _ = stored("two_phase_commit", workload, "faults=[]", "duration=1s")
+    go(teacher, 900_000)
+    assert teacher.page.locator(".state [role=columnheader]").first.inner_text() == "T7"
+    assert "T7 commits" in teacher.reads()
+
+
+def test_transactions_are_numbered_as_in_the_narration_after_a_refused_one(open_page):
+    begin = {"node": "n1", "invoke": "Transact", "with": {"write": {"n2/a": 1, "n3/b": 1}}}
+    scenario = {
+        "protocol": "2pc",
+        "nodes": 3,
+        "workload": [{"at": at, **begin} for at in ("100ms", "500ms")],
+        "faults": [{"at": "50ms", "for": "100ms", "crash": "n1"}],
+        "duration": "1s",
+    }
+    teacher = Teacher(show(open_page, run_scenario(from_value(scenario), 1)))
+    go(teacher, 900_000)
+    assert teacher.page.locator(".state [role=columnheader]").first.inner_text() == "T2"
+    assert "T2 commits" in teacher.reads()
+    teacher.page.close()
+
+
+def test_matrix_has_no_opinion_of_a_client_or_of_a_peer_without_contact(open_page):
+    scenario = {
+        "protocol": {"member": "heartbeat", "client": "rumor"},
+        "nodes": {"member": 3, "client": 1},
+        "topology": "line",
+        "node_parameters": {"n1": {"monitors": ["n2"]}, "n3": {"monitors": ["n2"]}},
+        "faults": [{"at": "1s", "crash": "n3"}],
+        "duration": "8s",
+    }
+    teacher = Teacher(show(open_page, run_scenario(from_value(scenario), 1)))
+    go(teacher, 8_000_000)
+    rows = teacher.page.locator(".state [role=row][data-key]")
+    assert [row.get_attribute("data-key") for row in rows.all()] == ["n1", "n2", "n3"]
+    trusted, unknown = rows.first.locator(".cell").all_inner_texts()
+    assert trusted.startswith("trusts") and unknown == "no contact"
+    teacher.page.close()
+
+
+def test_messages_pass_around_the_other_nodes_of_a_crowded_ring(open_page):
+    run = run_scenario(from_value({"protocol": "raft", "nodes": 9, "duration": "400ms"}), 1)
+    page = show(open_page, run)
+    radius = page.evaluate("splitbrain.playground.network.radius()")
+    for key, sent, arrival in deliveries(events_of(run))[:8]:
+        picture = page.evaluate(READ_PICTURE, (sent + arrival["t"]) / 2)
+        nearest = min(math.dist(picture["messages"][key], at) for at in picture["places"].values())
+        assert nearest > radius + 9
+    page.close()

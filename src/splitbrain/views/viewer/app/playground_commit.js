@@ -2,7 +2,7 @@
 
 const { el } = sb;
 const { nodes, setting } = sb.playground;
-const { perRun, observations, hasCheck, grid, cell, accepts } = sb.viewParts;
+const { perRun, observations, isQuietRunOf, ofKinds, shortName, grid, cell, accepts } = sb.viewParts;
 const SHOWN_TRANSACTIONS = 3;
 const SHOWN_RECORDS = 2;
 const OVERDRAFT = -1000000; // a participant votes no if a counter would become negative
@@ -11,10 +11,29 @@ const isYes = (answer) => ['true', 'yes', 'commit'].includes(String(answer).toLo
 const all = perRun(() => observations('Began', 'Voted', 'Decided', 'InDoubt', 'Forced').filter((one) => 'tx' in one || one.$ === 'Forced'));
 const past = (list) => list.filter(({ event }) => event <= sb.cursor);
 
+/**
+ * Names the transactions as the narration does (run_timeline/transactions.py): by the protocol's own ids,
+ * or else by their operations, among which some may have begun nothing because their node was down.
+ */
+const named = (found) => {
+  const byEvent = new Map(sb.run.history.map((operation) => [operation.event, operation]));
+  const invoked = found.map(({ began }) => began && byEvent.get(began.event));
+  const classes = new Set(invoked.map((one) => one?.call?.$));
+  const others = sb.run.history.filter(({ call }) => !classes.has(call?.$));
+  const hasOperations = invoked.every(Boolean);
+  return found.map((one, at) => {
+    const { tx } = one.seen[0];
+    if (/^\d+$/.test(tx) && typeof tx !== 'object') return { ...one, name: `T${tx}` };
+    if (tx && typeof tx === 'string') return { ...one, name: shortName(tx, 10) };
+    const place = hasOperations ? invoked[at].id - others.filter(({ id }) => id < invoked[at].id).length : at;
+    return { ...one, name: `T${place + 1}` };
+  });
+};
+
 /** The run's transactions in order, each with its name and its observations. */
 const transactions = perRun(() => {
   const byTx = Map.groupBy(all().filter((one) => 'tx' in one), ({ tx }) => JSON.stringify(tx));
-  return [...byTx].map(([id, seen], at) => ({ id, name: `T${at + 1}`, event: seen[0].event, began: seen.find(({ $ }) => $ === 'Began'), seen }));
+  return named([...byTx].map(([id, seen]) => ({ id, event: seen[0].event, began: seen.find(({ $ }) => $ === 'Began'), seen })));
 });
 const txName = (tx) => transactions().find(({ id }) => id === JSON.stringify(tx))?.name;
 
@@ -42,9 +61,11 @@ const standing = (name, transaction) => {
   return vote || doubt ? { outcome: 'in doubt', detail, color: 'fail' } : null;
 };
 
+const involved = perRun(() => ofKinds([...new Set(all().flatMap(({ node, participants }) => [node, ...(Array.isArray(participants) ? participants : [])]))]));
 const shards = () => (setting('parameters.shards')?.length ? setting('parameters.shards') : nodes());
 const coordinator = () => (past(transactions()).at(-1) ?? transactions()[0])?.began?.node ?? nodes().find((name) => !shards().includes(name));
 const role = (name) => {
+  if (!involved().includes(name)) return null;
   if (name === coordinator() || !shards().includes(name)) return 'coordinator';
   return coordinator() ? 'participant' : null;
 };
@@ -96,10 +117,10 @@ const state = () => {
   };
   const columns = shown.map((one) => [one?.name, 'minmax(0, 1fr)', (name) => part(name, one)]);
   if (hasDisk) columns.push(['forced records', 'minmax(0, 1.7fr)', forcedRecords]);
-  return grid(columns.map(([head]) => head), nodes().map((name) => [name, columns.map(([, , draw]) => draw(name))]), { widths: columns.map(([, width]) => width) });
+  return grid(columns.map(([head]) => head), involved().map((name) => [name, columns.map(([, , draw]) => draw(name))]), { widths: columns.map(([, width]) => width) });
 };
 
-sb.views.commit = () => (transactions().length || hasCheck('atomic-commit') ? {
+sb.views.commit = () => (transactions().length || isQuietRunOf('atomic-commit') ? {
   title: 'Transactions',
   note: 'In doubt: it voted yes, so it may neither commit nor abort alone.',
   suggestion: 'Click n1 and begin a transaction. What if n1 crashes while the votes are in flight?',

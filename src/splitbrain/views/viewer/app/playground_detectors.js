@@ -1,10 +1,11 @@
 // The views of failure detectors, from Suspect and Trust: who suspects whom, and one node's φ or gossip table.
 
 const { nodes, setting } = sb.playground;
-const { perRun, kindOf, unwrap, nextTimer, sendingTimers, hasCheck, tone, grid, cell, chart } = sb.viewParts;
+const { perRun, kindOf, unwrap, nextTimer, sendingTimers, isQuietRunOf, ofKinds, shortName, tone, grid, cell, chart } = sb.viewParts;
 const CHECKS = ['strong-completeness', 'eventual-strong-accuracy', 'eventually-perfect', 'strong-accuracy', 'timely-detection'];
 const ROOMY = 5; // with more nodes, the matrix has marks instead of words
 const MAX_ARROWS = 12; // more would hide the nodes; the badges still tell who is suspected
+const MAX_NAMES = 8; // characters of monitors' names in a badge
 const CURVE_POINTS = 240;
 
 const series = () => sb.run.series.suspicion ?? { pairs: [], thresholds: {}, timeouts: {} };
@@ -37,7 +38,7 @@ const suspectedBy = (peer) => {
   const found = suspicions().filter((one) => one.peer === peer);
   const monitors = nodes().filter((name) => found.some(({ monitor }) => monitor === name));
   if (!monitors.length) return null;
-  const who = monitors.length === nodes().length - 1 ? 'all' : monitors.length > 2 ? monitors.length : monitors.join(', ');
+  const who = monitors.length === nodes().length - 1 ? 'all' : monitors.join(', ').length > MAX_NAMES ? monitors.length : monitors.join(', ');
   const detectors = new Set(found.map(({ detector }) => detector));
   const isOneOfSeveral = detectors.size === 1 && Object.keys(series().thresholds).length > 1;
   return `suspected by ${who}${isOneOfSeveral ? ` (${sb.short(found[0].detector, 10)})` : ''}`;
@@ -63,13 +64,19 @@ const arrivals = perRun(() => {
 const silence = (monitor, peer) => {
   const events = arrivals().get(`${sb.index(monitor)} ${sb.index(peer)}`) ?? [];
   const last = events[sb.lastAtMost(events, sb.cursor)];
-  return last === undefined ? 'not heard yet' : `silent ${sb.time(sb.now - sb.t[last], 1)}`;
+  return last === undefined ? 'not heard' : `silent ${sb.time(sb.now - sb.t[last], 1)}`;
 };
 
+/** The trace does not say who monitors whom, so a peer that is never heard or reported on is not shown as trusted. */
+const hasContact = (monitor, peer) => arrivals().has(`${sb.index(monitor)} ${sb.index(peer)}`) || series().pairs.some((one) => one.monitor === monitor && one.peer === peer);
+
 const matrix = () => {
-  const roomy = nodes().length <= ROOMY;
-  const row = (monitor) => nodes().map((peer) => monitor !== peer && opinion(monitor, peer, roomy && silence(monitor, peer), roomy));
-  return grid(nodes().map((peer) => (roomy ? `about ${peer}` : peer)), nodes().map((monitor) => [monitor, row(monitor)]), { compact: !roomy });
+  const [monitors, peers] = [ofKinds(series().pairs.map(({ monitor }) => monitor)), ofKinds(series().pairs.flatMap(({ monitor, peer }) => [monitor, peer]))];
+  const isTight = sb.narrow.matches || monitors.some((name) => name.length > 4);
+  const roomy = peers.length <= (isTight ? ROOMY - 1 : ROOMY);
+  const one = (monitor, peer) => (hasContact(monitor, peer) ? opinion(monitor, peer, roomy && silence(monitor, peer), roomy) : cell('', 'muted', null, roomy && 'no contact'));
+  const head = (peer) => (roomy && peer.length <= 3 ? `about ${peer}` : shortName(peer, roomy ? 7 : 4));
+  return grid(peers.map(head), monitors.map((monitor) => [monitor, peers.map((peer) => monitor !== peer && one(monitor, peer))]), { compact: !roomy });
 };
 
 // -- φ ------------------------------------------------------------------------------------------
@@ -189,6 +196,13 @@ const gossipTable = () => ({
   state: () => grid(['counter', 'last rose', 'opinion'], nodes().filter((name) => name !== observer()).map((member) => [member, tableRow(member)])),
 });
 
+/** Returns whether the nodes have a field `table` with an entry for each member, and not some other table. */
+const keepsTables = () => {
+  const tables = nodes().map((name) => state(name, sb.lane(name).at(-1))).filter((last) => 'table' in last);
+  const isByMember = (last) => nodes().some((member) => tableOf(last).has(member));
+  return tables.some(isByMember) || (tables.length > 0 && tables.every(({ table }) => ['[]', '{}'].includes(JSON.stringify(table))));
+};
+
 const plain = () => ({
   title: 'Who suspects whom',
   note: 'A node suspects a peer that is silent for too long.',
@@ -198,8 +212,8 @@ const plain = () => ({
 });
 
 sb.views.detector = () => {
-  if (!series().pairs.length && !hasCheck(...CHECKS)) return undefined;
-  const keepsTable = nodes().some((name) => 'table' in state(name, sb.lane(name)[0]));
+  if (!series().pairs.length && !isQuietRunOf(...CHECKS)) return undefined;
+  const keepsTable = keepsTables();
   const levels = !keepsTable && (sampledLevels() ?? evaluatedLevels());
   const view = keepsTable ? gossipTable() : levels ? accrual(levels) : plain();
   if (series().left_out) view.note = `${series().left_out} pairs of nodes are omitted, because the run has too many samples.`;

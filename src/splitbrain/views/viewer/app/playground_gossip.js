@@ -1,7 +1,7 @@
 // The view of rumor spreading, from the observation Learned.
 
 const { nodes } = sb.playground;
-const { nextTimer, sendingTimers, hasCheck, tone, chart, accepts } = sb.viewParts;
+const { nextTimer, sendingTimers, isQuietRunOf, tone, chart, accepts } = sb.viewParts;
 const MAX_NAMES = 7; // characters of rumor names that fit in a node
 
 const rumors = () => (sb.run.series.coverage?.rumors ?? []).map((one, at) => ({ ...one, tone: tone(at + 1), count: sb.lastAtMost(one.t, sb.now) + 1 })).filter(({ count }) => count);
@@ -26,7 +26,7 @@ const curves = (from) => rumors().slice(-3).map(({ rumor, tone: color, t, count 
   return [rumor, color, steps.slice(Math.max(0, steps.findLastIndex(([us]) => us < from)))];
 });
 
-sb.views.gossip = () => (sb.run.series.coverage || hasCheck('delivered-to-all') ? {
+sb.views.gossip = () => (sb.run.series.coverage || isQuietRunOf('delivered-to-all') ? {
   title: 'How many nodes have the rumor',
   note: 'Push: a node tells random partners. Pull: it asks them.',
   suggestion: 'Click a node and start a rumor.',

@@ -4,6 +4,7 @@ const { el, playground } = sb;
 const { unwrap } = sb.viewParts;
 const CHARACTER = 9.8; // the mean width of a bold character
 const CLIENT_MARGIN = 26;
+const PASSAGE_MARGIN = 22;
 const MAX_TIMEOUTS = 3;
 const MAX_FIELDS = 12;
 const FEW_MESSAGES = 4; // if there are more, equal labels are written only once
@@ -42,8 +43,8 @@ const freeSpace = (viewBox, taken) => {
   return {
     inside,
     take,
-    /** Takes the first of the boxes that touches nothing, and returns it. */
-    find: (boxes) => take(boxes.map(inside).find((box) => taken.every((other) => gap(box, other) > (other.margin ?? 1)))),
+    /** Takes the first of the boxes that touches nothing, nor any shape to `avoid`, and returns it. */
+    find: (boxes, avoid = []) => take(boxes.map(inside).find((box) => [...taken, ...avoid].every((other) => gap(box, other) > (other.margin ?? 1)))),
   };
 };
 
@@ -81,12 +82,18 @@ const nodeMenu = (name) => {
   };
 };
 
-/** Puts a badge outside the ring, above or below its node, and moves it outwards if a neighbour is in the way. */
+/** Returns the size of badges and messages, which shrink with the nodes. */
+const markScale = () => Math.min(1, Math.max(0.8, playground.network.radius() / 62));
+
+/** Returns the places between neighbours on the ring, through which their messages pass. */
+const passages = () => playground.nodes().map((name, at, all) => disc(playground.network.between(name, all.at(at - 1), 0.5), PASSAGE_MARGIN));
+
+/** Puts a badge outside the ring, above or below its node, and moves it outwards if a neighbour or its messages are in the way. */
 const badgeBox = (text, [x, y], r, space) => {
-  const scale = Math.min(1, Math.max(0.8, r / 62));
+  const scale = markScale();
   const [away, outwards] = [(r + 12 + 16 * scale) * (y < -1 ? -1 : 1), x > 1 ? 20 : -20];
-  const places = [away, -away].flatMap((dy) => [0, 1, 2, 3, 4].map((steps) => pillBox(text, [x + steps * outwards, y + dy], scale)));
-  return space.find(places) ?? space.take(space.inside(places[0]));
+  const places = [away, -away].flatMap((dy) => [0, 1, 2, 3, 4, 5].map((steps) => pillBox(text, [x + steps * outwards, y + dy], scale)));
+  return space.find(places, passages()) ?? space.find(places) ?? space.take(space.inside(places[0]));
 };
 
 const node = (name, centre, r, space) => {
@@ -98,7 +105,9 @@ const node = (name, centre, r, space) => {
   const top = 8 - 10 * words.length;
   const corners = [Math.hypot(8.5 * name.length, 20 - top), ...words.map((text, at) => Math.hypot(4.8 * text.length, Math.abs(top + 16 + 20 * at) + 8))];
   const label = `${name}: ${[...words, badge].filter(Boolean).join(', ')}`;
+  const box = badge && badgeBox(badge, centre, r, space);
   return [
+    badge && el('path', { class: 'stem', d: `M${centre}L${box.x},${box.y}`, data: { key: `stem ${name}` } }), // a badge may stand between two nodes
     el(
       'g', {
         class: `node ${up ? '' : 'down'} ${paused ? 'paused' : ''} ${up && tone ? 'solid' : ''}`, transform: `translate(${centre})`, style: { color: sb.color(tone ?? 'line') },
@@ -111,13 +120,23 @@ const node = (name, centre, r, space) => {
         el('text', { class: 'label', y: top }, name), words.map((text, at) => el('text', { y: top + 22 + 20 * at }, text)),
       ),
     ),
-    badge && pill(badge, badgeBox(badge, centre, r, space), badgeTone, { data: { key: `badge ${name}` } }),
+    badge && pill(badge, box, badgeTone, { data: { key: `badge ${name}` } }),
   ];
 };
 
 // -- messages -----------------------------------------------------------------------------------
 
-const packetRadius = ({ answer }) => (answer ? 17 : 9);
+const packetRadius = ({ answer }) => markScale() * (answer ? 17 : 9);
+
+/** Moves a message around the nodes that it passes. On top of one, it would hide its text and seem to be its message. */
+const besideNodes = ({ ends, at }, r) => {
+  const { radius, position } = playground.network;
+  const clearance = radius() + r + 9;
+  return playground.nodes().filter((name) => !ends.includes(name)).map(position).reduce(([x, y], [nodeX, nodeY]) => {
+    const stretch = Math.max(1, clearance / (Math.hypot(x - nodeX, y - nodeY) || 1));
+    return [nodeX + stretch * (x - nodeX), nodeY + stretch * (y - nodeY)];
+  }, at);
+};
 
 const labelBox = (text, [x, y], r, space) => {
   const [width, height] = [0.88 * CHARACTER * text.length, 18];
@@ -139,13 +158,16 @@ const packet = ({ key, from, to, value, at, towards, drop, look }, box, text) =>
     el('circle', { class: 'target', r: 22 }),
     el('polygon', { points: `${0.6 * r},${-0.8 * r} ${1.3 * r + 7},0 ${0.6 * r},${0.8 * r}`, transform: `rotate(${degrees})` }),
     el('circle', { class: 'body', r }),
-    answer && el('text', { class: 'answer', y: 4 }, answer),
+    answer && el('text', { class: 'answer', y: 4, transform: `scale(${markScale()})` }, answer),
     box && el('text', { class: 'name', x: box.x - at[0], y: box.y - at[1] + 5 }, text),
   );
 };
 
 const packets = (messages, space) => {
-  const shown = messages.map((message) => ({ ...message, look: playground.messageLook(message.value) }));
+  const shown = messages.map((message) => {
+    const look = playground.messageLook(message.value);
+    return { ...message, look, at: besideNodes(message, packetRadius(look)) };
+  });
   for (const { at, look } of shown) space.take(disc(at, packetRadius(look) + 5));
   const written = new Set();
   return shown.map((message) => {
@@ -160,7 +182,8 @@ const packets = (messages, space) => {
 
 /**
  * Draws the layers of nodes, labels and messages so that no text covers anything.
- * A label is {text, at, tone, attributes}, and a message {key, from, to, value, at, towards, lost, drop}.
+ * A label is {text, at, tone, attributes}, and a message {key, from, to, value, at, ends, towards, lost, drop},
+ * where `ends` are the nodes of its current hop.
  */
 const draw = (labels, messages) => {
   const { viewBox, radius, position } = playground.network;

@@ -4,6 +4,7 @@
 const { el } = sb;
 const { nodes } = sb.playground;
 const OBSERVES = 4; // the mark of an event that emits an observation
+const MAX_ROW_NAME = 9;
 
 /** Returns a function that computes its value once for each loaded run. */
 const perRun = (compute) => {
@@ -41,23 +42,43 @@ const sendingTimers = perRun(() => {
   return found;
 });
 
-/** Returns whether the scenario names one of these checks. A quiet run has no observations to tell its family by. */
-const hasCheck = (...names) => [sb.playground.setting('checks') ?? []].flat().some((check) => (
+const observesAnything = () => sb.marks.some((marks, event) => marks & OBSERVES && sb.parse(event).effects?.some(({ observe }) => observe && observe.$ !== 'Output'));
+
+/**
+ * Returns whether the run has no observations to tell its family by, and names one of these checks.
+ * A run with other observations may report under its own names, and a view would then deny what happened.
+ */
+const isQuietRunOf = (...names) => [sb.playground.setting('checks') ?? []].flat().some((check) => (
   (typeof check === 'string' ? [check] : Object.keys(check)).some((name) => names.includes(name))
-));
+)) && !observesAnything();
+
+/** Returns the nodes of the same kinds as those named, or all if none is. This leaves out a kind that is only a client. */
+const ofKinds = (names) => {
+  const counts = sb.playground.setting('nodes');
+  if (!names.length || typeof counts !== 'object' || Array.isArray(counts)) return nodes();
+  const kinds = Object.entries(counts).flatMap(([kind, count]) => Array(count.length ?? count).fill(kind));
+  const kindAt = (name) => kinds[sb.run.header.nodes.indexOf(name.replace(/\.twin$/, ''))];
+  const named = new Set(names.map(kindAt));
+  return nodes().filter((name) => named.has(kindAt(name)));
+};
+
+/** Shortens a node's name in the middle, because names tend to differ at the end. */
+const shortName = (name, limit) => (name.length > limit ? `${name.slice(0, limit - 3)}…${name.slice(-2)}` : name);
 
 /** Returns the fields of a node, or those on its disk while it is down. */
 const fields = (name, event = sb.cursor) => sb.state(name, event) ?? sb.stored(name, event) ?? {};
 
 const tone = (number) => `text/${[0, 2, 3, 4, 1, 6][number % 6]}`;
 
-/** Draws rows of [head, cells] that shrink to fit the panel. `widths` are CSS grid tracks; a `compact` cell has a number or a mark. */
+const headWidth = () => `${Math.max(3.4, 0.75 * Math.min(MAX_ROW_NAME, Math.max(...nodes().map((name) => name.length))))}em`;
+
+/** Draws rows of [node, cells, remark] that shrink to fit the panel. `widths` are CSS grid tracks; a `compact` cell has a number or a mark. */
 const grid = (heads, rows, { widths = heads.map(() => 'minmax(0, 1fr)'), compact = false } = {}) => el(
-  'div', { class: compact ? 'cells compact' : 'cells', role: 'table', style: { '--columns': widths.join(' '), '--rows': rows.length } },
+  'div', { class: compact ? 'cells compact' : 'cells', role: 'table', style: { '--columns': [headWidth(), ...widths].join(' '), '--rows': rows.length } },
   el('div', { role: 'row' }, el('span', { role: 'cell' }), heads.map((head) => el('span', { role: 'columnheader' }, head))),
-  rows.map(([head, cells]) => el(
-    'div', { role: 'row', data: { key: [head].flat()[0] } },
-    el('div', { role: 'rowheader' }, el('div', {}, head)), cells.map((one) => el('div', { role: 'cell' }, one)),
+  rows.map(([name, cells, remark]) => el(
+    'div', { role: 'row', data: { key: name } },
+    el('div', { role: 'rowheader' }, el('div', {}, shortName(name, MAX_ROW_NAME), el('small', {}, remark))), cells.map((one) => el('div', { role: 'cell' }, one)),
   )),
 );
 
@@ -90,7 +111,7 @@ const chart = ({ maxSpan, ticks, threshold, curves }) => {
       const highest = 16 * (at + 1 - labelled.length) - 12; // leaves room for the labels above it
       free = Math.min(highest, Math.max(free + 16, -y(points.at(-1)[1])));
       const line = el('polyline', { points: points.map(([us, value]) => [x(us), y(value)]).join(' ') });
-      return el('g', { class: 'curve', style: { color: sb.color(color) } }, line, el('text', { x: x(sb.now) + 7, y: 3 - free }, sb.short(label, 5)));
+      return el('g', { class: 'curve', style: { color: sb.color(color) } }, line, el('text', { x: x(sb.now) + 7, y: 3 - free }, shortName(label, 5)));
     }),
   );
 };
@@ -98,5 +119,5 @@ const chart = ({ maxSpan, ticks, threshold, curves }) => {
 /** Returns whether a served scenario accepts the operation at its nodes. */
 const accepts = (operation) => Boolean(sb.extra?.live?.offers.operations[operation]);
 
-sb.viewParts = { perRun, observations, kindOf, classOf, unwrap, nextTimer, sendingTimers, hasCheck, fields, tone, grid, cell, chart, accepts };
+sb.viewParts = { perRun, observations, kindOf, classOf, unwrap, nextTimer, sendingTimers, isQuietRunOf, ofKinds, shortName, fields, tone, grid, cell, chart, accepts };
 sb.views = {};

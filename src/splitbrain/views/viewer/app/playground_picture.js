@@ -13,7 +13,7 @@ const messages = (all) => {
     const way = hop(message);
     const skip = all.filter((one) => one.from === from && one.to === to && one.value.$ === value.$ && canDrop(one)).indexOf(message);
     const drop = skip >= 0 && { message: { from, to }, type: value.$, in_flight: true, skip, does: 'drop' };
-    return { key, from, to, value, at: between(way.from, way.to, way.part, 0.22 * radius()), towards: position(way.to), lost, drop };
+    return { key, from, to, value, at: between(way.from, way.to, way.part, 0.22 * radius()), ends: [way.from, way.to], towards: position(way.to), lost, drop };
   });
 };
 

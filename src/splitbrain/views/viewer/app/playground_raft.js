@@ -32,6 +32,7 @@ const elected = perRun(() => new Map(sb.run.leaders.filter(([, , role]) => role 
 
 /** Returns a candidate of a later term whose request has arrived without effect, as it does while a leader seems alive. */
 const ignoredCandidate = (name) => servers().find((other) => {
+  if (sb.playground.hasSegments()) return false; // a program's first segment only opens a connection, or waits in a buffer
   const { role, term } = roleOf(other);
   if (role !== 'candidate' || !(term > roleOf(name).term)) return false;
   const [changes, lane] = [sb.roleChanges(other), sb.lane(name)];
@@ -42,7 +43,7 @@ const ignoredCandidate = (name) => servers().find((other) => {
 /** A candidate shows its votes, and a voter its choice for as long as its term has had no leader. */
 const voteBadge = (name, { role, term }) => {
   const [choice, ignored] = [fields(name).voted_for, role && ignoredCandidate(name)];
-  if (ignored) return `ignores ${ignored}`;
+  if (ignored) return `ignored ${ignored}`;
   if (!choice || !role || role === 'leader') return null;
   if (role === 'candidate') return `${votersOf(name).length} of ${servers().length} votes`;
   return elected().get(term) <= sb.cursor ? null : `voted for ${choice === name ? 'itself' : choice}`;
@@ -108,12 +109,13 @@ const shownIndexes = (rows) => {
 const logCell = (row, index, roomy) => {
   const entry = index <= row.last && row.cell(index);
   const old = row.removed.get(index);
-  const was = old && (roomy ? el('span', { class: 'old' }, `was ${entryText(old) || `term ${old.title}`}`) : el('s', { class: 'old' }, old.title));
+  const struck = old && el('s', { class: 'old' }, roomy ? `term ${old.title}` : old.title);
+  const was = old && roomy && entryText(old) ? el('span', { class: 'old' }, `was ${entryText(old)}`) : struck;
   const next = index === row.next ? 'next' : '';
   if (!entry) return cell(next, 'faint', null, was);
   if (entry.kinds.includes('snapshot')) return cell(`solid ${next}`, 'muted', null, null, { title: entry.told });
   const look = `${entry.kinds.includes('committed') ? 'solid' : 'open'} ${next}`;
-  const [main, detail] = roomy ? [entryText(entry), `term ${entry.title}`] : [entry.title, entryText(entry)];
+  const [main, detail] = roomy ? [entryText(entry), `term ${entry.title}`].filter(Boolean) : [entry.title, entryText(entry)];
   return cell(look, tone(Number(entry.title) || 0), main, was ?? detail, { title: entry.told });
 };
 
@@ -121,14 +123,15 @@ const logs = () => {
   const { rows: held, leader } = sb.logsAt(sb.cursor);
   const rows = held.map((row) => ({ ...row, removed: removedEntries(row.node) }));
   const indexes = shownIndexes(rows);
-  const roomy = Math.max(indexes.at(-1), rows.length) <= ROOMY;
+  const roomy = !sb.narrow.matches && Math.max(indexes.at(-1), rows.length) <= ROOMY;
   const columns = indexes.flatMap((index, at) => (index > (indexes[at - 1] ?? 0) + 1 ? [null, index] : [index])); // null for omitted indexes
   const known = leader === undefined ? [] : ['next', 'match'];
   return grid(
     [...columns.map((index) => String(index ?? '…')), ...known],
     rows.map((row) => [
-      [row.node, el('small', {}, { leader: 'leader', down: 'crashed' }[row.role])],
+      row.node,
       [...columns.map((index) => index && logCell(row, index, roomy)), ...known.map((name) => el('b', { class: `index ${name}` }, row[name]))],
+      { leader: 'leader', down: 'crashed' }[row.role],
     ]),
     { widths: [...columns.map((index) => (index === null ? '.9em' : 'minmax(0, 1fr)')), ...known.map((name) => `${Math.max(0.58 * name.length, 0.75 * String(indexes.at(-1)).length)}em`)], compact: !roomy },
   );
@@ -152,7 +155,7 @@ sb.views.raft = () => {
   return {
     title: hasLogs ? 'Logs' : 'Roles',
     get note() {
-      if (servers().some((name) => roleOf(name).up && ignoredCandidate(name))) return 'A server may ignore candidates while its leader seems alive.';
+      if (servers().some((name) => roleOf(name).up && ignoredCandidate(name))) return 'A server that just heard from a leader may ignore a candidate.';
       if (!hasLogs) return 'Each row is what that node believes.';
       const { leader } = sb.logsAt(sb.cursor); // of two leaders, the one whose indexes are shown
       return `An entry shows its term. Solid: committed.${leader ? ` ▲ ${leader}'s next index.` : ''}`;
