@@ -14,6 +14,7 @@ from functools import cache, partial
 from importlib import import_module
 from typing import Any
 
+from splitbrain._runtime.watchdog import untimed
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.patching import Patch, Patcher
 from splitbrain.sim.programs.host.running import outside_simulation, running
@@ -78,6 +79,7 @@ class Environment:
             if not self._runs:
                 self._undo.close()
 
+    @untimed  # the search of a large process is not the program's time, and must not stop halfway
     def patch_new_modules(self) -> None:
         """Extend the patches to the modules that have been imported since the last call."""
         with self._lock:
