@@ -40,13 +40,16 @@ const ignoredCandidate = (name) => servers().find((other) => {
   return lane.subarray(sb.lastAtMost(lane, campaign) + 1, sb.lastAtMost(lane, sb.cursor) + 1).some((event) => sb.cause[event] === campaign && kindOf(event) === 'message');
 });
 
-/** A candidate shows its votes, and a voter its choice for as long as its term has had no leader. */
+/** A candidate shows its votes, and a voter its choice while its term has no leader, or if it backs that leader's rival. */
 const voteBadge = (name, { role, term }) => {
   const [choice, ignored] = [fields(name).voted_for, role && ignoredCandidate(name)];
   if (ignored) return `ignored ${ignored}`;
   if (!choice || !role || role === 'leader') return null;
   if (role === 'candidate') return `${votersOf(name).length} of ${servers().length} votes`;
-  return elected().get(term) <= sb.cursor ? null : `voted for ${choice === name ? 'itself' : choice}`;
+  const won = elected().get(term);
+  const rival = servers().includes(choice) && choice !== sb.run.nodes[sb.node[won]] && roleOf(choice);
+  const backsRival = rival && rival.term === term && ['candidate', 'leader'].includes(rival.role); // as after a forgotten vote
+  return won <= sb.cursor && !backsRival ? null : `voted for ${choice === name ? 'itself' : choice}`;
 };
 
 const node = (name) => {
@@ -156,6 +159,7 @@ sb.views.raft = () => {
     title: hasLogs ? 'Logs' : 'Roles',
     get note() {
       if (servers().some((name) => roleOf(name).up && ignoredCandidate(name))) return 'A server that just heard from a leader may ignore a candidate.';
+      if (servers().some((name) => roleOf(name).role === 'candidate' && fields(name).voted_for)) return 'A vote counts here once it is cast, before its reply arrives.';
       if (!hasLogs) return 'Each row is what that node believes.';
       const { leader } = sb.logsAt(sb.cursor); // of two leaders, the one whose indexes are shown
       return `An entry shows its term. Solid: committed.${leader ? ` ▲ ${leader}'s next index.` : ''}`;
