@@ -96,6 +96,20 @@ def three_nodes_cut_off(rng):
     return 12_000, {"protocol": "heartbeat", "nodes": 5, "faults": faults}
 
 
+def old_entry_on_a_majority(rng):
+    raw = sb.load("raft-figure-8").raw
+    scenario = {key: raw[key] for key in ("protocol", "parameters", "nodes", "link")}
+    return 3000, scenario | {"faults": [*raw["faults"][:2], {"at": "2s", "crash": "leader"}]}
+
+
+def no_vote_before_a_crash(rng):
+    add = {"n2/a": 1, "n3/b": -1}
+    workload = [{"at": "100ms", "node": "n1", "invoke": "Transact", "with": {"add": add}}]
+    faults = [{"at": "115ms", "for": "1s", "crash": "n1"}]
+    scenario = {"protocol": "2pc", "nodes": 3, "link": "10ms", "parameters": {"cooperative": False}}
+    return 2000, scenario | {"workload": workload, "faults": faults}
+
+
 def random_run(family, seed):
     rng = random.Random(seed)
     end_ms, scenario = family(rng)
@@ -131,6 +145,7 @@ def check_run(run, rng):
     for now, is_over, shown in [*cases, (run.end_us, True, told)]:
         known = KnownRun(events, run.scenario.nodes, invocations, now)
         known.is_over = is_over
+        known.initial_logs = run.scenario.raw.get("parameters", {}).get("logs", {})
         for line in shown:
             try:
                 assert line.from_us <= line.to_us <= now
@@ -155,6 +170,7 @@ def assert_stored_like_live(run):
 
 SEEDS = {raft: 11, detectors: 8, gossiped_heartbeats: 3, gossip: 10, commit: 40}
 SEEDS |= {unequal_stale_logs: 2, three_nodes_cut_off: 1}  # for sentences that are rare at random
+SEEDS |= {old_entry_on_a_majority: 1, no_vote_before_a_crash: 1}
 
 
 def check_families(seeds_of):

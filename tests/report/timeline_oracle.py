@@ -7,6 +7,7 @@ pattern's groups. In a pattern, NODES is a list of nodes, and SPAN a duration or
 import re
 from collections import namedtuple
 from math import inf
+from types import MappingProxyType
 
 Line = namedtuple("Line", "from_us to_us text")
 SENTENCES = {}
@@ -63,6 +64,8 @@ def is_span(text, lengths):
 class KnownRun:
     """What had happened in a run by the time ``now``. Later events are out of reach."""
 
+    initial_logs = MappingProxyType({})
+
     def __init__(self, events, servers, invocations, now):
         self.events = [event for event in events if event["t"] <= now]
         self.servers, self.invocations, self.now = set(servers), invocations, now
@@ -97,7 +100,7 @@ class KnownRun:
     def steps(self):
         """Yield each event of a server, with the Raft state of all servers before and after it."""
         empty = {"role": "follower", "current_term": 0, "commit_index": 0, "log": ()}
-        states = dict.fromkeys(self.servers, empty)
+        states = {n: empty | {"log": tuple(self.initial_logs.get(n, ()))} for n in self.servers}
         for event in (event for event in self.events if event["node"] in self.servers):
             delta, old = event.get("delta", {}), states[event["node"]]
             new = {name: delta.get(name, value) for name, value in old.items()}
@@ -303,6 +306,43 @@ def overwrite(run, line, src, indexes, terms, names, copies, size):
     if copies:
         first = next(row for row in removals(run, line) if row[1] == bounds(indexes)[1])
         assert (int(copies), int(size)) == (first[4], len(run.servers))
+
+
+@sentence(r"(n\d) copies entry (\d+) to a majority, but in term (\d+) cannot commit .* term (\d+)")
+def late_copy(run, line, src, index, term, entry_term):
+    index, term, entry_term = int(index), int(term), int(entry_term)
+
+    def has_majority(states):
+        copies = sum(s["log"][index - 1 : index] == (entry_term,) for s in states.values())
+        return 2 * copies > len(states)
+
+    assert entry_term < term
+    assert any(
+        event.get("src") == src and has_majority(after) and not has_majority(before)
+        for event, before, after in run.steps()
+        if within(line, [event]) and after[event["node"]]["current_term"] == term
+    )
+    states = (after[src] for _, _, after in run.steps())
+    assert all(one["commit_index"] < index for one in states if one["current_term"] == term)
+
+
+@sentence(r"NODES never asked (n\d), which knew the outcome")
+def unasked(run, line, names, voter):
+    votes = [one for one in run.observed("Voted") if one["t"] <= line.to_us]
+    for node in nodes(names):
+        sends = [
+            event["t"]
+            for event in run.events
+            if event["node"] == node and event["t"] <= line.to_us
+            if any(effect.get("send") == voter for effect in event.get("effects", ()))
+        ]
+        assert any(
+            max(sends, default=-1) < yes["t"]
+            for yes in votes
+            for no in votes
+            if (yes["node"], yes["yes"], no["node"], no["yes"]) == (node, True, voter, False)
+            if yes["tx"] == no["tx"]
+        )
 
 
 @sentence(r"NODES overwrites? (\d+) entr\w+ at NODES \(uncommitted\)")

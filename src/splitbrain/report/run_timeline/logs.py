@@ -35,6 +35,16 @@ def overwrite_facts(record: RunRecord) -> Iterator[Fact]:
     for (at, node, by), lost in steps.items():
         key = by, *((one.log_index, one.term) for one in lost)
         yield Fact(at, "overwrite", _describe_overwrites, (node,), key=key, data=lost)
+    # The paper's figure 8: why an entry on a majority could be overwritten.
+    uncommitted = (one for one in record.states.overwrites if one.is_committed is False)
+    entries = {(record.group_of[one.node], one.log_index, one.term): None for one in uncommitted}
+    for entry in entries:
+        if copy := record.states.late_copies.get(entry):
+            text = (
+                f"{copy.by} copies entry {entry[1]} to a majority, "
+                f"but in term {copy.term} cannot commit an entry of term {entry[2]}"
+            )
+            yield Fact(copy.at_us, "overwrite", joined, (copy.by,), text, entry, is_minor=True)
 
 
 def _describe_overwrites(facts: Sequence[Fact]) -> str:

@@ -48,15 +48,28 @@ class Overwrite(NamedTuple):
     servers: int
 
 
+class LateCopy(NamedTuple):
+    """The step in which ``by``, in a later ``term`` than an entry's, brought it to a majority."""
+
+    at_us: int
+    by: str
+    term: int
+
+
 @dataclass
 class States:
-    """The changes in a run, in time order. ``commits`` are (time in µs, node, commit index)."""
+    """The changes in a run, in time order.
+
+    ``commits`` are (time in µs, node, commit index), and ``late_copies`` are by the entry's (group,
+    index, term).
+    """
 
     roles: list[RoleChange] = field(default_factory=list)
     overwrites: list[Overwrite] = field(default_factory=list)
     commits: list[tuple[int, str, int]] = field(default_factory=list)
     log_ranges: dict[str, range] = field(default_factory=dict)  # the indexes that each holds last
     installed: set[str] = field(default_factory=set)  # the nodes that received a snapshot
+    late_copies: dict[tuple[int, int, int], LateCopy] = field(default_factory=dict)
     has_sliced_logs: bool = False  # then the indexes of their entries are unknown
 
 
@@ -129,10 +142,14 @@ class _Reader:
         self._sliced: set[str] = set()
 
     def add(self, node: str, step: _Step) -> None:
+        last_before = None
         if step.delta and "log" in step.delta and step.kind == "message":
             self._replace_entries(node, step, step.delta["log"])
+            last_before = self._last_entry(node)
         self._replay.apply({"node": node, "kind": step.kind, "delta": step.delta})
         fields = self._replay.fields(node)
+        if last_before and (last := self._last_entry(node)) != last_before:
+            self._note_late_copy(node, step, *last)
         if step.delta and isinstance(step.delta.get("log"), dict):
             first, entries = _entries_of(fields["log"])
             before = self.states.log_ranges.get(node)
@@ -158,6 +175,20 @@ class _Reader:
         for at in range(max(first, self._highest[group] + 1), min(index + 1, first + len(entries))):
             self._committed[group][at] = self._term_at(node, at)
         self._highest[group] = max(self._highest[group], index)
+
+    def _last_entry(self, node: str) -> tuple[int, int | None]:
+        first, entries = _entries_of(self._replay.fields(node).get("log"))
+        index = first + len(entries) - 1
+        return index, self._term_at(node, index)
+
+    def _note_late_copy(self, node: str, step: _Step, index: int, term: int | None) -> None:
+        """Note the step if it has brought a last entry of an earlier term to a majority."""
+        now, group = _term_of(self._replay.fields(node)), self._groups[node]
+        if term is None or term >= now:
+            return
+        servers = [other for other, own in self._groups.items() if own == group]
+        if sum(self._term_at(other, index) == term for other in servers) == len(servers) // 2 + 1:
+            self.states.late_copies[group, index, term] = LateCopy(step.t, step.src or "", now)
 
     def _term_at(self, node: str, index: int) -> int | None:
         first, entries = _entries_of(self._replay.fields(node).get("log"))

@@ -158,7 +158,40 @@ class Transactions:
                 yield Fact(
                     since, "doubt", _describe_doubts, (node,), name, tx, until, is_period=True
                 )
+        if not is_detailed and len(self.found) < MAX_LINES:
+            yield from self._unasked_facts(doubts, until_us)
         yield from self._conflict_facts()
+
+    def _unasked_facts(
+        self, doubts: Sequence[tuple[Any, str, int, int | None]], until_us: int
+    ) -> Iterator[Fact]:
+        """Yield the nodes that stayed in doubt without a word to a reachable peer that voted no."""
+        for tx, node, since, until in doubts:
+            end = until_us if until is None else min(until, until_us)
+            voters = [
+                voter
+                for voter, at in self.found[tx].no.items()
+                if at < (since + end) // 2 and voter != self.found[tx].coordinator
+            ]
+            if not voters or not self._is_undisturbed({node, voters[0]}, since, end):
+                continue
+            sent = [
+                effect["send"]
+                for event in self._record.events_with(b'"send":')
+                if event["node"] == node and since <= event["t"] <= end
+                for effect in event.get("effects", ())
+                if "send" in effect
+            ]
+            if sent and not {*sent}.intersection(voters):  # an untraced run shows no sends at all
+                yield Fact(end, "doubt", _describe_unasked, (node,), voters[0], (tx, voters[0]))
+
+    def _is_undisturbed(self, nodes: set[str], from_us: int, to_us: int) -> bool:
+        """Return whether some nodes were up and running, and no partition existed, in a period."""
+        stops = [stop for stop in find_stops(self._record) if stop.node in nodes]
+        cuts = [u.fault_with_actual_times for u in self._record.usage if u.groups or u.blocked]
+        periods = [(one.at_us, one.until_us) for one in stops]
+        periods += [(one.at_us, one.until_us) for one in cuts]
+        return not any(start <= to_us and (end or to_us) > from_us for start, end in periods)
 
     def _round_trip_us(self) -> float:
         """Return the usual time from asking a remote participant until its vote arrives."""
@@ -280,6 +313,14 @@ def _format_names(facts: Sequence[Fact]) -> str:
 def _describe_doubts(facts: Sequence[Fact]) -> str:
     who = with_verb(nodes_of(facts), "is", "are")
     return f"{who} in doubt about {_format_names(facts)}{format_lengths(facts)}"
+
+
+def _describe_unasked(facts: Sequence[Fact]) -> str:
+    clauses = [
+        f"{format_nodes(nodes_of(same))} never asked {voter}, which knew the outcome"
+        for voter, same in group_by(facts, lambda fact: fact.text).items()
+    ]
+    return first_fitting("; ".join(clauses), clauses[0])
 
 
 def _describe_resolutions(facts: Sequence[Fact]) -> str:
