@@ -34,8 +34,8 @@ def exit_if_near(limit: int) -> None:
         if used > limit - _RESERVE_BYTES:
             message = (
                 f"splitbrain: out of memory: the run has used {used // _MIB:,} of the "
-                f"{limit // _MIB:,} MiB that `ulimit -v` allows; use fewer nodes, a sparser "
-                "topology or a shorter duration, or raise the limit\n"
+                f"{limit // _MIB:,} MiB that `ulimit -v` allows; use fewer nodes or a sparser "
+                "topology, such as `topology: ring`, or raise the limit\n"
             )
             os.write(2, message.encode())
             os._exit(_EXIT_CODE)

@@ -143,7 +143,7 @@ def _facts(scenario: Scenario) -> Iterator[list[str]]:
     if scenario.workload:
         calls = sum(item.times for item in scenario.workload)
         names = dict.fromkeys(item.invoke for item in scenario.workload)
-        yield ["clients", f"{calls} calls of {', '.join(names)}"]
+        yield ["clients", f"{calls} {'call' if calls == 1 else 'calls'} of {', '.join(names)}"]
 
 
 def _format_value(value: Any) -> str:

@@ -106,7 +106,9 @@ def _draw_leaders(
     for row, node in enumerate(nodes):
         bars = [(start, end) for who, start, end in run.story.candidacies if who == node]
         # The outline keeps an election of a few milliseconds visible.
-        draw_bars(axes, row, Lane(node, bars, CANDIDATE_COLOUR), run.span, linewidth=1.5, zorder=1.5)
+        draw_bars(
+            axes, row, Lane(node, bars, CANDIDATE_COLOUR), run.span, linewidth=1.5, zorder=1.5
+        )
     for one in led:
         if one.node in nodes:
             row = nodes.index(one.node)
