@@ -468,7 +468,7 @@ def suspicion_across_a_partition(run, line, pairs, order):
     check_order(order, check_pairs(pairs, rows))
 
 
-@sentence(r"the partition is noticed by (\w+ after [^;]*)")
+@sentence(r"the partition is noticed within ([^;]*)")
 def partition_by_detector(run, line, clauses):
     rows = [s for s in suspicions(run, line, False) if s not in mistakes(run, line)]
     ends = {event["fault"]: event["t"] for event in run.of_kind("heal")}
@@ -481,7 +481,7 @@ def partition_by_detector(run, line, clauses):
             if any(row["node"] in src and row["peer"] in dst for src, dst in one.get("cut", ()))
         )
 
-    for name, delay in (clause.split(" after ") for clause in clauses.split(", ")):
+    for delay, name in (clause.removesuffix(")").split(" (") for clause in clauses.split(", ")):
         assert is_span(delay, [max(delay_of(row) for row in rows if row["detector"] == name)])
 
 

@@ -159,8 +159,8 @@ def _describe_apart(facts: Sequence[Fact]) -> str:
         return text
     # How long each detector takes is the point of a comparison, and matters more than the nodes.
     delays = sorted((max(fact.data for fact in own), name) for name, own in by_detector.items())
-    clauses = ", ".join(f"{name} after {format_range([us])}" for us, name in delays)
-    return first_fitting(f"the partition is noticed by {clauses}", text)
+    clauses = ", ".join(f"{format_range([us])} ({name})" for us, name in delays)
+    return first_fitting(f"the partition is noticed within {clauses}", text)
 
 
 def _describe(circumstance: str, facts: Sequence[Fact], by_name: bool) -> str:
