@@ -34,8 +34,7 @@ Start = Callable[..., "subprocess.Popen[str]"]
 def test_ctrl_c_exits_with_130_and_leaves_nothing_half_written(start: Start, folder: Path) -> None:
     with start("run", "nfd-s", "--set", "duration=500000s", "--seeds", "1..2") as process:
         assert process.stderr is not None
-        # The first progress line appears after a quarter of the run, and at least one second.
-        assert re.search("(25|50|75)%", process.stderr.readline())
+        assert "--no-trace" in process.stderr.readline()  # the notice of a large trace: it runs
         process.send_signal(signal.SIGINT)
         stdout, stderr = process.communicate(timeout=240)
     assert process.returncode == 130
