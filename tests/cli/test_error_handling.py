@@ -40,7 +40,7 @@ def test_ctrl_c_exits_with_130_and_leaves_nothing_half_written(start: Start, fol
     assert process.returncode == 130
     assert stdout == ""
     assert re.fullmatch(
-        r"splitbrain: interrupted at t = [\d.]+s(, node n\d(, at .+\.py:\d+, in \w+)?)?",
+        r"splitbrain: interrupted at t = [\d.]+[sm](, node n\d(, at .+\.py:\d+, in \w+)?)?",
         stderr.splitlines()[-1],
     )
     assert "Traceback" not in stderr

@@ -35,7 +35,7 @@ _UP = re.compile("(is)?(active|alive|healthy|live|online|reachable|up)")
 _STATES = {
     word: state
     for state, words in {
-        "commit": "commit committed commited committing globalcommit docommit",
+        "commit": "commit committed commited committing globalcommit docommit",  # codespell:ignore
         "abort": "abort aborted aborting globalabort doabort rollback rolledback",
         "yes": "prepared ready yes voteyes votedyes votecommit uncertain precommit precommitted",
         "no": "no voteno votedno voteabort",

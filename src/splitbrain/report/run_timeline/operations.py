@@ -61,7 +61,10 @@ def operation_facts(
     for is_admin, operations in group_by(record.history, _is_administrative).items():
         if len(operations) > limit or (are_covered and not is_admin):
             continue
-        servers, answering = _find_servers(record) if is_detailed else ({}, {})
+        servers: dict[int, str] = {}
+        answering: dict[int, str] = {}
+        if is_detailed:
+            servers, answering = _find_servers(record)
         fastest_us = min(
             (one.completed_us or 0) - one.invoked_us
             if one.outcome and one.outcome.kind == "ok"
