@@ -89,11 +89,12 @@ def operation_facts(
                 if type(value := as_data(one.outcome.value)) in (int, str):
                     outcome += f": {value}"
             (name, call), where = format_call(one.call), f" at {one.node}"
-            if one.id in servers:
-                where += f", first sent to {servers[one.id]},"
             text = first_fitting(f"{call}{where} {outcome}", f"{name}{where} {outcome}")
+            subject = text.removesuffix(f" {outcome}")
+            if one.id in servers:  # only on a page, where a line can wrap
+                subject += f", first sent to {servers[one.id]},"
             fact = Fact(one.invoked_us, "operation", _describe_operations, (one.node,))
-            fact.text, fact.ending = text.removesuffix(outcome), outcome
+            fact.text, fact.ending = f"{subject} ", outcome
             fact.key, fact.label, fact.until_us = one.id, label, one.completed_us
             fact.is_minor = label == "succeeded" and not is_admin
             yield fact
