@@ -107,8 +107,11 @@ def test_follower_that_snapshots_never_reach_ends_far_behind():
     ]
     traffic = WRITES | {"think": "15ms", "keys": 100}
     run = run_of(RAFT, parameters=parameters, traffic=traffic, faults=faults, duration="2.5s")
-    (text,) = texts(run, "lag")
+    text, reason = texts(run, "lag")
     assert text.startswith("n2 is up") and not texts(run, "overwrite")
+    first, lagging, third = (run.cluster.nodes[node].process for node in ("n1", "n2", "n3"))
+    assert min(first.snapshot.last_index, third.snapshot.last_index) > lagging.commit_index + 1
+    assert "have compacted" in reason
 
 
 @pytest.mark.slow
@@ -400,17 +403,3 @@ def test_exit_of_a_program_is_no_crash(tmp_path, monkeypatch, trace):
         ("fault", "n2 crashes"),
         ("exit", "n1 exits with status 0"),
     ]
-
-
-@pytest.mark.slow
-def test_follower_that_compaction_outruns_is_told_with_the_reason():
-    faults = [
-        {"at": "500ms", "for": "1s", "crash": "n1"},
-        {"at": "1s", "link": "n1", "delay": "90ms"},
-    ]
-    compacting = {"snapshot_every": 10, "trailing": 0, "chunk": 1}
-    traffic = {"clients": 2, "think": "10ms", "keys": 100, "mix": {"put": "100%"}}
-    run = run_of(RAFT, parameters=compacting, traffic=traffic, faults=faults, duration="4s")
-    lagging, *others = (run.cluster.nodes[node].process for node in ("n1", "n2", "n3"))
-    assert all(one.snapshot.last_index > lagging.commit_index + 1 for one in others)
-    assert "have compacted" in texts(run, "lag")[-1]
