@@ -35,6 +35,7 @@ WRITES = {"clients": 1, "think": "30ms", "mix": {"put": "100%"}}
 def test_figure_8_tells_that_an_entry_on_a_majority_is_overwritten():
     run = run_of("raft-figure-8", checks=[], duration="5.1s", **{"traffic.until": "5.1s"})
     assert texts(run, "overwrite") == [
+        "n2 copies entry 2 to a majority, but in term 4 cannot commit an entry of term 2",
         "n5 overwrites entry 2 of term 2 at n1, n3 (uncommitted, but on 3 of 5 nodes)",
         "n5 overwrites entry 2 of term 2 at n2 (uncommitted)",
     ]
