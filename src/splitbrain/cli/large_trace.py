@@ -31,8 +31,9 @@ class LargeTraceNotice:
         """Pass on the progress of the servers' start-up."""
         from splitbrain.scenarios.runner import StartupProgress  # slow to import
 
-        if isinstance(self._report, StartupProgress):
-            self._report.starting(now_us, awaited)
+        report: object = self._report
+        if isinstance(report, StartupProgress):
+            report.starting(now_us, awaited)
 
     def __call__(self, done_us: int, total_us: int) -> None:
         self._report(done_us, total_us)

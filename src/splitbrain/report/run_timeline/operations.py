@@ -102,7 +102,8 @@ def operation_facts(
 
 def _find_servers(record: RunRecord) -> tuple[dict[int, str], dict[int, str]]:
     """Return, by operation, the one server that a client asked first, and the one that answered."""
-    first, answering = {}, {}
+    first: dict[int, str] = {}
+    answering: dict[int, str] = {}
     for event in record.events_with(b'"kind":"operation"', b'"reply":'):
         effects = event.get("effects", ())
         sent = [effect["send"] for effect in effects if "send" in effect]
