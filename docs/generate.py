@@ -130,6 +130,7 @@ BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
     "classroom.md": {"generated lessons": lesson_table},
     "cli.md": {
         "generated commands": command_reference.command_table,
+        "generated exit codes": command_reference.exit_code_list,
         "generated global options": command_reference.global_options,
         "generated shared options": command_reference.shared_options,
         "generated command sections": command_reference.command_sections,
