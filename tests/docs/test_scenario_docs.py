@@ -97,7 +97,8 @@ def test_every_scenario_key_is_documented() -> None:
     ids=["detectors", "metrics", "latencies", "shapes", "automatic"],
 )
 def test_registered_names_are_documented(names: Any) -> None:
-    assert [name for name in names if f"`{name}`" not in MANUAL] == []
+    public = [name for name in names if not name.startswith("_")]
+    assert [name for name in public if f"`{name}`" not in MANUAL] == []
 
 
 def test_commands_and_client_options_are_documented() -> None:
