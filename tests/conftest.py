@@ -20,7 +20,7 @@ from tests.interpreters import (
     environment_for,
     find_interpreter,
 )
-from tests.tiers import TIERS, read_expensive, tier_of
+from tests.tiers import TIERS, long_except, read_expensive, tier_of
 
 SLOW_SECONDS = 1800  # ten times what the slowest takes on a quiet machine
 
@@ -95,11 +95,12 @@ def freeze_garbage_collector() -> Iterator[None]:
     gc.freeze()
 
 
-@pytest.fixture(scope="session", params=VERSIONS)
+@pytest.fixture(scope="session", params=long_except(VERSIONS[-1:], VERSIONS))
 def every_interpreter(request: pytest.FixtureRequest) -> Path:
     """Provide the interpreter of a core-only environment for each supported Python version.
 
-    A missing version is skipped, or fails if ``SPLITBRAIN_PYTHONS=required`` is set.
+    CI uses only the newest, because its other tests run on the oldest. A missing version is
+    skipped, or fails if ``SPLITBRAIN_PYTHONS=required`` is set.
     """
     missing = f"Python {request.param} is not on this machine"
     if interpreter := find_interpreter(request.param):

@@ -35,9 +35,20 @@ Fingerprint = tuple[str, str]
 """The digest of the trace, and a digest of the check results and metrics."""
 
 
-def quick_or_slow(names: list[str]) -> list[object]:
-    slow = pytest.mark.slow
-    return [name if name in QUICK else pytest.param(name, marks=slow) for name in names]
+COSTLY = (
+    "beyond-pbft-three-replicas",
+    "flexible-paxos",
+    "local-reads",
+    "ping-ack",
+    "retry-storm",
+    "swim-crash",
+)
+"""Scenarios whose five runs take too long for CI."""
+
+
+def by_cost(names: list[str]) -> list[object]:
+    marks = {name: () for name in QUICK} | {name: (pytest.mark.long,) for name in COSTLY}
+    return [pytest.param(name, marks=marks.get(name, (pytest.mark.slow,))) for name in names]
 
 
 def run(name: str) -> RunResult:
@@ -84,7 +95,7 @@ def test_quick_scenarios_are_bundled() -> None:
     assert set(QUICK) < set(library())
 
 
-@pytest.mark.parametrize("name", quick_or_slow(one_of_each()))
+@pytest.mark.parametrize("name", by_cost(one_of_each()))
 def test_only_the_seed_changes_a_run(name: str) -> None:
     """Repeat a run with progress reports, as a replay, without a trace and with another seed."""
     first = run(name)
@@ -124,8 +135,8 @@ EACH_SIZE = [
     ),
 ]
 
-# CI runs a third of the library on the newest Python, where changes accumulate.
-IN_CI = [(VERSIONS[-1], part) for part in ("library-1", "library-4", "auto")]
+# CI runs a sixth of the library on the newest Python, where changes accumulate.
+IN_CI = [(VERSIONS[-1], part) for part in ("library-1", "auto")]
 
 
 @pytest.mark.slow

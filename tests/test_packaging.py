@@ -148,6 +148,7 @@ def fresh_checkout(folder: Path) -> Path:
 
 
 @slow
+@pytest.mark.long
 def test_an_editable_installation_generates_the_former_paths(tmp_path: Path) -> None:
     copy, python = fresh_checkout(tmp_path), tmp_path / "env/bin/python"
     venv.create(tmp_path / "env", symlinks=True)
@@ -159,6 +160,7 @@ def test_an_editable_installation_generates_the_former_paths(tmp_path: Path) -> 
 
 
 @slow
+@pytest.mark.long
 @pytest.mark.parametrize("links", ["text files", "absent"])
 def test_a_checkout_without_symlinks_runs_and_builds_the_same_wheel(links, members, tmp_path):
     """Git with ``core.symlinks=false`` writes a link as a text file; some zip tools drop it."""
@@ -207,6 +209,7 @@ def test_only_the_core_is_installed(clean: Path, tmp_path: Path) -> None:
 
 
 @slow
+@pytest.mark.long
 def test_the_help_of_every_command_works(clean: Path, tmp_path: Path) -> None:
     commands = [path for path, _ in all_commands()]
     assert [] in commands and ["run"] in commands

@@ -16,6 +16,7 @@ import pytest
 import splitbrain as sb
 from splitbrain.protocols import api
 from tests.interpreters import ROOT
+from tests.tiers import long_except
 
 FUNCTIONS = [
     sb.load,
@@ -97,7 +98,7 @@ def test_the_former_notebook_module_keeps_its_names_and_keywords(lock: Any) -> N
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("checker", ["mypy", "pyright"])
+@pytest.mark.parametrize("checker", long_except(["mypy"], ["mypy", "pyright"]))
 def test_a_users_program_passes_strict_type_checking(checker: str) -> None:
     pytest.importorskip(checker)
     command = [sys.executable, "-m", checker, "tests/api/typed_usage.py"]

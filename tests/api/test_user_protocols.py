@@ -71,6 +71,8 @@ def roll_of(seed: int) -> int:
     return int(sb.run(DIE, seed).cluster.nodes["n1"].process.roll)
 
 
+@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("first", [1, 10**10])
 def test_fixed_runs_the_known_failing_seeds_first(first: int, tmp_path: Path) -> None:
     seeds = range(first, first + 8)

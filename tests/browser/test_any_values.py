@@ -15,6 +15,7 @@ VISIT_EVENTS = """() => Array.from(splitbrain.t, (_, i) => {
 })"""
 
 
+@pytest.mark.long
 @settings(max_examples=4, phases=[Phase.explicit, Phase.generate], deadline=None, derandomize=True)
 @given(values=st.lists(VALUES, min_size=8, max_size=12))
 @example(values=[])

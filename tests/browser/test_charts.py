@@ -92,6 +92,7 @@ def test_root_cause_chart_links_to_the_deciding_event(open_page: Open) -> None:
     assert page.evaluate("splitbrain.cursor") == 30
 
 
+@pytest.mark.long
 def test_legend_keeps_its_last_entries_on_a_phone(open_page: Open) -> None:
     page = open_page("raft-split-brain", "#panels=charts", viewport={"width": 360, "height": 740})
     page.keyboard.press("a")

@@ -20,6 +20,7 @@ from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
 from tests.browser.conftest import IN_THE_DIAGRAM, until
 from tests.classroom.live.test_session import RAFT
+from tests.tiers import long_except
 
 pytestmark = pytest.mark.slow
 PHONE, LAPTOP, PROJECTOR = (390, 844), (1366, 768), (1920, 1080)
@@ -159,6 +160,7 @@ def test_concurrent_actions_are_serialized(school: School) -> None:
     assert len({page.evaluate("splitbrain.run.digest") for page in school.pages}) == 1
 
 
+@pytest.mark.long
 def test_branch_parent_is_its_longest_prefix(school: School) -> None:
     as_written(school)
     teacher = school.teachers[0]
@@ -203,7 +205,7 @@ def test_copied_scenario_describes_its_faults(school: School) -> None:
     assert run_scenario(scenario, 1).digest == teacher.evaluate("splitbrain.run.digest")
 
 
-@pytest.mark.parametrize("how", [signal.SIGKILL, signal.SIGINT])
+@pytest.mark.parametrize("how", long_except([signal.SIGKILL], [signal.SIGKILL, signal.SIGINT]))
 def test_session_survives_a_server_restart(school: School, how: signal.Signals) -> None:
     as_written(school)
     show(school.teachers[0], 1_300_000)

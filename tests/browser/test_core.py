@@ -66,6 +66,7 @@ def test_final_viewer_states_match_the_processes(page: Any, run: RunResult) -> N
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize(
     "name",
     long_except(

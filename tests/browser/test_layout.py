@@ -48,9 +48,12 @@ def faults(page: Any, least_px: int) -> list[str]:
 QUICK = "two-generals"
 
 
+ON_A_PHONE = ("blocked-commit", "gossip-spread", "heartbeat-v-phi", "raft-figure-7")
+
+
 def layout_case(name, size):
-    """Run one lesson at every size in CI, and the others at the narrowest."""
-    marks = [pytest.mark.slow] if size == "phone" else [pytest.mark.slow, pytest.mark.long]
+    """Run one lesson at every size in CI, and one of each core family at the narrowest."""
+    marks = pytest.mark.slow if size == "phone" and name in ON_A_PHONE else pytest.mark.long
     return pytest.param(name, size, marks=() if name == QUICK else marks)
 
 

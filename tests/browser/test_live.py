@@ -101,6 +101,7 @@ def pick_the_next_message(page: Any, server: Server) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_live_controls_work_by_keyboard(browser: Any, server: Server) -> None:
     page = opened(browser, server, server.teacher)
     keys = page.evaluate(
@@ -252,6 +253,7 @@ def test_page_stays_viewable_and_reports_server_loss(browser: Any, server: Serve
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_the_panel_is_accessible(browser: Any, server: Server) -> None:
     page = opened(browser, server, server.teacher)
     page.evaluate("splitbrain.goTime(1.5e6)")
@@ -299,6 +301,7 @@ def test_live_lesson_rechecks_the_claim_after_a_partition(
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_tally_and_solution_wait_for_the_teacher(browser: Any, lesson_server: Server) -> None:
     server, room = lesson_server, lesson_server.room
     teacher = opened(browser, server, server.teacher)

@@ -64,6 +64,7 @@ def test_the_entry_that_a_step_overwrites_is_marked_until_the_next_step(figure_8
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_figure_7_logs_converge_and_fit_any_screen(open_page: Open) -> None:
     page = open_page("raft-figure-7", "#panels=logs&at=1ms")
     start = terms(page)

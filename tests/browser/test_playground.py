@@ -17,6 +17,7 @@ from splitbrain.cli import main
 from splitbrain.sim.trace.read import iter_events
 from tests.browser.conftest import accessibility_violations, drawn, resize, until
 from tests.browser.test_live import serving
+from tests.tiers import long_except
 
 pytestmark = pytest.mark.slow
 
@@ -155,7 +156,7 @@ STORIES = {
 }
 
 
-@pytest.mark.parametrize("name", STORIES)
+@pytest.mark.parametrize("name", long_except(["raft", "two-phase-commit"], STORIES))
 def test_story_takes_ten_actions_and_saves_the_same_events(browser, name, tmp_path: Path):
     with playing(browser, name) as teacher:
         STORIES[name](teacher)

@@ -204,6 +204,7 @@ def test_edited_scenario_runs_and_errors_show_their_line(page: Any) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_bundled_protocol_can_be_read_and_modified(page: Any) -> None:
     open_item(page, "small")
     page.locator("#tab-protocol").click()
@@ -218,6 +219,7 @@ def test_bundled_protocol_can_be_read_and_modified(page: Any) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_custom_protocol_runs_and_infinite_loop_can_be_stopped(page: Any) -> None:
     open_item(page, "own")
     right = OWN["protocol"]

@@ -69,6 +69,8 @@ def syncs_always(state):
     return all(getattr(p.app, "sync", "always") == "always" for p in state.processes)
 
 
+@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("duration", ["100ms", "90ms"])
 def test_server_configuration_is_a_fix_unless_the_test_changed_too(splitbrain, tmp_path, duration):
     script = "import os, time\nsync = os.environ['SYNC']\nwhile True: time.sleep(0.02)\n"

@@ -111,6 +111,8 @@ def test_the_threaded_starter_is_trusted_and_its_tests_pass(
     assert "6 passed" in done.stdout
 
 
+@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize(
     "tool",
     [["ruff", "check", "--isolated"], pytest.param(["mypy", "--strict"], marks=pytest.mark.slow)],

@@ -15,6 +15,23 @@ from tests.compat.support import RELEASES, copy_stored
 collect_ignore = [*RELEASES]  # The pytest files in there are fixtures.
 
 
+@pytest.hookimpl(tryfirst=True)  # before tests/conftest.py assigns the tiers
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Keep in CI only the oldest release of each slow test, which needs the most migrations."""
+    releases: dict[pytest.Item, str] = {}
+    oldest: dict[object, str] = {}
+    for item in items:
+        params = item.callspec.params if hasattr(item, "callspec") else {}
+        if params.get("release") in RELEASES and item.get_closest_marker("slow"):
+            releases[item] = release = params["release"]
+            oldest[item.function] = min(
+                oldest.get(item.function, release), release, key=RELEASES.index
+            )
+    for item, release in releases.items():
+        if release != oldest[item.function]:
+            item.add_marker(pytest.mark.long)
+
+
 @pytest.fixture(params=RELEASES)
 def release(request: pytest.FixtureRequest) -> str:
     return request.param

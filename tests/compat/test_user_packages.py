@@ -127,6 +127,7 @@ def test_startup_imports_only_the_finder(environment: Environment) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_mypy_knows_the_types_at_old_paths(unpacked_wheel: Path, tmp_path: Path) -> None:
     pytest.importorskip("mypy")
     environment = Environment(tmp_path / "env", unpacked_wheel)

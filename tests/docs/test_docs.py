@@ -92,6 +92,7 @@ def test_election_example_finds_and_shrinks_the_bug(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_election_regression_test_fails_until_the_bug_is_fixed(tmp_path: Path) -> None:
     save_files("fuzzing", tmp_path)
     shutil.rmtree(tmp_path / "sim")  # the example for CI, which test_ci_page.py runs
@@ -113,6 +114,7 @@ def test_readme_property_test_finds_the_seeded_bug(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_guide_property_test_finds_the_seeded_bug(tmp_path: Path) -> None:
     save_files("testing", tmp_path)
     (bug,) = re.findall(r'`(mistake="[\w-]+")`', PAGES["testing"])
@@ -143,7 +145,10 @@ def test_readme_counts_the_seeded_bugs() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("page", "count"), [("README", 1), ("tutorial", 2), ("testing", 13)])
+@pytest.mark.parametrize(
+    ("page", "count"),
+    [("README", 1), ("tutorial", 2), pytest.param("testing", 13, marks=pytest.mark.long)],
+)
 def test_example_tests_pass(page: str, count: int, tmp_path: Path) -> None:
     save_files(page, tmp_path)
     (tmp_path / "conftest.py").write_text(
@@ -182,8 +187,19 @@ def own_commands(page: str) -> list[tuple[str, str]]:
     ]
 
 
+COSTLY_PAGES = ("debugging", "extensions", "failure-detectors", "more-protocols", "test-a-service")
+"""Pages whose commands take minutes in all, so that only ``make test-long`` runs them."""
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("page", [page for page in PAGES if own_commands(page)])
+@pytest.mark.parametrize(
+    "page",
+    [
+        pytest.param(page, marks=pytest.mark.long if page in COSTLY_PAGES else ())
+        for page in PAGES
+        if own_commands(page)
+    ],
+)
 def test_commands_exit_and_print_as_shown(page: str, tmp_path: Path) -> None:
     save_files(page, tmp_path)
     for line, output in own_commands(page):

@@ -9,6 +9,8 @@ from typing import Any
 
 import pytest
 
+from tests.tiers import long_except
+
 ROOT = Path(__file__).resolve().parents[2]
 NOTEBOOKS = sorted((ROOT / "docs" / "notebooks").glob("*.ipynb"))
 BYTES_MAX = 1_000_000
@@ -41,7 +43,7 @@ def test_stored_notebook_is_small_and_has_outputs(path: Path) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", long_except(NOTEBOOKS[-1:], NOTEBOOKS), ids=lambda path: path.stem)
 def test_reexecution_reproduces_the_stored_outputs(path: Path) -> None:
     pytest.importorskip("nbclient", reason="notebooks need the extra docs")
     from docs.execute import execute_notebook

@@ -226,6 +226,7 @@ def test_documented_demonstration_works(cluster, start):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.timeout(400)
 def test_documented_client_works_with_generated_code(cluster, folder, tmp_path_factory):
     """The client runs in the compiler's environment, which does not have splitbrain."""

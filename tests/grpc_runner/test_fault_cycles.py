@@ -16,7 +16,7 @@ from tests.tiers import long_except
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("kind", long_except(["crashes"], KINDS))
 def test_the_cycles_hold_in_the_simulator(kind: str) -> None:
     """A simulated baseline, so that a real failure can be attributed to the runtime."""
     run = run_scenario(from_value(cycles(kind, 3, 1)), 1, trace=False)

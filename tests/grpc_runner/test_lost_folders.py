@@ -23,6 +23,7 @@ __all__ = ["environment", "folder", "splitbrain"]  # fixtures
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.timeout(400)
 def test_successive_directory_losses_keep_acknowledged_writes(
     tmp_path: Path,

@@ -170,6 +170,7 @@ def test_run_takes_a_machine(splitbrain: Splitbrain, folder: Path) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.timeout(400)
 def test_calibrate_and_compare_on_real_processes(splitbrain: Splitbrain, folder: Path) -> None:
     (folder / "calm.yaml").write_text(json.dumps(RAW))

@@ -46,6 +46,7 @@ def test_correct_node_passes_and_its_bug_is_caught(
     assert not exported or cli("check run/history.edn").exit_code == 0
 
 
+@pytest.mark.long
 def test_automatic_nemesis_finds_the_bug_without_crashing_a_node() -> None:
     line = "-w broadcast --node-count 3 --bin broadcast.py --time-limit 4 --nemesis auto"
     failed = maelstrom(f"{line} --test-count 20 bug", 1)

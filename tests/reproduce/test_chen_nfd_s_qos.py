@@ -25,6 +25,8 @@ def test_nfd_s_in_a_plain_run_within_its_own_error() -> None:
         assert line.ours == pytest.approx(line.published, rel=3 / sqrt(mistakes))
 
 
+@pytest.mark.slow
+@pytest.mark.long
 def test_nfd_s_given_losses_quickly() -> None:
     rows = list(nfd_s_runs.nfd_s_given_losses(quick=True))
     assert {line.name.split(",")[0] for line in rows} == {

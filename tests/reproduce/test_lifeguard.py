@@ -25,6 +25,7 @@ def test_lifeguard_has_few_false_positives() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_lifeguard_without_extensions_is_no_better_than_swim(monkeypatch) -> None:
     @process(clock=True)
     class Bare(lifeguard.Lifeguard):

@@ -34,6 +34,7 @@ def test_partitions_group_a_majority_with_the_clients() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_nobody_waits_for_two_seconds_though_messages_are_lost() -> None:
     waits = run_with_partitions(1, loss=0.2)
     assert waits.done() > 1_000

@@ -20,6 +20,7 @@ from tests.reproduce.mismatches import wrong
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_message_counts_match_the_formulas() -> None:
     rows = list(count_rows())
     assert len(rows) == 4 * (4 + 6)

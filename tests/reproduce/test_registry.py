@@ -28,6 +28,7 @@ def test_every_part_can_be_imported() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_quick_detectors_from_the_command_line(tmp_path: Path) -> None:
     done = CliRunner().invoke(
         main, ["reproduce", "detectors", "--quick", "--json", "--out", str(tmp_path)]

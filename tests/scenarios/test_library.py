@@ -114,6 +114,7 @@ def test_overrides_suggested_in_descriptions_are_valid() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_all_three_detectors_have_false_positives_across_five_regions() -> None:
     result = run("detectors-five-regions", 1)
     found = mistakes(result)

@@ -164,6 +164,7 @@ def test_trial_that_hangs_is_killed(app):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_stored_runs_and_campaigns_keep_the_choice(app, tmp_path):
     def command(*words):
         return CliRunner().invoke(main, [*map(str, words)])

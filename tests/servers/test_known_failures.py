@@ -69,6 +69,7 @@ def splitbrain(*words):
     return subprocess.run(command, capture_output=True, text=True, timeout=900)
 
 
+@pytest.mark.long
 def test_jvm_survives_a_power_loss_and_repeats_exactly():
     assert len({run_safely(FORCE_SYNC, 1, trace=True).digest for _ in range(2)}) == 1
 

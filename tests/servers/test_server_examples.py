@@ -43,6 +43,7 @@ def test_serializable_reads_are_stale_and_default_reads_are_not():
     assert sb.run(STALE_READS, run.seed, parameters__client__env__SERIALIZABLE=0).passed
 
 
+@pytest.mark.long
 def test_single_member_loses_a_write_only_before_the_fix():
     run = first_violation(ISSUE_14370, 30, trace=False)
     assert sb.run(ISSUE_14370, run.seed, trace=False, **FIXED_ETCD).passed

@@ -30,6 +30,7 @@ def test_etcd_starter_fuzzes_and_catches_stale_reads(python):
     assert "1 passed" in python("pytest -q -W error::UserWarning -k stale")
 
 
+@pytest.mark.long
 def test_redis_starter_fuzzes_twenty_seeds_and_its_tests_pass(python):
     python("splitbrain new server redis --dir sub")
     assert "20 ok" in python("splitbrain fuzz sub/redis.yaml -v --workers 1 --set duration=2s")

@@ -113,6 +113,7 @@ def test_readme_edits_are_caught(example, tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_readme_commands_succeed(tmp_path):
     shutil.copytree(TEXTBOOK, tmp_path / "examples" / "textbook")
     commands = re.findall(r"^\$ splitbrain (.+)", README.replace("\\\n", ""), re.MULTILINE)

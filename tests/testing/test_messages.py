@@ -250,12 +250,14 @@ def test_state_machine_that_cannot_be_repeated_shows_no_steps(reports):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_full_trace_shows_our_frames(tmp_path):
     found = failures_of(tmp_path, "--full-trace", "-k", "test_check")
     assert "assertions.py" in found["check"][1]
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_verbose_pytest_shows_the_full_explanation(reports, tmp_path):
     found = failures_of(tmp_path, "-vv", "-k", "test_check")  # the first v cancels -q
     assert "Violated at " in found["check"][1]

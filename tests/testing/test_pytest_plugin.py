@@ -86,6 +86,7 @@ def test_the_junit_report_has_seed_and_digest(output: tuple[Path, str]) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_the_seeds_can_be_chosen_and_workers_do_not_matter(tmp_path: Path) -> None:
     (tmp_path / "test_user.py").write_text(TEST)
     words = ("--splitbrain-seeds=2", "--splitbrain-base-seed=7", "-k", "holds", "-v")

@@ -286,6 +286,7 @@ RAFT = "protocol: raft\nnodes: 3\nduration: 2s\nchecks: [replicated-log, lineari
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_outcomes_with_a_profile_under_xdist(tmp_path):
     (folder := tmp_path / "tests").mkdir()
     (folder / "test_user.py").write_text(USER)

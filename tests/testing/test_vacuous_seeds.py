@@ -69,7 +69,9 @@ def test_recovery(simulate, boots):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("options", [(), ("-n", "2")], ids=["one process", "xdist"])
+@pytest.mark.parametrize(
+    "options", [(), pytest.param(("-n", "2"), marks=pytest.mark.long)], ids=["one process", "xdist"]
+)
 def test_vacuous_seeds_fail_only_beyond_a_quarter(tmp_path, options):
     (tmp_path / "test_user.py").write_text(USER)
     done = _pytest(tmp_path, "--junitxml=report.xml", *options)

@@ -29,6 +29,7 @@ def test_run_folder_and_sql_keep_any_values(tmp_path_factory, values):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.filterwarnings(
     "ignore:Glyph"
 )  # matplotlib rightly warns of characters not in its font

@@ -13,6 +13,7 @@ from splitbrain.classroom.grading.assignment import (
 )
 from splitbrain.classroom.grading.supervisor import run_submission
 from tests.classroom.grading.patches import ALTERNATIVES, BUGS, NO_OP, SOLUTIONS, patched
+from tests.tiers import long_except
 
 pytestmark = pytest.mark.slow
 
@@ -30,7 +31,9 @@ def lost(name, source, *stages, max_seeds=None):
 
 
 @pytest.mark.parametrize(
-    "path", sorted(SOLUTIONS.glob("*/*.py")), ids=lambda path: f"{path.parent.name}-{path.stem}"
+    "path",
+    long_except([*SOLUTIONS.glob("*/reference.py")], sorted(SOLUTIONS.glob("*/*.py"))),
+    ids=lambda path: f"{path.parent.name}-{path.stem}",
 )
 @pytest.mark.parametrize("max_seeds", [4, pytest.param(None, marks=pytest.mark.long)])
 def test_correct_solution_passes_every_stage(path, max_seeds):
@@ -74,7 +77,7 @@ def test_alternative_design_passes_every_stage(design):
     assert lost(name, patched(name, *patch)) == {}
 
 
-@pytest.mark.parametrize("name", bundled_names())
+@pytest.mark.parametrize("name", long_except(["two-phase-commit"], bundled_names()))
 def test_skeleton_fails_every_stage(name):
     assignment = load_assignment(name)
     outcomes = lost(name, assignment.files[assignment.spec.skeleton].decode())

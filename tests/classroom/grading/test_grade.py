@@ -150,6 +150,7 @@ def test_counterexample_is_shrunk_repeatable_and_replays():
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_every_output_shows_the_explanation_with_one_event_per_line():
     write_assignment(loss={"visibility": "hidden"})
     Path("mine.py").write_text(patched("gossip", *BUGS["gossip"]["floods-once"][1:]))
@@ -185,6 +186,7 @@ def test_stages_that_fail_alike_share_one_counterexample():
 
 @linux
 @pytest.mark.slow
+@pytest.mark.long
 def test_a_hang_while_explaining_keeps_the_verdict():
     write_assignment(limits={"seconds": 2, "shrink_runs": 0})
     hang = "while type(ctx).__name__ == 'InstrumentedContext': pass"  # only with a trace
@@ -278,6 +280,7 @@ def test_class_of_30_resumes_after_ctrl_c_and_grades_identically_twice():
 
 @linux
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("install", [False, pytest.param(True, marks=pytest.mark.long)])
 def test_autograder_runs_in_the_gradescope_layout(install):
     write_assignment(loss={"visibility": "after_due_date"})

@@ -15,6 +15,7 @@ from splitbrain.classroom.lessons.runner import guide, play, steps
 from splitbrain.classroom.lessons.scene import Scene
 from splitbrain.scenarios.loader import find
 from splitbrain.scenarios.reading.errors import ScenarioError
+from tests.tiers import long_except
 
 every_lesson = pytest.mark.parametrize("name", NAMES)
 
@@ -120,7 +121,9 @@ def test_knob_answers_match_the_modified_runs(name: str) -> None:
 
 
 @pytest.mark.slow
-@every_lesson
+@pytest.mark.parametrize(
+    "name", long_except([name for name in NAMES if name not in ("paxos", "swim")], NAMES)
+)
 def test_lesson_measurement_matches_the_reference(name: str) -> None:
     number = lesson(name).number
     assert number is not None

@@ -42,6 +42,7 @@ def python(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("part", TESTED)
 def test_pyodide_digests_and_verdicts_match_cpython(python: Path, part: int) -> None:
     names = library()[part::PARTS]

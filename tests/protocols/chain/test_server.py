@@ -255,6 +255,7 @@ def test_partitioned_tail_is_safe_only_with_leases(lease_pings: int | None) -> N
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_chain_on_real_processes_is_linearizable() -> None:
     """A killed server leaves the chain, and the history is linearizable."""
     faults = [{"at": "2s", "for": "1500ms", "crash": "s2"}]

@@ -167,6 +167,7 @@ def test_random_failures_preserve_atomicity(seed: int, faster: bool) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_every_schedule_of_three_participants_with_a_crash_and_a_new_leader() -> None:
     scenario, _ = load_to_explore("paxos-commit-acceptors")
     model, _ = model_of_scenario(

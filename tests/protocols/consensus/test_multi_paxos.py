@@ -114,6 +114,7 @@ def test_fuzzing_catches_each_seeded_bug(name: str, seed: int) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_real_processes_move_money_while_leaders_are_killed() -> None:
     kills = "faults=[{at: 1500ms, for: 500ms, crash: leader}, {at: 4s, for: 500ms, crash: leader}]"
     changes = ("protocol=multi-paxos", "nodes=3", "duration=6s", "traffic.until=5500ms", kills)

@@ -180,6 +180,7 @@ def test_a_primary_that_was_replaced_does_not_answer(mistake: str | None) -> Non
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_primary_backup_on_real_processes_is_linearizable() -> None:
     """The history stays linearizable when one primary is killed and another partitioned."""
     faults = load("primary-backup").raw["faults"][:1]

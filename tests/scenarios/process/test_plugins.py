@@ -244,6 +244,7 @@ def test_plugins_command_warns_about_broken_shadowing_and_ambiguous_plugins(site
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_installed_package_works_in_run_campaign_shrink_and_pytest(site: Path) -> None:
     def python(command: str, code: int) -> str:
         paths = [str(site), *filter(None, [os.environ.get("PYTHONPATH")])]

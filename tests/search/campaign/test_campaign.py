@@ -15,10 +15,11 @@ from splitbrain.search.campaign.campaign_directory import Folder
 from splitbrain.sim.campaign.pools import ChunkFuture, InlinePool, Job, ProcessPool
 from splitbrain.sim.campaign.result_store import Row
 from tests.search.campaign.conftest import FIRST_BAD, interrupted_after, rows_of, run
+from tests.tiers import long_except
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("chunk", [None, 1, 13])
+@pytest.mark.parametrize("chunk", long_except([None], [None, 1, 13]))
 def test_process_pool_output_matches_a_single_process(
     campaign: Campaign, tmp_path: Path, chunk: int | None
 ) -> None:
@@ -79,6 +80,7 @@ def test_a_failure_after_interrupted_seeds_does_not_count_as_the_first(
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.filterwarnings("default")
 def test_a_dask_worker_that_is_killed_loses_nothing(campaign: Campaign, tmp_path: Path) -> None:
     pytest.importorskip("distributed")

@@ -26,7 +26,7 @@ def test_removing_the_seeded_bug_makes_the_generated_test_pass() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "mistake", long_except(SHOWN[2::20], SHOWN[2::5]), ids=lambda m: f"{m.protocol}:{m.name}"
+    "mistake", long_except(SHOWN[2::60], SHOWN[2::5]), ids=lambda m: f"{m.protocol}:{m.name}"
 )
 def test_generated_tests_fail_only_with_the_seeded_bug(mistake: SeededBug) -> None:
     """A small budget gives larger cases than documented, but they still isolate the bug."""

@@ -95,7 +95,7 @@ LARGE = ("crash inside a step", "a lying disk", "answers and calls")
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
-    [pytest.param(n, marks=[pytest.mark.slow] if n in LARGE else []) for n in MODELS],
+    [pytest.param(n, marks=[pytest.mark.long] if n in LARGE else []) for n in MODELS],
 )
 def test_reduction_preserves_local_and_terminal_states(name: str) -> None:
     model = MODELS[name]()

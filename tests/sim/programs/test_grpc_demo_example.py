@@ -40,6 +40,7 @@ def test_unsynced_data_directory_is_lost(monkeypatch):
     assert any("data directory was replaced" in verdict.why for verdict in verdicts(20))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("count", [2, pytest.param(50, marks=pytest.mark.long)])
 def test_digests_do_not_depend_on_process_or_seed_order(count):
     def digests(seeds, hash_seed):

@@ -68,6 +68,7 @@ def test_general_campaign_finds_and_shrinks_two_leaders():
     assert verdict == "violated" and end_us < sb.load(ELECTION).duration_us
 
 
+@pytest.mark.long
 def test_lost_write_replays_and_disappears_with_a_fix():
     assert "VIOLATED" in splitbrain("run", SNAPSHOT, "--seed", 23, "--out", "run")
     assert "IDENTICAL" in splitbrain("replay", "run", "--trust")

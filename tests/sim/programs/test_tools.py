@@ -258,6 +258,7 @@ def test_workers_share_the_hash_seed(tmp_path, variables):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_debugger_does_not_change_the_run(tmp_path):
     write_hash_order(tmp_path)
     source = tmp_path / "order.py"

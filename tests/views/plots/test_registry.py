@@ -70,7 +70,10 @@ OF_LEADERS = ("roles", "operations", "latency", "spacetime", "timeline")
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("name", "kinds"), [("led", OF_LEADERS), ("run", ("suspicion",))])
+@pytest.mark.parametrize(
+    ("name", "kinds"),
+    [pytest.param("led", OF_LEADERS, marks=pytest.mark.long), ("run", ("suspicion",))],
+)
 def test_plots_are_identical_across_processes(
     name: str, kinds: Sequence[str], request: pytest.FixtureRequest, tmp_path: Path
 ) -> None:

@@ -71,8 +71,8 @@ def test_run_without_history_check_has_no_linearization():
     [
         ("two-phase-commit", "atomic-transactions"),
         pytest.param("raft-bank", "linearizable", marks=pytest.mark.slow),
-        pytest.param("raft-lock", "linearizable", marks=pytest.mark.slow),
-        pytest.param("raft-minority-reads", "linearizable", marks=pytest.mark.slow),
+        pytest.param("raft-lock", "linearizable", marks=pytest.mark.long),
+        pytest.param("raft-minority-reads", "linearizable", marks=pytest.mark.long),
         pytest.param("abd-register", "linearizable", marks=pytest.mark.slow),
         pytest.param("mistake-keeps-own-on-tie", None, marks=pytest.mark.slow),
     ],

@@ -61,6 +61,7 @@ def explored(**options: int) -> Exploration:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_quorum_of_three_preserves_agreement() -> None:
     found = explored()
     assert (found.verdict.verdict, found.exhausted, found.unique) == ("ok", True, 527_518)

@@ -24,6 +24,7 @@ from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.links.latency import Uniform
 from tests.protocols.consensus.raft.clusters import Raft, at, check_appends, servers
+from tests.tiers import long_except
 
 BEGIN, END = 500 * MS, 4 * SECOND
 NODES = servers(5)
@@ -186,7 +187,9 @@ def test_faults_do_no_harm(setting: str, seed: int) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("setting", SETTINGS)
+@pytest.mark.parametrize(
+    "setting", long_except(["default", "changing members", "follower reads, snapshots"], SETTINGS)
+)
 def test_faults_do_no_harm_in_two_hundred_runs(setting: str) -> None:
     """Two hundred seeds in all, each under one of the settings."""
     for seed in range(list(SETTINGS).index(setting), 200, len(SETTINGS)):

@@ -89,7 +89,7 @@ DEFINITIONS = {
 
 
 @pytest.mark.parametrize(
-    ("seed", "histories"), [(1, 300), pytest.param(2, 10_000, marks=pytest.mark.slow)]
+    ("seed", "histories"), [(1, 300), pytest.param(2, 10_000, marks=pytest.mark.long)]
 )
 def test_every_model_matches_its_definition(seed: int, histories: int) -> None:
     """Checks each model alone, and on every tenth history all together to test implications."""

@@ -154,7 +154,7 @@ def test_stale_reads_are_serializable() -> None:
     )
 
 
-SEEDS = [range(300), pytest.param(range(300, 10_300), marks=pytest.mark.slow)]
+SEEDS = [range(300), pytest.param(range(300, 10_300), marks=pytest.mark.long)]
 
 
 @pytest.mark.parametrize("seeds", SEEDS)

@@ -378,6 +378,7 @@ def test_automatic_load_varies_what_the_scenario_leaves_open(scenario):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_automatic_faults_find_a_lost_write_that_shrinks_to_one_call(scenario):
     raw = scenario(nemesis="auto", time_scale="200ms", traffic={"workload": "set"})
     small = sb.shrink(sb.campaign(raw, 20, stop_after=1, workers=1), runs=60).run()

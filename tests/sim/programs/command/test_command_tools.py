@@ -103,6 +103,7 @@ def test_stored_run_replays_and_shrinks_from_another_folder(untrusted, tmp_path)
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_campaign_shrinks_in_a_checkout_with_another_name(project, tmp_path):
     project.write({**FILES, "server.py": FILES["src/server.py"]})
     project.write({"s.yaml": FILES["s.yaml"].replace(", directory: src", "")})

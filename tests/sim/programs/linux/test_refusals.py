@@ -151,6 +151,7 @@ def test_start_up_reports_the_nodes_that_it_waits_for(traced, monkeypatch, capsy
     ]
 
 
+@pytest.mark.long
 def test_ctrl_c_during_start_up_stores_the_logs(traced, tmp_path):
     traced.write({"main.sh": "echo recovering; while :; do sleep 0.01; done"})
     traced.write({"a.yaml": json.dumps(traced.scenario("sh main.sh", {"ready": "up"}))})

@@ -151,6 +151,7 @@ CLIENT = """
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_campaign_finds_a_lost_write_that_shrinks_and_is_fixed(as_user, monkeypatch):
     scenario = as_user.scenario(
         "python -S server.py",

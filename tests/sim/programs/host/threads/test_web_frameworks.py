@@ -52,6 +52,7 @@ def run_with_crashes(seeds):
     return digests, sum(type(one) is Host for one in gc.get_objects())
 
 
+@pytest.mark.long
 def test_a_seed_replays_in_another_process_and_order_and_frees_its_hosts():
     with ProcessPoolExecutor(1, get_context("spawn"), max_tasks_per_child=1) as pool:
         (digests, hosts), again = pool.map(run_with_crashes, [(1, 2, 3), (3, 2, 1)])

@@ -14,6 +14,7 @@ import pytest
 import splitbrain as sb
 from tests.sim.programs.host.harness import simulate
 from tests.sim.programs.python.globals.test_global_variables import apps_after_restart
+from tests.tiers import long_except
 
 LIBRARY = """
 import datetime, functools, os, threading, time, weakref
@@ -436,7 +437,9 @@ def test_file_that_a_library_reads_only_once_does_not_change_the_run(load):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("command", ["run --check-determinism", "shrink --seed 1", "campaign"])
+@pytest.mark.parametrize(
+    "command", long_except(["campaign"], ["run --check-determinism", "shrink --seed 1", "campaign"])
+)
 def test_commands_show_the_warning_once(command, load, tmp_path):
     load("SHARED = (n for n in range(9))\ndef fails(state): return False", "bool(SHARED)")
     (tmp_path / "s.yaml").write_text(
