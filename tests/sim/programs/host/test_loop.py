@@ -49,7 +49,7 @@ def test_a_tcp_timer_does_not_keep_the_programs_context_variables_alive():
             FINALIZED.append("request")
 
     async def server():
-        await asyncio.start_server(lambda reader, writer: asyncio.sleep(9), "0.0.0.0", 80)
+        await asyncio.get_running_loop().create_server(asyncio.Protocol, "0.0.0.0", 80)
 
     async def client(node):
         await asyncio.sleep(0.1)
