@@ -71,7 +71,7 @@ def contract_sections() -> str:
         metrics = readers(contract, contracts.METRIC_CONTRACTS)
         parts += [
             f"### {title}",
-            f"Checks: {checks}." + f" Metrics: {metrics}." * bool(metrics),
+            f"Checks: {checks}. Metrics: {metrics}." if metrics else f"Checks: {checks}.",
             table(("observation", "types of its fields"), observation_rows(contract)),
             inline(definition.docstring),
         ]
@@ -81,6 +81,7 @@ def contract_sections() -> str:
 def anomaly_table() -> str:
     rows, previous = [], ""
     for name, level in RULED_OUT_BY.items():
-        rows.append((f"`{level}`" * (level != previous), f"`{name}`", ANOMALY_DESCRIPTIONS[name]))
+        heading = f"`{level}`" if level != previous else ""
+        rows.append((heading, f"`{name}`", ANOMALY_DESCRIPTIONS[name]))
         previous = level
     return table(("level", "rules out", "meaning"), rows)

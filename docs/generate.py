@@ -93,7 +93,9 @@ def system_call_table() -> str:
     for subject, section in system_calls.SECTIONS.items():
         groups: dict[tuple[str, str], list[str]] = {}
         for row in section:
-            command = describe(row.command) + " for some arguments" * bool(row.when)
+            command = describe(row.command)
+            if row.when:
+                command += " for some arguments"
             groups.setdefault((command, describe(row.maelstrom)), []).extend(row.calls.split())
         for index, (columns, calls) in enumerate(groups.items()):
             rows.append(("" if index else subject, ", ".join(f"`{c}`" for c in calls), *columns))

@@ -41,7 +41,9 @@ def fault_section(name: str, form: FaultSyntax) -> Iterator[str]:
 
 def fault_sections() -> str:
     def options(form: FaultSyntax) -> str:
-        return ", ".join(f"`{one.key}`" + " (required)" * one.needed for one in form.options)
+        return ", ".join(
+            f"`{one.key}` (required)" if one.needed else f"`{one.key}`" for one in form.options
+        )
 
     rows = (
         (f"[`{name}`](#{name})", options(form), "yes" if form.lasting else "no")

@@ -56,7 +56,7 @@ class AutoSettings:
         draw, needs = Sampler(rng, 10 ** (len(str(finest_us)) - 1)), Needs.of(scenario.checks)
         load = Load(scenario, needs, draw)
         line = draw_timeline(load, pilot, scale_us, vary_load=vary_load)
-        clients = [f"c{n + 1}" for n in range(load.clients * self._has_fallible_clients)]
+        clients = [f"c{n + 1}" for n in range(load.clients)] if self._has_fallible_clients else []
         planner = FaultPlanner(
             model,
             pilot,

@@ -379,7 +379,9 @@ def _qualify(run: RunResult, check: str, contract: Contract, result: Result) -> 
             _lacking(check, result.why, contract.needs(run, missing), result) if missing else result
         )
     is_violated, is_detector = isinstance(result, Violated), contract is DETECTOR
-    kind = contract.absences.get(result.rule) if is_violated else "Suspect" * is_detector
+    kind = "Suspect" if is_detector else None
+    if is_violated:
+        kind = contract.absences.get(result.rule)
     is_watched = run.scenario.kinds.watched.intersection(contract.watched)
     if not kind or is_watched or _is_instrumented(run, kind):
         return result
@@ -392,10 +394,9 @@ def _qualify(run: RunResult, check: str, contract: Contract, result: Result) -> 
             return result  # nothing suggests that the holder has left
         why = f"{result.message}, but {why}"
     fixes = [contract.needs(run, [kind])]
-    fixes += [f"@sb.contract({kind!r}) on {' or '.join(others)} if that means {kind}"] * bool(
-        others
-    )
-    fixes += [f"@sb.contract(emits={kind!r}) on a process that does emit it"]
+    if others:
+        fixes.append(f"@sb.contract({kind!r}) on {' or '.join(others)} if that means {kind}")
+    fixes.append(f"@sb.contract(emits={kind!r}) on a process that does emit it")
     return _lacking(check, why, ", or ".join(fixes), result)
 
 

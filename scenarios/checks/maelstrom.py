@@ -175,11 +175,10 @@ def _check_replies(run: RunResult, history: Sequence[Operation]) -> Result:
         if error == MALFORMED:  # the workload's checker never saw this result
             return build_finding(MALFORMED_REPLY, text, o).record(evidence)
     for (name, reason), _ in Counter((o.op, reason) for o, reason in others).most_common(1):
-        faults = "either the faults prevented it, or " * bool(run.plan)
-        hint = f"; {faults}the reply lacks in_reply_to, a newline or a flush" * (
-            reason == "timeout"
-        )
-        why = f"no {name} succeeded ({reason}), which Maelstrom reports as invalid{hint}"
+        why = f"no {name} succeeded ({reason}), which Maelstrom reports as invalid"
+        if reason == "timeout":
+            faults = "either the faults prevented it, or " if run.plan else ""
+            why += f"; {faults}the reply lacks in_reply_to, a newline or a flush"
         evidence.undecided(_REPLIES, why)
     if not history:
         nodes = (run.cluster.nodes[name].process for name in run.scenario.kinds.servers)

@@ -132,7 +132,7 @@ def _difference(statistics: dict[str, Any], history: Sequence[Operation], rule: 
     if workload == "lin-kv":
         rest = History.of(o for o in history if not is_register_error(o))
         missed = check(rest, REGISTERS).verdict != "violated"
-        return "does not check whether the errors 20 and 22 are justified" * missed
+        return "does not check whether the errors 20 and 22 are justified" if missed else ""
     if workload == "txn-rw-register" and rule == _UNWRITTEN_READ:
         return "does not look for values that no client wrote"
     if workload == "txn-rw-register" and rule not in _NEED_NO_VERSION_ORDER:

@@ -42,7 +42,8 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
                 for one in run.settled
                 if kind_of(one[2]) == "Learned" and str(field_of(one[2], "rumor")) == rumor
             )
-            values, events = (to_trace_form(field_of(seen, "rumor")),), (event,) * (event >= 0)
+            values = (to_trace_form(field_of(seen, "rumor")),)
+            events = (event,) if event >= 0 else ()
             shown = replace(found.counterexample, event_ids=events, values=values)
             results[rumor] = replace(found, counterexample=shown)
     if not results:

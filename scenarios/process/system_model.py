@@ -32,7 +32,7 @@ def describe_network(model: Assumptions) -> str:
 
 def describe_hosts(model: Assumptions) -> list[str]:
     """Describe how wrong clocks and how slow disks may be; empty if they are perfect."""
-    skew = f"clock skew{' and steps' * model.clock_steps}"
+    skew = "clock skew and steps" if model.clock_steps else "clock skew"
     bounds = {
         skew: model.max_clock_skew and format_duration(model.max_clock_skew),
         "drift": model.max_drift and f"{model.max_drift} ppm",

@@ -140,7 +140,8 @@ def _explicit_topology(
             raise error.with_path_prefix("graph", f"edge {ids[a]} to {ids[b]}") from None
         pair = (a, b) if directed or a < b else (b, a)
         if a != b and (pair not in edges or mean_us < edges[pair][0]):
-            edges[pair] = mean_us, [ids[pair[0]], ids[pair[1]], *[link] * bool(link)]
+            ends = [ids[pair[0]], ids[pair[1]]]
+            edges[pair] = mean_us, ([*ends, link] if link else ends)
     explicit: dict[str, Any] = {"edges": [edge for _, edge in edges.values()]}
     for node, (_, attributes) in zip(ids, data["nodes"], strict=True):
         for attribute, key in _DOMAINS.items():
@@ -296,7 +297,9 @@ def warn_if_disconnected(ids: Sequence[str], edges: Iterable[Sequence[Any]]) -> 
     if others:
         apart = [node for node in ids if component[node] is not largest]
         first = next(node for node in ids if component[node] is largest)
-        listed = ", ".join(apart[:10]) + (f" and {len(apart) - 10:,} more" * (len(apart) > 10))
+        listed = ", ".join(apart[:10])
+        if len(apart) > 10:
+            listed += f" and {len(apart) - 10:,} more"
         warn_user(
             f"topology: the graph has {1 + len(others):,} components; no path leads from "
             f"{first} to {listed}"
@@ -306,7 +309,9 @@ def warn_if_disconnected(ids: Sequence[str], edges: Iterable[Sequence[Any]]) -> 
 def _note_ignored_attributes(data: Mapping[str, Any]) -> None:
     for part, known in (("node", tuple(_DOMAINS)), ("edge", LINK_KEYS)):
         names = {name for *_, attributes in data[f"{part}s"] for name in attributes}
-        derived = {"label", *["latency_us"] * ("latency" in names)}  # see `topology_graph`
+        derived = {"label"}  # see `topology_graph`
+        if "latency" in names:
+            derived.add("latency_us")
         if ignored := sorted(names - {*known, *derived}):
             warn_user(
                 f"topology: ignoring the {part} attributes {', '.join(ignored)}; "

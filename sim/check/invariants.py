@@ -326,10 +326,12 @@ class _PredicateCheck:
             for name, node in state._nodes.items()
             if not node.up and node.guest is None and node.spec.durable
         ]
+        if not down:
+            return ""
         return (
             f"the invariant does not see nodes that are down ({', '.join(down)}); if what they "
             "have stored counts, read state.durable(node) for each node in state.nodes"
-        ) * bool(down)
+        )
 
     def _evidence(self, from_us: int, rule: Obligation = INVARIANT) -> Evidence:
         """Count the evaluations from ``from_us`` on."""

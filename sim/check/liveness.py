@@ -86,7 +86,7 @@ def check_bounded_progress(
         )
     took = max((r.completed_us or 0) - r.invoked_us for r in checked)
     facts = {"operations": len(checked), "slowest_us": took}
-    n_operations = f"{len(checked)} operation{'s' * (len(checked) != 1)}"
+    n_operations = "1 operation" if len(checked) == 1 else f"{len(checked)} operations"
     return evidence.verdict(f"{n_operations} from {stable_time} on succeeded in time", facts)
 
 

@@ -140,7 +140,9 @@ def atomic_commit_property(
     observations of a ``bundled`` protocol are known to be complete, so any decision is evidence.
     Unless the protocol ``emits`` Voted, a commit without any vote is inconclusive.
     """
-    kinds = ("Began", "Voted", "InDoubt", "Decided", *("Counted",) * failure_free)
+    kinds: tuple[str, ...] = ("Began", "Voted", "InDoubt", "Decided")
+    if failure_free:
+        kinds += ("Counted",)
 
     def order_matters(a: Entry, b: Entry) -> bool:
         names = {kind_of(a.what), kind_of(b.what)}

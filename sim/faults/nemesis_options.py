@@ -113,6 +113,7 @@ def _parse_duration_range(value: object, least_us: int = 1) -> Range:
     parts = value.split("..", 1) if isinstance(value, str) else [value]
     low, high = parse_duration(parts[0]), parse_duration(parts[-1])
     if not least_us <= low <= high:
-        allowed = f'a duration{" above 0" * least_us} or an ascending range such as "10ms..2s"'
+        duration = "a duration above 0" if least_us else "a duration"
+        allowed = f'{duration} or an ascending range such as "10ms..2s"'
         raise FieldError(value, allowed)
     return low, high

@@ -95,7 +95,9 @@ def format_chosen_nodes(targets: Sequence[NodeId], groups: NodeGroups) -> str:
         return join(targets)
     split = {node for group in groups for node in group}
     bridge = [node for node in targets if node not in split]
-    sides = " | ".join([*map(join, groups[:6]), *["..."] * (len(groups) > 6)])
+    sides = " | ".join(map(join, groups[:6]))
+    if len(groups) > 6:
+        sides += " | ..."
     return sides + (f" via {join(bridge)}" if bridge else "")
 
 

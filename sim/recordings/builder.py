@@ -278,7 +278,7 @@ class RecordingBuilder:
 
     def _check_for_slow_recorder(self, segments: list[Segment], interval_us: int) -> None:
         """Doubt a step that fits one omitted row, but also a recorder that sleeps between pings."""
-        rounding_us = SECOND * self.whole_seconds
+        rounding_us = SECOND if self.whole_seconds else 0
         count = sum(
             interval_us <= rounding_us or abs(gap_us - 2 * interval_us) > interval_us / 5
             for segment in segments
@@ -296,7 +296,9 @@ class RecordingBuilder:
             )
 
     def _check_hosts(self) -> None:
-        names = ", ".join([*self._hosts][:_MAX_LISTED]) + ", ..." * (len(self._hosts) > _MAX_LISTED)
+        names = ", ".join([*self._hosts][:_MAX_LISTED])
+        if len(self._hosts) > _MAX_LISTED:
+            names += ", ..."
         if self.options.host is None and len(self._hosts) > 1:
             given, expected = f"{len(self._hosts)} hosts", f"one; choose with --host: {names}"
             if not self.is_ping:
@@ -339,7 +341,8 @@ class RecordingBuilder:
         if may_omit_rows and self.interval_us is None:
             self._check_for_slow_recorder(segments, exact_us)
         interval_us = self.interval_us or round(float(f"{exact_us:.2g}"))  # ping's 1 s is 1.001 s
-        self.interval_us, rounding_us = interval_us, SECOND * self.whole_seconds
+        self.interval_us = interval_us
+        rounding_us = SECOND if self.whole_seconds else 0
         if self.rows_omit_losses:
             segments = [self._fill_omitted_rows(one, exact_us, rounding_us) for one in segments]
         elif loop or not self.numbered:
@@ -379,8 +382,9 @@ class RecordingBuilder:
             return SECOND
         if measured < MS:
             expected = "timestamps that are typically at least 1ms apart"
-            hint = "; to do without them, give --column arrival= and --interval"
-            raise LineError(f"{measured}us", expected + hint * bool(self.columns))
+            if self.columns:
+                expected += "; to do without them, give --column arrival= and --interval"
+            raise LineError(f"{measured}us", expected)
         return measured
 
     def _fill_omitted_rows(self, rows: Segment, interval_us: int, rounding_us: int) -> Segment:

@@ -91,9 +91,8 @@ class TableParser:
         }
         self._head = rows
         if unused := [header.names[at] for at in self._values if header.names[at]]:
-            builder.notes.append(
-                f"columns not used: {', '.join(unused[:12])}{', ...' * (len(unused) > 12)}"
-            )
+            more = ", ..." if len(unused) > 12 else ""
+            builder.notes.append(f"columns not used: {', '.join(unused[:12])}{more}")
 
     def feed(self, text: str) -> None:
         """Parse a non-empty line, or raise LineError."""

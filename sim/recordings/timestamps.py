@@ -101,7 +101,7 @@ class Clock:
     def _convert(self, stamp: re.Match[str]) -> int:
         hour = int(stamp["hour"])
         if stamp["half"] or _AFTERNOON.search(stamp[0]):
-            hour = hour % 12 + 12 * (stamp["half"] != "a")
+            hour = hour % 12 if stamp["half"] == "a" else hour % 12 + 12
         elif hour == 12 and re.search("上午|午前|오전", stamp[0]):
             hour = 0
         if hour > 24:
@@ -175,7 +175,7 @@ def _day_number(text: str, order: str) -> int | None:
         parts, order = [str(_MONTHS.index(names[0]) + 1), *parts], "mdy"
     with suppress(ValueError):
         fields = dict(zip("ymd" if len(parts[0]) == 4 else order, map(int, parts), strict=True))
-        year = fields["y"] + 2000 * (fields["y"] < 100)
+        year = fields["y"] + 2000 if fields["y"] < 100 else fields["y"]
         return date(year, fields["m"], fields["d"]).toordinal() - _UNIX_EPOCH
     return None
 

@@ -187,7 +187,8 @@ class Search:
         self._owed[which] += direction * self._hints.owes[number]
         self._heads[self._lane_of[number]] += direction
         self._placed[number] = direction > 0
-        self._left -= direction * (self._tasks[number].end is not None)
+        if self._tasks[number].end is not None:
+            self._left -= direction
 
     def _first_unordered_per_client(self) -> tuple[int, ...]:
         """Return each client's first completed operation that the search has yet to order."""

@@ -88,7 +88,8 @@ def _count_observations(completed: Sequence[Task], model: Model) -> tuple[int, b
             states[:] = [*states[-_EARLIER_STATES:], after]
             # Would the result differ the second time, as an increment's does?
             others = [] if result is None else [after]
-            updates += [(call, result, states)] * bool(others and not observed)
+            if others and not observed:
+                updates.append((call, result, states))
         else:  # an update may have restored this result, which is worth a search until one counts
             others = [] if observed else states[:-1]
         observed += any(not _step(model, state, call, result)[0] for state in others)

@@ -43,23 +43,40 @@ def classify_step(s: Step) -> int:
     old, now = s.before, s.now
     kind = LEADER if now.is_leader else NON_LEADER
     if s.became_leader():
-        has_lease = any(one.lease_from_us is not None for one in s.known.latest_states.values())
-        kind |= _ELECTED | _AFTER_COMMIT * bool(s.known.highest) | _AFTER_LEASE * has_lease
+        kind |= _ELECTED
+        if s.known.highest:
+            kind |= _AFTER_COMMIT
+        if any(one.lease_from_us is not None for one in s.known.latest_states.values()):
+            kind |= _AFTER_LEASE
     if old is None:
-        return kind if s.earlier is None else kind | _TERM | _VOTE * bool(s.earlier.voted_for)
+        if s.earlier is not None:  # a restart
+            kind |= _TERM
+            if s.earlier.voted_for:
+                kind |= _VOTE
+        return kind
     is_new_term = now.term != old.term
-    return (
-        kind
-        | _TERM * is_new_term
-        | _VOTE * bool(now.voted_for and (is_new_term or now.voted_for != old.voted_for))
-        | _FOLLOW * bool(now.leader and (is_new_term or now.leader != old.leader))
-        | LOG * (now.log is not old.log)
-        | COMMIT * (now.commit_index != old.commit_index)
-        | APPLY * (now.applied != old.applied)
-        | _SAMPLE * (not now.applied % SAMPLE_INTERVAL)
-        | PROGRESS * (now.match is not old.match or now.following is not old.following)
-        | ACK * (now.acked is not old.acked)
-        | LEASE * (now.lease_from_us is not old.lease_from_us)
-        | _SNAPSHOT * (now.snapshot is not old.snapshot)
-        | _CONFIGURATION * (now.configurations is not old.configurations)
-    )
+    if is_new_term:
+        kind |= _TERM
+    if now.voted_for and (is_new_term or now.voted_for != old.voted_for):
+        kind |= _VOTE
+    if now.leader and (is_new_term or now.leader != old.leader):
+        kind |= _FOLLOW
+    if now.log is not old.log:
+        kind |= LOG
+    if now.commit_index != old.commit_index:
+        kind |= COMMIT
+    if now.applied != old.applied:
+        kind |= APPLY
+    if now.applied % SAMPLE_INTERVAL == 0:
+        kind |= _SAMPLE
+    if now.match is not old.match or now.following is not old.following:
+        kind |= PROGRESS
+    if now.acked is not old.acked:
+        kind |= ACK
+    if now.lease_from_us is not old.lease_from_us:
+        kind |= LEASE
+    if now.snapshot is not old.snapshot:
+        kind |= _SNAPSHOT
+    if now.configurations is not old.configurations:
+        kind |= _CONFIGURATION
+    return kind

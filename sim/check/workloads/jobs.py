@@ -99,7 +99,8 @@ def check_jobs(
         if not (held or is_grace_given):
             cure = "set `grace` above the time that a job takes, and raise `duration`"
         evidence.undecided(_LOST, f"{where} {jobs}, which may yet run; {cure}")
-    return evidence.verdict(f"all {len(adds):,} accepted jobs ran{' once' * once}")
+    outcome = "ran once" if once else "ran"
+    return evidence.verdict(f"all {len(adds):,} accepted jobs {outcome}")
 
 
 def _absence_us(

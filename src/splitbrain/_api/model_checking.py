@@ -332,7 +332,8 @@ def _untimed_scenario(
     untimed: dict[str, Any] = {"faults": [], "nemesis": None, "clocks": {}}
     hint = "use the bounds crashes, drops, duplicates and partitions instead"
     removed = [f"the scenario's {key}: {hint}" for key in untimed if raw.get(key)]
-    removed += [DRAW_LEFT_OUT] * bool(raw.get("draw"))
+    if raw.get("draw"):
+        removed.append(DRAW_LEFT_OUT)
     return load_with(source, {**overrides, **untimed, "metrics": [], "draw": None}), removed
 
 

@@ -213,7 +213,7 @@ class _MethodAlias:
         self, cls: type, rename: tuple[str, str], target: str, keywords: dict[str, str]
     ) -> None:
         self.cls, self.rename, self.target, self.keywords = cls, rename, target, keywords
-        self.name = rename[target == rename[0]]
+        self.name = rename[1] if target == rename[0] else rename[0]
         self.original = vars(cls)[target]
 
     def __get__(self, instance: object, owner: type) -> object:

@@ -115,7 +115,9 @@ def _print_table(answer: QueryRows, *, quiet: bool) -> None:
             if all(isinstance(row[column], (int, float, type(None))) for row in rows)
         ]
         lines = table(answer.columns, [[*map(_format_cell, row)] for row in rows], right)
-        print_text("\n".join(lines[bool(count) :]))
+        if count:  # only the first batch has the header
+            lines = lines[1:]
+        print_text("\n".join(lines))
         count += len(rows)
     if not quiet:
         note(pluralize(count, "row") if count else "the query returned no rows")

@@ -63,7 +63,9 @@ class Options:
         """The time by which every operation has completed or timed out."""
         if self.workload == "kafka":
             return self.until_us + RECOVERY_US + FINAL_POLLS_US
-        return self.until_us + RECOVERY_US * (self.workload in SETS + COUNTERS) + self.timeout_us
+        if self.workload in SETS + COUNTERS:
+            return self.until_us + RECOVERY_US + self.timeout_us
+        return self.until_us + self.timeout_us
 
 
 def scenario_data(options: Options) -> dict[str, Any]:

@@ -424,8 +424,9 @@ def run_one(scenario: Scenario, seed: int, settings: Settings) -> RunResult:
     concrete = scenario.for_seed(seed)  # an invalid draw is an input error, not a stopped run
     if settings.on == "grpc":
         return _run_real(concrete, seed, settings)
-    more = len(further_seeds(scenario, seed))
-    label = f"{scenario.name} seed {seed}" + f" and {more} more, for its metrics" * (more > 0)
+    label = f"{scenario.name} seed {seed}"
+    if more := len(further_seeds(scenario, seed)):
+        label += f" and {more} more, for its metrics"
     with progress(label, quiet=settings.silent) as report:
         try:
             trace = not settings.no_trace

@@ -50,8 +50,8 @@ def _straggler(metric: Mapping[str, Any]) -> str:
     if (rank := metric.get("waits_least")) is None:
         return ""
     wait_us = metric["ranks"][rank]["wait_us"]
-    is_clear: bool = wait_us < 0.9 * metric["mean_us"]
-    return f"; {rank} arrives last and waits only {duration(wait_us)}" * is_clear
+    is_clear = wait_us < 0.9 * metric["mean_us"]
+    return f"; {rank} arrives last and waits only {duration(wait_us)}" if is_clear else ""
 
 
 def _detector_table(found: _Found) -> Iterator[str]:
@@ -70,7 +70,8 @@ def _detection(summary: _Found) -> str:
     if t_d is None:
         return f"never ({missed:,} missed)" if missed else NOTHING
     mean, low, high = (duration(t_d[key]) for key in ("value", "smallest", "largest"))
-    return mean + f" ({low} to {high})" * (low != high) + f", {missed:,} missed" * bool(missed)
+    text = mean if low == high else f"{mean} ({low} to {high})"
+    return f"{text}, {missed:,} missed" if missed else text
 
 
 def _pairs(found: _Found) -> str:
@@ -78,7 +79,7 @@ def _pairs(found: _Found) -> str:
     most, worst = max(pairs, key=lambda pair: pair[0], default=(0, ""))
     wrong = sum(mistakes > 0 for mistakes, _ in pairs)
     text = f"false suspicions in {wrong:,} of {pluralize(len(pairs), 'monitored pair')}"
-    return text + f", most in {worst} ({most:,})" * (most > 0)
+    return f"{text}, most in {worst} ({most:,})" if most > 0 else text
 
 
 def _false_suspicions(found: _Found) -> str:
@@ -104,8 +105,10 @@ def _gossip(found: _Found) -> str:
 def _operations(found: _Found) -> str:
     total = sum(found[kind] for kind in ("ok", "fail", "info", "open"))
     text = f"{found['ok']:,} of {pluralize(total, 'operation')} succeeded"
-    text += f" (median {duration(found['latency_us']['p50'])})" * (found["ok"] > 0)
-    text += f", {found['open']:,} unfinished" * (found["open"] > 0)
+    if found["ok"] > 0:
+        text += f" (median {duration(found['latency_us']['p50'])})"
+    if found["open"] > 0:
+        text += f", {found['open']:,} unfinished"
     outage_us = found["unavailable"]["total_us"]
     return f"{text}; unavailable for {duration(outage_us)}" if outage_us else text
 
@@ -114,8 +117,9 @@ def _elections(found: _Found) -> str:
     none_us, several_us = (found[key]["total_us"] for key in ("leaderless", "several_leaders"))
     leaders = pluralize(found["elected"], "leader")
     text = f"{leaders} elected; no leader for {duration(none_us)} in all"
-    text += ", and none at the end" * all(one["ended"] for one in found["leaderships"])
-    return text + f"; several at once for {duration(several_us)}" * bool(several_us)
+    if all(one["ended"] for one in found["leaderships"]):
+        text += ", and none at the end"
+    return f"{text}; several at once for {duration(several_us)}" if several_us else text
 
 
 def describe_transactions(found: _Found) -> str:
@@ -132,8 +136,48 @@ def describe_transactions(found: _Found) -> str:
 def _broadcasts(found: _Found) -> str:
     broadcasts = pluralize(found["broadcasts"], "broadcast")
     text = f"{found['to_all']:,} of {broadcasts} reached every live node"
-    text += f", in at most {duration(found['to_all_us']['max'])}" * (found["to_all"] > 0)
+    if found["to_all"] > 0:
+        text += f", in at most {duration(found['to_all_us']['max'])}"
     return f"{text}; {found['messages_each']} messages each" if found["broadcasts"] else text
+
+
+def _decisions(found: _Found) -> str:
+    text = f"{pluralize(found['learned_by'], 'node')} learned the decision"
+    if found["learned_by"] > 0:
+        text += f", the last at {duration(found['last_us'])}"
+    return text
+
+
+def _freshness(found: _Found) -> str:
+    operations = pluralize(found["operations"], "operation")
+    text = f"{percent(found['refused'])} of {operations} rejected or unanswered"
+    if found["reads"] > 0:
+        text += f"; {percent(found['stale'])} of {pluralize(found['reads'], 'read')} stale"
+    return text
+
+
+def _critical_sections(found: _Found) -> str:
+    text = f"the critical section was entered {pluralize(found['entries'], 'time')}"
+    if found["entries"] > 0:
+        text += f", with {found['messages_per_entry']} messages per entry"
+    return text
+
+
+def _clocks(found: _Found) -> str:
+    events = pluralize(found["events"], "event")
+    text = f"{events}; {percent(found['concurrent'])} of pairs are concurrent"
+    if found["ahead_us"]:
+        text += f"; hybrid clocks ran up to {duration(found['ahead_us'])} ahead"
+    return text
+
+
+def _collectives(found: _Found) -> str:
+    completed = pluralize(found["completed"], "all-reduce")
+    text = f"{completed} completed, with a mean wait of {duration(found['mean_us'])}"
+    text += _straggler(found)
+    if unfinished := found.get("unfinished"):
+        text += f"; {pluralize(unfinished, 'wait')} unfinished"
+    return text
 
 
 _EMPTY = {
@@ -161,29 +205,11 @@ _LINES: Mapping[str, Callable[[_Found], str]] = {
         f"{m['ok_per_s']:,.1f} of {m['offered_per_s']:,.1f} operations per second succeeded, "
         f"{m['final_ok_per_s']:,.1f} in the last quarter"
     ),
-    "decisions": lambda m: (
-        f"{pluralize(m['learned_by'], 'node')} learned the decision"
-        + f", the last at {duration(m['last_us'])}" * (m["learned_by"] > 0)
-    ),
-    "freshness": lambda m: (
-        f"{percent(m['refused'])} of {pluralize(m['operations'], 'operation')}"
-        + " rejected or unanswered"
-        + f"; {percent(m['stale'])} of {pluralize(m['reads'], 'read')} stale" * (m["reads"] > 0)
-    ),
-    "critical-sections": lambda m: (
-        f"the critical section was entered {pluralize(m['entries'], 'time')}"
-        + f", with {m['messages_per_entry']} messages per entry" * (m["entries"] > 0)
-    ),
-    "clocks": lambda m: (
-        f"{pluralize(m['events'], 'event')}; {percent(m['concurrent'])} of pairs are concurrent"
-        + f"; hybrid clocks ran up to {duration(m['ahead_us'])} ahead" * bool(m["ahead_us"])
-    ),
-    "collectives": lambda m: (
-        f"{pluralize(m['completed'], 'all-reduce')} completed, with a mean wait of "
-        + duration(m["mean_us"])
-        + _straggler(m)
-        + f"; {pluralize(m.get('unfinished', 0), 'wait')} unfinished" * bool(m.get("unfinished"))
-    ),
+    "decisions": _decisions,
+    "freshness": _freshness,
+    "critical-sections": _critical_sections,
+    "clocks": _clocks,
+    "collectives": _collectives,
     "training": lambda m: (
         f"training was productive for {percent(m['goodput'])} of the time, with "
         + pluralize(m["interruptions"], "interruption")

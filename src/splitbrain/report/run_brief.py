@@ -42,7 +42,7 @@ def brief_report(run: RunResult) -> Iterator[str]:
     heading = run_summary.scenario_heading(scenario)
     if scenario.mistake:
         heading = f"{scenario.name} with the seeded bug {scenario.mistake}"
-    real = f" on real processes over {run.on}" * (run.on == "grpc")
+    real = " on real processes over grpc" if run.on == "grpc" else ""
     length = format_seconds(run.end_us)
     size = f"{pluralize(len(scenario.nodes), 'node')}{real}, {length}, seed {run.seed}"
     yield from wrapped(f"{heading} ({size})")

@@ -120,7 +120,8 @@ def _title(run: RunResult) -> Iterator[str]:
     if scenario.from_auto_nemesis and scenario.time_scale_us:
         faults = sum(fault.optional for fault in scenario.faults)
         scale = format_duration(scenario.time_scale_us)
-        yield f"nemesis: auto, time scale {scale}, {faults} fault{'s' * (faults != 1)}"
+        noun = "fault" if faults == 1 else "faults"
+        yield f"nemesis: auto, time scale {scale}, {faults} {noun}"
     if scenario.drawn:
         yield f"drawn: {format_settings(scenario.drawn)}"
 
@@ -282,7 +283,9 @@ def _faults(run: RunResult, until_us: int) -> Iterator[str]:
     if rows:
         yield from table(("affected", "nodes", "fault"), rows, right=(0,))
     if later:
-        yield f"  {count(later)} {'more ' * bool(rows)}fault{'s' * (later > 1)} after the violation"
+        more = "more " if rows else ""
+        noun = "fault" if later == 1 else "faults"
+        yield f"  {count(later)} {more}{noun} after the violation"
     if rows and run.startup_us:
         startup = format_seconds(run.startup_us)
         yield f"  These times include {startup} of start-up; the scenario counts from its end."

@@ -112,7 +112,7 @@ def _outage_lines(tuning: Tuning) -> Iterator[str]:
         )
         dated = any(map(_clock, tuning.outages[:_LISTED_OUTAGES]))
         yield from table(
-            ("length", "since start", "at (UTC, unless logged without a zone)" * dated),
+            ("length", "since start", "at (UTC, unless logged without a zone)" if dated else ""),
             rows,
             right=(0, 1),
         )
@@ -133,10 +133,10 @@ def _clock(outage: Outage) -> str | None:
 
 def _row(one: Candidate, tuning: Tuning) -> tuple[str, ...]:
     marks = (
-        "default" * one.setting.default,
-        "current" * one.setting.current,
-        "recommended" * (one is tuning.recommended),
-        "refuted" * (one is tuning.refuted),
+        "default" if one.setting.default else "",
+        "current" if one.setting.current else "",
+        "recommended" if one is tuning.recommended else "",
+        "refuted" if one is tuning.refuted else "",
         one.objection,
     )
     counts = (number(one.overall.count), rate(one.overall)) if one.resolved else ("?", "too coarse")

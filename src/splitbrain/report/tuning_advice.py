@@ -83,10 +83,11 @@ def _conflict(tuning: Tuning) -> str:
 def _shortcomings(tuning: Tuning, baseline: Candidate) -> str:
     count = baseline.overall.count if baseline.resolved else tuning.outages_beyond(baseline)
     events = "gives {} false positive" if baseline.resolved else "is too short for {} outage"
+    if count != 1:
+        events += "s"
     rtt = number(tuning.recording.median_rtt_us / MS)
     texts = {
-        "false-positives": f"{events.format(number(count))}{'s' * (count != 1)} in "
-        f"{span(tuning.split.recorded_us)}",
+        "false-positives": f"{events.format(number(count))} in {span(tuning.split.recorded_us)}",
         "round-trip": f"does not suit a round trip of {rtt} ms ({baseline.objection})",
         "pause": f"tolerates pauses of only {span(baseline.pause_us)}",
         "detection": f"needs {_delay(baseline)} to detect a crash, more than --detect-within",

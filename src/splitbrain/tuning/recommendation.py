@@ -84,7 +84,8 @@ class Split(NamedTuple):
         recorded_us = max(interval_us, recording.duration_us - sum(us for _, us in pauses))
         at_us = recorded_us * (1 - _HELD_OUT)
         for start_us, length_us in pauses:
-            at_us += length_us * (start_us < at_us)
+            if start_us < at_us:
+                at_us += length_us
         return Split(at_us, recorded_us)
 
 

@@ -200,7 +200,9 @@ def _etcd(deployment: Deployment, values: Values) -> Setting:
         unsuited = False
         if election_ms == _MAX_ELECTION_MS and rtt_us < 2500 * MS:
             objection = "etcd's upper limit, meant for global clusters"
-    series = f"heartbeat-interval {tick_ms}, " * (tick_ms != 100) + "election-timeout"
+    series = "election-timeout"
+    if tick_ms != 100:
+        series = f"heartbeat-interval {tick_ms}, {series}"
     config = f"--heartbeat-interval={tick_ms} --election-timeout={election_ms}"
     return Setting(series, str(election_ms), config, outcome, tick_us, objection, unsuited)
 
@@ -282,7 +284,8 @@ def _kubernetes(deployment: Deployment, values: Values) -> Setting:
     times, phases = deployment.failed_probes(period_us, max_rtt_us, count)
     silence_us = count * period_us + timeout_us
     outcome = Outcome.over_phases(silence_us - period_us / 2, silence_us, times, phases)
-    series = f"periodSeconds {period}, " + f"timeoutSeconds {timeout}, " * (timeout != 1) + keys[2]
+    unusual_timeout = f"timeoutSeconds {timeout}, " if timeout != 1 else ""
+    series = f"periodSeconds {period}, {unusual_timeout}{keys[2]}"
     config = "\n".join(f"{key}: {values[key]:g}" for key in keys)
     objection = "one slow probe restarts the container" if count == 1 else ""
     return Setting(series, str(count), config, outcome, period_us, objection, max_rtt_us=max_rtt_us)

@@ -57,11 +57,11 @@ def _parse(function: FunctionType) -> ast.FunctionDef | None:
     if last >= len(lines):
         return None
     # Dedenting would break on a multi-line string that is indented less than its function.
-    head = "if 1:\n" * lines[0][0].isspace()
+    head = "if 1:\n" if lines[0][0].isspace() else ""
     # The last statement need not have any bytecode, so continue to the end of the block.
     indent = " " * (len(lines[0]) - len(lines[0].lstrip()) + 1)
     rest = takewhile(lambda line: line.startswith((indent, "\t", "\n")), lines[last + 1 :])
-    padding = "\n" * (code.co_firstlineno - 1 - bool(head))
+    padding = "\n" * (code.co_firstlineno - 1 - head.count("\n"))
     try:
         with warnings.catch_warnings(action="ignore"):
             tree: Any = ast.parse("".join((padding, head, *lines[: last + 1], *rest)))

@@ -93,7 +93,7 @@ def _several_solutions_error(found: list[File], file_name: str) -> GradingError:
     else:
         step = f"grade the folder {folder!r}"
     hint = f"; if they are different students', {step.rstrip()}"
-    return GradingError(problem + hint * bool(folder))
+    return GradingError(problem + hint if folder else problem)
 
 
 def is_hidden(name: str) -> bool:

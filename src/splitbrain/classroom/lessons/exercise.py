@@ -206,7 +206,7 @@ def _feedback(lesson: Lesson, raw: Raw, scene: Scene) -> str:
     entries = run.timeline.entries
     first = next((place for place, one in enumerate(entries) if one.kind == "fault"), 0)
     quoted = [f"at {one.from_us / 1e6:.3f} s, {one.text}" for one in entries[first:]]
-    more = "; …" * (len(quoted) > _QUOTED_ENTRIES)
+    more = "; …" if len(quoted) > _QUOTED_ENTRIES else ""
     return f"In your run: {'; '.join(quoted[:_QUOTED_ENTRIES]) or 'nothing notable happens'}{more}"
 
 

@@ -101,7 +101,8 @@ def _bullet_list(title: str, texts: Sequence[str]) -> Iterator[str]:
 
 def _paragraphs(text: str) -> Iterator[str]:
     for number, paragraph in enumerate(text.split("\n\n")):
-        yield from [""] * bool(number)
+        if number > 0:
+            yield ""
         yield from _wrapped(paragraph)
 
 

@@ -74,8 +74,9 @@ def holds(scene: Scene) -> Result:
             "elected"
         )
     if (terms := int(str(values["terms"]))) < 3:
+        unit = "terms" if terms > 1 else "term"
         return Unknown(
-            f"{values['second']} is elected after {terms} term{'s' * (terms > 1)}; the lesson "
+            f"{values['second']} is elected after {terms} {unit}; the lesson "
             "expects split votes to make the election last at least 3 terms"
         )
     return Ok(
@@ -113,9 +114,9 @@ def advice(scene: Scene) -> str:
             f"{first} leads term {seen.term} and {won[1][1]} term {won[1][2].term}. Leaders of "
             "different terms are allowed: both elections must start from the same term"
         )
-    is_late = at_us < scene.run.usage[0].start_time_us
+    remark = ", before your fault begins" if at_us < scene.run.usage[0].start_time_us else ""
     return (
-        f"Only {first} is elected, at {at_us / 1e6:.2f} s{', before your fault begins' * is_late}. "
+        f"Only {first} is elected, at {at_us / 1e6:.2f} s{remark}. "
         "A second candidate needs a voter that has not heard from the first"
     )
 

@@ -204,10 +204,12 @@ def _override_chapters(
         question=None if knob is None else _question(knob.question),
         window_us=2 * scene.run.end_us,
     )
-    gone = ", ".join(f"*{title}*" for title in left_out)
+    text = f"In this run: {why}."
+    if gone := ", ".join(f"*{title}*" for title in left_out):
+        text += f"\n\nThese chapters do not apply to it: {gone}"
     yield Chapter(
         "What happens now",
-        f"In this run: {why}." + f"\n\nThese chapters do not apply to it: {gone}" * bool(gone),
+        text,
         event=(find(scene, -1) or scene.events[-1])["id"],
         window_us=2 * scene.run.end_us,
     )

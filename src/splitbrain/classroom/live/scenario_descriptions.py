@@ -52,11 +52,10 @@ class DescribedFaults:
         faults = tuple(scenario.faults)
         if not self.draws and all(fault in faults for fault in self.faults):
             return scenario
-        many = f"{len(faults) or 'no'} fault{'s' * (len(faults) != 1)}"
+        many = "1 fault" if len(faults) == 1 else f"{len(faults) or 'no'} faults"
         title = f"{scenario.protocol} with {len(scenario.nodes)} nodes and {many}"
         descriptions = [describe(fault) for fault in faults[:MAX_FAULTS_LISTED]]
-        descriptions += [f"{len(faults) - MAX_FAULTS_LISTED} more"] * (
-            len(faults) > MAX_FAULTS_LISTED
-        )
+        if len(faults) > MAX_FAULTS_LISTED:
+            descriptions.append(f"{len(faults) - MAX_FAULTS_LISTED} more")
         text = f"Faults: {'; '.join(descriptions)}." if descriptions else ""
         return from_value({**scenario.raw, "title": title, "text": text}, scenario.source)

@@ -104,7 +104,8 @@ def _backlog_at(server: str, events: LazyEvents, last: int) -> Backlog | None:
             fastest[event["src"]] = min(waited_us, fastest.get(event["src"], waited_us))
             if not normal or waited_us <= _BACKLOG_FACTOR * median(normal):
                 first = None
-                normal += [waited_us] * (len(normal) < _SAMPLE)
+                if len(normal) < _SAMPLE:
+                    normal.append(waited_us)
             elif first is None and waited_us > _BACKLOG_FACTOR * fastest[event["src"]]:
                 first = event
     # A backlog has lasted for longer than its messages wait. One slow message is not a backlog.

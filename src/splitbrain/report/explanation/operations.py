@@ -126,7 +126,8 @@ def add_sources(shown: Counterexample, history: Iterable[Operation]) -> Countere
 
 
 def _source_role(write: Operation) -> str:
-    return f"wrote the value that was read{', but was reported as failed' * (write.kind == 'fail')}"
+    role = "wrote the value that was read"
+    return f"{role}, but was reported as failed" if write.kind == "fail" else role
 
 
 def _is_transact(one: Operation) -> bool:

@@ -121,10 +121,10 @@ class _Dependencies:
             if kind in STEPS:
                 keys += [("step", node), ("handled", node, one.trigger)]
                 keys += [("wrote", node, cell) for cell in one.cells]
-                keys += [("observed", node)] * bool(one.observed)
-                keys += [("buffered", node)] * bool(
-                    event.get("kernel") and "src" in event and one.trigger
-                )
+                if one.observed:
+                    keys.append(("observed", node))
+                if event.get("kernel") and "src" in event and one.trigger:
+                    keys.append(("buffered", node))
                 if found.subject_cells(one):
                     keys.append(("wrote subject", node))
             elif kind == "drop" and one.trigger and {node, event["src"]} <= found.servers:

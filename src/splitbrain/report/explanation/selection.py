@@ -71,7 +71,7 @@ def select_steps(found: Candidates) -> list[int]:
         if number not in faults or faults[number]["id"] in blamed:
             return worth[number], number
         is_due = number in effects and not (blamed and has_result)
-        return max(worth[number], of_effect * is_due), number
+        return max(worth[number], of_effect if is_due else 0.0), number
 
     while len(chosen) + len(partitions) < MAX_STEPS and (required or worth):
         if required:

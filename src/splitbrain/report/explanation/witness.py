@@ -150,7 +150,7 @@ def _describe(
     if wrong is not None and not shown.summary:
         call = f"{wrong.client}'s {wrong.request}"
         if wrong.note:
-            returned = f" returned {wrong.result};" * (wrong.outcome == "ok")
+            returned = f" returned {wrong.result};" if wrong.outcome == "ok" else ""
             happened = f"{call}{returned} {wrong.note}"
         else:
             happened = f"{found.message} ({call} → {wrong.result})"

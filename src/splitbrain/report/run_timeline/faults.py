@@ -32,10 +32,11 @@ RoleAt = Callable[[str, int], str]
 """Returns the role that a node has at a time, if it is worth naming."""
 
 _ENDED_BY = {"recover": "crash", "resume": "pause", "join": "leave"}
+# The verbs for the start and the end of an outage: of one node, and of several.
 _VERBS = {
-    "crash": ("crashes", "crash", "restarts", "restart"),
-    "pause": ("pauses", "pause", "resumes", "resume"),
-    "leave": ("leaves", "leave", "joins", "join"),
+    "crash": (("crashes", "restarts"), ("crash", "restart")),
+    "pause": (("pauses", "resumes"), ("pause", "resume")),
+    "leave": (("leaves", "joins"), ("leave", "join")),
 }
 _STOP_KINDS: dict[type[f.Fault], str] = {f.Crash: "crash", f.Pause: "pause"}
 _STOPPING = (f.Crash, f.Recover, f.CrashLoop, f.Restart, f.Pause, f.Resume)
@@ -107,14 +108,20 @@ def _name(role_at: RoleAt, nodes: Sequence[str], at: int) -> str:
     return ", ".join(names)
 
 
+def _outage_verbs(kind: str, nodes: int) -> tuple[str, str]:
+    singular, plural = _VERBS[kind]
+    return plural if nodes > 1 else singular
+
+
 def word_faults(record: RunRecord, role_at: RoleAt) -> dict[int, str]:
     """Return the short words of each fault that began, by its index in the plan."""
     words = {}
     for usage in record.usage:
         name = partial(_name, role_at, at=usage.start_time_us)
-        verbs = _VERBS.get(_STOP_KINDS.get(type(usage.fault), ""))
-        if verbs and usage.targets:
-            words[usage.index] = f"{name(usage.targets)} {verbs[len(usage.targets) > 1]}"
+        kind = _STOP_KINDS.get(type(usage.fault))
+        if kind and usage.targets:
+            stop, _ = _outage_verbs(kind, len(usage.targets))
+            words[usage.index] = f"{name(usage.targets)} {stop}"
         else:
             words[usage.index] = _describe_fault(usage, name)
     return words
@@ -141,7 +148,7 @@ def fault_facts(
     injected = (stop for stop in stops if stop.status is None)
     for key, same in group_by(injected, lambda s: (s.at_us, s.until_us, s.kind)).items():
         (at, until, kind), nodes = key, tuple(stop.node for stop in same)
-        stop, restart = _VERBS[kind][len(nodes) > 1 :: 2]
+        stop, restart = _outage_verbs(kind, len(nodes))
         noun = kind.replace("leave", "departure")
         if kind == "crash" and all((at, node) in record.programs.clean_stops for node in nodes):
             stop, noun = "stop cleanly" if len(nodes) > 1 else "stops cleanly", "clean stop"

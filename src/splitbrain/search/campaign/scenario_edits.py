@@ -95,7 +95,7 @@ def predicate_digests(scenario: Scenario) -> dict[str, str]:
             source = Path(getattr(sys.modules.get(module), "__file__", None) or "").read_bytes()
             for node in ast.parse(source).body:
                 if isinstance(node, ast.FunctionDef) and node.name == name:
-                    body = node.body[ast.get_docstring(node) is not None :]
+                    body = node.body if ast.get_docstring(node) is None else node.body[1:]
                     words = [_word(part) for statement in body for part in ast.walk(statement)]
                     digests[path] = hashlib.sha256(repr(words).encode()).hexdigest()[:16]
     return digests

@@ -231,7 +231,9 @@ def table(found: Sequence[Point], metrics: Sequence[str]) -> str:
 
 def _line(point: Point, path: str) -> list[str]:
     cell, scale = point.cells[path], unit_of(path)[0]
-    n = f"n={cell.n}" + f", without {cell.undetected:,} undetected" * (cell.undetected > 0)
+    n = f"n={cell.n}"
+    if cell.undetected > 0:
+        n += f", without {cell.undetected:,} undetected"
     if cell.mean is None:
         return [_format_settings(point.settings), "no data", "", n]
     shown = "no interval"

@@ -41,8 +41,9 @@ def load_to_explore(name: str, changes: tuple[str, ...] = ()) -> tuple[Scenario,
     timed = [key for key in ("faults", "nemesis", "clocks") if raw.get(key)]
     bare = ("faults=[]", "nemesis=null", "clocks={}", "metrics=[]", "draw=null")
     hint = "enable faults with --crashes, --drops, --duplicates, --partitions"
-    left_out = [f"the scenario's {' and '.join(timed)}: {hint}"] * bool(timed)
-    left_out += [DRAW_LEFT_OUT] * bool(raw.get("draw"))
+    left_out = [f"the scenario's {' and '.join(timed)}: {hint}"] if timed else []
+    if raw.get("draw"):
+        left_out.append(DRAW_LEFT_OUT)
     return load_scenario(name, (*changes, *bare)), left_out
 
 
@@ -79,7 +80,10 @@ def model_of_scenario(
     traffic, make = scenario.traffic, scenario.maker()
     nodes = {node: make(node) for node in scenario.nodes}
     operations, more = workload_calls_by_node(scenario, calls)
-    left_out = [f"{more} more call{'s' * (more > 1)} of the workload"] * bool(more)
+    left_out = []
+    if more:
+        noun = "calls" if more > 1 else "call"
+        left_out.append(f"{more} more {noun} of the workload")
     if any(item.node is None for item in scenario.workload):
         left_out.append("random or role-based call targets: nodes are called round-robin instead")
     if traffic is not None:
@@ -142,7 +146,7 @@ def bare_scenario(path: str, count: int, mistake: str | None = None) -> Scenario
         "protocol": path,
         "nodes": count,
         "link": {"latency": "1ms"},
-        "checks": ["replicated-log"] * has_log,
+        "checks": ["replicated-log"] if has_log else [],
         "duration": "1s",
     }
     return from_value(raw if mistake is None else {**raw, "mistake": mistake})

@@ -180,7 +180,9 @@ def import_paths(raw: Mapping[str, Any], folder: Path) -> list[str]:
         top = sys.modules.get(name.partition(".")[0])
         if is_ours(name) or not (file := getattr(top, "__file__", None)):
             continue
-        root = Path(file).resolve().parents[hasattr(top, "__path__")]
+        root = Path(file).resolve().parent
+        if hasattr(top, "__path__"):  # a package, whose file is its __init__.py
+            root = root.parent
         is_installed = any(map(root.is_relative_to, site.getsitepackages()))
         if not is_installed and root not in (Path.cwd().resolve(), folder.resolve()):
             with suppress(ValueError):  # on another drive

@@ -116,7 +116,7 @@ def _value(o: Operation, *, completed: bool) -> object:
     if o.op == "send":
         return [[_Keyword("send"), o.key, [o.result, o.value] if completed else o.value]]
     if o.op == "poll":
-        return [[_Keyword("poll"), *[o.result] * completed]]
+        return [[_Keyword("poll"), o.result]] if completed else [[_Keyword("poll")]]
     value = o.result if completed and o.result is not None and o.op != "cas" else o.value
     if o.op == "txn":
         return [[_Keyword(f), key, item] for f, key, item in value]

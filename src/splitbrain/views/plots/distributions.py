@@ -156,10 +156,10 @@ def _curves(runs: ManyRuns, paths: Sequence[str]) -> Curves:
         scale = unit_of(path)[0]
         for setting, rows in settings.items():
             values = [row[path] * scale for row in rows if path in row]
-            label = " ".join(
-                [path.rpartition(".")[0]] * (len(paths) > 1) + [setting] * bool(setting)
-            )
-            found[label] = Curve(values, len(rows))
+            words = [path.rpartition(".")[0]] if len(paths) > 1 else []
+            if setting:
+                words.append(setting)
+            found[" ".join(words)] = Curve(values, len(rows))
     return found
 
 

@@ -148,8 +148,9 @@ def in_doubt_figure(run: RunView) -> Figure:
     left_out = len(run.nodes) - len(nodes)
     counts = Counter(one.outcome for one in transactions)
     totals = ", ".join(f"{number:,} {outcome}" for outcome, number in counts.items())
-    notes = [f"transactions: {totals}"] * bool(totals)
-    notes += [f"{left_out} nodes are not shown"] * (left_out > 0)
+    notes = [f"transactions: {totals}"] if totals else []
+    if left_out > 0:
+        notes.append(f"{left_out} nodes are not shown")
     return time_figure(run, panels, " · ".join(notes))
 
 

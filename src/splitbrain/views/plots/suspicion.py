@@ -72,7 +72,7 @@ def suspicion_figure(run: RunView, pairs: Sequence[Pair] = ()) -> Figure:
         *fault_lanes(run),
     ]
     selection = _describe_selection(run, drawn, suspicions)
-    notes = ["choose other pairs with --pair"] * bool(selection)
+    notes = ["choose other pairs with --pair"] if selection else []
     if not shown:
         notes.append("no levels: the detector has none, or sample_every is not set")
     else:
@@ -177,7 +177,9 @@ def _legend(axes: Axes, pairs: Sequence[Pair], selection: str) -> None:
     handles = [
         Line2D([], [], label=pair_name(pair), **curve_style(i)) for i, pair in enumerate(pairs)
     ]
-    title = "suspicion level, monitor → target" + f"\n{selection}" * bool(selection)
+    title = "suspicion level, monitor → target"
+    if selection:
+        title += f"\n{selection}"
     legend_above(
         axes, 1.08, len(pairs), handles=handles, title=title, title_fontsize=8 * font_scale()
     )

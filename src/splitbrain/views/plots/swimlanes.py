@@ -49,7 +49,9 @@ def lanes_height(count: int) -> float:
 
 def lanes_panel(lanes: Sequence[Lane], span: Span) -> list[Panel]:
     """Return a list with one plot panel that draws ``lanes``, or [] if there are none."""
-    return [(lanes_height(len(lanes)), lambda axes: draw_lanes(axes, lanes, span))] * bool(lanes)
+    if not lanes:
+        return []
+    return [(lanes_height(len(lanes)), lambda axes: draw_lanes(axes, lanes, span))]
 
 
 def fault_panel(run: RunView) -> list[Panel]:

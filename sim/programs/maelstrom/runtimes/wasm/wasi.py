@@ -77,7 +77,8 @@ class Wasi:
 
     def clock_time_get(self, clock: int, precision: int, out: int) -> None:
         self.now_ns += CLOCK_TICK_NS
-        self._pack_into_memory(out, "q", self.now_ns + self.wall_offset_ns * (clock == _REALTIME))
+        offset_ns = self.wall_offset_ns if clock == _REALTIME else 0
+        self._pack_into_memory(out, "q", self.now_ns + offset_ns)
 
     def clock_res_get(self, clock: int, out: int) -> None:
         self._pack_into_memory(out, "Q", CLOCK_TICK_NS)
@@ -108,7 +109,7 @@ class Wasi:
             elif kind != _CLOCK:
                 due = 0  # all other reads and writes are ready at once
             elif flags & _ABSOLUTE:
-                due = time_ns - self.wall_offset_ns * (source == _REALTIME)
+                due = time_ns - self.wall_offset_ns if source == _REALTIME else time_ns
             else:
                 due = self.now_ns + time_ns
             wanted.append((tag, kind, due))
