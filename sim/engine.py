@@ -14,6 +14,18 @@ priority level, so that entries sort as in SimPy: by time, priority and scheduli
 require integer µs. SimPy programs may use float delays, which make the clock a float unless the
 engine rounds them, as that of a cluster does.
 
+The queue has two parts. Normally all entries are in one heap. Once that grows large,
+``run_until_us`` moves the entries that are due at or after the time ``later.edge`` into time
+buckets (`TimeBuckets`), and refills the heap from them whenever the clock is about to reach that
+edge. The heap may hold later entries too, but no bucket holds an earlier one.
+
+There is one run loop for each way of stopping, so that none pays for a test that it does not need:
+
+* ``run`` stops as SimPy does, at an event or an empty queue (``_run_until_empty``).
+* ``run_until_us``, which a cluster uses, stops at a time or after a number of entries. Its outer
+  loop (``_run_due_events_in_batches``) does the housekeeping between batches. Its inner loop is
+  ``_run_due_events``, or the slower ``_run_due_events_via_step`` if someone has patched ``step``.
+
 Differences from SimPy 4.1: entries of the private ``_queue`` hold ``key, fn`` instead of
 ``priority, eid``; tracebacks show this module's loop; ``step`` can be patched before ``run`` but
 not during it; and ``now`` is an attribute instead of a property.
@@ -39,9 +51,9 @@ A = TypeVar("A")
 _BAND = 1 << 40  # distance between two priorities; a run has fewer events than that
 _TIE_BITS = 39
 _TIED_BAND = 1 << 80  # distance between two priorities when keys include tie-break bits
-POLL_INTERVAL = 1 << 12
-_FIRST = 1 << 30  # this many keys just below 0 are reserved for call_at_with_priority
-_MANY = 2_000  # above this heap size, later entries move to time buckets
+POLL_INTERVAL = 1 << 12  # entries processed between two calls of `Engine.look`
+_RANKS = 1 << 30  # this many keys just below 0 are reserved for call_at_with_priority
+_MAX_HEAP_SIZE = 2_000  # above this, later entries move to time buckets
 
 
 class Engine(Environment):
@@ -53,12 +65,19 @@ class Engine(Environment):
             dependencies on scheduling order. URGENT events (process starts and interrupts) keep
             their order, because SimPy relies on it.
         rounds_delays: Round the delays of SimPy events to whole µs, so that the clock stays an int.
+
+    Attributes:
+        later: The time buckets, which hold entries due at or after the time ``later.edge``. While
+            they are not in use, that time is ``NEVER``.
     """
 
     on_unhandled_failure: Callable[[BaseException], object] = staticmethod(lambda _: None)
     """A hook that may raise its own exception for a SimPy failure that nothing has handled."""
     look: Callable[[], object] = staticmethod(lambda: None)
-    """A hook that `run_until_us` calls about once per `POLL_INTERVAL` processed entries."""
+    """A polling hook that `run_until_us` calls about once per `POLL_INTERVAL` processed entries.
+
+    It may raise an exception to end the run, as a cluster's livelock detector does.
+    """
     now: int = 0  # global time in µs; SimPy's property would cost a call at every event
     _queue: list[Entry]  # type: ignore[assignment]
 
@@ -68,8 +87,8 @@ class Engine(Environment):
         if type(initial_time) is not int:
             raise _not_an_int_error("initial_time", initial_time)
         super().__init__(initial_time)
-        self._key = -1  # of the latest entry
-        self._reserved_keys = 0  # keys handed out by next_key and not used yet
+        self._key = -1  # the latest sequence number that was handed out
+        self._reserved_keys = 0  # handed out by reserve_ordering_key, and not in an entry yet
         self.later = TimeBuckets()
         self._running = 0  # nesting depth of run calls
         self._ties, self._rounds_delays = tie_break, rounds_delays
@@ -148,7 +167,7 @@ class Engine(Environment):
         later = self.later
         if due < later.edge:
             heappush(self._queue, (due, key, alarm.ring, alarm))
-        else:
+        else:  # it needs no entry until its bucket is due, and by then it may be cancelled
             later.slices[due // later.width][1].append(alarm)
             later.count += 1
 
@@ -162,11 +181,12 @@ class Engine(Environment):
         ValueError is raised if it is outside [0, 2**30). No random number is consumed, so the run
         is unchanged before ``time_us``.
         """
-        if not 0 <= rank < _FIRST:
-            raise ValueError(f"rank must be an integer from 0 to {_FIRST - 1}, got {rank}")
-        self._reserved_keys += 1  # a key that next_key never gave
+        if not 0 <= rank < _RANKS:
+            raise ValueError(f"rank must be an integer from 0 to {_RANKS - 1}, got {rank}")
+        # Count the entry as reserve_ordering_key would, but without drawing a tie-breaker.
+        self._reserved_keys += 1
         self._key += 1
-        self.call_at_with_key(time_us, rank - _FIRST, fn, arg)
+        self.call_at_with_key(time_us, rank - _RANKS, fn, arg)
 
     @property
     def raw_heap(self) -> list[Entry] | None:
@@ -239,7 +259,9 @@ class Engine(Environment):
     def peek(self) -> SimTime:
         """Return the time of the next scheduled event, or infinity if there is none."""
         first: SimTime = self._queue[0][0] if self._queue else Infinity
-        return first if first < self.later.edge else min(first, self.later.earliest_time())
+        if first < self.later.edge:  # no bucket holds anything this early
+            return first
+        return min(first, self.later.earliest_time())
 
     def step(self) -> None:
         """Process the next scheduled event, or raise EmptySchedule if there is none."""
@@ -330,8 +352,9 @@ class Engine(Environment):
         before = self.events_processed
         self._running += 1
         try:
-            done = self._run_due_events_in_batches(end_us, max_events) or end_us < self.peek()
-            if done and self.now < end_us:  # a run inside a call may have gone further
+            # The last entry that max_events allows may also have been the last one due.
+            is_done = self._run_due_events_in_batches(end_us, max_events) or end_us < self.peek()
+            if is_done and self.now < end_us:  # a run nested in a callback may have gone further
                 self.now = end_us
         except StopSimulation:
             pass
@@ -340,37 +363,45 @@ class Engine(Environment):
         return self.events_processed - before
 
     def _run_due_events_in_batches(self, end_us: int, max_events: int | None) -> bool:
-        """Process the events that are due by ``end_us`` in batches.
+        """Process the entries due by ``end_us``. Return False if ``max_events`` ran out first.
 
-        Return False if some of those events may remain unprocessed.
-
-        The periodic callback ``look`` (used for livelock detection) runs after fixed numbers of
-        events, even if the simulation is advanced in several calls.
+        A batch ends when the total number of processed entries reaches a multiple of
+        `POLL_INTERVAL`. So `look` runs at the same points however a run is divided into calls.
         """
         advance = self._run_due_events_via_step if self._step_is_patched() else self._run_due_events
         while max_events is None or max_events > 0:
-            begun = self.events_processed
-            batch = POLL_INTERVAL - begun % POLL_INTERVAL
-            batch = batch if max_events is None else min(batch, max_events)
-            end_of_queue = min(end_us, self.later.edge - 1)
-            advance(end_of_queue, repeat(None, batch))
-            done = self.events_processed - begun
+            before = self.events_processed
+            batch_size = POLL_INTERVAL - before % POLL_INTERVAL
             if max_events is not None:
-                max_events -= done
-            if done >= batch:
-                if self.events_processed // POLL_INTERVAL == begun // POLL_INTERVAL:
-                    continue
-                self.look()
-                if self.later.edge == NEVER and len(self._queue) > _MANY and self._running == 1:
-                    self._queue.sort()  # not in a nested run: the outer one needs the full heap
-                    self.later.start_bucketing(self.now, self._queue)
-            elif end_of_queue < end_us:
+                batch_size = min(batch_size, max_events)
+            # From the edge on, the next entry might be in a bucket instead of the heap.
+            heap_end_us = min(end_us, self.later.edge - 1)
+            advance(heap_end_us, repeat(None, batch_size))
+            processed = self.events_processed - before
+            if max_events is not None:
+                max_events -= processed
+            if processed >= batch_size:
+                is_poll_due = self.events_processed // POLL_INTERVAL != before // POLL_INTERVAL
+                if is_poll_due:
+                    self.look()
+                    self._start_bucketing_if_heap_is_large()
+            elif heap_end_us < end_us:  # nothing is left before the edge, so move the edge
                 self._push_queue_entries(self.later.pop_earliest_bucket(end_us))
             else:
                 return True
         return False
 
+    def _start_bucketing_if_heap_is_large(self) -> None:
+        is_outermost_run = self._running == 1  # an enclosing run needs the full heap
+        if self.later.edge == NEVER and len(self._queue) > _MAX_HEAP_SIZE and is_outermost_run:
+            self._queue.sort()
+            self.later.start_bucketing(self.now, self._queue)
+
     def _run_due_events(self, end_us: int, turns: repeat[None]) -> None:
+        """Process the heap's entries that are due by ``end_us``, at most one per turn.
+
+        This is the hot loop. Iterating over ``turns`` is cheaper than counting the entries.
+        """
         queue, pop = self._queue, heappop
         for _ in turns:
             try:
@@ -384,6 +415,7 @@ class Engine(Environment):
             fn(arg)
 
     def _run_due_events_via_step(self, end_us: int, turns: repeat[None]) -> None:
+        """Do the same as `_run_due_events`, but let a patched ``step`` process each entry."""
         for _ in turns:
             if self.peek() > end_us:
                 return
@@ -392,6 +424,8 @@ class Engine(Environment):
     @property
     def events_processed(self) -> int:
         """The number of queue entries processed so far."""
+        # Derived, so that the run loops need no counter: each sequence number that was handed out
+        # is still reserved, belonged to a cancelled alarm, is pending, or has been processed.
         return self._key + 1 - self._reserved_keys - self.later.withdrawn - self.pending_count()
 
     def pending_count(self) -> int:

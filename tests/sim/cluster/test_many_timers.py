@@ -43,7 +43,7 @@ MOVES = st.tuples(TIMES, st.integers(0, 5), st.none() | TIMES)
 def as_if_large() -> Iterator[None]:
     """Lower the thresholds so that a few entries enable time buckets."""
     with (
-        patch.multiple("splitbrain.sim.engine", LOOK_EVERY=4, _MANY=1),
+        patch.multiple("splitbrain.sim.engine", POLL_INTERVAL=4, _MAX_HEAP_SIZE=1),
         patch.multiple("splitbrain.sim.time_buckets", IN_SLICE=2, LEAST_US=1),
     ):
         yield
