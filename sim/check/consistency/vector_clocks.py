@@ -1,8 +1,17 @@
 """Vector clocks packed into single integers, with one bit field per client.
 
 A client is sequential, so one position in its program identifies a prefix of its operations. A
-write that never completed has no successor in program order and gets its own field. Each field has
-a guard bit, so merging two clocks takes a few integer operations for any number of clients.
+write that never completed has no successor in program order and gets its own field.
+
+Above each field is a guard bit, which is 0 in a clock. It lets one subtraction compare all fields
+of two clocks: set the guard bits of ``a``, and subtract ``b``. A field in which ``a`` is smaller
+borrows its guard bit, and never disturbs the next field. With two fields of three bits:
+
+    a = (5, 2), with guard bits    1 101  1 010
+    b = (3, 6)                     0 011  0 110
+    difference                     1 010  0 100    a guard bit remains where a >= b
+
+So comparing or merging two clocks takes a few integer operations for any number of clients.
 """
 
 from __future__ import annotations
@@ -18,10 +27,12 @@ _MAX_BITS = 1 << 32  # memory limit: half a gigabyte
 
 
 class Writes(NamedTuple):
-    """One client's writes to one object.
+    """One client's writes to one object, in program order.
 
-    Each write is stored as its position in the client's program order and its operation number in
-    the history.
+    Attributes:
+        shift: The bit offset of the client's field.
+        places: Each write's position in the client's program.
+        numbers: Each write's operation number in the history.
     """
 
     shift: int
@@ -32,9 +43,13 @@ class Writes(NamedTuple):
 class Clocks:
     """The bit layout of a history's packed vector clocks, and operations on them.
 
-    ``place[n]`` is the 1-based position of operation ``n`` in its client's program (0 for initial
-    values, which precede everything), and ``shift[n]`` the bit offset of that client's field.
-    ``writes[x]`` lists the writes to object ``x``.
+    Attributes:
+        place: ``place[n]`` is the 1-based position of operation ``n`` in its client's program, or 0
+            for an initial value, which precedes everything.
+        shift: ``shift[n]`` is the bit offset of the field of operation ``n``'s client.
+        mask: The bits of the lowest field, so that ``(clock >> shift) & mask`` reads a field.
+        beyond: A clock that is greater than every real one in all fields.
+        writes: ``writes[x]`` has each client's writes to object ``x``.
     """
 
     def __init__(self, registers: Registers) -> None:
@@ -43,44 +58,46 @@ class Clocks:
         Raises `BudgetExhausted` if the history's clocks would need too much memory.
         """
         count = len(registers.tasks)
-        lanes: dict[str | int, int] = {}
-        lane, self.place = [0] * count, [0] * count
-        length: list[int] = []
+        field_of_owner: dict[str | int, int] = {}
+        field_of_operation, self.place = [0] * count, [0] * count
+        lengths: list[int] = []  # the number of operations in each field
         for number, task in enumerate(registers.tasks):
             if task is not None:
-                name = number if task.end is None else task.operation.client
-                at = lane[number] = lanes.setdefault(name, len(length))
-                if at == len(length):
-                    length.append(0)
-                length[at] += 1
-                self.place[number] = length[at]
-        width = 1 + (1 + max(length, default=0)).bit_length()
-        if count * width * len(length) > _MAX_BITS:
+                owner = number if task.end is None else task.operation.client
+                field = field_of_owner.setdefault(owner, len(lengths))
+                if field == len(lengths):
+                    lengths.append(0)
+                lengths[field] += 1
+                field_of_operation[number], self.place[number] = field, lengths[field]
+        value_bits = (max(lengths, default=0) + 1).bit_length()  # + 1 leaves room for `beyond`
+        width = value_bits + 1  # with the guard bit
+        if count * width * len(lengths) > _MAX_BITS:
             raise BudgetExhausted(
-                f"history too large to check: {count:,} operations of {len(length):,} "
+                f"history too large to check: {count:,} operations of {len(lengths):,} "
                 "clients would need too much memory for their vector clocks; check a "
                 "shorter history"
             )
-        self.mask = (1 << width - 1) - 1
-        self.shift = [at * width for at in lane]
-        self._width = width
-        self._spare = sum(1 << at * width + width - 1 for at in range(len(length)))
-        self.beyond = self._spare - (self._spare >> width - 1)  # above every real clock
+        self.mask = (1 << value_bits) - 1
+        self.shift = [field * width for field in field_of_operation]
+        self._value_bits = value_bits
+        self._guards = sum(1 << (field * width + value_bits) for field in range(len(lengths)))
+        self.beyond = self._guards - (self._guards >> value_bits)  # all value bits are set
         self.writes = _writes_by_object(registers, self.shift, self.place)
 
     def merge_pair(self, one: int, other: int) -> int:
         """Return the element-wise maximum of two vector clocks."""
-        greater = ((one | self._spare) - other) & self._spare
-        fields = greater - (greater >> self._width - 1)
-        return other ^ (one ^ other) & fields
+        at_least = ((one | self._guards) - other) & self._guards  # the guards where one >= other
+        # Turn each of those guard bits into a mask of its field: 1 000 - 0 001 = 0 111.
+        from_one = at_least - (at_least >> self._value_bits)
+        return other ^ ((one ^ other) & from_one)  # `one` under the mask, `other` elsewhere
 
     def merge_all(self, clocks: Iterable[int]) -> int:
         """Return the element-wise maximum of any number of vector clocks."""
-        spare, width, found = self._spare, self._width - 1, 0
-        for clock in clocks:
-            greater = ((found | spare) - clock) & spare
-            found = clock ^ (found ^ clock) & (greater - (greater >> width))
-        return found
+        guards, value_bits, merged = self._guards, self._value_bits, 0
+        for clock in clocks:  # `merge_pair`, inlined for speed
+            at_least = ((merged | guards) - clock) & guards
+            merged = clock ^ ((merged ^ clock) & (at_least - (at_least >> value_bits)))
+        return merged
 
     def program_order_clock(self, number: int) -> int:
         """Return the vector clock of an operation, considering only its client's program order."""
@@ -88,11 +105,13 @@ class Clocks:
 
     def is_in_causal_past(self, clock: int, number: int) -> bool:
         """Return whether operation ``number`` is in the causal past of a vector clock."""
-        return clock >> self.shift[number] & self.mask >= self.place[number]
+        latest_place = (clock >> self.shift[number]) & self.mask
+        return latest_place >= self.place[number]
 
     def is_any_component_at_least(self, clock: int, other: int) -> bool:
         """Return whether any field of ``clock`` is at least the same field of ``other``."""
-        return (clock | self._spare) - other & self._spare != 0
+        remaining_guards = ((clock | self._guards) - other) & self._guards
+        return remaining_guards != 0
 
     def latest_write_per_client(self, clock: int, which: int, beyond: int = 0) -> Iterator[int]:
         """Yield each client's latest write to one object in the causal past of ``clock``.
@@ -102,11 +121,11 @@ class Clocks:
         """
         mask = self.mask
         for shift, places, numbers in self.writes[which]:
-            reached, known = clock >> shift & mask, beyond >> shift & mask
+            reached, known = (clock >> shift) & mask, (beyond >> shift) & mask
             if reached > known:
-                last = bisect_right(places, reached)
-                if last and places[last - 1] > known:
-                    yield numbers[last - 1]
+                in_past = bisect_right(places, reached)  # the number of writes up to `reached`
+                if in_past and places[in_past - 1] > known:
+                    yield numbers[in_past - 1]
 
 
 def _writes_by_object(
@@ -115,8 +134,8 @@ def _writes_by_object(
     found: list[dict[int, Writes]] = [{} for _ in registers.programs.keys]
     for number, task in enumerate(registers.tasks):
         if task is not None and registers.is_write(number):
-            own = found[registers.objects[number]]
-            writes = own.setdefault(shift[number], Writes(shift[number], [], []))
+            by_client = found[registers.objects[number]]
+            writes = by_client.setdefault(shift[number], Writes(shift[number], [], []))
             writes.places.append(place[number])
             writes.numbers.append(number)
-    return [list(each.values()) for each in found]
+    return [list(by_client.values()) for by_client in found]

@@ -3,6 +3,18 @@
 Events are sorted by time. At equal times invocations precede completions, so operations that touch
 are concurrent. The exception is a sequential client that invokes an operation at the instant its
 previous one completes: those two stay ordered.
+
+The search walks through the completions in order. At each, it linearizes pending operations until
+the one that completes is among them. This module turns what the search needs into integers:
+
+* `operations_to_linearize` selects the operations, as `Task` objects. Their indexes identify them.
+* `StateTable` numbers the model's states, and a `TransitionTable` caches an operation's effect on
+  those numbers, so that the model runs only once per state and distinct operation.
+* `SearchInput` lists the candidates at each completion, as `Entry` objects, whose bit masks say
+  whether a candidate is still to be linearized and whether it must wait for another.
+
+An operation is *indeterminate* if its outcome is unknown. It never completes, so it may take effect
+at any time after its invocation, or not at all.
 """
 
 from __future__ import annotations
@@ -18,7 +30,7 @@ from splitbrain.sim.history.operations import Operation
 class Task(NamedTuple):
     """An operation prepared for the linearizability search.
 
-    If its outcome is unknown, ``end`` is None and ``result`` is PENDING.
+    If it is indeterminate, ``end`` is None and ``result`` is PENDING.
 
     ``client`` is None if the client has overlapping operations.
     """
@@ -73,25 +85,30 @@ class TransitionTable(dict[int, int]):
     def __missing__(self, state: int) -> int:
         space = self.space
         possible, after = space.model.step(space.states[state], self.call, self.result)
-        number = space.intern(after) if possible else -1
-        if number == state and self.result is PENDING:
-            number = -1
-        elif self.eager and number not in (state, -1):
+        next_state = space.intern(after) if possible else -1
+        if next_state == state and self.result is PENDING:
+            next_state = -1
+        elif self.eager and next_state not in (state, -1):
             raise ModelError(
                 f"model {space.model.name!r} declares {self.call.op!r} read-only, but "
                 f"{self.call} changed {space.states[state]!r} to {after!r}"
             )
-        self[state] = number
-        return number
+        self[state] = next_state
+        return next_state
 
 
 class Entry(NamedTuple):
     """An operation that the search may linearize next.
 
     It is eligible when ``mask & care == need``, where ``mask`` is the bit set of operations already
-    linearized.
+    linearized. That one test says that its own bit is clear and its predecessors' bits are set.
 
-    Linearizing it sets ``bit`` in the mask. ``task`` is the operation's index.
+    Attributes:
+        care: ``bit | need``.
+        need: The bits of the operations that must be linearized first.
+        bit: The operation's own bit, which linearizing it sets in the mask.
+        row: The operation's transition table.
+        task: The operation's index.
     """
 
     care: int
@@ -107,19 +124,19 @@ def operations_to_linearize(operations: Sequence[Operation], model: Model) -> li
     ``operations`` must be a whole history, sorted by start. Raises ModelError if one is invalid for
     the model.
     """
-    several = _clients_with_overlapping_ops(operations)
+    overlapping_clients = _clients_with_overlapping_ops(operations)
     tasks = []
     for operation in operations:
-        pending = operation.kind == "info"
         if operation.kind == "fail":
             continue
         call = _to_model_call(operation, model)
-        if pending and operation.op in model.reads:
+        is_indeterminate = operation.kind == "info"
+        if is_indeterminate and operation.op in model.reads:
             continue
-        result, end = (PENDING, None) if pending else (operation.result, operation.end)
+        result, end = (PENDING, None) if is_indeterminate else (operation.result, operation.end)
         if model.succeeds is not None and operation.op not in model.succeeds:
             result = to_strict_booleans(result)
-        client = None if operation.client in several else operation.client
+        client = None if operation.client in overlapping_clients else operation.client
         task = Task(operation, call, result, operation.start, end, client)
         if model.check is not None:
             _validate_call_and_result(task, model)
@@ -176,10 +193,15 @@ class SearchInput:
     completes; indeterminate operations keep theirs.
 
     Attributes:
-        open: ``open[p]`` lists the operations pending at completion ``p``, reads first.
-        waiting: Indeterminate operations; the first ``available[p]`` were invoked before ``p``.
-        due: ``due[p]`` is the bit of the operation that completes at ``p``.
+        tasks: The operations.
         rows: The transition table of each operation.
+        space: The model states that those tables refer to.
+        shift: The number of bits in the mask of linearized operations.
+        returns: ``returns[p]`` is the index of the operation that completes at completion ``p``.
+        due: ``due[p]`` is that operation's bit. A final 0 follows the last completion.
+        open: ``open[p]`` lists the operations pending at ``p``, reads first.
+        waiting: The indeterminate operations, in the order in which they become candidates.
+        available: ``available[p]`` is the number of those that are candidates at ``p``.
     """
 
     __slots__ = (
@@ -212,86 +234,88 @@ class SearchInput:
         if alone is not None:
             rows[alone] = TransitionTable(self.space, tasks[alone].call, tasks[alone].result)
         self.rows = rows
-        slots, width = _assign_mask_bits(tasks)
+        bits, width = _assign_mask_bits(tasks)
         self.shift = width + sum(task.end is None for task in tasks)
-        self._index_pending_at_completions(slots, width)
+        self._index_pending_at_completions(bits, width)
         self.due.append(0)
 
-    def _index_pending_at_completions(self, slots: list[int], width: int) -> None:
-        """Sweep over the events, recording the operations pending at each completion."""
-        before = back_to_back_predecessors(self.tasks)
+    def _index_pending_at_completions(self, bits: list[int], width: int) -> None:
+        """Sweep over the events, recording the operations pending at each completion.
+
+        ``bits`` has the bit of each completed operation, all among the lowest ``width`` bits. Each
+        indeterminate operation gets a new bit above those.
+        """
+        predecessors = back_to_back_predecessors(self.tasks)
         in_progress: dict[int, Entry] = {}
-        latest: dict[int, int] = {}
-        for is_return, number in sorted_call_return_events(self.tasks):
-            if is_return:
+        latest_identical: dict[int, int] = {}
+        for is_completion, number in sorted_call_return_events(self.tasks):
+            if is_completion:
                 self.returns.append(number)
-                self.due.append(slots[number])
-                entries = in_progress.values()
-                reads = [entry for entry in entries if entry.row.eager]
-                self.open.append((*reads, *[e for e in entries if not e.row.eager]))
+                self.due.append(bits[number])
+                reads = [entry for entry in in_progress.values() if entry.row.eager]
+                others = [entry for entry in in_progress.values() if not entry.row.eager]
+                self.open.append((*reads, *others))
                 self.available.append(len(self.waiting))
                 del in_progress[number]
-                self._unblock_successors(number, before, in_progress)
+                self._unblock_successors(number, predecessors, in_progress)
                 continue
-            need = self._predecessor_mask(before.get(number), in_progress, slots)
+            need = self._predecessor_mask(predecessors.get(number), in_progress, bits)
             if self.tasks[number].end is not None:
-                entry = self._build_entry(number, slots[number], need)
-            else:
-                slots[number] = bit = 1 << width
-                width += 1
-                entry = self._build_indeterminate_entry(number, bit, need, latest)
-            if need or self.tasks[number].end is not None:
+                in_progress[number] = self._build_entry(number, bits[number], need)
+                continue
+            bits[number] = 1 << width
+            width += 1
+            entry = self._build_indeterminate_entry(number, bits[number], need, latest_identical)
+            if need:  # it joins `waiting` when its predecessor completes, whose bit is then reused
                 in_progress[number] = entry
             else:
                 self.waiting.append(entry)
 
     def _predecessor_mask(
-        self, first: int | None, in_progress: dict[int, Entry], slots: list[int]
+        self, predecessor: int | None, in_progress: dict[int, Entry], bits: list[int]
     ) -> int:
-        """Return the bit mask that makes a client's next operation wait for operation ``first``.
-
-        The search tracks the linearized operations in a bit set, and the mask selects the bit of
-        ``first``. The mask is 0 if ``first`` does not exist or is certainly linearized already.
-        """
-        if first is None:
+        """Return the bit of ``predecessor``, or 0 if there is none or it has completed."""
+        if predecessor is None:
             return 0
-        return slots[first] if first in in_progress or self.tasks[first].end is None else 0
+        is_pending = predecessor in in_progress or self.tasks[predecessor].end is None
+        return bits[predecessor] if is_pending else 0
 
     def _build_entry(self, number: int, bit: int, need: int) -> Entry:
         return Entry(bit | need, need, bit, self.rows[number], number)
 
     def _build_indeterminate_entry(
-        self, number: int, bit: int, need: int, latest: dict[int, int]
+        self, number: int, bit: int, need: int, latest_identical: dict[int, int]
     ) -> Entry:
-        """Build the search entry that says when an operation of unknown outcome can be linearized.
+        """Build the entry of an indeterminate operation, which also waits for identical ones.
 
-        Identical calls are interchangeable, so the search tries them in invocation order only.
-        ``need`` is the bit mask of the same client's previous operation, if that must be linearized
-        first, and otherwise 0. Later identical calls do not wait for a call with such a
-        prerequisite.
+        Identical calls are interchangeable, so the search tries them in invocation order only. They
+        share a transition table, and ``latest_identical`` maps its id to the latest call's bit. A
+        call that must wait for its client's previous operation (``need``) is not interchangeable
+        with later ones, so those do not wait for it.
         """
-        row = id(self.rows[number])
-        entry = self._build_entry(number, bit, need | latest.get(row, 0))
+        table_id = id(self.rows[number])
+        entry = self._build_entry(number, bit, need | latest_identical.get(table_id, 0))
         if not need:
-            latest[row] = bit
+            latest_identical[table_id] = bit
         return entry
 
     def _unblock_successors(
-        self, number: int, before: dict[int, int], in_progress: dict[int, Entry]
+        self, number: int, predecessors: dict[int, int], in_progress: dict[int, Entry]
     ) -> None:
         """Lift the ordering constraint on operations that had to wait for operation ``number``.
 
         These were invoked by the same client at the exact time that operation ``number`` completed.
         """
-        for later in [n for n in in_progress if before.get(n) == number]:
-            entry = in_progress[later]
-            need = entry.need & ~self.due[-1]
+        completed_bit = self.due[-1]
+        for successor in [n for n in in_progress if predecessors.get(n) == number]:
+            entry = in_progress[successor]
+            need = entry.need & ~completed_bit
             entry = entry._replace(care=entry.bit | need, need=need)
-            if self.tasks[later].end is None:
-                del in_progress[later]
+            if self.tasks[successor].end is None:
+                del in_progress[successor]
                 self.waiting.append(entry)
             else:
-                in_progress[later] = entry
+                in_progress[successor] = entry
 
 
 def build_transition_caches(tasks: Sequence[Task], space: StateTable) -> list[TransitionTable]:
@@ -299,8 +323,8 @@ def build_transition_caches(tasks: Sequence[Task], space: StateTable) -> list[Tr
 
     Operations with the same call and the same result share a cache.
     """
-    rows: dict[tuple[Any, ...], TransitionTable] = {}
-    each = []
+    shared: dict[tuple[Any, ...], TransitionTable] = {}
+    tables = []
     for task in tasks:
         key = (
             task.call,
@@ -308,11 +332,11 @@ def build_transition_caches(tasks: Sequence[Task], space: StateTable) -> list[Tr
             _type_signature(task.call.value),
             _type_signature(task.result),
         )
-        row = rows.get(key)
-        if row is None:
-            row = rows[key] = TransitionTable(space, task.call, task.result)
-        each.append(row)
-    return each
+        table = shared.get(key)
+        if table is None:
+            table = shared[key] = TransitionTable(space, task.call, task.result)
+        tables.append(table)
+    return tables
 
 
 def _type_signature(value: Any) -> Any:
@@ -329,7 +353,7 @@ def sorted_call_return_events(tasks: Sequence[Task]) -> list[tuple[bool, int]]:
     events = [(task.start, False, n) for n, task in enumerate(tasks)]
     events += [(task.end, True, n) for n, task in enumerate(tasks) if task.end is not None]
     events.sort()
-    return [(is_return, number) for _, is_return, number in events]
+    return [(is_completion, number) for _, is_completion, number in events]
 
 
 def _assign_mask_bits(tasks: Sequence[Task]) -> tuple[list[int], int]:
@@ -341,8 +365,8 @@ def _assign_mask_bits(tasks: Sequence[Task]) -> tuple[list[int], int]:
     bits = [0] * len(tasks)
     free: list[int] = []
     width = 0
-    for is_return, number in sorted_call_return_events(tasks):
-        if is_return:
+    for is_completion, number in sorted_call_return_events(tasks):
+        if is_completion:
             free.append(bits[number])
         elif tasks[number].end is not None:
             if free:
@@ -358,28 +382,28 @@ def back_to_back_predecessors(tasks: Sequence[Task]) -> dict[int, int]:
 
     Back-to-back means that one is invoked at the exact time that the other completes.
     """
-    ended: dict[tuple[str | None, int], int] = {}
-    before_of: dict[int, int] = {}
+    completed_at: dict[tuple[str, int], int] = {}  # by client and time
+    predecessors: dict[int, int] = {}
     for number, task in enumerate(tasks):
         if task.client is None:
             continue
-        before = ended.get((task.client, task.start))
-        if before is not None:
-            before_of[number] = before
+        predecessor = completed_at.get((task.client, task.start))
+        if predecessor is not None:
+            predecessors[number] = predecessor
         if task.operation.kind == "ok" and task.operation.end is not None:
-            ended[task.client, task.operation.end] = number
-    return before_of
+            completed_at[task.client, task.operation.end] = number
+    return predecessors
 
 
 def _clients_with_overlapping_ops(operations: Iterable[Operation]) -> frozenset[str]:
     """Return the clients that have overlapping operations."""
-    until: dict[str, int | None] = {}
-    several = []
+    previous_ends: dict[str, int | None] = {}
+    overlapping = []
     for operation in operations:
         client = operation.client
-        if client in until:
-            last = until[client]
-            if last is None or operation.start < last:
-                several.append(client)
-        until[client] = operation.end
-    return frozenset(several)
+        if client in previous_ends:
+            previous_end = previous_ends[client]
+            if previous_end is None or operation.start < previous_end:
+                overlapping.append(client)
+        previous_ends[client] = operation.end
+    return frozenset(overlapping)

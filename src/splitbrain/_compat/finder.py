@@ -1,7 +1,13 @@
 """The import hook that keeps former ``splitbrain.*`` module paths and names working.
 
-A former path yields the same module object as the current one, so classes keep their identity and
-patching either affects both.
+`CompatFinder` sees every import of a ``splitbrain`` module, and handles two cases:
+
+* The module has moved (``modules.txt``). `_RedirectLoader` yields the same module object as the
+  current path does, so classes keep their identity and patching either affects both.
+* The module has renamed names (``names.txt``), or is a package that has lost submodules.
+  `_AliasingLoader` executes it as usual, and then adds the former names to it.
+
+Python imports every other module as if this hook did not exist.
 """
 
 from __future__ import annotations
@@ -15,6 +21,9 @@ from types import CodeType, ModuleType
 
 from splitbrain._compat.keywords import translate_keywords
 from splitbrain._compat.tables import moved_modules, renamed_names
+
+_Renames = dict[str, str]  # the current name for each former name
+_MODULE = ""  # the owner of a name that is not in a class
 
 
 def install() -> None:
@@ -43,6 +52,7 @@ class CompatFinder:
 
 @cache
 def _redirects() -> dict[str, str]:
+    """Map each module path that must be redirected to the module's current path."""
     moved = moved_modules()
     redirects = dict(moved)
     for old, new in moved.items():
@@ -55,6 +65,7 @@ def _redirects() -> dict[str, str]:
 
 @cache
 def _former_submodules() -> dict[str, list[str]]:
+    """Map each package's path to the names of the submodules that have moved out of it."""
     submodules: dict[str, list[str]] = {}
     for old in _redirects():
         package, _, module = old.rpartition(".")
@@ -89,6 +100,7 @@ def _protect_exports(path: str, package: ModuleType) -> None:
 
 
 def _redirect_spec(old: str, new: str) -> ModuleSpec | None:
+    """Return a spec for the path ``old`` that loads the module at ``new``, if that exists."""
     from importlib.util import find_spec
 
     current = find_spec(new)
@@ -103,10 +115,12 @@ class _RedirectLoader(SourceFileLoader):
     """Loads the module ``self.name`` when a former path is imported or run with ``python -m``."""
 
     def exec_module(self, module: ModuleType) -> None:
+        # Python discards the empty `module`, and returns what it finds in sys.modules instead.
         sys.modules[module.__name__] = current = import_module(self.name)
         _protect_exports(module.__name__, current)
 
     def get_code(self, fullname: str) -> CodeType | None:
+        """Return the current module's code, which ``python -m`` runs without importing it."""
         return super().get_code(self.name)
 
 
@@ -121,30 +135,49 @@ class _AliasingLoader(SourceFileLoader):
             vars(module).setdefault("__getattr__", partial(_former_submodule, self.name))
 
 
-def _bind_former_names(module: ModuleType, renamed: dict[str, str]) -> None:
+def _bind_former_names(module: ModuleType, renamed: _Renames) -> None:
     """Apply a module's rows of ``names.txt``, whose header explains their forms."""
-    keywords: dict[str, dict[str, dict[str, str]]] = {}  # by class, then by function
-    members: dict[str, dict[str, str]] = {}  # by class; "" stands for the module
-    for old, new in renamed.items():
-        path, _, keyword = old.removesuffix(")").partition("(")
-        owner, _, name = path.rpartition(".")
-        if keyword:
-            keywords.setdefault(owner, {}).setdefault(name, {})[keyword] = new
-        else:
-            members.setdefault(owner, {})[name.replace("+", "_bundled_")] = new
-    for name, names in keywords.pop("", {}).items():
-        setattr(module, name, translate_keywords(getattr(module, name), names))
-    exported = vars(module).get("__all__", ())
-    for old, new in members.pop("", {}).items():
-        home, _, name = new.rpartition(":")
-        source = None if home.startswith("^") else import_module(home) if home else module
-        if home and not hasattr(source, name):  # a higher layer, or still importing this module
-            vars(module)["__getattr__"] = partial(_moved_name, module.__name__)
-            continue
-        setattr(module, old, getattr(source, name))
-        if new in exported:
-            exported.append(old)
-    for owner in members | keywords:
+    names, parameters = _group_by_owner(renamed)
+    for function, keywords in parameters.pop(_MODULE, {}).items():
+        setattr(module, function, translate_keywords(getattr(module, function), keywords))
+    for old, new in names.pop(_MODULE, {}).items():
+        _bind_module_alias(module, old, new)
+    for cls in names | parameters:  # the remaining owners are classes
         from splitbrain._compat.members import register  # imports inspect, which is slow
 
-        register(getattr(module, owner), members.get(owner, {}), keywords.get(owner, {}))
+        register(getattr(module, cls), names.get(cls, {}), parameters.get(cls, {}))
+
+
+def _group_by_owner(
+    renamed: _Renames,
+) -> tuple[dict[str, _Renames], dict[str, dict[str, _Renames]]]:
+    """Return the renamed names by owner, and the renamed parameters by owner and function.
+
+    An owner is the name of a class, or `_MODULE`.
+    """
+    names: dict[str, _Renames] = {}
+    parameters: dict[str, dict[str, _Renames]] = {}
+    for old, new in renamed.items():
+        path, _, parameter = old.removesuffix(")").partition("(")  # Class.method(parameter)
+        owner, _, name = path.rpartition(".")
+        if parameter:
+            parameters.setdefault(owner, {}).setdefault(name, {})[parameter] = new
+        else:
+            # An added method ("+name") had no former name, so it gets a private one.
+            names.setdefault(owner, {})[name.replace("+", "_bundled_")] = new
+    return names, parameters
+
+
+def _bind_module_alias(module: ModuleType, old: str, new: str) -> None:
+    """Bind ``module.old`` to ``new``, which is ``name``, ``home:name`` or ``^home:name``."""
+    home, _, name = new.rpartition(":")
+    is_in_higher_layer = home.startswith("^")
+    source = import_module(home) if home and not is_in_higher_layer else module
+    # The other module lacks the name if it is itself waiting for the import of this one.
+    if is_in_higher_layer or (home and not hasattr(source, name)):
+        vars(module)["__getattr__"] = partial(_moved_name, module.__name__)  # bind on first use
+        return
+    setattr(module, old, getattr(source, name))
+    exported = vars(module).get("__all__", ())
+    if new in exported:
+        exported.append(old)

@@ -58,7 +58,9 @@ class StepWriter:
     def step(self, number: int) -> Step:
         """Describe the event with this id."""
         found, event = self._found, self._found.events[number]
-        kind, nodes, sent_us, effects = event["kind"], [event["node"]], None, list[Effect]()
+        kind, nodes = event["kind"], [event["node"]]
+        effects: list[Effect] = []
+        sent_us = None
         if "src" in event:
             sent_us = event["t"] if event["cause"] is None else found.events[event["cause"]]["t"]
         self._stated = []
@@ -99,8 +101,9 @@ class StepWriter:
 
     def _trigger(self, event: Event, label: str, sent_us: int | None) -> str:
         if event["kind"] == "start":
-            cause = event["cause"] is not None and self._found.events[event["cause"]]["kind"]
-            return "restarts" if cause == "recover" else "starts"
+            cause = event["cause"]
+            is_restart = cause is not None and self._found.events[cause]["kind"] == "recover"
+            return "restarts" if is_restart else "starts"
         if event["kind"] == "timer" and not event.get("kernel"):
             if event["node"] in self._found.hidden and event["value"] == {"$": "Continue"}:
                 return "resumes"
@@ -225,9 +228,8 @@ class StepWriter:
         changes = sorted(changes, key=self._order)
         for change in changes:
             used = sum(len(item.full) for item in items)
-            if shown[change.cell[0]] < 2 and used <= (
-                2 * room if self._relevance(change) else room
-            ):
+            limit = 2 * room if self._relevance(change) else room
+            if shown[change.cell[0]] < 2 and used <= limit:
                 shown[change.cell[0]] += 1
                 items.append(self._change(change, lost))
         if lost:
