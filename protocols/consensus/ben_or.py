@@ -282,9 +282,8 @@ def _reject_single_node_quorum(process: BenOr) -> None:
     if process.bears and process.quorum_size < 2:
         size = len(process.nodes)
         raise ValueError(
-            f"tolerates = {process.bears}: give less than half of {size} nodes. This parameter is "
-            "the number of crashes to tolerate, and Ben-Or's algorithm needs a majority of the "
-            "nodes to stay up"
+            f"tolerates = {process.bears} is invalid, expected: less than half of {size} nodes, "
+            "because Ben-Or's algorithm needs a majority of the nodes to stay up"
         )
 
 

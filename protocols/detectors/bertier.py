@@ -73,8 +73,8 @@ class Bertier(Estimator):
         )
         if not 0 < self.gamma <= 1:
             raise ValueError(
-                f"gamma = {self.gamma!r}: give a gain above 0, at most 1; gamma is the weight of "
-                "each new sample in the detector's moving averages"
+                f"gamma = {self.gamma!r} is invalid, expected: above 0 and at most 1; it is the "
+                "weight of each new sample in the detector's moving averages"
             )
 
     def heartbeat(self, sequence: int, now_us: int) -> Bertier:

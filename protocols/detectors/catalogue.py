@@ -97,7 +97,9 @@ def _check_parameter_type(name: str, parameter: str, value: object, default: obj
     elif isinstance(default, str):
         allowed, expected_type = (str,), "a string"
     if not isinstance(value, allowed) or isinstance(value, bool):
-        raise TypeError(f"the detector {name!r}: {parameter} = {value!r}: give {expected_type}")
+        raise TypeError(
+            f"the detector {name!r}: {parameter} = {value!r} is invalid, expected: {expected_type}"
+        )
 
 
 def _did_you_mean_hint(word: str, known: Mapping[str, object]) -> str:

@@ -51,9 +51,9 @@ def compute_nfd_s_qos(eta: float, delta: float, loss: float, delay_cdf: Cdf) -> 
     _check_loss_probability(loss)
     if not (eta > 0 and delta >= 0):
         raise ValueError(
-            f"eta = {eta!r}, delta = {delta!r}: give eta > 0 and delta ≥ 0, where eta is the "
-            "heartbeat interval and delta is how long after its send time a heartbeat counts as "
-            "late"
+            f"eta = {eta!r}, delta = {delta!r} is invalid, expected: eta > 0 and delta ≥ 0, where "
+            "eta is the heartbeat interval and delta is how long after its send time a heartbeat "
+            "counts as late"
         )
     k = ceil(delta / eta)
 
@@ -154,14 +154,14 @@ def tune_for_delay_moments(
 
 def _check_loss_probability(loss: float) -> None:
     if not 0 <= loss <= 1:
-        raise ValueError(f"loss = {loss!r}: give a probability, from 0 to 1")
+        raise ValueError(f"loss = {loss!r} is invalid, expected: a probability from 0 to 1")
 
 
 def _check_qos_targets(*demands: float) -> None:
     if not all(0 < demand < inf for demand in demands):
         raise ValueError(
-            f"detection_max, recurrence_min, duration_max = {demands}: give positive, finite times "
-            "for these three quality-of-service targets of the failure detector"
+            f"detection_max, recurrence_min, duration_max = {demands} is invalid, expected: "
+            "positive, finite times"
         )
 
 

@@ -97,4 +97,4 @@ def check_parameters_at_least(least: float, **given: float | None) -> None:
     """Raise ValueError if any parameter in ``given`` is below ``least``. Skip None values."""
     for name, value in given.items():
         if value is not None and not value >= least:
-            raise ValueError(f"{name} = {value!r}: give a number that is at least {least}")
+            raise ValueError(f"{name} = {value!r} is invalid, expected: at least {least}")

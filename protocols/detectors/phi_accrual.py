@@ -275,8 +275,8 @@ class PhiOptions:
     def __post_init__(self) -> None:
         if not 0.0 < self.threshold <= 1e6:
             raise ValueError(
-                f"threshold = {self.threshold!r}: give a φ above 0, such as 8.0; the detector "
-                "suspects a node when the suspicion level φ reaches this threshold"
+                f"threshold = {self.threshold!r} is invalid, expected: above 0 and at most "
+                "1,000,000, such as 8.0; it is the suspicion level φ at which a node is suspected"
             )
         for name, allowed in _CHOICES.items():
             if getattr(self, name) not in allowed:

@@ -300,12 +300,14 @@ def check_parameters(site: AntiEntropy) -> None:
     allowed = {"mode": ("push", "pull", "push-pull"), "exchange": ("full", "digest")}
     for name, values in allowed.items():
         if getattr(site, name) not in values:
-            raise ValueError(f"{name}={getattr(site, name)!r}: allowed are {', '.join(values)}")
+            raise ValueError(
+                f"{name}={getattr(site, name)!r} is invalid, expected: one of {', '.join(values)}"
+            )
     least = {"period_us": 1, "retention_us": 1, "retention_sites": 0, "dormant_us": 0}
     for name, bound in least.items():
         value = getattr(site, name)
         if value is not None and value < bound:
-            raise ValueError(f"{name}={value!r}: give a whole number, at least {bound}")
+            raise ValueError(f"{name}={value!r} is invalid, expected: at least {bound}")
     if not site.members and not site.neighbours:
         raise ValueError(
             "no anti-entropy partners; give members (all nodes of the cluster) or neighbours "

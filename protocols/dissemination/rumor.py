@@ -409,12 +409,14 @@ def check_parameters(site: RumorMongering) -> None:
     }
     for name, values in allowed.items():
         if getattr(site, name) not in values:
-            raise ValueError(f"{name}={getattr(site, name)!r}: allowed are {', '.join(values)}")
+            raise ValueError(
+                f"{name}={getattr(site, name)!r} is invalid, expected: one of {', '.join(values)}"
+            )
     least = {"k": 1, "fanout": 1, "period_us": 1, "connection_limit": 1, "hunt_limit": 0}
     for name, bound in least.items():
         value = getattr(site, name)
         if value is not None and value < bound:
-            raise ValueError(f"{name}={value!r}: give a whole number, at least {bound}")
+            raise ValueError(f"{name}={value!r} is invalid, expected: at least {bound}")
     if not site.members and not site.neighbours:
         raise ValueError(
             "no gossip partners; give members (all nodes of the cluster) or neighbours (only the "

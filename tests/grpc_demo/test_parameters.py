@@ -54,7 +54,7 @@ def test_times_of_any_process_may_be_durations() -> None:
         ),
         ({"pre_vote": "yes"}, "pre_vote: expected true or false, got 'yes'"),
         ({"voters": "n1"}, "voters: expected a list, got 'n1'"),
-        ({"window": 0}, "window 0: give at least 1"),
+        ({"window": 0}, "window 0 is invalid, expected: at least 1"),
     ],
 )
 def test_invalid_parameters_are_reported(written: dict[str, Any], says: str) -> None:

@@ -245,7 +245,7 @@ class Configuration:
 def _normalize_node_names(name: str, nodes: Iterable[NodeId]) -> tuple[NodeId, ...]:
     if isinstance(nodes, str):
         raise ConfigurationError(
-            f"{name}={nodes!r}: give a sequence of node names, such as ({nodes!r},)"
+            f"{name}={nodes!r} is invalid, expected: a sequence of node names, such as ({nodes!r},)"
         )
     group = in_order(set(nodes))
     if NO_NODE in group:

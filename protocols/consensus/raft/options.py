@@ -94,17 +94,16 @@ class RaftOptions:
         low, high = self.election_timeout_us
         if not 0 < low <= high:
             raise ValueError(
-                f"election_timeout_us {low}..{high}: give 0 < shortest ≤ longest for the "
-                f"two ends of the timeout range"
+                f"election_timeout_us {low}..{high} is invalid, expected: an ascending range "
+                "above 0, such as 150ms..300ms"
             )
         positive = ("heartbeat_us", "window", "max_batch", "chunk", "session_sweep")
-        or_none = ("batch_us", "max_uncommitted", "session_lifetime_us", "snapshot_every")
-        for name in (*positive, *or_none, "trailing", "catch_up_rounds"):
-            if getattr(self, name) < (least := int(name in positive)):
-                raise ValueError(
-                    f"{name} {getattr(self, name)}: give at least {least}, the minimum for this "
-                    "Raft option"
-                )
+        zero_disables = ("batch_us", "max_uncommitted", "session_lifetime_us", "snapshot_every")
+        for name in (*positive, *zero_disables, "trailing", "catch_up_rounds"):
+            value = getattr(self, name)
+            minimum = 1 if name in positive else 0
+            if value < minimum:
+                raise ValueError(f"{name} {value} is invalid, expected: at least {minimum}")
         if self.reads not in ("log", "index", "lease"):
             raise ValueError(
                 f'reads {self.reads!r} is invalid, expected: "log", "index" or "lease"'

@@ -115,7 +115,9 @@ def test_a_thousand_buffered_rounds_are_processed_in_one_step() -> None:
 
 def test_a_server_that_needs_no_other_is_refused() -> None:
     """A server that waits for no other could loop forever within one step."""
-    with pytest.raises(ValueError, match="tolerates = 1: give less than half of 2 nodes"):
+    with pytest.raises(
+        ValueError, match="tolerates = 1 is invalid, expected: less than half of 2 nodes"
+    ):
         step(BenOr(me="n1", nodes=("n1", "n2")), Start())
     effects = step(BenOr(me="n1", nodes=("n1",), bears=0), Start())
     assert effects == (Observe(Proposed(0)), Observe(Decided(0, 1)))

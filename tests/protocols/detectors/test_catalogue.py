@@ -61,13 +61,17 @@ def test_a_duration_that_is_left_out_assumes_an_interval_of_one_second() -> None
 @pytest.mark.parametrize(
     ("kind", "params", "message"),
     [
-        ("fixed", {"timeout_us": "2s"}, "timeout_us = '2s': give whole microseconds"),
+        (
+            "fixed",
+            {"timeout_us": "2s"},
+            "timeout_us = '2s' is invalid, expected: whole microseconds",
+        ),
         ("fixed", {"timeout_us": 2.5}, "whole microseconds"),
         ("fixed", {"timeout_us": True}, "whole microseconds"),
         ("fixed", {"timeout_us": None}, "whole microseconds"),
         ("phi", {"window": 2.0}, "a whole number"),
-        ("phi", {"threshold": "high"}, "give a number"),
-        ("phi", {"form": 3}, "give a string"),
+        ("phi", {"threshold": "high"}, "expected: a number"),
+        ("phi", {"form": 3}, "expected: a string"),
     ],
 )
 def test_parameter_of_the_wrong_type_is_rejected(

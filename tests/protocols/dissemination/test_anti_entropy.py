@@ -396,12 +396,12 @@ def test_full_and_digest_exchange_give_the_same_result(
 @pytest.mark.parametrize(
     ("parameters", "said"),
     [
-        ({"mode": "shout"}, r"mode='shout': allowed are push, pull, push-pull"),
-        ({"exchange": "merkle"}, r"exchange='merkle': allowed are full, digest"),
-        ({"period_us": 0}, r"period_us=0: give a whole number, at least 1"),
-        ({"retention_us": 0}, r"retention_us=0: give a whole number, at least 1"),
-        ({"retention_sites": -1}, r"retention_sites=-1: give a whole number, at least 0"),
-        ({"dormant_us": -1}, r"dormant_us=-1: give"),
+        ({"mode": "shout"}, r"mode='shout' is invalid, expected: one of push, pull, push-pull"),
+        ({"exchange": "merkle"}, r"exchange='merkle' is invalid, expected: one of full, digest"),
+        ({"period_us": 0}, r"period_us=0 is invalid, expected: at least 1"),
+        ({"retention_us": 0}, r"retention_us=0 is invalid, expected: at least 1"),
+        ({"retention_sites": -1}, r"retention_sites=-1 is invalid, expected: at least 0"),
+        ({"dormant_us": -1}, r"dormant_us=-1 is invalid"),
         ({"members": ()}, r"give members \(all nodes of the cluster\) or neighbours"),
     ],
 )

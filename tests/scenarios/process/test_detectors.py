@@ -75,5 +75,5 @@ def test_seeded_bug_variants_take_the_same_parameters() -> None:
     )
     assert process.detectors == (("akka", akka()),)
     assert mistakes("splitbrain.protocols.seeded_bugs.dissemination:NeverSetsBack", {"k": 0}) == [
-        "k: given 0, allowed: give a whole number, at least 1"
+        "k: given 0, allowed: at least 1"
     ]

@@ -135,7 +135,7 @@ def test_a_demoted_voter_is_a_learner_only_after_the_joint_configuration() -> No
         (lambda: THREE.enter_joint(True, [AddVoter]), "is not a change"),
         (
             lambda: Configuration("n1"),
-            r"voters='n1': give a sequence of node names, such as \('n1',\)",
+            r"voters='n1' is invalid, expected: a sequence of node names, such as \('n1',\)",
         ),
         (lambda: Configuration(("n1", "")), "a node's name must not be empty"),
         (lambda: Configuration(("n1",), ("n1",)), "n1 is a learner and a voter"),
