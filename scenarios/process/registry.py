@@ -49,7 +49,7 @@ _BUNDLED: dict[str, Protocol] = {
         Protocol(
             "rumor",
             "splitbrain.protocols.dissemination.rumor:RumorMongering",
-            "rumor mongering: nodes gossip an update until their peers already know it",
+            "rumor mongering: nodes gossip an update until peers know it (forever if k is null)",
             "Demers et al., PODC 1987, §1.4",
         ),
         Protocol(
