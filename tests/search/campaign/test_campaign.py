@@ -70,8 +70,11 @@ def test_a_failure_after_interrupted_seeds_does_not_count_as_the_first(
     whole = run(campaign, tmp_path / "whole", seeds, stop=stop)
     hear = interrupted_after(8)  # the eighth row follows the failure
     with Folder(tmp_path / "out", campaign) as folder:
-        with pytest.raises(KeyboardInterrupt):
+        with pytest.raises(KeyboardInterrupt) as interrupt:
             run_campaign(campaign, seeds, folder, StalledPool(), stop=stop, chunk=10, progress=hear)
+        (note,) = interrupt.value.__notes__  # the only trace of the discarded failure
+        assert note.startswith(f"seed {FIRST_BAD} failed")
+        assert note.endswith(rows_of(whole[0])[-1]["why"])
         if not killed:
             folder.finish()
     resumed = run(campaign, tmp_path / "out", seeds, resume=True, stop=stop)

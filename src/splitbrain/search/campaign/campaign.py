@@ -120,7 +120,8 @@ def run_campaign(
     A seed that exceeds ``seed_s`` seconds (0 for no limit) is recorded as hung, and the others
     continue. ``progress`` is called with each new result row, and periodically with None.
     ``announce`` receives the lines that describe what ``nemesis: auto`` chose, before any seed.
-    KeyboardInterrupt propagates, with notes giving the source location of each running seed.
+    KeyboardInterrupt propagates, with notes giving the source location of each running seed, and
+    any failure that is discarded because an earlier seed is unfinished.
 
     Unless ``resumable`` is false, the folder also records the data files that the seeds read.
     """
@@ -190,17 +191,29 @@ class _Passes:
         def enough(next_seed: int) -> bool:
             return self._is_time_up(defers) or next_seed > self._last_seed(earlier)
 
+        def last_without_gap() -> float:
+            return next((seed - 1 for seed in seeds if seed not in done), math.inf)
+
         try:
             run_jobs(
                 lambda notes: replace(self.job, notes=notes, defers=defers), seeds, self.pool, keep,
                 inputs=folder.inputs, chunk=self.chunk, stop=enough,
                 tick=lambda: self.progress(None),
             )  # fmt: skip
+        except KeyboardInterrupt as error:
+            if self.stop.failures is not None:
+                # These failures are about to be discarded, but the user was waiting for them.
+                low, high = last_without_gap(), self._last_seed(earlier)
+                for seed in sorted(s for s in folder.bad if s in done and low < s <= high):
+                    error.add_note(
+                        f"seed {seed} failed, but is not stored because an earlier seed is "
+                        f"unfinished: {folder.row(seed)['why']}"
+                    )
+            raise
         finally:
             if self.stop.failures is not None:
                 # A seed that an interrupt left unfinished might have ended the campaign.
-                gap = next((seed - 1 for seed in seeds if seed not in done), math.inf)
-                last = min(gap, self._last_seed(earlier))
+                last = min(last_without_gap(), self._last_seed(earlier))
                 folder.forget(late := sorted(seed for seed in done if seed > last))
                 done.difference_update(late)
                 for seed in late:
