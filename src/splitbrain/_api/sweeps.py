@@ -31,7 +31,7 @@ from splitbrain.scenarios.runs.run_directory import check_writable
 from splitbrain.search.campaign.job_runner import SEED_S
 from splitbrain.search.campaign.seed_warnings import reissue
 from splitbrain.search.campaign.sweep import Sweep, run_sweep, sweep_of
-from splitbrain.search.campaign.sweep_store import Store
+from splitbrain.search.campaign.sweep_store import Store, write_chosen_metrics
 from splitbrain.search.campaign.sweep_table import choose_metrics, points, to_json
 from splitbrain.search.campaign.tally import Tally
 from splitbrain.sim.check.result import Result
@@ -162,9 +162,11 @@ class SweepRunner:
                 store.finish(rows)
 
     def result(self, metrics: Sequence[str]) -> SweepResult:
-        """Summarize the runs completed so far."""
+        """Summarize the runs completed so far, and store the choice of ``metrics`` with them."""
         plan, rows = self.plan, tuple(self.rows[job] for job in sorted(self.rows))
         chosen = tuple(choose_metrics(rows, metrics))
+        if metrics and rows and self.folder is not None:
+            write_chosen_metrics(self.folder, chosen)
         many = ManyRuns("sweep", plan.name, plan.digest, plan.seeds, rows, plan.vary)
         complete = len(rows) == len(plan)
         totals = Tally(rows).to_json(stopped_early=not complete)

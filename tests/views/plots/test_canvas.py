@@ -105,3 +105,16 @@ def test_logarithmic_axis_has_two_labels(limits) -> None:
     axes.set(yscale="log", ylim=limits)
     label_log_axis(axes.yaxis)
     assert sum(limits[0] <= tick <= limits[1] for tick in axes.get_yticks()) >= 2
+
+
+@pytest.mark.slow
+def test_a_stored_sweep_is_plotted_with_the_metrics_it_was_last_given(tmp_path):
+    def titles(source, **options):
+        return [axes.get_title("left") for axes in sb.figure(source, **options).axes]
+
+    scenario = {**gossip(1), "duration": "3s", "metrics": ["gossip"]}
+    arguments = scenario, {"nodes": [4, 5]}, 2
+    first, second, *_ = sb.sweep(*arguments, out=tmp_path).metrics
+    sweep = sb.sweep(*arguments, metrics=[second], out=tmp_path, resume=True)
+    assert titles(tmp_path) == titles(sweep)
+    assert titles(tmp_path, metrics=[first]) == titles(sweep, metrics=[first]) != titles(sweep)

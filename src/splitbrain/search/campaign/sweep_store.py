@@ -2,11 +2,15 @@
 
 The first line identifies the sweep. A finished file is sorted by job, regardless of the number of
 workers; an interrupted one holds the completed rows in any order.
+
+``metrics.json`` lists the metrics that the user last asked for, if any. They are not in the first
+line, because a sweep may be resumed with others.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import json
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -14,11 +18,24 @@ from splitbrain.search.campaign.errors import CampaignError, check_empty
 from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.search.campaign.sweep import Sweep
 from splitbrain.sim.campaign.result_store import Row, Rows, decode_row, encode_row, try_decode_row
+from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
 if TYPE_CHECKING:
     from typing import Self
 
 FORMAT = 1
+_METRICS = "metrics.json"
+
+
+def write_chosen_metrics(folder: Path, metrics: Sequence[str]) -> None:
+    """Store the metrics that a plot of the sweep in ``folder`` shows by default."""
+    write_bytes_atomically(folder / _METRICS, json.dumps(list(metrics)).encode() + b"\n")
+
+
+def read_chosen_metrics(folder: Path) -> tuple[str, ...]:
+    """Return what `write_chosen_metrics` stored, or () if the user chose no metrics."""
+    path = folder / _METRICS
+    return tuple(map(str, json.loads(path.read_bytes()))) if path.exists() else ()
 
 
 class Store(Rows):

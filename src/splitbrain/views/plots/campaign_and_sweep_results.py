@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain.search.campaign.campaign import digest_of
+from splitbrain.search.campaign.sweep_store import read_chosen_metrics
 from splitbrain.views.plots.errors import PlotError
 
 CAMPAIGN, SEEDS, SWEEP = "campaign.json", "seeds.jsonl", "rows.jsonl"
@@ -25,6 +26,7 @@ class ManyRuns:
         seeds: The seeds that were run.
         rows: One dict per run, with ``settings``, ``seed``, ``verdict`` and ``metrics``.
         vary: Each swept setting with its values.
+        metrics: The metrics that a stored sweep was asked to show, if any.
     """
 
     what: str
@@ -33,6 +35,7 @@ class ManyRuns:
     seeds: tuple[int, ...]
     rows: tuple[dict[str, Any], ...]
     vary: tuple[tuple[str, tuple[Any, ...]], ...] = ()
+    metrics: tuple[str, ...] = ()
 
 
 def is_multi_run_folder(path: Path) -> bool:
@@ -72,6 +75,7 @@ def _sweep(path: Path) -> ManyRuns:
         tuple(header["seeds"]),
         tuple(sorted(rows, key=lambda row: int(row["job"]))),
         tuple((setting, tuple(values)) for setting, values in header["vary"]),
+        read_chosen_metrics(path.parent),
     )
 
 

@@ -187,7 +187,7 @@ def multi_run_figure(runs: ManyRuns, kind: str, metrics: Sequence[str] = ()) -> 
         )
     if kind == "goodput":
         return goodput_figure(runs)
-    chosen = choose_metrics(runs.rows, metrics)
+    chosen = choose_metrics(runs.rows, metrics or runs.metrics)
     if not chosen:
         raise PlotError(
             f"nothing to plot: the {runs.what} has no metrics. Add some to the scenario, such as "
