@@ -39,17 +39,34 @@ def never(nodes):
     )
 
 
-def test_the_generated_files_keep_a_users_text_as_text(tmp_path: Path) -> None:
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory):
+    return tmp_path_factory.mktemp("minimal")
+
+
+@pytest.fixture(scope="module")
+def minimal(folder):
+    """Shrink, into ``folder``, a failure whose message has quotes, escapes and markup."""
     scenario = {"protocol": "heartbeat", "nodes": 2, "duration": "1s"}
     run = sb.run({**scenario, "checks": [{"always": {"that": never}}]})
-    minimal = sb.shrink(run, runs=1, out=tmp_path)
+    return sb.shrink(run, runs=1, out=folder)
+
+
+def test_the_generated_files_keep_a_users_text_as_text(minimal, folder):
     assert minimal.story == str(minimal.explanation) and '"""hi"""' in minimal.story
     assert minimal.story in (ast.get_docstring(ast.parse(minimal.test_source), clean=False) or "")
-    assert '"""hi"""' in load(tmp_path / "minimal.yaml").raw["text"]
+    assert '"""hi"""' in load(folder / "minimal.yaml").raw["text"]
+
+
+def test_a_notebook_shows_a_users_markup_as_text(minimal):
     assert "&lt;b&gt;" in minimal._repr_html_() and "<b>" not in minimal._repr_html_()
+
+
+@pytest.mark.usefixtures("minimal")
+def test_the_generated_test_passes_the_linter(folder):
     pytest.importorskip("ruff")
     ruff = [sys.executable, "-m", "ruff", "check", "--isolated", "--select", "E,F,W,PLE,RUF100"]
-    linted = subprocess.run([*ruff, tmp_path], capture_output=True, text=True, cwd=tmp_path)
+    linted = subprocess.run([*ruff, folder], capture_output=True, text=True, cwd=folder)
     assert linted.returncode == 0, linted.stdout
 
 

@@ -14,10 +14,23 @@ STEP = re.compile(r"([arw])([a-z])(\S*)")
 
 
 def txns(*texts: str, clients: Sequence[str] = (), apart: bool = False) -> History:
-    """``txns("ax1 ry", "ay1 rx12")``: append 1 to x and read y = nil; append 1 to y and read [1 2].
+    """Build a history from one text per transaction, in a notation like Adya's.
 
-    All at the same time, or one after the other if they are ``apart``. A transaction that begins
-    with ! was aborted, one with ? never returned. What is only written with w is a register.
+    A text lists steps. Each is a letter for the action, a letter for the key, and a value:
+
+        ax1     append 1 to the list x
+        wx1     write 1 to the register x
+        rx1     read x, and get the list [1], or the value 1 if x is a register
+        rx12    read x, and get the list [1, 2]
+        rx      read x, and get nothing
+
+    A transaction commits, unless its text starts with ``!`` (it aborted) or ``?`` (its outcome is
+    unknown). For example, ``txns("!ax1", "rx1")`` is a read of an aborted write.
+
+    Args:
+        texts: The transactions.
+        clients: Each transaction's client. By default, each has its own.
+        apart: Run the transactions one after the other, instead of concurrently.
     """
     registers = set(re.findall(r"w([a-z])", " ".join(texts)))
     lists = set(re.findall(r"a([a-z])", " ".join(texts)))

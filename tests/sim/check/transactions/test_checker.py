@@ -1,4 +1,7 @@
-"""Isolation checkers against published histories, one example per anomaly, and brute force."""
+"""Isolation checkers against published histories, one example per anomaly, and brute force.
+
+The docstring of `txns` explains the notation: "ax1 ry2" appends 1 to x, and then reads 2 from y.
+"""
 
 from __future__ import annotations
 
@@ -9,25 +12,41 @@ import pytest
 
 from splitbrain.sim.check.consistency import check_consistency
 from splitbrain.sim.check.linearizable import Budget, ModelError
-from splitbrain.sim.check.result import Violated
+from splitbrain.sim.check.result import Result, Violated
 from splitbrain.sim.check.transactions.anomalies import ANOMALY_DESCRIPTIONS, ISOLATIONS
 from splitbrain.sim.history import History, Operation, parse_history
 from tests.sim.check.linearizable.histories import consistency_of
 from tests.sim.check.transactions.histories import ORACLES, drawn, txns
 
-WEAKEST = {name: place for place, name in enumerate(ISOLATIONS)}
+STRENGTH = {name: place for place, name in enumerate(ISOLATIONS)}
 
 
-def broken(history: History, name: str | None, isolation: str | None) -> Violated | None:
-    """Assert that anomaly ``name`` violates exactly ``isolation`` and the stronger levels."""
-    first = len(ISOLATIONS) if isolation is None else WEAKEST[isolation]
-    for place, (each, result) in enumerate(check_consistency(history, "txn", ISOLATIONS).items()):
-        assert consistency_of(result) == ("violated" if place >= first else "ok"), (each, result)
-        assert check_consistency(history, "txn", [each])[each].verdict == result.verdict, (
-            f"{each} alone"
-        )
-        assert place < first or f": {name}, {ANOMALY_DESCRIPTIONS[str(name)]}" in result.why
-    return result if isinstance(result, Violated) else None
+def check_every_level(history: History) -> dict[str, Result]:
+    """Check all isolation levels at once, and assert that each alone gives the same verdict."""
+    results = check_consistency(history, "txn", ISOLATIONS)
+    for level, result in results.items():
+        assert check_consistency(history, "txn", [level])[level].verdict == result.verdict, level
+    return results
+
+
+def assert_no_anomaly(history: History) -> None:
+    for level, result in check_every_level(history).items():
+        assert consistency_of(result) == "ok", (level, result)
+
+
+def assert_anomaly(history: History, anomaly: str, weakest_violated: str) -> Violated:
+    """Assert that ``anomaly`` violates exactly ``weakest_violated`` and the stronger levels.
+
+    Return the violation of the strongest level.
+    """
+    for level, result in check_every_level(history).items():
+        if STRENGTH[level] < STRENGTH[weakest_violated]:
+            assert consistency_of(result) == "ok", (level, result)
+        else:
+            assert consistency_of(result) == "violated", (level, result)
+            assert f": {anomaly}, {ANOMALY_DESCRIPTIONS[anomaly]}" in result.why
+    assert isinstance(result, Violated)
+    return result
 
 
 @pytest.mark.parametrize(
@@ -52,10 +71,6 @@ def broken(history: History, name: str | None, isolation: str | None) -> Violate
         ("G-single", "snapshot-isolation", ["ax1 ay1", "ax2 ry", "rx12"]),
         ("G-nonadjacent", "snapshot-isolation", ["ax1", "rx1 ry", "ay1", "ry1 rx"]),
         ("G2-item", "serializable", ["ax1 ry", "ay1 rx"]),
-        (None, None, ["ax1 ay1 az1", "rx1 ay2", "ry12 az3", "rz13"]),
-        (None, None, ["rx ax1 ax2", "rx12"]),
-        (None, None, ["?ax2 ry", "ax1 ay1", "rx12 ry1"]),
-        (None, None, ["rx5 ay1", "ry az2", "rz at3", "rt3 au4", "ru", "ax5"]),
         # with registers
         ("unwritten-read", "read-uncommitted", ["wx1", "rx2"]),
         ("G1a", "read-committed", ["!wx1", "rx1"]),
@@ -67,15 +82,28 @@ def broken(history: History, name: str | None, isolation: str | None) -> Violate
         ("G-single", "snapshot-isolation", ["rx ry1", "wy1 wx2"]),
         ("G-single", "snapshot-isolation", ["wy1", "ry1 wx1 wy2", "rx1 ry1"]),
         ("G2-item", "serializable", ["rx wy1", "ry wx1"]),
-        (None, None, ["wx1 wy2", "wx2 wy1"]),
         # nobody saw the order of the two writes, but either one is wrong
         ("G-single", "snapshot-isolation", ["wx1 wy1", "wx2 wy2", "rx1 ry2", "rx2 ry1"]),
     ],
 )
 def test_each_anomaly_violates_the_expected_levels(
-    anomaly: str | None, isolation: str | None, texts: list[str]
+    anomaly: str, isolation: str, texts: list[str]
 ) -> None:
-    broken(txns(*texts), anomaly, isolation)
+    assert_anomaly(txns(*texts), anomaly, isolation)
+
+
+@pytest.mark.parametrize(
+    "texts",
+    [
+        ["ax1 ay1 az1", "rx1 ay2", "ry12 az3", "rz13"],
+        ["rx ax1 ax2", "rx12"],
+        ["?ax2 ry", "ax1 ay1", "rx12 ry1"],
+        ["rx5 ay1", "ry az2", "rz at3", "rt3 au4", "ru", "ax5"],
+        ["wx1 wy2", "wx2 wy1"],
+    ],
+)
+def test_a_history_without_anomalies_satisfies_every_level(texts: list[str]) -> None:
+    assert_no_anomaly(txns(*texts))
 
 
 ONE_KEY = """
@@ -105,7 +133,7 @@ PAPER = (
 
 
 def test_a_valid_history_in_which_elle_found_a_cycle() -> None:
-    broken(parse_history(ONE_KEY.encode()), None, None)
+    assert_no_anomaly(parse_history(ONE_KEY.encode()))
 
 
 def test_anomaly_in_the_elle_paper_is_explained() -> None:
@@ -114,8 +142,8 @@ def test_anomaly_in_the_elle_paper_is_explained() -> None:
         for process, steps in enumerate(PAPER)
         for kind in (":invoke", ":ok")
     ]
-    result = broken(parse_history("\n".join(events).encode()), "G-single", "snapshot-isolation")
-    assert result is not None
+    history = parse_history("\n".join(events).encode())
+    result = assert_anomaly(history, "G-single", "snapshot-isolation")
     assert result.counterexample.explanation.splitlines()[4:] == [
         "  T1 comes before T2: T1 read 255 without 8, which T2 appended",
         "  T2 comes before T3: T3 read 255 with 8, which T2 appended",
@@ -136,8 +164,7 @@ def test_the_order_of_a_client_counts_for_strict_serializability_only() -> None:
     """Elle's issue 21: a client appends to x what another one had read before."""
     one, *others = txns("rx1 ay1", "ry1", "ax1", clients=("a", "b", "b"), apart=True)
     history = History.of([replace(one, end=100), *others], model="txn")
-    result = broken(history, "G1c-realtime", "strict-serializable")
-    assert result is not None
+    result = assert_anomaly(history, "G1c-realtime", "strict-serializable")
     assert result.counterexample.explanation.splitlines()[4:] == [
         "  T1 comes before T2: T2 read y with 1, which T1 appended",
         "  T2 comes before T3: client b did T2 before T3",
@@ -147,7 +174,7 @@ def test_the_order_of_a_client_counts_for_strict_serializability_only() -> None:
 
 def test_stale_reads_are_serializable() -> None:
     """elle-cli's issue 47: after writes of 1 and 2, one reads 2, then another 1."""
-    broken(
+    assert_anomaly(
         txns("rx", "wx1", "wx2", "rx2", "rx1", apart=True),
         "G-single-realtime",
         "strict-serializable",
@@ -215,4 +242,4 @@ def test_another_initial_value_may_explain_an_unwritten_read() -> None:
 def test_a_list_that_nobody_appended_to_is_empty() -> None:
     steps = (":r", "x", None), (":r", "x", ())
     operation = Operation(0, "a", 0, 1, "ok", "txn", None, steps[:1], steps[1:])
-    broken(History.of([operation], model="txn"), None, None)
+    assert_no_anomaly(History.of([operation], model="txn"))

@@ -109,7 +109,9 @@ def test_default_check_agrees_with_exhaustive_search(write: str) -> None:
 
 def test_indeterminate_transactions_cause_no_search() -> None:
     keys = "bcdefghijklmnopq"
-    history = txns(*(f"?a{k}1" for k in keys), " ".join(f"r{k}1" for k in keys[::2]), apart=True)
+    indeterminate_appends = [f"?a{key}1" for key in keys]
+    read_of_every_other_key = " ".join(f"r{key}1" for key in keys[::2])
+    history = txns(*indeterminate_appends, read_of_every_other_key, apart=True)
     assert sb.check_history(history, budget=50).passed
 
 

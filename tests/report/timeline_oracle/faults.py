@@ -1,0 +1,70 @@
+"""Sentences about crashes, pauses and partitions."""
+
+import re
+
+from tests.report.timeline_oracle.known_run import who
+from tests.report.timeline_oracle.sentences import is_span, nodes, sentence
+
+_KINDS = {"crash": "crash", "pause": "pause", "restart": "recover", "resume": "resume"}
+
+
+def check_roles(run, line, text):
+    for node, role in re.findall(r"(n\d) \((\w+)\)", text):
+        if role == "leader":
+            roles = ((e["t"], old[node]["role"], new[node]["role"]) for e, old, new in run.steps())
+            assert (
+                any("leader" in pair for t, *pair in roles if line.from_us <= t <= line.to_us)
+                or [new[node]["role"] for e, _, new in run.steps() if e["t"] <= line.from_us][-1]
+                == "leader"
+            )
+        elif role == "origin":
+            assert run.observed("Learned")[0]["node"] == node
+
+
+@sentence(r"NODES (crash|pause|restart|resume)e?s?(?:, (?:down )?for SPAN)?")
+def node_fault(run, line, names, verb, length):
+    events = [event for event in run.of_kind(_KINDS[verb], line) if event["node"] in nodes(names)]
+    assert who(events) == nodes(names)
+    check_roles(run, line, names)
+    if length:
+        ends = run.of_kind("recover" if verb == "crash" else "resume")
+        pairs = ((a, b) for a in events for b in ends if a["node"] == b["node"])
+        assert any(is_span(length, [b["t"] - a["t"]]) for a, b in pairs)
+
+
+@sentence(r"partition: NODES \| NODES(?:, for SPAN)?")
+def partition(run, line, one, other, length):
+    faults = [event for event in run.of_kind("fault", line) if "cut" in event]
+    sides = [nodes(one), nodes(other)]
+    faults = [
+        e
+        for e in faults
+        if all({*side} & run.servers in sides for side, _ in e["cut"] if {*side} & run.servers)
+    ]
+    assert faults
+    check_roles(run, line, f"{one} {other}")
+    if length:
+        pairs = ((a, b) for a in faults for b in run.of_kind("heal") if a["fault"] == b["fault"])
+        assert any(is_span(length, [b["t"] - a["t"]]) for a, b in pairs)
+
+
+@sentence(r"the partition(?: that began at SPAN)? heals")
+def heal(run, line, since):
+    healed = {event["fault"] for event in run.of_kind("heal", line)}
+    starts = [e["t"] for e in run.of_kind("fault") if "cut" in e and e["fault"] in healed]
+    assert any(not since or is_span(since, [at]) for at in starts)
+
+
+@sentence(r"((?:\d+ (?:crash|pause|partition)e?s?(?:, )?)+)")
+def counted_faults(run, line, counts):
+    for count, noun in re.findall(r"(\d+) (crash|pause|partition)", counts):
+        if noun == "partition":  # one that blocked nothing is left out
+            assert 0 < int(count) <= sum("cut" in event for event in run.of_kind("fault", line))
+        else:
+            assert int(count) == len(run.of_kind(noun, line))
+
+
+@sentence(r"(\d+) (?:more fault|faults end)")
+def further_faults(run, line, count):
+    kinds = ("heal", "recover", "resume") if line.text.endswith("end") else ("fault",)
+    assert int(count) <= sum(len(run.of_kind(kind, line)) for kind in kinds)

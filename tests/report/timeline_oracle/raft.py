@@ -1,0 +1,108 @@
+"""Sentences about leaders and logs."""
+
+from tests.report.timeline_oracle.known_run import who, within
+from tests.report.timeline_oracle.sentences import bounds, nodes, sentence
+
+
+@sentence(r"(?:(\d+) elections; after the last, )?(n\d) leads term (\d+)(?:, but NODES still .*)?")
+def leader(run, line, count, node, term, rivals):
+    won = run.entered("leader", line)
+    (states,) = [s for e, s in won if (e["node"], s[node]["current_term"]) == (node, int(term))]
+    assert {n for n in states if states[n]["role"] == "leader"} == {node, *nodes(rivals or "")}
+    assert not count or (int(count), node) == (len(won), won[-1][0]["node"])
+
+
+@sentence(r"NODES steps? down(?: on seeing term (\d+) from (n\d))?")
+def step_down(run, line, names, term, src):
+    steps = [
+        event
+        for event, before, after in run.steps()
+        if (before[event["node"]]["role"], after[event["node"]]["role"]) == ("leader", "follower")
+    ]
+    steps = [event for event in within(line, steps) if event["node"] in nodes(names)]
+    assert who(steps) == nodes(names)
+    assert not term or any(
+        (e.get("src"), e["value"].get("term")) == (src, int(term)) for e in steps
+    )
+
+
+@sentence(r"NODES stands? for election in TERMS")
+def candidacy(run, line, names, terms):
+    stood = [(e["node"], s[e["node"]]["current_term"]) for e, s in run.entered("candidate", line)]
+    low, high = bounds(terms)
+    assert nodes(names) <= {node for node, term in stood if low <= term <= high}
+
+
+@sentence(r"NODES starts? (\d+) elections? without a winner \(TERMS\)")
+def failed_elections(run, line, names, count, terms):
+    won = {states[e["node"]]["current_term"] for e, states in run.entered("leader")}
+    stood = [(e["node"], s[e["node"]]["current_term"]) for e, s in run.entered("candidate", line)]
+    low, high = bounds(terms)
+    lost = [(node, term) for node, term in stood if term not in won and low <= term <= high]
+    assert nodes(names) <= {node for node, _ in lost}
+    assert {low, high} <= {term for _, term in lost}
+    # A page leaves out a term that is still undecided, or that will have a winner after all.
+    exact = len({term for _, term in lost})
+    assert int(count) == exact if run.is_over else int(count) <= exact
+
+
+def removals(run, line):
+    """Yield (event, index, term, whether it was committed, copies) for each removed entry."""
+    committed = set()
+    for event, before, after in run.steps():
+        old, new = before[event["node"]]["log"], after[event["node"]]["log"]
+        if within(line, [event]):
+            for index, term in enumerate(old, 1):
+                if new[index - 1 : index] != (term,):
+                    copies = sum(s["log"][index - 1 : index] == (term,) for s in before.values())
+                    yield event, index, term, (index, term) in committed, copies
+        committed.update(enumerate(new[: after[event["node"]]["commit_index"]], 1))
+
+
+@sentence(
+    r"(n\d) overwrites entr\w+ ([\d–]+) of TERMS at NODES "
+    r"\(uncommitted(?:, but on (\d) of (\d) nodes)?\)"
+)
+def overwrite(run, line, src, indexes, terms, names, copies, size):
+    for node in nodes(names):
+        own = [row for row in removals(run, line) if (row[0]["node"], row[0]["src"]) == (node, src)]
+        assert (own[0][1], own[-1][1]) == bounds(indexes)
+        assert (own[0][2], own[-1][2]) == bounds(terms)
+        assert not any(is_committed for *_, is_committed, _ in own)
+    if copies:
+        first = next(row for row in removals(run, line) if row[1] == bounds(indexes)[1])
+        assert (int(copies), int(size)) == (first[4], len(run.servers))
+
+
+@sentence(r"(n\d) copies entry (\d+) to a majority, but in term (\d+) cannot commit .* term (\d+)")
+def late_copy(run, line, src, index, term, entry_term):
+    index, term, entry_term = int(index), int(term), int(entry_term)
+
+    def has_majority(states):
+        copies = sum(s["log"][index - 1 : index] == (entry_term,) for s in states.values())
+        return 2 * copies > len(states)
+
+    assert entry_term < term
+    assert any(
+        event.get("src") == src and has_majority(after) and not has_majority(before)
+        for event, before, after in run.steps()
+        if within(line, [event]) and after[event["node"]]["current_term"] == term
+    )
+    states = (after[src] for _, _, after in run.steps())
+    assert all(one["commit_index"] < index for one in states if one["current_term"] == term)
+
+
+@sentence(r"NODES overwrites? (\d+) entr\w+ at NODES \(uncommitted\)")
+def counted_overwrites(run, line, senders, count, names):
+    rows = [*removals(run, line)]
+    assert (nodes(senders), nodes(names)) == ({r[0]["src"] for r in rows}, who(r[0] for r in rows))
+    assert int(count) == len({row[1:3] for row in rows})
+    assert not any(row[3] for row in rows)
+
+
+@sentence(r"NODES \w+ up, but ends? far behind, with (?:at most )?(\d+) of (\d+) entries committed")
+def lag(run, line, names, index, ahead):
+    *_, (_, _, states) = run.steps()
+    assert all(states[node]["role"] != "down" for node in nodes(names))
+    assert int(index) == max(states[node]["commit_index"] for node in nodes(names))
+    assert int(ahead) == max(state["commit_index"] for state in states.values())

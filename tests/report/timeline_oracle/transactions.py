@@ -1,0 +1,137 @@
+"""Sentences about atomic commit."""
+
+import re
+
+from tests.report.timeline_oracle.known_run import who, within
+from tests.report.timeline_oracle.sentences import is_span, nodes, sentence
+
+
+@sentence(r"(n\d) begins (T\d+) with NODES")
+def begin(run, line, node, name, participants):
+    (began,) = within(line, run.transaction(name)["Began"])
+    assert (began["node"], {*began["participants"]}) == (node, nodes(participants))
+
+
+@sentence(r"T(\d+) does not begin: (n\d) is down")
+def refusal(run, line, number, node):
+    at, invoked_at, _ = run.invocations[int(number) - 1]
+    assert invoked_at == node and line.from_us <= at <= line.to_us
+    assert run.is_down(node, {"id": sum(event["t"] <= at for event in run.events)})
+
+
+def first_decision(run, line, name, commit):
+    own = run.transaction(name)
+    first = own["Decided"][0]
+    assert first["commit"] == commit and within(line, [first])
+    return own, own["Began"][0], first
+
+
+@sentence(r"(T\d+) commits: NODES voted yes")
+def commit(run, line, name, voters):
+    own, began, _ = first_decision(run, line, name, True)
+    assert nodes(voters) == who(v for v in own["Voted"] if v["yes"]) == {*began["participants"]}
+
+
+@sentence(r"(T\d+) aborts: NODES votes? no")
+def no_vote(run, line, name, voters):
+    votes = [vote for vote in run.transaction(name)["Voted"] if not vote["yes"]]
+    assert within(line, votes[:1])
+    assert nodes(voters) == who(vote for vote in votes if vote["t"] == votes[0]["t"])
+
+
+@sentence(r"(T\d+) aborts: (n\d) crashed before it decided")
+def abort_after_a_crash(run, line, name, node):
+    _, began, first = first_decision(run, line, name, False)
+    between = run.events[began["step"]["id"] : first["step"]["id"]]
+    assert node == began["node"] and any((e["node"], e["kind"]) == (node, "crash") for e in between)
+
+
+@sentence(r"(T\d+) aborts: no vote from NODES within the vote timeout \(SPAN\)")
+def abort_after_a_timeout(run, line, name, silent, waited):
+    _, began, first = first_decision(run, line, name, False)
+    assert first["step"]["value"]["$"] == "VotesDue" and is_span(waited, [first["t"] - began["t"]])
+    between = run.events[began["step"]["id"] : first["step"]["id"]]
+    votes = [e for e in between if e["kind"] == "message" and e["value"]["$"] == "Vote"]
+    heard = {event["src"] for event in votes if event["value"]["tx"] == began["tx"]}
+    assert nodes(silent) == {*began["participants"]} - heard - {began["node"]}
+
+
+@sentence(r"(T\d+) aborts: (n\d) has not voted yet when it hears from (n\d), who is in doubt")
+def abort_on_an_inquiry(run, line, name, node, src):
+    own, _, first = first_decision(run, line, name, False)
+    assert (first["node"], first["step"]["src"], first["step"]["value"]["$"]) == (
+        node,
+        src,
+        "Inquire",
+    )
+    assert node not in who(own["Voted"])
+
+
+@sentence(r"(\d+) transactions: (\d+) commit, (\d+) abort(?:, (\d+) cannot begin| \(.*\))?")
+def counted_outcomes(run, line, total, commits, aborts, refused):
+    first = {}
+    for one in sorted(
+        run.observed("Decided") + run.observed("Voted", yes=False), key=lambda o: o["t"]
+    ):
+        first.setdefault(str(one["tx"]), one)
+    outcomes = [one.get("commit", False) for one in within(line, first.values())]
+    assert [int(commits), int(aborts)] == [outcomes.count(True), outcomes.count(False)]
+    assert int(total) == len(outcomes) + int(refused or 0)
+
+
+def doubts_about(run, text):
+    names = re.findall(r"T\d+", text)
+    if not names:
+        names = [f"T{one['step']['operation'] + 1}" for one in run.observed("Began")]
+        assert int(text.split()[0]) <= len(names)
+    return [row for name in names for row in run.doubts(name).values()]
+
+
+@sentence(r"NODES (?:is|are) in doubt about TRANSACTIONSLASTING")
+def doubt(run, line, names, transactions, lasting):
+    rows = doubts_about(run, transactions)
+    rows = [
+        (vote, end)
+        for vote, end in rows
+        if vote["node"] in nodes(names) and vote["t"] <= line.to_us
+    ]
+    if "for" in lasting:
+        assert is_span(lasting, [end["t"] - vote["t"] for vote, end in rows if end])
+    else:
+        rows = [(vote, end) for vote, end in rows if end is None]
+    assert who(vote for vote, _ in rows) == nodes(names)
+
+
+@sentence(
+    r"NODES (?:learns? from (n\d) that )?(?:(commit|abort|decide)s? )?"
+    r"TRANSACTIONS(?: (committed|aborted))?, after SPAN in doubt"
+)
+def end_of_doubt(run, line, names, src, verb, transactions, outcome, length):
+    rows = doubts_about(run, transactions)
+    rows = [
+        (v, end) for v, end in rows if end and within(line, [end]) and v["node"] in nodes(names)
+    ]
+    assert who(vote for vote, _ in rows) == nodes(names)
+    assert verb == "decide" or is_span(length, [end["t"] - vote["t"] for vote, end in rows])
+    for _, end in rows if verb != "decide" else ():
+        assert end["commit"] == (verb or outcome).startswith("commit")
+        assert not src or (end["step"]["src"], end["step"]["value"]["$"]) == (src, "Decide")
+
+
+@sentence(r"NODES never asked (n\d), which knew the outcome")
+def unasked(run, line, names, voter):
+    votes = [one for one in run.observed("Voted") if one["t"] <= line.to_us]
+    for node in nodes(names):
+        sends = [
+            event["t"]
+            for event in run.events
+            if event["node"] == node and event["t"] <= line.to_us
+            if any(effect.get("send") == voter for effect in event.get("effects", ()))
+        ]
+        assert any(
+            max(sends, default=-1) < yes["t"]
+            for yes in votes
+            for no in votes
+            if (yes["node"], yes["yes"], no["node"], no["yes"]) == (node, True, voter, False)
+            if yes["tx"] == no["tx"]
+        )
