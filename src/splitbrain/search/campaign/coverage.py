@@ -17,10 +17,10 @@ Node identities are ignored. A process class can define its own projection with 
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Sequence
 from enum import Enum
 from functools import cache, lru_cache
+from math import ceil
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.clients.session_client import SessionClient
@@ -38,11 +38,17 @@ if TYPE_CHECKING:
 
 MANY_NODES = 16
 """Above this cluster size, only one state change in ``nodes / MANY_NODES`` is sampled."""
-_RELAYS = ("splitbrain.sim.programs.", "splitbrain.scenarios.process.asyncio_program")
-_TABLES = ("handlers", "timers", "operations", "observations")
-_EFFECTS = ("loss", "delay_us", "jitter_us", "duplicate", "corrupt", "reorder")
-_LEVELS = 2
-_RECENT_STATES = 1024
+_RELAY_MODULES = ("splitbrain.sim.programs.", "splitbrain.scenarios.process.asyncio_program")
+_HANDLER_TABLES = ("handlers", "timers", "operations", "observations")
+_CACHED_STATES = 1024
+
+_Projection = tuple[str, tuple[Any, ...], tuple[int, ...]]
+"""A process's class name, its values that count as they are, and its integers that count by rank.
+
+These are plain tuples, because one is built after every step.
+"""
+_AbstractState = tuple[tuple[str, bool, bool, tuple[Any, ...], tuple[int, ...]], ...]
+"""Each node as (class name, up, paused, values, ranks). Campaigns store a hash of its ``repr``."""
 
 
 class Probe:
@@ -56,27 +62,27 @@ class Probe:
     """
 
     def __init__(self, subjects: Sequence[NodeId]) -> None:
-        self._subjects = subjects
         self.handled: dict[str, None] = {}
         self.roles: dict[str, None] = {}
-        self._reached: dict[Any, None] = {}
-        self._without_identities = lru_cache(maxsize=_RECENT_STATES)(_without_identities)
-        self._hooks: list[_FirstCallHook] = []
-        self._keys: dict[NodeId, tuple[Any, ...]] = {}
-        self._unsampled: dict[NodeId, tuple[Any, ...]] = {}  # keys changed since the last sample
-        self._named_keys: dict[NodeId, tuple[Any, ...]] = {}  # the keys, with Enums by name
+        self._subjects = subjects
         self._nodes: list[Node] = []
-        self._lifecycle_length, self._changes = 0, 0
-        self._every = max(1, -(-len(subjects) // MANY_NODES))
+        self._hooks: list[_FirstCallHook] = []
+        self._states: dict[_AbstractState, None] = {}
+        self._sampled: dict[NodeId, _Projection] = {}  # as of the last sample, with Enums by name
+        self._changed_since_sample: dict[NodeId, _Projection] = {}
+        self._change_count = 0
+        self._changes_per_sample = max(1, ceil(len(subjects) / MANY_NODES))
+        self._lifecycle_events_seen = 0
+        self._abstract_state = lru_cache(maxsize=_CACHED_STATES)(_abstract_state)
 
     def watch(self, cluster: Cluster) -> None:
         """Install coverage hooks on the cluster's current nodes."""
         self._hooks = [hook for spec in _specs(cluster) for hook in _hooks_of(spec)]
         for hook in self._hooks:
-            hook.put(self.handled)
+            hook.install(self.handled)
         self._nodes = [cluster.nodes[name] for name in self._subjects]
         for node in self._nodes:
-            node.watch = self._watcher(cluster, node)
+            node.watch = self._after_step_callback(cluster, node)
 
     def release(self) -> None:
         """Remove the coverage hooks."""
@@ -87,44 +93,42 @@ class Probe:
 
     @property
     def states(self) -> list[str]:
-        """The sorted hashes (16 hex digits) of the coarse cluster states that the run covered."""
-        return sorted(map(_digest, self._reached))
+        """The sorted hashes (16 hex digits) of the abstract states that the run reached."""
+        return sorted(map(_digest, self._states))
 
-    # -- states -----------------------------------------------------------------------------
+    def _after_step_callback(self, cluster: Cluster, node: Node) -> Callable[[Node], None]:
+        """Extend a node's callback, so that it also notices when the abstract state may change."""
+        run_checks, project = node.watch, _projector(node.spec)
+        previous: _Projection | None = None
 
-    def _watcher(self, cluster: Cluster, node: Node) -> Callable[[Node], None]:
-        before, read = node.watch, _state_reader(node.spec)
-        keys, lifecycle, name = self._keys, cluster.lifecycle, node.id
+        def after_step(node: Node) -> None:
+            nonlocal previous
+            if run_checks is not None:
+                run_checks(node)
+            projection = project(node.process)
+            lifecycle_events = len(
+                cluster.lifecycle
+            )  # the crashes, restarts and pauses of all nodes
+            if projection != previous or lifecycle_events != self._lifecycle_events_seen:
+                previous = self._changed_since_sample[node.id] = projection
+                self._lifecycle_events_seen = lifecycle_events
+                self._change_count += 1
+                if self._change_count % self._changes_per_sample == 0:
+                    self._sample()
 
-        def look(node: Node) -> None:
-            if before is not None:
-                before(node)
-            key = read(node.process)
-            if keys.get(name) != key or len(lifecycle) != self._lifecycle_length:
-                keys[name] = self._unsampled[name] = key
-                self._lifecycle_length = len(lifecycle)
-                self._changed()
+        return after_step
 
-        return look
+    def _sample(self) -> None:
+        """Record the current abstract state, without the nodes that have not taken a step yet."""
+        sampled = self._sampled
+        for node, (class_name, values, integers) in self._changed_since_sample.items():
+            sampled[node] = (class_name, tuple(map(self._name_and_record_role, values)), integers)
+        self._changed_since_sample.clear()
+        nodes = [(n.up, bool(n.paused), sampled[n.id]) for n in self._nodes if n.id in sampled]
+        self._states[self._abstract_state(tuple(nodes))] = None
 
-    def _changed(self) -> None:
-        self._changes += 1
-        if self._changes % self._every == 0:
-            self._reached[self._abstract()] = None
-
-    def _abstract(self) -> tuple[Any, ...]:
-        """Summarize the cluster's state coarsely, to count distinct states for coverage.
-
-        The summary does not depend on which node is in which state.
-        """
-        keys = self._named_keys
-        for name, (kind, plain, ranked) in self._unsampled.items():
-            keys[name] = (kind, tuple(map(self._plain, plain)), ranked)
-        self._unsampled.clear()
-        nodes = [(n.up, bool(n.paused), keys[n.id]) for n in self._nodes if n.id in keys]
-        return self._without_identities(tuple(nodes))
-
-    def _plain(self, value: object) -> object:
+    def _name_and_record_role(self, value: object) -> object:
+        """Replace an Enum by its name, and add that to `roles`. Other values are unchanged."""
         if not isinstance(value, Enum):
             return value
         name = _enum_name(value)
@@ -132,36 +136,40 @@ class Probe:
         return name
 
 
-def _without_identities(nodes: tuple[Any, ...]) -> tuple[Any, ...]:
-    """Replace the nodes' durable integers by their ranks, and sort the nodes."""
-    ranks = _ranks(tuple([(kind, ranked) for _, _, (kind, _, ranked) in nodes]))
-    found = [
-        (kind, up, paused, values, own)
-        for (up, paused, (kind, values, _)), own in zip(nodes, ranks, strict=True)
+# -- abstract states ----------------------------------------------------------------------------
+
+
+def _abstract_state(nodes: tuple[tuple[bool, bool, _Projection], ...]) -> _AbstractState:
+    """Replace the nodes' integers by ranks, and sort the nodes so that identities do not count."""
+    ranks = _ranks(tuple([(class_name, integers) for _, _, (class_name, _, integers) in nodes]))
+    unsorted = [
+        (class_name, up, paused, values, node_ranks)
+        for (up, paused, (class_name, values, _)), node_ranks in zip(nodes, ranks, strict=True)
     ]
-    return tuple(sorted(found, key=repr))
+    return tuple(sorted(unsorted, key=repr))
 
 
-@lru_cache(maxsize=_RECENT_STATES)
+@lru_cache(maxsize=_CACHED_STATES)
 def _ranks(nodes: tuple[tuple[str, tuple[int, ...]], ...]) -> list[tuple[int, ...]]:
-    """Given each node's class name and integers, rank the integers within the class."""
-    tops: dict[tuple[str, int], list[int]] = {}
-    for kind, ranked in nodes:
-        for index, value in enumerate(ranked):
-            tops.setdefault((kind, index), []).append(value)
-    levels = {at: sorted(dict.fromkeys(values))[-_LEVELS:] for at, values in tops.items()}
-    return [
-        tuple(_rank(value, levels[kind, index]) for index, value in enumerate(ranked))
-        for kind, ranked in nodes
-    ]
+    """Rank each node's integers among the values that the same field has at nodes of its class.
 
-
-def _rank(value: int, levels: Sequence[int]) -> int:
-    """Rank one node's value of an integer field among the values at all nodes.
-
-    Return 0 for the highest value, 1 for the second highest and 2 for anything lower.
+    The highest value has rank 0, the second highest 1, and any lower one 2. For example, the terms
+    7, 7, 5, 4 and 1 become 0, 0, 1, 2 and 2.
     """
-    return len(levels) - 1 - levels.index(value) if value in levels else _LEVELS
+    values_of: dict[tuple[str, int], set[int]] = {}  # by class name and position of the field
+    for class_name, integers in nodes:
+        for position, value in enumerate(integers):
+            values_of.setdefault((class_name, position), set()).add(value)
+    top_two = {field: sorted(values, reverse=True)[:2] for field, values in values_of.items()}
+
+    def rank(class_name: str, position: int, value: int) -> int:
+        top = top_two[class_name, position]
+        return top.index(value) if value in top else 2
+
+    return [
+        tuple(rank(class_name, position, value) for position, value in enumerate(integers))
+        for class_name, integers in nodes
+    ]
 
 
 def _enum_name(value: Enum) -> str:
@@ -169,47 +177,30 @@ def _enum_name(value: Enum) -> str:
 
 
 @lru_cache(maxsize=100_000)
-def _digest(state: Any) -> str:
+def _digest(state: _AbstractState) -> str:
     return hashlib.blake2b(repr(state).encode(), digest_size=8).hexdigest()
 
 
 @cache
-def _state_reader(spec: Spec) -> Callable[[Any], tuple[Any, ...]]:
-    """Build a function that extracts the parts of a process's state that count for coverage.
-
-    The function returns the class name, the values to use directly, and the integers to replace by
-    their rank among all nodes.
-    """
+def _projector(spec: Spec) -> Callable[[Any], _Projection]:
+    """Build the function that reduces a process of this class, as the module's docstring says."""
     name = spec.cls.__name__
     if hasattr(spec.cls, "abstract_state"):
         return lambda process: (name, tuple(process.abstract_state()), ())
-    plain = [text for field in spec.fields if (text := _expression(spec, field))]
-    ranked = [
-        f"(-1 if p.{field} is None else p.{field})"
-        for field in spec.durable
-        if type(spec.defaults[field]) is int
-    ]
-    source = f"lambda p: ({name!r}, ({_tuple_items(plain)}), ({_tuple_items(ranked)}))"
-    # Compiled once per class: looping over the fields is 5 times slower.
-    read: Callable[[Any], tuple[Any, ...]] = eval(source)
-    return read
-
-
-def _tuple_items(expressions: Sequence[str]) -> str:
-    return "".join(f"{one}, " for one in expressions)
-
-
-def _expression(spec: Spec, field: str) -> str:
-    """Return a Python expression that reduces a field of process ``p`` to a coarse coverage value.
-
-    Return "" if the field is ignored. Fields that are ranked across nodes are handled separately.
-    """
-    default = spec.defaults[field]
-    if isinstance(default, (Enum, bool)):
-        return f"p.{field}"
-    if type(default) is int and field not in spec.durable:
-        return f"p.{field} == 0"
-    return ""
+    # It runs after every step, so it is compiled: a loop over the fields is 5 times slower. An
+    # example is `lambda p: ("Server", (p.role, p.retries == 0,), (-1 if p.term is None else …,))`.
+    values = integers = ""
+    for field in spec.fields:
+        default = spec.defaults[field]
+        if isinstance(default, (Enum, bool)):
+            values += f"p.{field}, "
+        elif type(default) is int and field not in spec.durable:
+            values += f"p.{field} == 0, "
+    for field in spec.durable:
+        if type(spec.defaults[field]) is int:
+            integers += f"-1 if p.{field} is None else p.{field}, "
+    project: Callable[[Any], _Projection] = eval(f"lambda p: ({name!r}, ({values}), ({integers}))")
+    return project
 
 
 # -- handlers -----------------------------------------------------------------------------------
@@ -218,31 +209,31 @@ def _expression(spec: Spec, field: str) -> str:
 class _FirstCallHook:
     """A temporary handler wrapper that records the first call and then restores the handler."""
 
-    __slots__ = ("_handler", "_name", "_seen", "_table", "_value")
+    __slots__ = ("_event_type", "_handled", "_handler", "_name", "_table")
 
-    def __init__(self, cls: type, table: dict[type, Any], value: type) -> None:
-        self._name = _handler(cls, value)
-        self._table, self._value, self._handler = table, value, table[value]
-        self._seen: dict[str, None] = {}
+    def __init__(self, cls: type, table: dict[type, Any], event_type: type) -> None:
+        self._name = _handler_name(cls, event_type)
+        self._table, self._event_type, self._handler = table, event_type, table[event_type]
+        self._handled: dict[str, None] = {}
 
-    def put(self, seen: dict[str, None]) -> None:
-        self._seen = seen
-        self._table[self._value] = self
+    def install(self, handled: dict[str, None]) -> None:
+        self._handled = handled
+        self._table[self._event_type] = self
 
     def remove(self) -> None:
-        self._table[self._value] = self._handler
+        self._table[self._event_type] = self._handler
 
     def __call__(self, *arguments: Any) -> None:
         self.remove()
-        self._seen[self._name] = None
+        self._handled[self._name] = None
         self._handler(*arguments)
 
 
 @cache
 def _hooks_of(spec: Spec) -> tuple[_FirstCallHook, ...]:
     """Create a coverage hook for each handler of a process class."""
-    tables: list[dict[type, Any]] = [getattr(spec, name) for name in _TABLES]
-    return tuple(_FirstCallHook(spec.cls, table, value) for table in tables for value in table)
+    tables: list[dict[type, Any]] = [getattr(spec, name) for name in _HANDLER_TABLES]
+    return tuple(_FirstCallHook(spec.cls, table, event) for table in tables for event in table)
 
 
 def _specs(cluster: Cluster) -> dict[Spec, None]:
@@ -253,7 +244,7 @@ def _specs(cluster: Cluster) -> dict[Spec, None]:
         process = waiting.pop()
         spec = spec_of(type(process))
         # These handlers only relay for a program, so their coverage says nothing about it.
-        if not (isinstance(process, ProgramNode) or spec.cls.__module__.startswith(_RELAYS)):
+        if not (isinstance(process, ProgramNode) or spec.cls.__module__.startswith(_RELAY_MODULES)):
             found[spec] = None
         waiting += [getattr(process, part) for part in spec.inner]
     return found
@@ -261,39 +252,32 @@ def _specs(cluster: Cluster) -> dict[Spec, None]:
 
 def declared_coverage(cluster: Cluster, subjects: Sequence[NodeId]) -> dict[str, list[str]]:
     """List all event handlers and node roles that a run could cover, for the coverage report."""
-    outer = dict.fromkeys(node.spec for node in cluster.nodes.values())
-    handlers = [
-        _handler(spec.cls, value)
+    outer_specs = dict.fromkeys(node.spec for node in cluster.nodes.values())
+    handlers = {
+        _handler_name(spec.cls, event_type)
         for spec in _specs(cluster)
         if not issubclass(spec.cls, SessionClient)  # the simulator's clients are not under test
-        for table in _TABLES
-        if table != "operations" or spec in outer  # only outer processes receive operations
-        for value in getattr(spec, table)
-    ]
-    ours = dict.fromkeys(cluster.nodes[name].spec for name in subjects)
-    roles = [
+        for table in _HANDLER_TABLES
+        if table != "operations" or spec in outer_specs  # nested processes receive no operations
+        for event_type in getattr(spec, table)
+    }
+    subject_specs = dict.fromkeys(cluster.nodes[name].spec for name in subjects)
+    roles = {
         _enum_name(member)
-        for spec in ours
+        for spec in subject_specs
         if not hasattr(spec.cls, "abstract_state")
         for default in spec.defaults.values()
         if isinstance(default, Enum)
         for member in type(default)
-    ]
-    return {"handled": sorted(dict.fromkeys(handlers)), "roles": sorted(dict.fromkeys(roles))}
+    }
+    return {"handled": sorted(handlers), "roles": sorted(roles)}
 
 
-def _handler(cls: type, value: type) -> str:
-    return f"{cls.__name__}.{value.__name__}"
+def _handler_name(cls: type, event_type: type) -> str:
+    return f"{cls.__name__}.{event_type.__name__}"
 
 
 # -- faults -------------------------------------------------------------------------------------
-
-
-@dataclass(slots=True)
-class _Count:
-    planned: int = 0
-    bit: int = 0
-    touched: int = 0
 
 
 def faults_of(usages: Iterable[Usage]) -> dict[str, list[int]]:
@@ -301,13 +285,14 @@ def faults_of(usages: Iterable[Usage]) -> dict[str, list[int]]:
 
     An effect is, for example, one dropped message or one crashed node.
     """
-    found: dict[str, _Count] = {}
+    effects_by_kind: dict[str, list[int]] = {}  # the number of effects of each planned fault
     for usage in usages:
-        count = found.setdefault(fault_kind(usage.fault), _Count())
-        count.planned += 1
-        count.bit += usage.touched > 0
-        count.touched += usage.touched
-    return {kind: [c.planned, c.bit, c.touched] for kind, c in sorted(found.items())}
+        effects_by_kind.setdefault(fault_kind(usage.fault), []).append(usage.touched)
+    counts = {}
+    for kind, effects in sorted(effects_by_kind.items()):
+        effective = [count for count in effects if count > 0]
+        counts[kind] = [len(effects), len(effective), sum(effects)]
+    return counts
 
 
 def fault_kind(fault: f.Fault) -> str:
@@ -316,25 +301,30 @@ def fault_kind(fault: f.Fault) -> str:
     The name of a link fault includes all its effects, as in ``link:loss+delay``. The name of a
     fault that is triggered by an event includes that event.
     """
-    word = f.NAMES[type(fault)]
+    name = f.NAMES[type(fault)]
     if fault.after is not None:
         # Few programs use every file operation, so one that never occurs is no gap in coverage.
         is_aimed_at_files = fault.after.type in (*FILE_OPERATION_NAMES, UnsyncedSend.__name__)
-        if word == "crash" and fault.optional and is_aimed_at_files:
+        if name == "crash" and fault.optional and is_aimed_at_files:
             return "crash:in-write"
-        return fault.after.coverage_label(word)
+        return fault.after.coverage_label(name)
     if isinstance(fault, f.Partition):
-        return f"{word}:{fault.shape}"
+        return f"{name}:{fault.shape}"
     if isinstance(fault, f.Disk):
-        return f"{word}:{fault.kind}"
+        return f"{name}:{fault.kind}"
     if isinstance(fault, f.Crash) and fault.escape is not None:
-        return f"{word}:escape"
-    return f"{word}:{_link_effects(fault)}" if isinstance(fault, f.Link) else word
+        return f"{name}:escape"
+    if isinstance(fault, f.Link):
+        return f"{name}:{_link_effects(fault)}"
+    return name
 
 
 def _link_effects(fault: f.Link) -> str:
-    names: Mapping[str, str] = {"delay_us": "delay", "jitter_us": "delay"}
-    found = [names.get(effect, effect) for effect in _EFFECTS if getattr(fault, effect)]
-    if fault.corrupt and fault.corrupt_mode == "deliver":
-        found[found.index("corrupt")] = "corrupt-deliver"
-    return "+".join(dict.fromkeys(found)) or "nothing"
+    settings = {
+        "loss": fault.loss,
+        "delay": fault.delay_us or fault.jitter_us,
+        "duplicate": fault.duplicate,
+        "corrupt-deliver" if fault.corrupt_mode == "deliver" else "corrupt": fault.corrupt,
+        "reorder": fault.reorder,
+    }
+    return "+".join(effect for effect, setting in settings.items() if setting) or "nothing"
