@@ -13,14 +13,10 @@ from itertools import product
 from math import inf, log, log1p
 from random import Random
 from statistics import median_low
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.protocols.derived_defaults import is_default
-from splitbrain.protocols.detectors.estimator import Estimator
-from splitbrain.protocols.detectors.gossip_heartbeat import GossipHeartbeat
-from splitbrain.protocols.detectors.heartbeat import PushHeartbeat, default_grace_us
-from splitbrain.protocols.detectors.timeouts import FixedTimeout
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.model import Scenario
@@ -30,6 +26,11 @@ from splitbrain.sim.cluster.network import NO_LINK
 from splitbrain.sim.links.latency import Latency
 from splitbrain.sim.topology.topology import Topology
 from splitbrain.sim.units import format_duration
+
+if TYPE_CHECKING:
+    from splitbrain.protocols.detectors.estimator import Estimator
+    from splitbrain.protocols.detectors.gossip_heartbeat import GossipHeartbeat
+    from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 
 _MAX_NODES = 32  # comparing every pair of a larger cluster could take longer than its run
 _SAMPLES = 200
@@ -45,7 +46,9 @@ def timing_warnings(run: RunResult) -> list[str]:
     processes = {
         node: nodes[node].process for node in run.scenario.nodes[:_MAX_NODES] if node in nodes
     }
-    found = [*_gossip_warnings(run)] or [*_detector_warnings(processes, topology)]
+    found: list[str] = []
+    if any("detectors" in node.spec.declared for node in nodes.values()):  # else skip their imports
+        found = [*_gossip_warnings(run)] or [*_detector_warnings(processes, topology)]
     found += _missing_link_warnings(run)
     # A search for bugs may choose hostile timing on purpose. That is fine as long as it gets
     # some work done.
@@ -168,6 +171,8 @@ def _two_digits(time_us: int) -> int:
 
 def _detector_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> Iterator[str]:
     """Compare what each estimator expects with the nodes that it monitors."""
+    from splitbrain.protocols.detectors.heartbeat import PushHeartbeat, default_grace_us
+
     for node, monitor in processes.items():
         if not isinstance(monitor, PushHeartbeat):
             continue
@@ -202,6 +207,9 @@ def _expected_intervals(fresh: Estimator, monitor: PushHeartbeat) -> dict[str, i
 
 def _gossip_warnings(run: RunResult) -> Iterator[str]:
     """Compare the default timeout of gossip, which assumes a fast full mesh, with the network."""
+    from splitbrain.protocols.detectors.gossip_heartbeat import GossipHeartbeat
+    from splitbrain.protocols.detectors.timeouts import FixedTimeout
+
     processes = ((node, one.process) for node, one in run.cluster.nodes.items())
     members = {node: one for node, one in processes if isinstance(one, GossipHeartbeat)}
     if len(members) < 2:

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import replace
+from functools import partial
+from importlib import import_module
 
 from splitbrain.protocols.contract import declaration_of
 from splitbrain.scenarios.checks import (
     contracts,
     convergence,
     leadership,
-    maelstrom,
     recovers,
     training,
 )
@@ -23,7 +24,7 @@ from splitbrain.scenarios.checks.commit import (
     parse_may_block,
 )
 from splitbrain.scenarios.checks.convergence import converged, watch_field
-from splitbrain.scenarios.checks.definition import Check, Checker, monitor_key
+from splitbrain.scenarios.checks.definition import Check, Checker, Parameters, monitor_key
 from splitbrain.scenarios.checks.failure_detectors import check_timing, per_detector
 from splitbrain.scenarios.checks.histories import PARAMETERS as HISTORY_PARAMETERS
 from splitbrain.scenarios.checks.histories import (
@@ -53,15 +54,19 @@ from splitbrain.sim.check import (
     gossip,
     invariants,
     mutual_exclusion,
-    replicated_log,
     snapshots,
 )
 from splitbrain.sim.check.consistency_models import MODELS, weaker_models
 from splitbrain.sim.check.liveness import PROGRESS
-from splitbrain.sim.check.transactions.checker import isolation_obligations
+from splitbrain.sim.check.result import Obligation
 from splitbrain.sim.check.workloads import jobs
 from splitbrain.sim.units import parse_probability
 from splitbrain.sim.validation import parse_flag
+
+# Every run imports this table, so the large checkers are imported only when they are needed.
+_replicated_log = partial(import_module, "splitbrain.sim.check.replicated_log")
+_transactions = partial(import_module, "splitbrain.sim.check.transactions.checker")
+_maelstrom = partial(import_module, "splitbrain.scenarios.checks.maelstrom")
 
 
 def _from_monitor(check: str) -> Checker:
@@ -69,22 +74,36 @@ def _from_monitor(check: str) -> Checker:
     return lambda run, p: run.attached[monitor_key(check, p)].result()
 
 
-def _history_check(name: str, text: str, checker: Checker | None = None) -> Check:
+def _history_check(
+    name: str,
+    text: str,
+    checker: Checker | None = None,
+    parameters: Parameters = HISTORY_PARAMETERS,
+) -> Check:
     """Define the check of a consistency model. Its ``model`` is a data type, or "" to infer one."""
     return Check(
         name,
         text,
-        HISTORY_PARAMETERS,
+        parameters,
         checker or consistency_checker(name),
-        obligations=consistency_obligations(name),
+        obligations=partial(consistency_obligations, name),
         parsers={"model": lambda value: "" if value == "" else SEQUENTIAL_MODELS.parse(value)},
     )
+
+
+def _isolation_obligations(level: str) -> Callable[[], tuple[Obligation, ...]]:
+    return lambda: _transactions().isolation_obligations(level)
 
 
 CUSTOM_INVARIANT = "a custom invariant (that=module:function)"
 """The phrase in a check's description that reports replace with the user's actual invariant."""
 RAFT_CLAUSE = ", and Raft's safety invariants hold"
 """The end of the ``replicated-log`` description, which reports omit for other protocols."""
+MAELSTROM_PARAMETERS: Parameters = {
+    "availability": 0.0,
+    "consistency_models": "strict-serializable",
+    "steps": 20_000_000,
+}
 _BOUND: Mapping[str, int | str | None] = {"bound_us": None, "detector": ""}
 BUNDLED_CHECKS: dict[str, Check] = {
     check.id: check
@@ -193,8 +212,8 @@ BUNDLED_CHECKS: dict[str, Check] = {
             f"all servers apply the same commands in the same order{RAFT_CLAUSE}",
             {},
             _from_monitor("replicated-log"),
-            lambda cluster, p: replicated_log.attach_log_checker(cluster),
-            obligations=replicated_log.OBLIGATIONS,
+            lambda cluster, p: _replicated_log().attach_log_checker(cluster),
+            obligations=lambda: _replicated_log().OBLIGATIONS,
         ),
         Check(
             "always",
@@ -235,12 +254,9 @@ BUNDLED_CHECKS: dict[str, Check] = {
             _history_check(name, MODELS[name].promise)
             for name in ("pram", *weaker_models("pram"), "writes-follow-reads")
         ),
-        replace(
-            _history_check(
-                "eventual",
-                "all reads return the same value once a given time has passed since the last "
-                "update",
-            ),
+        _history_check(
+            "eventual",
+            "all reads return the same value once a given time has passed since the last update",
             parameters={"model": "", "within_us": 1_000_000},
         ),
         Check(
@@ -299,7 +315,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             "every transaction appears to take effect atomically, on all shards at once",
             {"steps": 2_000_000},
             check_atomic_transactions,
-            obligations=(SUCCESSES, *consistency_obligations("linearizable")),
+            obligations=lambda: (SUCCESSES, *consistency_obligations("linearizable")),
         ),
         *(
             Check(
@@ -307,7 +323,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
                 text,
                 ISOLATION_PARAMETERS,
                 isolation_checker(name),
-                obligations=isolation_obligations(name),
+                obligations=_isolation_obligations(name),
             )
             for name, text in (
                 (
@@ -389,9 +405,9 @@ BUNDLED_CHECKS: dict[str, Check] = {
         Check(
             "maelstrom",
             "the replies to clients satisfy the Maelstrom workload",
-            maelstrom.PARAMETERS,
-            maelstrom.check_maelstrom,
-            obligations=maelstrom.OBLIGATIONS,
+            MAELSTROM_PARAMETERS,
+            lambda run, p: _maelstrom().check_maelstrom(run, p),
+            obligations=lambda: _maelstrom().OBLIGATIONS,
             parsers={"consistency_models": parse_consistency_models},
         ),
         Check(

@@ -19,7 +19,24 @@ Checker = Callable[["RunResult", Parameters], "Result | dict[str, Result]"]
 """A function that checks a run. It returns one result, or one per failure detector or rumor."""
 
 
-@dataclass(frozen=True, slots=True)
+class _LazyObligations:
+    """A field that is given a tuple, or a function that builds the tuple when it is first read."""
+
+    def __get__(self, check: Check | None, owner: type | None = None) -> tuple[Obligation, ...]:
+        if check is None:
+            return ()  # the field's default
+        if callable(given := vars(check)["obligations"]):
+            vars(check)["obligations"] = given()
+        obligations: tuple[Obligation, ...] = vars(check)["obligations"]
+        return obligations
+
+    def __set__(
+        self, check: Check, given: tuple[Obligation, ...] | Callable[[], tuple[Obligation, ...]]
+    ) -> None:
+        vars(check)["obligations"] = given
+
+
+@dataclass(frozen=True)
 class Check:
     """The definition of a check that scenarios can list under ``checks``.
 
@@ -31,6 +48,7 @@ class Check:
         evaluate: Computes the result after the run.
         attach: If set, called before the run starts to install a runtime monitor.
         obligations: The rules that it can report. A user's function declares none in advance.
+            A large checker passes a function that imports them, so other runs need not load it.
         contract: The observations that it reads, which are validated before it is evaluated.
         parsers: A parser for each parameter whose default's type does not say what is valid.
     """
@@ -41,7 +59,7 @@ class Check:
     evaluate: Checker
     attach: Callable[[Cluster, Parameters], Any] | None = None
     _: KW_ONLY
-    obligations: tuple[Obligation, ...] = ()
+    obligations: _LazyObligations = _LazyObligations()
     contract: Contract | None = None
     parsers: Mapping[str, Callable[[object], object]] = field(default_factory=dict)
 

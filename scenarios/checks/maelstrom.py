@@ -33,11 +33,6 @@ from splitbrain.sim.programs.maelstrom.operations import WORKLOADS
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
-PARAMETERS: Mapping[str, int | float | str | None] = {
-    "availability": 0.0,
-    "consistency_models": "strict-serializable",
-    "steps": 20_000_000,
-}
 REGISTERS = "cas-register"
 _NOT_SUPPORTED = "not-supported"
 

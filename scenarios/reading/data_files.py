@@ -20,8 +20,6 @@ from splitbrain.scenarios.reading.rtt_table import inline_rtt_table
 from splitbrain.scenarios.reading.yaml import MAX_BYTES
 from splitbrain.sim.links.playback import compress_round_trips
 from splitbrain.sim.recordings.options import OPTION_KEYS, parse_read_options
-from splitbrain.sim.recordings.ping import WINDOWS_LOSS_US
-from splitbrain.sim.recordings.read import read_recording
 from splitbrain.sim.recordings.recording import RecordingError
 from splitbrain.sim.units import format_duration, parse_positive_duration
 from splitbrain.sim.validation import FieldError, Fields, parse_each, parse_each_value
@@ -66,6 +64,9 @@ class _RecordingInliner:
         return item[1]
 
     def _read(self, value: dict[str, Any]) -> dict[str, Any]:
+        from splitbrain.sim.recordings.ping import WINDOWS_LOSS_US
+        from splitbrain.sim.recordings.read import read_recording
+
         fields = Fields(
             value, ("file", "interval", "start", "loss_time", *OPTION_KEYS), "a recording"
         )

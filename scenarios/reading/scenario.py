@@ -12,6 +12,7 @@ from random import Random
 from typing import Any, Literal
 
 from splitbrain.protocols.clients.custom_commands import client_class_for_commands
+from splitbrain.protocols.clients.session_client import SessionClient
 from splitbrain.protocols.derived_defaults import fix_defaults
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
@@ -66,7 +67,6 @@ from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.links.latency_syntax import parse_latency
 from splitbrain.sim.links.links import LINK_KEYS, parse_link
-from splitbrain.sim.programs.maelstrom.client import MaelstromClient
 from splitbrain.sim.topology.parse import parse_topology
 from splitbrain.sim.topology.topology import DEFAULT_LINK, DOMAINS, Topology
 from splitbrain.sim.units import format_duration, parse_positive_duration
@@ -271,9 +271,17 @@ def _node_path(written: object, node: NodeId) -> tuple[str | int, ...]:
     return (written.index(node),) if isinstance(written, (list, tuple)) and node in written else ()
 
 
+def _has_maelstrom_client(kinds: Kinds) -> bool:
+    if kinds.client is SessionClient:  # the usual case, which need not import Maelstrom's classes
+        return False
+    from splitbrain.sim.programs.maelstrom.client import MaelstromClient
+
+    return kinds.client is MaelstromClient
+
+
 def _traffic_errors(kinds: Kinds, traffic: Traffic, duration_us: int) -> list[FieldError]:
     """Return a validation error if the protocol cannot serve the scenario's client requests."""
-    if isinstance(traffic, MaelstromTraffic) != (kinds.client is MaelstromClient):
+    if isinstance(traffic, MaelstromTraffic) != _has_maelstrom_client(kinds):
         allowed = "`protocol: maelstrom` together with `traffic: {maelstrom: WORKLOAD}`"
         return [FieldError("only one of them", allowed, path=("traffic",))]
     if isinstance(traffic, NodeTraffic):

@@ -31,10 +31,9 @@ from splitbrain.scenarios.traffic.generators import (
     Zipf,
     by_name,
 )
-from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic, request_parsers
+from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic, request_parsers, workloads
 from splitbrain.scenarios.traffic.spec import COMMANDS, ScriptedCall, Traffic
 from splitbrain.sim.links.latency_syntax import parse_latency
-from splitbrain.sim.programs.maelstrom.operations import WORKLOADS
 from splitbrain.sim.units import parse_duration, parse_positive_duration, parse_probability
 from splitbrain.sim.validation import (
     FieldError,
@@ -262,7 +261,7 @@ _KEYS: Keys = {
     "also": ("also", parse_calls),
 }
 MAELSTROM_KEYS: Keys = {
-    "maelstrom": ("maelstrom", _one_of(WORKLOADS, "a Maelstrom workload")),
+    "maelstrom": ("maelstrom", lambda name: _one_of(workloads(), "a Maelstrom workload")(name)),
     **{key: _KEYS[key] for key in ("clients", "rate", "keys", "from", "until", "calls", "also")},
     "timeout": ("timeout_us", parse_positive_duration),
     "max_txn_length": ("max_txn_length", partial(_COUNT, maximum=10_000)),

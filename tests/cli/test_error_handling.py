@@ -9,6 +9,7 @@ import subprocess
 import sys
 from collections.abc import Callable
 from contextlib import chdir
+from importlib.util import find_spec
 from pathlib import Path
 from shutil import copytree
 from tempfile import TemporaryDirectory
@@ -133,6 +134,40 @@ def test_version_and_help_import_no_heavy_modules(
     command = [sys.executable, "-c", program]
     done = subprocess.run(command, env=environment, capture_output=True, text=True, check=True)
     assert done.stderr.splitlines()[-1] == "[]"
+
+
+LOADED_ON_DEMAND = {
+    "splitbrain.protocols.detectors.heartbeat",
+    "splitbrain.sim.check.consistency.causal",
+    "splitbrain.sim.check.replicated_log",
+    "splitbrain.sim.check.transactions",
+    "splitbrain.sim.programs.maelstrom.operations",
+    "splitbrain.sim.recordings.read",
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("scenario", "needed"),
+    [
+        ("demo-raft", "splitbrain.sim.check.replicated_log"),
+        ("demo-heartbeat", "splitbrain.protocols.detectors.heartbeat"),
+    ],
+)
+def test_run_imports_only_the_large_modules_that_its_scenario_needs(
+    environment: dict[str, str], tmp_path: Path, scenario: str, needed: str
+) -> None:
+    assert all(map(find_spec, LOADED_ON_DEMAND))
+    args = ["run", scenario, "--no-trace", "--json", "--out", str(tmp_path / "run")]
+    program = (
+        "import sys\n"
+        "from splitbrain.cli import main\n"
+        f"assert main({args!r}, standalone_mode=False) == 0\n"
+        "print(*sys.modules, file=sys.stderr)\n"
+    )
+    command = [sys.executable, "-c", program]
+    done = subprocess.run(command, env=environment, capture_output=True, text=True, check=True)
+    assert LOADED_ON_DEMAND.intersection(done.stderr.split()) == {needed}
 
 
 @pytest.mark.slow

@@ -7,19 +7,21 @@ traffic: {maelstrom: broadcast, calls: [{at: 1s, client: c1, broadcast: {message
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 
 from splitbrain.protocols.values import SECOND
 from splitbrain.scenarios.traffic.spec import ScriptedCall, Traffic
 from splitbrain.sim.programs.maelstrom.messages import freeze_json, to_json_text
-from splitbrain.sim.programs.maelstrom.operations import WORKLOADS, Rpc
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError, Fields
+
+if TYPE_CHECKING:
+    from splitbrain.sim.programs.maelstrom.operations import Rpc
 
 RECOVERY_US = 10 * SECOND
 """The time that nodes get to converge after the last update and fault."""
@@ -52,18 +54,26 @@ class MaelstromTraffic(Traffic):
     @property
     def commands(self) -> tuple[type, ...]:
         """The workload's operation classes."""
-        return tuple(WORKLOADS[self.maelstrom])
+        return tuple(workloads()[self.maelstrom])
 
     def call_value(self, call: ScriptedCall) -> dict[str, Any]:
         """Serialize a scripted call with the body of its request."""
-        rpc = WORKLOADS[self.maelstrom][type(call.command)]
+        rpc = workloads()[self.maelstrom][type(call.command)]
         body = json.loads(to_json_text(rpc.request_fields(call.command)))
         return {"at": format_duration(call.at_us), "client": call.client, rpc.name: body}
 
 
+def workloads() -> Mapping[str, Mapping[type, Rpc]]:
+    """Return each workload's requests. Their classes are slow to create, so they load on demand."""
+    from splitbrain.sim.programs.maelstrom.operations import WORKLOADS
+
+    return WORKLOADS
+
+
 def request_parsers(workload: str) -> dict[str, Callable[[object], Any]]:
     """Return a parser for the body of each of a workload's requests."""
-    return {rpc.name: partial(_parse_request, cls, rpc) for cls, rpc in WORKLOADS[workload].items()}
+    rpcs = workloads()[workload]
+    return {rpc.name: partial(_parse_request, cls, rpc) for cls, rpc in rpcs.items()}
 
 
 def _parse_request(cls: type, rpc: Rpc, body: object) -> Any:

@@ -21,7 +21,6 @@ from splitbrain.sim.check.linearizable.builtin_models import builtin_model_name
 from splitbrain.sim.check.linearizable.input_ambiguity import downgrade_if_ambiguous
 from splitbrain.sim.check.linearizable.search_input import Task, operations_to_linearize
 from splitbrain.sim.check.result import Result, Violated
-from splitbrain.sim.check.transactions.checker import IsolationChecker
 from splitbrain.sim.check.workloads.checker import check_invariant_per_key
 from splitbrain.sim.check.workloads.grow_only_linearizability import check_without_search
 from splitbrain.sim.check.workloads.reporting import Finding
@@ -81,6 +80,8 @@ def _decide_without_search(history: History, model: Model, budget: Budget) -> Re
     name = builtin_model_name(model)
     title, facts = f"linearizable by model {name!r}", {"model": name, "operations": len(history)}
     if name == "txn":
+        from splitbrain.sim.check.transactions.checker import IsolationChecker
+
         result = IsolationChecker(history, model, budget).decide_linearizability()
         if isinstance(result, Violated):
             return Finding.of(result).under(f"not {title}").record(copy_activity(result))

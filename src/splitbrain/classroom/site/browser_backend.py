@@ -331,6 +331,7 @@ def _module_of(scenario: Scenario) -> str:
 def import_all() -> None:
     """Import and exercise every module that the lab needs, so that they can be precompiled."""
     from splitbrain.classroom.lessons.catalogue import NAMES, lesson
+    from splitbrain.scenarios.checks.registry import CHECKS
     from splitbrain.scenarios.loader import LIBRARY
     from splitbrain.scenarios.process.client_settings import COMMAND_PROTOCOLS
     from splitbrain.scenarios.process.registry import PROTOCOLS
@@ -338,7 +339,8 @@ def import_all() -> None:
     # Commands need a simulated host, whose modules do not import in a browser.
     modules = [one.cls for name, one in PROTOCOLS.items() if name not in COMMAND_PROTOCOLS]
     lessons = [lesson(name) for name in NAMES]
-    assert modules and lessons
+    rules = [check.obligations for check in CHECKS.values()]  # imports the large checkers
+    assert modules and lessons and rules
     for module in ("live_mode", "variants"):
         import_module(f"splitbrain.classroom.lessons.{module}")
     lab = Lab()

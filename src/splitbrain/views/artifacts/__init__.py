@@ -187,9 +187,9 @@ def _node_logs(run: RunResult) -> dict[str, bytes]:
 
 
 def _maelstrom_files(run: RunResult) -> dict[str, bytes]:
-    from splitbrain.scenarios.checks.maelstrom import workload_of
+    from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 
-    if not workload_of(run):  # other runs need not import the runtimes of executables
+    if not isinstance(run.scenario.traffic, MaelstromTraffic):  # spare other runs the import below
         return {}
     from splitbrain.views.artifacts.maelstrom_files import maelstrom_files
 
