@@ -106,9 +106,7 @@ class Probe:
             if run_checks is not None:
                 run_checks(node)
             projection = project(node.process)
-            lifecycle_events = len(
-                cluster.lifecycle
-            )  # the crashes, restarts and pauses of all nodes
+            lifecycle_events = len(cluster.lifecycle)  # all nodes' crashes, restarts and pauses
             if projection != previous or lifecycle_events != self._lifecycle_events_seen:
                 previous = self._changed_since_sample[node.id] = projection
                 self._lifecycle_events_seen = lifecycle_events
