@@ -263,7 +263,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             "progress",
             "every operation invoked after the last fault (or a given time) succeeds within the "
             "time bound",
-            {"bound_us": None, "from_us": 0},
+            {"bound_us": None, "from_us": ""},  # unset; 0 would be the start of the run
             check_progress,
             obligations=(PROGRESS,),
         ),

@@ -23,13 +23,15 @@ from splitbrain.sim.units import format_duration
 
 def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
     """Check that operations succeed within the bound after the last fault, or after ``from``."""
-    records, stable_us = operations_of(run), p["from_us"] and run.startup_us + p["from_us"]
+    records = operations_of(run)
     # A workload also calls nodes that have crashed for good, and no protocol can answer there.
     downs = down_times(run).items()
     gone = {node: start for node, spans in downs for start, end in spans if end > run.end_us}
     records = [r for r in records if r.node not in gone or r.invoked_us < gone[r.node]]
     earlier: list[OperationRecord] = []
-    if not stable_us and (stable_us := stable_from(run)):
+    if p["from_us"] != "":
+        stable_us = run.startup_us + p["from_us"]
+    elif stable_us := stable_from(run):
         # At the very instant of the last recovery the node may not be back yet.
         earlier = [r for r in records if r.invoked_us <= stable_us and r.node not in gone]
         records = [record for record in records if record.invoked_us > stable_us]

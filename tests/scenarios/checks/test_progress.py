@@ -15,6 +15,8 @@ from splitbrain.scenarios.runner import run_scenario
         ("3000001us", {}, "ok"),
         ("4s", {"from": "4s"}, "ok"),
         ("2s", {"from": "1s"}, "violated"),
+        ("2s", {"from": "0s"}, "violated"),
+        ("0.5s", {"from": "0s"}, "ok"),
     ],
 )
 def test_progress_covers_operations_after_the_last_fault_or_a_given_time(
