@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -161,3 +162,25 @@ def test_check_determinism_detects_set_order(order: str, exit_code: int) -> None
 def test_check_determinism_rejects_options_that_it_would_ignore() -> None:
     done = CliRunner().invoke(main, ["run", "ping-ack", "--check-determinism", "--num-seeds", "2"])
     assert done.exit_code == 2 and "several seeds" in done.output
+
+
+ANNOTATED = """\
+import splitbrain as sb
+
+@sb.process
+class Node:
+    detector: str = "trusting"
+
+# This check copies the process, and Python then caches __slotnames__ in its class.
+checks = [{"eventually-perfect": {"bound": "100ms"}}]
+scenario = {"protocol": Node, "nodes": 2, "duration": "1s", "checks": checks}
+print(sb.run(scenario, raises=False).nondeterminism)
+"""
+
+
+@pytest.mark.slow
+def test_annotations_are_not_taken_for_a_handlers_code(every_interpreter, tmp_path):
+    """Python 3.14 stores them as a function whose closure holds the class's namespace."""
+    (tmp_path / "annotated.py").write_text(ANNOTATED)
+    printed = subprocess.check_output([every_interpreter, tmp_path / "annotated.py"], text=True)
+    assert printed == "()\n"

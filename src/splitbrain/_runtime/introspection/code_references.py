@@ -44,6 +44,8 @@ def references(function: FunctionType) -> Iterator[Reference]:
 def _references(
     code: CodeType, module: Mapping[str, object], variables: dict[str, object]
 ) -> Iterator[Reference]:
+    if code.co_name == "__annotate__":  # since Python 3.14, annotations are compiled to a function
+        return
     top: Reference | None = None  # the top of the interpreter's stack, if it is known
     imported, file = None, PurePath(code.co_filename).name
     for instruction in dis.get_instructions(code):
