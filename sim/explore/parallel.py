@@ -14,6 +14,7 @@ repeated in one process, so the counterexample is the same too.
 from __future__ import annotations
 
 import multiprocessing
+import warnings
 from dataclasses import replace
 from multiprocessing.connection import Connection, wait
 
@@ -123,7 +124,9 @@ class _Coordinator:
             self.pipes.append(ours)
             given = (self.tally, self.frontier, number, inboxes, theirs, self.pipes)
             process = context.Process(target=run_worker, args=given, daemon=True)
-            process.start()
+            # Python warns if the caller has threads, as a notebook does. Workers need none of them.
+            with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
+                process.start()
             theirs.close()
             self.processes.append(process)
         self.frontier = []

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from os.path import commonprefix
 from typing import Any
 
 import msgspec
@@ -224,7 +223,8 @@ def _skip_long_common_prefix(a: Any, b: Any) -> tuple[Any, Any]:
     """Shorten two strings, such as log lines, so that truncation does not hide their difference."""
     if not (isinstance(a, str) and isinstance(b, str)):
         return a, b
-    common = len(commonprefix([a, b]))  # noqa: RUF071 (they are not paths)
+    differences = (i for i, (x, y) in enumerate(zip(a, b, strict=False)) if x != y)
+    common = next(differences, min(len(a), len(b)))
     if common < 50:
         return a, b
     return f"...{a[common - 30 :]}", f"...{b[common - 30 :]}"
