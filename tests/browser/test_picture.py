@@ -25,6 +25,7 @@ from tests.browser.conftest import accessibility_violations, drawn, resize, unti
 from tests.browser.test_live import serving
 from tests.browser.test_playground import Teacher, playing
 from tests.compat.tools.classroom import serve
+from tests.tiers import long_except
 
 pytestmark = pytest.mark.slow
 
@@ -373,7 +374,7 @@ MISPLACED = """() => {
 }"""
 
 
-@pytest.mark.parametrize("nodes", [3, 9])
+@pytest.mark.parametrize("nodes", long_except([3], [3, 9]))
 def test_nothing_overlaps_or_is_cut_off(browser, nodes):
     with playing(browser, "raft", {"nodes": nodes}) as teacher:
         teacher.slide("Time", 500)

@@ -212,6 +212,17 @@ def test_gossip_table_shows_the_chosen_nodes_counters_and_suspicions(browser):
             assert cells == [str(list(counter)), f"{age_s:.1f} s ago", opinion]
 
 
+def test_gossip_table_of_an_accrual_detector_comes_with_phi(browser):
+    changes = {"parameters.detectors": {"phi": {"threshold": 8, "min_std": "1s"}}}
+    with playing(browser, "gossip-heartbeat", changes) as teacher:
+        teacher.slide("Time", 7000)
+        assert teacher.reads(".state h2") == "The table of n1"
+        watched = saved(teacher).nodes["n1"].watched
+        assert len(watched) == 4
+        for peer, watch in watched.items():
+            assert f"φ = {watch.estimators['phi'].phi(7_000_000):.1f}" in teacher.sees(peer)
+
+
 # -- stored runs of other implementations ---------------------------------------------------------
 
 

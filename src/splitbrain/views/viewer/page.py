@@ -36,7 +36,7 @@ _ORDER = """
     ring merkle quorum_votes quorums
     svg picture print export compare
     live answers join cut room inbox
-    playground playground_time playground_network playground_picture
+    playground playground_time playground_space playground_network playground_picture
     playground_parts playground_messages playground_marks
     playground_raft playground_commit playground_detectors playground_gossip playground_protocols
     playground_opening follow

@@ -130,7 +130,7 @@ const cellOf = (index, log, before, { commit_index: commit, last_applied: applie
   const words = wordsOf(value ?? old);
   if (placeholders.has(`${index} ${words.title}`)) words.text = ''; // else it looks like a new leader's no-op
   const told = [`entry ${index}`, `${eraOf(value ?? old) ?? ''} ${words.title}`.trim(), words.text, ...kinds, known].filter(Boolean).join(', ');
-  return { kinds: commits ? kinds : [...kinds, 'plain'], ...words, known, told };
+  return { kinds: commits ? kinds : [...kinds, 'plain'], ...words, known, told, value: value ?? old };
 };
 
 const HUES = [0, 1, 2, 3, 4, 6, 7, 5]; // of terms that follow each other: far apart

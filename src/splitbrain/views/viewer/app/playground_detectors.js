@@ -106,7 +106,7 @@ const phiEstimator = (watch) => Object.values(watch?.estimators ?? {}).find((one
 
 /** Returns φ as evaluated from the recorded estimators. Their times are local, so the clocks must be exact. */
 const evaluatedLevels = () => {
-  const first = nodes().flatMap((name) => Object.values(state(name, sb.lane(name)[0]).watched ?? {})).map(phiEstimator).find(Boolean);
+  const first = nodes().flatMap((name) => [0, -1].flatMap((end) => Object.values(state(name, sb.lane(name).at(end)).watched ?? {}))).map(phiEstimator).find(Boolean);
   if (!first || setting('clocks') || sb.kind.includes(sb.kinds.indexOf('clock'))) return null;
   const watched = new Map(); // by event: its node's estimators afterwards
   const level = (peer, us) => {
@@ -134,16 +134,20 @@ const sampledLevels = () => {
   return { level, threshold: sb.run.header.parameters?.detectors ? series().thresholds[detector] : undefined };
 };
 
+const phiText = (value) => value !== null && (value > 99 ? 'φ > 99' : `φ = ${value.toFixed(1)}`);
+
+/** Returns how the observer sees a node: with its φ, if the run has levels. */
+const observedNode = (name, level) => {
+  if (name === observer()) return { lines: ['observer'], tone: 'accent', badge: suspectedBy(name) };
+  return { lines: ['alive', level && phiText(level(name, sb.now))], badge: suspectedBy(name) };
+};
+
 const accrual = ({ level, threshold }) => ({
   get title() { return `Suspicion level φ, as ${observer()} sees it`; },
   note: 'φ rises during silence. Above the threshold, the node is suspected.',
   suggestion: 'Pause a node until it is suspected, and resume it. Then raise the threshold, or the jitter.',
   choices: (name) => [name !== observer() && ['Show its φ', () => observe(name)]],
-  node: (name) => {
-    if (name === observer()) return { lines: ['observer'], tone: 'accent', badge: suspectedBy(name) };
-    const now = level(name, sb.now);
-    return { lines: ['alive', now !== null && (now > 99 ? 'φ > 99' : `φ = ${now.toFixed(1)}`)], badge: suspectedBy(name) };
-  },
+  node: (name) => observedNode(name, level),
   state: () => {
     const top = Math.max(12, 1.5 * (threshold ?? 0));
     const curve = (peer, from, step) => {
@@ -187,12 +191,12 @@ const tableRow = (member) => {
   return [cell('', 'ink', sb.short(entry, 16)), rose, opinion(observer(), member)];
 };
 
-const gossipTable = () => ({
+const gossipTable = (levels) => ({
   get title() { return `The table of ${observer()}`; },
   note: 'A counter that rises is a heartbeat, whoever relays it.',
   suggestion: 'A counter is [generation, heartbeats]. Crash a node, and watch its counter stand still.',
   choices: (name) => [name !== observer() && ['Show its table', () => observe(name)]],
-  node: (name) => ({ ...(name === observer() ? { lines: ['observer'], tone: 'accent' } : { lines: ['alive'] }), badge: suspectedBy(name) }),
+  node: (name) => observedNode(name, levels?.level),
   state: () => grid(['counter', 'last rose', 'opinion'], nodes().filter((name) => name !== observer()).map((member) => [member, tableRow(member)])),
 });
 
@@ -213,9 +217,8 @@ const plain = () => ({
 
 sb.views.detector = () => {
   if (!series().pairs.length && !isQuietRunOf(...CHECKS)) return undefined;
-  const keepsTable = keepsTables();
-  const levels = !keepsTable && (sampledLevels() ?? evaluatedLevels());
-  const view = keepsTable ? gossipTable() : levels ? accrual(levels) : plain();
+  const levels = sampledLevels() ?? evaluatedLevels();
+  const view = keepsTables() ? gossipTable(levels) : levels ? accrual(levels) : plain();
   if (series().left_out) view.note = `${series().left_out} pairs of nodes are omitted, because the run has too many samples.`;
   return Object.assign(view, {
     key: [['⇢ suspects', 'fail']],

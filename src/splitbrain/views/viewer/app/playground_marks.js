@@ -2,12 +2,23 @@
 
 const { el, playground } = sb;
 const { unwrap } = sb.viewParts;
-const CHARACTER = 9.8; // the mean width of a bold character
+const { textWidth, disc, along, isClear, freeSpace } = playground.space;
+const PILL_FONT = 17; // these two must agree with the style sheets
+const LABEL_FONT = 15;
 const CLIENT_MARGIN = 26;
 const PASSAGE_MARGIN = 22;
+const BADGE_MARGIN = 16;
 const MAX_TIMEOUTS = 3;
 const MAX_FIELDS = 12;
 const FEW_MESSAGES = 4; // if there are more, equal labels are written only once
+const LOST_RADIUS = 13;
+const MAX_ABREAST = 5; // a longer queue on one link would spread over the others
+const SIGNS = { yes: 'M-4.5,0L-1.5,3.5L4.5,-3.5', no: 'M-3.5,-3.5L3.5,3.5M-3.5,3.5L3.5,-3.5' }; // of a marker with no room for the word
+
+/** Returns the offsets up to a limit to either side, the smallest first. The steps are too small to look like jumps. */
+const sidesteps = (limit) => Array.from({ length: limit + 1 }, (_, at) => (at % 2 ? at + 1 : -at));
+const NEAR = sidesteps(48); // further away, a message would seem to be on another link
+const FAR = sidesteps(120); // enough to pass a badge
 
 /** Returns the attributes that make a shape work as a button. */
 const pressable = (key, label, press, enabled = true) => ({
@@ -21,40 +32,35 @@ const pressable = (key, label, press, enabled = true) => ({
 });
 
 /** Opens a menu of `actions` on the run and `choices` of what to show, under a title and a list of fields. */
-const openMenu = (element, { title, fields, actions, choices = [] }) => {
-  const { right, top } = element.querySelector('.body').getBoundingClientRect();
+const openMenu = (element, { title, fields, actions = [], choices = [], maxLength = 90 }) => {
+  const { right, top } = (element.querySelector('.body') ?? element).getBoundingClientRect();
   const offered = sb.mayAct() ? actions.filter(Boolean).map(([label, act]) => [label, () => playground.act(act)]) : [];
-  const rows = fields.slice(0, MAX_FIELDS).map(([name, value]) => [el('span', {}, name), el('b', {}, sb.short(value, 90))]);
+  const rows = fields.slice(0, MAX_FIELDS).map(([name, value]) => [el('span', {}, name), el('b', {}, sb.short(value, maxLength))]);
   const details = [el('span', { class: 'fields' }, el('strong', {}, title), rows), () => {}];
   sb.menu('node', null, right + 8, top, [...offered, ...choices.filter(Boolean), details].map(([label, run]) => ({ label, run })));
 };
 
-// -- free space ---------------------------------------------------------------------------------
+// -- pills --------------------------------------------------------------------------------------
 
-/** Keeps track of the shapes drawn so far: boxes {x, y, width, height} around a centre, grown by a `margin`. */
-const freeSpace = (viewBox, taken) => {
-  const [left, top, width, height] = viewBox.split(' ').map(Number);
-  const gap = (a, b) => Math.hypot(
-    Math.max(0, Math.abs(a.x - b.x) - (a.width + b.width) / 2), Math.max(0, Math.abs(a.y - b.y) - (a.height + b.height) / 2),
-  );
-  const within = (at, size, from, length) => Math.max(from + size / 2 + 2, Math.min(from + length - size / 2 - 2, at));
-  const inside = (box) => ({ ...box, x: within(box.x, box.width, left, width), y: within(box.y, box.height, top, height) });
-  const take = (box) => box && taken.push(box) && box;
-  return {
-    inside,
-    take,
-    /** Takes the first of the boxes that touches nothing, nor any shape to `avoid`, and returns it. */
-    find: (boxes, avoid = []) => take(boxes.map(inside).find((box) => [...taken, ...avoid].every((other) => gap(box, other) > (other.margin ?? 1)))),
-  };
+/** Returns the size of a pill with these lines of text. */
+const pillSize = (texts, scale = 1) => ({ width: scale * (24 + PILL_FONT * Math.max(...texts.map((text) => textWidth(text)))), height: scale * (13 + 19 * texts.length) });
+
+/**
+ * Takes the first free place for a pill that is clear of `lines`, and if possible of the `reserved` shapes.
+ * If the text fits nowhere on one line, it wraps after its first word.
+ */
+const placePill = (text, places, scale, { space, lines, reserved }) => {
+  const boxes = [[text], text.split(/ (.+)/, 2)].flatMap((texts) => {
+    const size = pillSize(texts, scale);
+    return places.map(([x, y]) => ({ x, y, ...size, texts, scale }));
+  });
+  return space.find(boxes, [...reserved, ...lines]) ?? space.find(boxes, lines) ?? space.find(boxes) ?? space.take(space.inside(boxes[0]));
 };
 
-const disc = ([x, y], margin) => ({ x, y, width: 0, height: 0, margin });
-const pillBox = (text, [x, y], scale = 1) => ({ x, y, width: scale * (26 + CHARACTER * text.length), height: scale * 32 });
-
-const pill = (text, { x, y, height }, tone, more) => {
-  const { width } = pillBox(text, [x, y]);
-  const shapes = [el('rect', { x: -width / 2, y: -16, width, height: 32, rx: 16 }), el('text', { y: 6 }, text)];
-  return el('g', { class: 'pill', transform: `translate(${x},${y}) scale(${height / 32})`, style: { color: sb.color(tone) }, ...more }, shapes);
+const pill = ({ x, y, texts, scale }, tone, more) => {
+  const { width, height } = pillSize(texts);
+  const shapes = [el('rect', { x: -width / 2, y: -height / 2, width, height, rx: 16 }), texts.map((text, at) => el('text', { y: 22 - height / 2 + 19 * at }, text))];
+  return el('g', { class: 'pill', transform: `translate(${x},${y}) scale(${scale})`, style: { color: sb.color(tone) }, ...more }, shapes);
 };
 
 // -- nodes --------------------------------------------------------------------------------------
@@ -88,15 +94,15 @@ const markScale = () => Math.min(1, Math.max(0.8, playground.network.radius() / 
 /** Returns the places between neighbours on the ring, through which their messages pass. */
 const passages = () => playground.nodes().map((name, at, all) => disc(playground.network.between(name, all.at(at - 1), 0.5), PASSAGE_MARGIN));
 
-/** Puts a badge outside the ring, above or below its node, and moves it outwards if a neighbour or its messages are in the way. */
-const badgeBox = (text, [x, y], r, space) => {
-  const scale = markScale();
-  const [away, outwards] = [(r + 12 + 16 * scale) * (y < -1 ? -1 : 1), x > 1 ? 20 : -20];
-  const places = [away, -away].flatMap((dy) => [0, 1, 2, 3, 4, 5].map((steps) => pillBox(text, [x + steps * outwards, y + dy], scale)));
-  return space.find(places, passages()) ?? space.find(places) ?? space.take(space.inside(places[0]));
+/** Returns the places for a badge: outside the ring, above or below its node, and further outwards for when a neighbour is in the way. */
+const badgePlaces = ([x, y], r) => {
+  const [away, outwards] = [r + 13 + 16 * markScale(), x > 1 ? 12 : -12];
+  const rows = [away, away + 14, -away, -away - 14].map((dy) => (y < -1 ? y - dy : y + dy));
+  return rows.flatMap((row) => [0, 1, 2, 3, 4, 5, 6, 7, 8, -1, -2, -3].map((steps) => [x + steps * outwards, row]));
 };
 
-const node = (name, centre, r, space) => {
+/** Returns a node's {stem, shapes}. The stem leads to its badge, which may stand between two nodes. */
+const node = (name, centre, r, room) => {
   const [view, { up, paused }] = [playground.view(), sb.life(name, sb.cursor)];
   const { lines, tone, badge, badgeTone = 'fail' } = view.node(name);
   const words = (!up ? [view.role?.(name), 'crashed'] : paused ? ['paused', lines.at(-1)] : lines).filter(Boolean);
@@ -105,9 +111,9 @@ const node = (name, centre, r, space) => {
   const top = 8 - 10 * words.length;
   const corners = [Math.hypot(8.5 * name.length, 20 - top), ...words.map((text, at) => Math.hypot(4.8 * text.length, Math.abs(top + 16 + 20 * at) + 8))];
   const label = `${name}: ${[...words, badge].filter(Boolean).join(', ')}`;
-  const box = badge && badgeBox(badge, centre, r, space);
-  return [
-    badge && el('path', { class: 'stem', d: `M${centre}L${box.x},${box.y}`, data: { key: `stem ${name}` } }), // a badge may stand between two nodes
+  const box = badge && placePill(badge, badgePlaces(centre, r), markScale(), room);
+  const stem = badge && el('path', { class: 'stem', d: `M${centre}L${box.x},${box.y}`, data: { key: `stem ${name}` } });
+  const shapes = [
     el(
       'g', {
         class: `node ${up ? '' : 'down'} ${paused ? 'paused' : ''} ${up && tone ? 'solid' : ''}`, transform: `translate(${centre})`, style: { color: sb.color(tone ?? 'line') },
@@ -120,34 +126,61 @@ const node = (name, centre, r, space) => {
         el('text', { class: 'label', y: top }, name), words.map((text, at) => el('text', { y: top + 22 + 20 * at }, text)),
       ),
     ),
-    badge && pill(badge, box, badgeTone, { data: { key: `badge ${name}` } }),
+    badge && pill(box, badgeTone, { data: { key: `badge ${name}` } }),
   ];
+  return { stem, shapes };
 };
 
 // -- messages -----------------------------------------------------------------------------------
 
-const packetRadius = ({ answer }) => markScale() * (answer ? 17 : 9);
+/** Returns how far ahead of a marker's centre its arrowhead ends. It shortens so as not to enter the receiver. */
+const tipOf = ({ ahead, lost }, r) => (lost ? r : Math.min(1.3 * r + 7, ahead));
 
-/** Moves a message around the nodes that it passes. On top of one, it would hide its text and seem to be its message. */
-const besideNodes = ({ ends, at }, r) => {
-  const { radius, position } = playground.network;
-  const clearance = radius() + r + 9;
-  return playground.nodes().filter((name) => !ends.includes(name)).map(position).reduce(([x, y], [nodeX, nodeY]) => {
-    const stretch = Math.max(1, clearance / (Math.hypot(x - nodeX, y - nodeY) || 1));
-    return [nodeX + stretch * (x - nodeX), nodeY + stretch * (y - nodeY)];
-  }, at);
+/** Moves a marker sideways by the first of `offsets` at which it `fits`. Its progress along the link stays as recorded. */
+const stepAside = (message, r, offsets, fits) => {
+  const [[x, y], [dx, dy], tip] = [message.at, message.heading, tipOf(message, r)];
+  const point = (aside, forwards = 0) => [x - aside * dy + forwards * dx, y + aside * dx + forwards * dy];
+  const shapesAt = (aside) => [disc(point(aside), r + 1.5), disc(point(aside, tip - r / 2), r / 2)];
+  const aside = offsets.find((one) => shapesAt(one).every(fits));
+  return aside === undefined ? null : { at: point(aside), r, shapes: shapesAt(aside) };
 };
 
-const labelBox = (text, [x, y], r, space) => {
-  const [width, height] = [0.88 * CHARACTER * text.length, 18];
+/**
+ * Returns each message's marker as {at, r, shapes, hasText}. Every message first gets a small marker, which may cross
+ * those of other links. Then a marker grows to say yes or no where there is room, and so does the ✕ of a lost message.
+ */
+const placeMarkers = (messages, space) => {
+  const markers = new Map();
+  const obstacles = ({ ends }, others) => [...space.taken.filter(({ name }) => !ends.includes(name)), ...others.flatMap((one) => markers.get(one).shapes)];
+  const [moving, lost] = [messages.filter((message) => !message.lost), messages.filter((message) => message.lost)];
+  for (const onLink of Map.groupBy(moving, ({ ends }) => String(ends)).values()) {
+    onLink.forEach((message, at) => {
+      const [others, r] = [obstacles(message, onLink.slice(0, at).slice(1 - MAX_ABREAST)), 9 * markScale()];
+      markers.set(message, stepAside(message, r, FAR, (shape) => isClear(shape, others)) ?? stepAside(message, r, [0], () => true));
+    });
+  }
+  for (const message of [...moving.filter(({ look }) => look.answer), ...lost]) {
+    const others = obstacles(message, [...markers.keys()].filter((one) => one !== message));
+    const place = (r) => stepAside(message, r, NEAR, (shape) => space.contains(shape) && isClear(shape, others));
+    const large = place(message.lost ? LOST_RADIUS : 17 * markScale());
+    if (large) markers.set(message, { ...large, hasText: true });
+    else if (!message.lost) markers.set(message, place(9 * markScale()) ?? markers.get(message)); // its sign should not be covered either
+  }
+  for (const { shapes } of markers.values()) shapes.forEach(space.take);
+  return markers;
+};
+
+const labelBox = (text, { at: [x, y], r }, { space, lines }) => {
+  const [width, height] = [LABEL_FONT * textWidth(text), 18];
   const [dx, dy] = [r + 12 + width / 2, r + 20];
-  return space.find([[0, -dy], [0, dy], [dx, 0], [-dx, 0]].map(([right, down]) => ({ x: x + right, y: y + down, width, height })));
+  const diagonals = [-dy, dy].flatMap((down) => [[width / 2, down], [-width / 2, down]]);
+  return space.find([[0, -dy], [0, dy], [dx, 0], [-dx, 0], ...diagonals].map(([right, down]) => ({ x: x + right, y: y + down, width, height })), lines);
 };
 
-const packet = ({ key, from, to, value, at, towards, drop, look }, box, text) => {
+const packet = (message, { at, r, hasText }, box, text) => {
+  const { key, from, to, value, heading, drop, look } = message;
   const { name, tone, hollow, answer } = look;
-  const r = packetRadius(look);
-  const degrees = (180 * Math.atan2(towards[1] - at[1], towards[0] - at[0])) / Math.PI;
+  const degrees = (180 * Math.atan2(heading[1], heading[0])) / Math.PI;
   const title = `${name} from ${from} to ${to}`;
   const menu = { title, fields: Object.entries(unwrap(value) ?? {}).filter(([field]) => field !== '$'), actions: [drop && ['Drop', drop]] };
   return el(
@@ -156,40 +189,47 @@ const packet = ({ key, from, to, value, at, towards, drop, look }, box, text) =>
       ...pressable(key, answer ? `${title}: ${answer}` : title, (element) => openMenu(element, menu)),
     },
     el('circle', { class: 'target', r: 22 }),
-    el('polygon', { points: `${0.6 * r},${-0.8 * r} ${1.3 * r + 7},0 ${0.6 * r},${0.8 * r}`, transform: `rotate(${degrees})` }),
+    el('polygon', { points: `${0.6 * r},${-0.8 * r} ${tipOf(message, r)},0 ${0.6 * r},${0.8 * r}`, transform: `rotate(${degrees})` }),
     el('circle', { class: 'body', r }),
-    answer && el('text', { class: 'answer', y: 4, transform: `scale(${markScale()})` }, answer),
+    hasText && el('text', { class: 'answer', y: 4, transform: `scale(${markScale()})` }, answer),
+    answer && !hasText && el('path', { class: 'sign', d: SIGNS[answer], transform: `scale(${markScale()})` }),
     box && el('text', { class: 'name', x: box.x - at[0], y: box.y - at[1] + 5 }, text),
   );
 };
 
-const packets = (messages, space) => {
-  const shown = messages.map((message) => {
-    const look = playground.messageLook(message.value);
-    return { ...message, look, at: besideNodes(message, packetRadius(look)) };
-  });
-  for (const { at, look } of shown) space.take(disc(at, packetRadius(look) + 5));
+const packets = (messages, room) => {
+  const shown = messages.map((message) => ({ ...message, look: playground.messageLook(message.value) }));
+  const markers = placeMarkers(shown, room.space);
   const written = new Set();
-  return shown.map((message) => {
-    const { key, at, look, lost } = message;
-    if (lost) return el('text', { class: 'lost', transform: `translate(${at})`, y: 7, data: { key } }, '✕');
+  return shown.filter((message) => markers.has(message)).map((message) => {
+    const [{ key, look, lost }, marker] = [message, markers.get(message)];
+    if (lost) return el('text', { class: 'lost', transform: `translate(${marker.at})`, y: 7, data: { key } }, '✕');
     const text = [sb.short(look.name, 20), look.detail].filter(Boolean).join(' · ');
-    const box = (shown.length <= FEW_MESSAGES || !written.has(text)) && labelBox(text, at, packetRadius(look), space);
+    const box = (shown.length <= FEW_MESSAGES || !written.has(text)) && labelBox(text, marker, room);
     if (box) written.add(text);
-    return packet(message, box, text);
+    return packet(message, marker, box, text);
   });
 };
 
 /**
- * Draws the layers of nodes, labels and messages so that no text covers anything.
- * A label is {text, at, tone, attributes}, and a message {key, from, to, value, at, ends, towards, lost, drop},
- * where `ends` are the nodes of its current hop.
+ * Draws the layers of nodes, labels and messages so that no text covers anything, nor crosses one of the SVG elements `drawn`.
+ * Space goes to nodes first, then to labels, badges, markers and the markers' names.
+ * A label is {text, places, avoids, tone, attributes}, where it `avoids` some of the elements.
+ * A message is {key, from, to, value, at, ends, heading, ahead, lost, drop}:
+ * `ends` are the nodes of its current hop, `heading` is a unit vector, and `ahead` the distance to the receiver's edge.
  */
-const draw = (labels, messages) => {
+const draw = (labels, messages, drawn) => {
   const { viewBox, radius, position } = playground.network;
-  const space = freeSpace(viewBox(), sb.run.nodes.map((name) => disc(position(name), playground.nodes().includes(name) ? radius() + 10 : CLIENT_MARGIN)));
-  const pills = labels.map(({ text, at, tone, attributes }) => pill(text, space.take(space.inside(pillBox(text, at))), tone, attributes));
-  return [playground.nodes().map((name) => node(name, position(name), radius(), space)), pills, packets(messages, space)];
+  const space = freeSpace(viewBox(), sb.run.nodes.map((name) => ({ name, ...disc(position(name), playground.nodes().includes(name) ? radius() + 10 : CLIENT_MARGIN) })));
+  const lines = drawn.flatMap(along);
+  // A label is placed before the badges, so that it does not move when they appear, but it leaves them their usual places.
+  const reserved = playground.nodes().map((name) => disc(badgePlaces(position(name), radius())[0], BADGE_MARGIN));
+  const pills = labels.map(({ text, places, tone, attributes, avoids }) => pill(placePill(text, places, 1, { space, lines: avoids.flatMap(along), reserved }), tone, attributes));
+  const room = { space, lines, reserved: passages() };
+  const nodes = playground.nodes().map((name) => node(name, position(name), radius(), room));
+  const stems = nodes.map(({ stem }) => stem).filter(Boolean);
+  lines.push(...stems.flatMap(along));
+  return [stems, nodes.map(({ shapes }) => shapes), pills, packets(messages, room)];
 };
 
-playground.marks = { draw, pressable };
+playground.marks = { draw, pressable, openMenu };

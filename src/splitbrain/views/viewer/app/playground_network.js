@@ -5,6 +5,7 @@ const { nodes } = playground;
 const FULL_RADIUS = 62;
 const CLIENT_RADIUS = 19;
 const MAX_NAMED_CLIENTS = 12;
+const NODE_GAP = 14; // between a node's edge and the end of a message's way
 
 const radius = () => Math.min(FULL_RADIUS, 430 / nodes().length);
 const isWide = () => !sb.narrow.matches && innerWidth > 1.55 * innerHeight;
@@ -44,9 +45,16 @@ addEventListener('resize', () => {
 const between = (from, to, part, aside = 0) => {
   const [[x, y], [toX, toY]] = [position(from), position(to)];
   const length = Math.hypot(toX - x, toY - y) || 1;
-  const [start, end] = [from, to].map((name) => (nodes().includes(name) ? radius() + 14 : CLIENT_RADIUS + 10));
+  const [start, end] = [from, to].map((name) => (nodes().includes(name) ? radius() + NODE_GAP : CLIENT_RADIUS + 10));
   const [along, dx, dy] = [start + part * (length - start - end), (toX - x) / length, (toY - y) / length];
   return [x + along * dx - aside * dy, y + along * dy + aside * dx];
+};
+
+/** Returns a link's direction as the unit vector `heading`, and the distance `ahead` from `part` of the way to the receiver's edge. */
+const heading = (from, to, part) => {
+  const [[x, y], [toX, toY], [nowX, nowY], [endX, endY]] = [position(from), position(to), between(from, to, part), between(from, to, 1)];
+  const length = Math.hypot(toX - x, toY - y) || 1;
+  return { heading: [(toX - x) / length, (toY - y) / length], ahead: Math.hypot(endX - nowX, endY - nowY) + NODE_GAP };
 };
 
 /** Returns the hop {from, to, part} on which a message is. A routed one passes the nodes in between. */
@@ -115,19 +123,27 @@ const barrier = ([from, to]) => el('path', {
   d: `M${between(from, to, 0.6, 9)}L${between(from, to, 0.85, 9)}M${between(from, to, 0.85, 0)}L${between(from, to, 0.85, 18)}`,
 });
 
-/** Returns each active partition as {index, shapes, at}, where `at` is a free place for its label. */
+/** Returns places beside the closed links, those of the outermost link first. */
+const besideLinks = (closed) => {
+  const outermostFirst = (a, b) => Math.hypot(...b) - Math.hypot(...a);
+  return closed.toSorted((a, b) => outermostFirst(between(...a, 0.5), between(...b, 0.5))).flatMap((ends) => (
+    [1, -1].toSorted((a, b) => outermostFirst(between(...ends, 0.5, a), between(...ends, 0.5, b)))
+      .flatMap((side) => [40, 55, 70, 85].map((aside) => between(...ends, 0.5, side * aside)))
+  ));
+};
+
+/** Returns each active partition as {index, curves, barriers, places}, where `places` are those for its label, the best first. */
 const partitions = () => {
-  const taken = [];
   const drawn = [...nodes(), ...clients()];
   return sb.lasting().filter(({ cut }) => cut.length).map((fault) => {
     const sides = sidesOf(fault)?.sort((a, b) => a.length - b.length).slice(0, -1) ?? [];
     const closed = fault.cut.flatMap(([senders, receivers]) => senders.flatMap((from) => receivers.map((to) => [from, to])));
     const unmarked = closed.filter((ends) => ends.every((name) => drawn.includes(name)) && !(sides.length && ends.every((name) => nodes().includes(name))));
-    const gap = [...sides.flatMap(gapsAround), ...nodes().map((_, at) => at + 0.5)].find((one) => !taken.includes(one)) ?? 0.5;
-    taken.push(gap);
-    const [x, y] = onRing(gap, 1.28);
-    return { index: fault.index, shapes: [sides.map((side) => el('path', { class: 'partition', d: curve(side) })), unmarked.map(barrier)], at: [x, Math.min(y, ringBottom() - 24)] };
+    const gaps = sides.length || unmarked.length ? sides.flatMap(gapsAround) : nodes().map((_, at) => at + 0.5);
+    const onCurves = [1.28, 1.4, 0.55].flatMap((scale) => gaps.map((gap) => onRing(gap, scale))).map(([x, y]) => [x, Math.min(y, ringBottom() - 24)]);
+    const places = [...onCurves, ...besideLinks(unmarked)];
+    return { index: fault.index, curves: sides.map((side) => el('path', { class: 'partition', d: curve(side) })), barriers: unmarked.map(barrier), places };
   });
 };
 
-playground.network = { radius, reach, position, between, hop, viewBox, clientBoxes, links, partitions };
+playground.network = { radius, reach, position, between, heading, hop, viewBox, clientBoxes, links, partitions };

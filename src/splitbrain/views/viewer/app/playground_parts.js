@@ -5,6 +5,7 @@ const { el } = sb;
 const { nodes } = sb.playground;
 const OBSERVES = 4; // the mark of an event that emits an observation
 const MAX_ROW_NAME = 9;
+const CURVE_LABEL_HEIGHT = 16;
 
 /** Returns a function that computes its value once for each loaded run. */
 const perRun = (compute) => {
@@ -82,8 +83,16 @@ const grid = (heads, rows, { widths = heads.map(() => 'minmax(0, 1fr)'), compact
   )),
 );
 
+/** Returns a line of a cell. The style sheet shrinks it to fit, by its width in em. */
+const cellLine = (tag, content) => {
+  const isBold = tag === 'b' || content instanceof Element;
+  const ems = sb.playground.space.textWidth(content?.textContent ?? content ?? '', isBold ? 700 : 400);
+  return el(tag, { style: { '--ems': ems || 1 } }, content);
+};
+
+/** Draws a cell with a line `main`, and `detail` as one smaller line or a list of them. */
 const cell = (look, color, main, detail, { style, ...more } = {}) => el(
-  'div', { class: `cell ${look}`, style: { color: sb.color(color), ...style }, ...more }, el('b', {}, main), el('small', {}, detail),
+  'div', { class: `cell ${look}`, style: { color: sb.color(color), ...style }, ...more }, cellLine('b', main), [detail].flat().map((line) => cellLine('small', line)),
 );
 
 /** Draws curves over a sliding window of time, on bands for the faults. `curves(from, span)` gives [label, tone, points]. */
@@ -98,20 +107,22 @@ const chart = ({ maxSpan, ticks, threshold, curves }) => {
     ...sb.run.faults.filter(({ cut }) => cut.length).map((fault) => ['partition', fault.from_us, fault.until_us]),
   ].filter(([, start, end]) => x(start) < x(end)).sort((a, b) => a[1] - b[1]);
   const times = Array.from({ length: 4 }, (_, at) => (Math.ceil((4 * from) / span) + at) * (span / 4));
-  let free = -Infinity; // keeps the curves' labels apart
+  let free = y(0) - CURVE_LABEL_HEIGHT / 2; // the curves' labels are stacked upwards, and stay within the plot's height
   const labelled = curves(from, span).filter(([, , points]) => points.length).sort((a, b) => a[2].at(-1)[1] - b[2].at(-1)[1]);
   return el(
-    'svg', { class: 'chart', viewBox: '0 0 530 260', role: 'img', 'aria-label': 'Chart' },
+    'svg', { class: 'chart', viewBox: `0 0 530 ${threshold ? 280 : 260}`, role: 'img', 'aria-label': 'Chart' },
     el('g', { class: 'bands' }, bands.map(([, start, end]) => el('rect', { x: x(start), y: 45, width: x(end) - x(start), height: 190 }))),
     bands.slice(-2).reverse().map(([text, start], at) => el('text', { class: 'band', x: Math.min(385, x(start)), y: 38 - 19 * at }, text)),
     ticks.map((value) => [el('path', { class: 'grid', d: `M36,${y(value)}h450` }), el('text', { x: 33, y: y(value) + 5, 'text-anchor': 'end' }, tick(value))]),
     times.map((us) => el('text', { x: 36 + (450 * (us - from)) / span, y: 256, 'text-anchor': 'middle' }, `${+(us / 1e6).toFixed(3)} s`)),
-    threshold && el('g', { class: 'threshold' }, el('path', { d: `M36,${y(threshold)}h450` }), el('text', { x: 42, y: y(threshold) - 7 }, `threshold ${threshold}`)),
+    // Curves cross every part of the threshold's line, so it is named in a key below the axis.
+    threshold && el('g', { class: 'threshold' }, el('path', { d: `M36,${y(threshold)}h450M36,270h31` }), el('text', { x: 74, y: 275 }, `threshold ${threshold}`)),
     labelled.map(([label, color, points], at) => {
-      const highest = 16 * (at + 1 - labelled.length) - 12; // leaves room for the labels above it
-      free = Math.min(highest, Math.max(free + 16, -y(points.at(-1)[1])));
+      const highest = y(Infinity) + CURVE_LABEL_HEIGHT * (labelled.length - at - 0.5); // leaves room for the labels above it
+      const middle = Math.max(highest, Math.min(free, y(points.at(-1)[1])));
+      free = middle - CURVE_LABEL_HEIGHT;
       const line = el('polyline', { points: points.map(([us, value]) => [x(us), y(value)]).join(' ') });
-      return el('g', { class: 'curve', style: { color: sb.color(color) } }, line, el('text', { x: x(sb.now) + 7, y: 3 - free }, shortName(label, 5)));
+      return el('g', { class: 'curve', style: { color: sb.color(color) } }, line, el('text', { x: x(sb.now) + 7, y: middle + 5 }, shortName(label, 5)));
     }),
   );
 };

@@ -2,7 +2,8 @@
 
 const { el, playground } = sb;
 const { nodes } = playground;
-const { radius, position, between, hop } = playground.network;
+const { radius, position, between, heading, hop } = playground.network;
+const LANES = [-9, -36, 20]; // no two are opposites, so that the arrows of two directions stay apart
 
 // -- messages -----------------------------------------------------------------------------------
 
@@ -13,29 +14,42 @@ const messages = (all) => {
     const way = hop(message);
     const skip = all.filter((one) => one.from === from && one.to === to && one.value.$ === value.$ && canDrop(one)).indexOf(message);
     const drop = skip >= 0 && { message: { from, to }, type: value.$, in_flight: true, skip, does: 'drop' };
-    return { key, from, to, value, at: between(way.from, way.to, way.part, 0.22 * radius()), ends: [way.from, way.to], towards: position(way.to), lost, drop };
+    const [ends, at] = [[way.from, way.to], between(way.from, way.to, way.part, 0.22 * radius())];
+    return { key, from, to, value, at, ends, ...heading(...ends, way.part), lost, drop };
   });
 };
 
 // -- links and partitions -----------------------------------------------------------------------
 
+/** Returns how far to the right of its link an arrow runs. Under a third node, it would seem to start there. */
+const lane = (from, to) => {
+  const { disc, isClear } = playground.space;
+  const others = nodes().filter((name) => name !== from && name !== to).map((name) => disc(position(name), radius() + 12));
+  return LANES.find((aside) => isClear(disc(between(from, to, 0.5, aside)), others)) ?? LANES[0];
+};
+
 const suspicions = () => (playground.view().suspicions?.() ?? []).map(([from, to]) => {
-  const arrowhead = [between(from, to, 0.88, -17), between(from, to, 1, -9), between(from, to, 0.88, -1)];
-  return el('g', { class: 'suspects' }, el('path', { d: `M${between(from, to, 0, -9)}L${between(from, to, 0.9, -9)}` }), el('polygon', { points: arrowhead.join(' ') }));
+  const aside = lane(from, to);
+  const point = (part, right = 0) => between(from, to, part, aside + right);
+  const [shaft, head] = [`M${point(0)}L${point(0.9)}`, `M${point(0.88, -8)}L${point(1)}L${point(0.88, 8)}Z`];
+  return el('g', { class: 'suspects' }, el('path', { class: 'shaft', d: shaft }), el('path', { d: head }));
 });
 
-const partitionLabel = ({ index, at }) => {
-  if (!sb.live) return { text: 'partition', at, tone: 'cut', attributes: { data: { key: `partition ${index}` } } };
+const partitionLabel = ({ index }) => {
+  if (!sb.live) return { text: 'partition', attributes: { data: { key: `partition ${index}` } } };
   const attributes = playground.marks.pressable(`heal ${index}`, 'Heal', () => playground.act({ heal: index }), sb.mayAct());
-  return { text: '✕ Heal', at, tone: 'cut', attributes };
+  return { text: '✕ Heal', attributes };
 };
 
 playground.drawPicture = (svg) => {
   const { viewBox, links, clientBoxes } = playground.network;
-  const [partitions, inFlight] = [playground.network.partitions(), playground.inFlight()];
+  const [partitions, inFlight, arrows] = [playground.network.partitions(), playground.inFlight(), suspicions()];
   svg.setAttribute('viewBox', viewBox());
-  const marks = playground.marks.draw(partitions.map(partitionLabel), messages(inFlight));
-  const layers = [links(inFlight), suspicions(), partitions.map(({ shapes }) => shapes), clientBoxes(), ...marks];
+  const [curves, barriers] = [partitions.flatMap((one) => one.curves), partitions.flatMap((one) => one.barriers)];
+  const avoids = [...arrows.flatMap(({ children }) => [...children]), ...barriers]; // a partition's label may sit on its curve
+  const labels = partitions.map((one) => ({ ...partitionLabel(one), places: one.places, avoids, tone: 'cut' }));
+  const marks = playground.marks.draw(labels, messages(inFlight), [...avoids, ...curves]);
+  const layers = [links(inFlight), arrows, [curves, barriers], clientBoxes(), ...marks];
   sb.renew(svg, layers.map((layer) => el('g', {}, layer)));
 };
 

@@ -7,6 +7,8 @@ const MIN_COLUMNS = 6;
 const MAX_COLUMNS = { 1: 9, 2: 13, 3: 8 }; // by the digits of an index
 const RECENT_EVENTS = 200; // for so many of its events, a node shows the entries that it has removed
 const ROOMY = 7; // with more rows or columns, an entry shows its term instead of its command
+const ROW_EMS = { wide: 30, narrow: 22 }; // how much text a row of entries holds at a legible size
+const MIN_COMMAND_EMS = 3.3; // "no-op" always fits
 
 const roleOf = (name) => sb.role(name, sb.cursor);
 const isCandidate = (role) => Boolean(role?.endsWith('candidate'));
@@ -86,7 +88,24 @@ const roles = () => grid(['role', 'term'], servers().map((name) => {
 
 // -- logs ---------------------------------------------------------------------------------------
 
-const entryText = ({ text }) => text.replace('noop', 'no-op').replace(/^put (\S+) /, '$1=');
+/** Returns the longest complete form of an entry's command that fits in `ems`: all of it, its verb, or nothing. */
+const entryText = ({ text }, ems, prefix = '') => {
+  const forms = [text.replace('noop', 'no-op').replace(/^put (\S+) /, '$1='), /^\w+(?= )/.exec(text)?.[0]];
+  return forms.filter(Boolean).map((form) => prefix + form).find((form) => sb.playground.space.textWidth(form) <= ems);
+};
+
+const showEntry = (element, name, index, { value }) => {
+  const fields = Array.isArray(value) ? [['term', value[0]], ['command', value[1]]] : Object.entries(value).filter(([field]) => field !== '$');
+  sb.playground.marks.openMenu(element, { title: `Entry ${index} at ${name}`, fields, maxLength: Infinity });
+};
+
+/** Returns a crashed node's row from just before its crash. The commit index is volatile, but committed entries stay committed. */
+const rowBeforeCrash = ({ node: name, role }) => {
+  if (role !== 'down') return null;
+  const lane = sb.lane(name);
+  const crash = lane.subarray(0, sb.lastAtMost(lane, sb.cursor) + 1).findLast((event) => kindOf(event) === 'crash');
+  return crash === undefined ? null : sb.logsAt(crash - 1).rows.find((row) => row.node === name);
+};
 
 const removals = perRun(() => new Map()); // by event: the entries that it removed
 
@@ -109,43 +128,47 @@ const shownIndexes = (rows) => {
   return [...shown].sort((a, b) => a - b);
 };
 
-const logCell = (row, index, roomy) => {
+const logCell = (row, index, roomy, ems) => {
   const entry = index <= row.last && row.cell(index);
   const old = row.removed.get(index);
   const struck = old && el('s', { class: 'old' }, roomy ? `term ${old.title}` : old.title);
-  const was = old && roomy && entryText(old) ? el('span', { class: 'old' }, `was ${entryText(old)}`) : struck;
+  const former = old && roomy && entryText(old, 1.25 * ems, 'was '); // this line has a smaller font
+  const was = former ? el('span', { class: 'old' }, former) : struck;
   const next = index === row.next ? 'next' : '';
   if (!entry) return cell(next, 'faint', null, was);
   if (entry.kinds.includes('snapshot')) return cell(`solid ${next}`, 'muted', null, null, { title: entry.told });
-  const look = `${entry.kinds.includes('committed') ? 'solid' : 'open'} ${next}`;
-  const [main, detail] = roomy ? [entryText(entry), `term ${entry.title}`].filter(Boolean) : [entry.title, entryText(entry)];
-  return cell(look, tone(Number(entry.title) || 0), main, was ?? detail, { title: entry.told });
+  const isCommitted = [entry, row.beforeCrash?.cell(index)].some((known) => known?.title === entry.title && known.kinds.includes('committed'));
+  const [main, ...details] = roomy ? [entryText(entry, ems), `term ${entry.title}`, was].filter(Boolean) : [entry.title, was ?? entryText(entry, ems)];
+  const onclick = (event) => showEntry(event.currentTarget, row.node, index, entry);
+  return cell(`${isCommitted ? 'solid' : 'open'} ${next}`, tone(Number(entry.title) || 0), main, details, { title: entry.told, onclick });
 };
 
 const logs = () => {
   const { rows: held, leader } = sb.logsAt(sb.cursor);
-  const rows = held.map((row) => ({ ...row, removed: removedEntries(row.node) }));
+  const rows = held.map((row) => ({ ...row, removed: removedEntries(row.node), beforeCrash: rowBeforeCrash(row) }));
   const indexes = shownIndexes(rows);
   const roomy = !sb.narrow.matches && Math.max(indexes.at(-1), rows.length) <= ROOMY;
   const columns = indexes.flatMap((index, at) => (index > (indexes[at - 1] ?? 0) + 1 ? [null, index] : [index])); // null for omitted indexes
+  const ems = Math.max(MIN_COMMAND_EMS, ROW_EMS[sb.narrow.matches ? 'narrow' : 'wide'] / indexes.length);
   const known = leader === undefined ? [] : ['next', 'match'];
   return grid(
     [...columns.map((index) => String(index ?? '…')), ...known],
     rows.map((row) => [
       row.node,
-      [...columns.map((index) => index && logCell(row, index, roomy)), ...known.map((name) => el('b', { class: `index ${name}` }, row[name]))],
+      [...columns.map((index) => index && logCell(row, index, roomy, ems)), ...known.map((name) => el('b', { class: `index ${name}` }, row[name]))],
       { leader: 'leader', down: 'crashed' }[row.role],
     ]),
     { widths: [...columns.map((index) => (index === null ? '.9em' : 'minmax(0, 1fr)')), ...known.map((name) => `${Math.max(0.58 * name.length, 0.75 * String(indexes.at(-1)).length)}em`)], compact: !roomy },
   );
 };
 
-/** Names the write that a message carries, or else counts its entries. */
+/** Names the write that a message carries if that is short, or else counts its entries. */
 const messageDetail = (value) => {
   const entries = sb.nested(value, (part) => 'term' in part && 'command' in part);
   if (entries.length > 1) return `${entries.length} entries`;
   const [write] = sb.nested(value, (part) => part.$ === 'Put');
-  if (write) return sb.short(`${write.key}=${write.value}`, 12);
+  const text = write && sb.short(`${write.key}=${write.value}`);
+  if (text?.length <= 12) return text;
   return entries.length ? '1 entry' : null;
 };
 
