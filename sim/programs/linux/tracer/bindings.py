@@ -68,6 +68,14 @@ def open_pidfd(pid: int) -> int:
     return pidfd
 
 
+def create_memory_file(name: bytes) -> int:
+    """Create an inheritable file in memory. Those builds lack ``os.memfd_create`` too."""
+    descriptor: int = libc().syscall(NUMBERS["memfd_create"], name, 0)
+    if descriptor < 0:
+        raise _unsupported_error("memfd_create")
+    return descriptor
+
+
 def duplicate_child_fd(pidfd: int, descriptor: int) -> int | None:
     """Duplicate a child's file descriptor, or return None if it is not open."""
     copy: int = libc().syscall(_PIDFD_GETFD, pidfd, descriptor, 0)

@@ -65,7 +65,7 @@ class ChildSetup:
         trace()
 
     def _continue_in_new_interpreter(self) -> NoReturn:
-        state = os.memfd_create("setup", 0)
+        state = bindings.create_memory_file(b"setup")
         os.pwrite(state, pickle.dumps(sys.path) + pickle.dumps(self), 0)
         os.set_inheritable(self.report, True)
         os.execv(

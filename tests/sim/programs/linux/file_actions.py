@@ -34,7 +34,13 @@ def append_with_o_sync():
 
 
 def append_with_rwf_dsync():
-    os.pwritev(os.open("f", os.O_WRONLY), [b"1", b"2"], 0, os.RWF_APPEND | os.RWF_DSYNC)
+    import ctypes  # conda-forge's Python is built without pwritev2
+
+    rwf_dsync, rwf_append = 0x2, 0x10
+    buffers = [ctypes.create_string_buffer(data, 1) for data in (b"1", b"2")]
+    vectors = (ctypes.c_size_t * 4)(*(n for one in buffers for n in (ctypes.addressof(one), 1)))
+    fd = os.open("f", os.O_WRONLY)
+    assert ctypes.CDLL(None).pwritev2(fd, vectors, 2, ctypes.c_long(0), rwf_append | rwf_dsync) == 2
 
 
 def append_during_fsync():

@@ -30,6 +30,7 @@ from tests.sim.programs.host.threads.socket_cases import (
 
 CASES = {}
 SHORT_TIMEVAL = struct.pack("qq", 0, int(SHORT_S * 1e6))
+RWF_NOWAIT = 8
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 
@@ -279,8 +280,12 @@ def unix_datagram_waits_for_room():
 
 
 def read_vectors(fd, offset, flags=0):
-    buffers = [bytearray(2), bytearray(6)]
-    return attempt(os.preadv, fd, buffers, offset, flags), b"".join(buffers)
+    """Call preadv2 directly, because conda-forge's Python is built without it."""
+    buffers = [array.array("B", bytes(size)) for size in (2, 6)]
+    vectors = array.array("Q", [word for one in buffers for word in one.buffer_info()])
+    address = ctypes.c_void_p(vectors.buffer_info()[0])
+    count = LIBC.preadv2(fd, address, len(buffers), ctypes.c_long(offset), flags)
+    return errno.errorcode[ctypes.get_errno()] if count < 0 else count, b"".join(buffers)
 
 
 @case
@@ -288,12 +293,12 @@ def preadv2_without_an_offset_reads_a_stream():
     seen = []
     for pair in (connected_pair, local_pair):
         with pair() as (a, b):
-            seen += read_vectors(b.fileno(), -1, os.RWF_NOWAIT), read_vectors(b.fileno(), 0)
+            seen += read_vectors(b.fileno(), -1, RWF_NOWAIT), read_vectors(b.fileno(), 0)
             with in_background(read_vectors, b.fileno(), -1) as blocked:
                 a.send(b"hello")
             a.send(b"again")
             select.select([b], [], [], LONG_S)
-            seen += blocked.result(), read_vectors(b.fileno(), -1, os.RWF_NOWAIT)
+            seen += blocked.result(), read_vectors(b.fileno(), -1, RWF_NOWAIT)
     return seen
 
 
