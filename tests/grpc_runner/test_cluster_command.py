@@ -9,6 +9,7 @@ import select
 import shutil
 import signal
 import subprocess
+import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -174,12 +175,14 @@ def test_a_cluster_that_is_down_says_so(splitbrain: Splitbrain, folder: Path) ->
     assert splitbrain("cluster", "status").exit_code == 1
 
 
-@pytest.mark.skipif(not hasattr(os, "pidfd_open"), reason="Linux tells when a process ends")
+@pytest.mark.skipif(sys.platform != "linux", reason="Linux tells when a process ends")
 def test_down_stops_nodes_that_are_still_starting(folder: Path) -> None:
     """Regression: Ctrl-C or `cluster down` right after `cluster up` left nodes running."""
+    from splitbrain.sim.programs.linux.tracer.bindings import open_pidfd
+
     cluster = PersistentCluster.create(folder / "cluster", 1)
     cluster.launch("n1")
-    process = os.pidfd_open(cluster._started["n1"])
+    process = open_pidfd(cluster._started["n1"])
     try:
         assert cluster.process_of("n1") is None
         assert cluster.down() == []
