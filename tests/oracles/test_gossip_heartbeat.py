@@ -30,7 +30,7 @@ def generate(seed):
             "fanout": choice([1, 1, 2]),
         },
         "link": {"latency": "10ms..50ms", "loss": choice([0, 0.1])},
-        "duration": "20s",
+        "duration": duration(max(20 * SECOND, experiment.stable_from)),
     }
     return experiment
 
