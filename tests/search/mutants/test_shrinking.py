@@ -28,6 +28,7 @@ def test_removing_the_seeded_bug_makes_the_generated_test_pass() -> None:
 @pytest.mark.parametrize(
     "mistake", long_except(SHOWN[2::60], SHOWN[2::5]), ids=lambda m: f"{m.protocol}:{m.name}"
 )
+@pytest.mark.filterwarnings("ignore:a round trip can take")  # shrinking lowers drawn timeouts
 def test_generated_tests_fail_only_with_the_seeded_bug(mistake: SeededBug) -> None:
     """A small budget gives larger cases than documented, but they still isolate the bug."""
     small = shrink_failure(by_campaign(mistake), runs=30)
