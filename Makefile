@@ -62,7 +62,7 @@ test-slow-external: .venv/.examples
 	$(TESTS) --tier expensive --tier slow --record slow-external $(APART); failed=$$?; \
 	$(TESTS) --tier realtime --record realtime && exit $$failed
 
-test-long: .venv/.examples ## run the longest tests: full-size reproductions, and every scenario with many seeds
+test-long: .venv/.all ## run the longest tests: full-size reproductions, and every scenario with many seeds
 	$(TESTS) --tier long -m "not realtime" --record long -n auto --ignore=tests/release; failed=$$?; \
 	$(TESTS) --tier long -m realtime --record long-realtime --ignore=tests/release && exit $$failed
 
