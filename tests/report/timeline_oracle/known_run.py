@@ -1,11 +1,11 @@
-"""What a trace says about a run at one moment."""
+"""The state of a run at one moment, computed from its trace."""
 
 from math import inf
 from types import MappingProxyType
 
 
 class KnownRun:
-    """What had happened in a run by the time ``now``. Later events are out of reach."""
+    """The events of a run up to the time ``now``, without any later ones."""
 
     initial_logs = MappingProxyType({})
 
