@@ -90,7 +90,9 @@ def freeze_garbage_collector() -> Iterator[None]:
     yield
     # A run of a program unfreezes everything. A collection would then traverse the whole heap,
     # which takes a second, so leave it to those runs: they collect when the heap has grown.
-    if gc.get_freeze_count():
+    # gc.get_freeze_count() would walk all frozen objects, but gc.get_objects() skips them.
+    is_frozen = id(globals()) not in map(id, gc.get_objects())
+    if is_frozen:
         gc.collect()
     gc.freeze()
 
