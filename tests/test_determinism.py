@@ -135,8 +135,8 @@ EACH_SIZE = [
     ),
 ]
 
-# CI runs a sixth of the library on the newest Python, where changes accumulate.
-IN_CI = [(VERSIONS[-1], part) for part in ("library-1", "auto")]
+# CI also runs the automatic nemesis on the newest Python, where changes accumulate.
+IN_CI = [(VERSIONS[-1], "auto")]
 
 
 @pytest.mark.slow

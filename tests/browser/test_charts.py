@@ -32,6 +32,7 @@ def test_gossip_run_shows_only_relevant_charts(open_page: Open) -> None:
     assert "first 100%" not in texts(page)
 
 
+@pytest.mark.long
 def test_suspicion_chart_has_threshold_and_monitor_selector(open_page: Open) -> None:
     page = open_page("phi-vs-fixed-jitter", "#panels=charts&at=20s")
     thresholds = page.evaluate("splitbrain.run.series.suspicion.thresholds")
@@ -62,6 +63,7 @@ def test_message_chart_matches_the_trace(open_page: Open, run: RunResult) -> Non
     assert "Prepare" not in texts(page) and "Vote" in texts(page)
 
 
+@pytest.mark.long
 def test_exported_image_has_a_caption_and_converts_to_png(open_page: Open, run: RunResult) -> None:
     page = open_page(run, "#panels=diagram,history,events&at=3.2s")
     found = texts(page)

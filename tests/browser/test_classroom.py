@@ -20,7 +20,6 @@ from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
 from tests.browser.conftest import IN_THE_DIAGRAM, until
 from tests.classroom.live.test_session import RAFT
-from tests.tiers import long_except
 
 pytestmark = pytest.mark.slow
 PHONE, LAPTOP, PROJECTOR = (390, 844), (1366, 768), (1920, 1080)
@@ -127,6 +126,7 @@ def test_students_follow_the_teacher_in_their_own_layout(school: School) -> None
     until(wide[0], "splitbrain.now === 2e6")
 
 
+@pytest.mark.long
 def test_reloaded_page_restores_its_position(school: School) -> None:
     as_written(school)
     teacher, student = school.teachers[0], school.students[1]
@@ -145,6 +145,7 @@ def test_reloaded_page_restores_its_position(school: School) -> None:
     student.get_by_label("Follow the teacher").check()
 
 
+@pytest.mark.long
 def test_concurrent_actions_are_serialized(school: School) -> None:
     as_written(school)
     for teacher, node in zip(school.teachers, ("n1", "n2"), strict=True):
@@ -176,6 +177,7 @@ def test_branch_parent_is_its_longest_prefix(school: School) -> None:
     assert teacher.evaluate(margins)[-1] == teacher.evaluate(margins)[1]
 
 
+@pytest.mark.long
 def test_a_time_past_the_end_is_shown_as_the_end(school: School) -> None:
     as_written(school)
     teacher = school.teachers[0]
@@ -188,6 +190,7 @@ def test_a_time_past_the_end_is_shown_as_the_end(school: School) -> None:
     until(teacher, "document.querySelector('[name=until]').value === '3s'")
 
 
+@pytest.mark.long
 def test_copied_scenario_describes_its_faults(school: School) -> None:
     as_written(school)
     teacher = school.teachers[1]
@@ -205,7 +208,8 @@ def test_copied_scenario_describes_its_faults(school: School) -> None:
     assert run_scenario(scenario, 1).digest == teacher.evaluate("splitbrain.run.digest")
 
 
-@pytest.mark.parametrize("how", long_except([signal.SIGKILL], [signal.SIGKILL, signal.SIGINT]))
+@pytest.mark.long
+@pytest.mark.parametrize("how", [signal.SIGKILL, signal.SIGINT])
 def test_session_survives_a_server_restart(school: School, how: signal.Signals) -> None:
     as_written(school)
     show(school.teachers[0], 1_300_000)

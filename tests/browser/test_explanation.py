@@ -187,6 +187,7 @@ def test_explanation_is_accessible(open_page, stale_read, theme):
     assert accessibility_violations(page) == []
 
 
+@pytest.mark.long
 def test_links_open_the_view_that_they_name(open_page, stale_read):
     for fragment in ("#at=5", "#panels=diagram"):
         assert open_page(stale_read, fragment).locator("#panel-diagram").is_visible()

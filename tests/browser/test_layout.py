@@ -48,12 +48,9 @@ def faults(page: Any, least_px: int) -> list[str]:
 QUICK = "two-generals"
 
 
-ON_A_PHONE = ("blocked-commit", "gossip-spread", "heartbeat-v-phi", "raft-figure-7")
-
-
 def layout_case(name, size):
-    """Run one lesson at every size in CI, and one of each core family at the narrowest."""
-    marks = pytest.mark.slow if size == "phone" and name in ON_A_PHONE else pytest.mark.long
+    """Run one lesson at every size in CI, and one with logs at the narrowest."""
+    marks = pytest.mark.slow if (name, size) == ("raft-figure-7", "phone") else pytest.mark.long
     return pytest.param(name, size, marks=() if name == QUICK else marks)
 
 
@@ -70,6 +67,7 @@ def test_chapter_text_is_legible_and_controls_are_reachable(
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("key", ["+", "-"])
 def test_labels_do_not_overlap_at_any_text_size(open_page: Open, key: str) -> None:
     """Check the space-time diagram and the topology panel in the full viewer."""

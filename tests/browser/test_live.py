@@ -357,6 +357,7 @@ def test_students_receive_no_solutions_and_cannot_reveal(lesson_server: Server) 
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_qr_code_encodes_a_reachable_student_url(browser: Any, server: Server) -> None:
     page = opened(browser, server, server.teacher)
     page.keyboard.press("J")

@@ -25,6 +25,7 @@ def page(open_page: Open) -> Any:
     return page
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("theme", ["light", "dark", "print", "projector"])
 def test_axe_finds_nothing_serious_in_any_panel(page: Any, theme: str) -> None:
     page.evaluate("(theme) => { splitbrain.setTheme(theme); splitbrain.drawNow(); }", theme)

@@ -156,7 +156,7 @@ STORIES = {
 }
 
 
-@pytest.mark.parametrize("name", long_except(["raft", "two-phase-commit"], STORIES))
+@pytest.mark.parametrize("name", long_except(["raft"], STORIES))
 def test_story_takes_ten_actions_and_saves_the_same_events(browser, name, tmp_path: Path):
     with playing(browser, name) as teacher:
         STORIES[name](teacher)
@@ -180,7 +180,13 @@ def test_story_takes_ten_actions_and_saves_the_same_events(browser, name, tmp_pa
 
 
 @pytest.mark.parametrize(
-    ("form", "threshold"), [("logistic", 8), ("normal", 8), ("exponential", 1), ("ratio", 2)]
+    ("form", "threshold"),
+    [
+        ("logistic", 8),
+        pytest.param("normal", 8, marks=pytest.mark.long),
+        pytest.param("exponential", 1, marks=pytest.mark.long),
+        pytest.param("ratio", 2, marks=pytest.mark.long),
+    ],
 )
 def test_plotted_phi_reaches_the_threshold_when_the_detector_suspects(browser, form, threshold):
     changes = {
@@ -203,6 +209,7 @@ def test_request_reaches_an_added_raft_server(browser):
         assert "Put(x, 1) at c6, first sent to f," in teacher.reads()
 
 
+@pytest.mark.long
 def test_keyboard_and_touch_act_and_a_student_follows(browser):
     with playing(browser, "two-phase-commit", has_touch=True) as teacher:
         page, student = teacher.page, Teacher(browser.new_page())

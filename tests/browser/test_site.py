@@ -178,7 +178,9 @@ def test_lab_is_at_most_12_mb_zipped(file: Path) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["raft-figure-7", "two-phase-coordinator-crash"])
+@pytest.mark.parametrize(
+    "name", ["raft-figure-7", pytest.param("two-phase-coordinator-crash", marks=pytest.mark.long)]
+)
 def test_a_scenario_gives_the_digest_of_the_command_line(page: Any, name: str) -> None:
     open_item(page, name)
     scenario = load(name)
@@ -269,6 +271,7 @@ duration: 3s
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_passing_run_opens_in_the_picture(page: Any) -> None:
     open_item(page, "small")
     frame = page.frame_locator("#view")
@@ -279,6 +282,7 @@ def test_passing_run_opens_in_the_picture(page: Any) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_classroom_actions_work_without_a_server(page: Any) -> None:
     page.context.grant_permissions(["clipboard-read", "clipboard-write"])
     open_item(page, "small")
@@ -330,6 +334,7 @@ def test_shared_run_reproduces_the_digest(page: Any) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_lesson_runs_its_variation_and_leads_to_its_exercise(page: Any, tmp_path: Path) -> None:
     one = lesson("bully")
     page.evaluate("lab.session.update({minutes: 50})")
@@ -381,14 +386,11 @@ def assert_saved_file_solves(page: Any, name: str, folder: Path) -> None:
     assert result.exit_code == 0 and result.output.startswith("solved"), result
 
 
-NEED_THE_EDITOR = ("clocks", "crdts", "pbft", "raft-figure-7")
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [
-        pytest.param(name, marks=() if name in NEED_THE_EDITOR else pytest.mark.long)
+        pytest.param(name, marks=() if name == "raft-figure-7" else pytest.mark.long)
         for name in NAMES
         if lesson(name).exercise
     ],
@@ -405,6 +407,7 @@ def test_exercise_rejects_a_wrong_attempt_and_accepts_the_solution(
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_workspace_is_accessible_and_resizable(page: Any) -> None:
     open_item(page, "small")
     assert accessibility_violations(page) == []
@@ -421,6 +424,7 @@ def test_workspace_is_accessible_and_resizable(page: Any) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_front_page_leads_to_a_playground_and_on_to_the_editor(page: Any) -> None:
     page.evaluate("location.hash = 'home'")
     page.get_by_role("link", name="Open the playground").click()
@@ -443,6 +447,7 @@ def test_front_page_leads_to_a_playground_and_on_to_the_editor(page: Any) -> Non
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_last_chapter_of_a_lesson_opens_its_playground(page: Any) -> None:
     page.evaluate("lab.session.update({minutes: 15})")
     open_item(page, "lesson/blocked-commit")

@@ -101,6 +101,7 @@ def test_an_unwritable_runs_folder_is_reported(splitbrain: Splitbrain, tiny: Pat
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("encoding", ["ascii", "cp1252", "utf-8"])
 def test_piped_output_is_utf8_in_any_locale(
     environment: dict[str, str], folder: Path, encoding: str

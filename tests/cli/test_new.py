@@ -12,6 +12,7 @@ import pytest
 from splitbrain.cli import new
 from tests.cli.conftest import Splitbrain
 from tests.interpreters import ROOT
+from tests.tiers import long_except
 
 FILES = ["lamport_mutex.py", "lamport_mutex.yaml", "test_lamport_mutex.py"]
 
@@ -74,10 +75,7 @@ def test_missing_server_and_library_are_named_and_the_command_is_trusted(
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "name",
-    [pytest.param("lamport_mutex", marks=pytest.mark.slow), "highest", "x2"],
-)
+@pytest.mark.parametrize("name", long_except(["lamport_mutex"], ["lamport_mutex", "highest", "x2"]))
 def test_the_generated_tests_and_scenario_pass(
     splitbrain: Splitbrain, folder: Path, environment: dict[str, str], name: str
 ) -> None:
@@ -95,6 +93,7 @@ def test_the_generated_tests_and_scenario_pass(
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_the_threaded_starter_is_trusted_and_its_tests_pass(
     splitbrain: Splitbrain, folder: Path, environment: dict[str, str], tmp_path_factory
 ) -> None:

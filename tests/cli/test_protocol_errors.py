@@ -166,6 +166,7 @@ def test_an_import_error_names_its_line(splitbrain: Splitbrain, folder: Path) ->
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_a_hanging_import_times_out_and_names_its_file(
     splitbrain: Splitbrain, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

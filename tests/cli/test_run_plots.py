@@ -94,6 +94,7 @@ class TestBackgroundPlots:
         assert list(beside) == ["suspicion.png", "suspicion.svg"]
 
     @pytest.mark.slow
+    @pytest.mark.long
     @pytest.mark.parametrize("name", [VIOLATED, "raft-figure-8"])
     @pytest.mark.usefixtures("run")
     def test_a_painter_started_before_the_run_draws_the_same_plots(self, name: str) -> None:

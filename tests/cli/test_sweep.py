@@ -95,6 +95,7 @@ def nobody_left(group: int) -> bool:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("workers", ["1", "2"])
 def test_ctrl_c_keeps_what_is_done_and_leaves_no_process(
     workers: str, scenario: Path, tmp_path: Path

@@ -37,6 +37,7 @@ def invoke(words, folder):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.skipif(sys.platform == "win32", reason="the workflow's steps need bash")
 def test_nightly_failure_is_reproduced_and_fixed_in_another_checkout(tmp_path, monkeypatch):
     runner, laptop = tmp_path / "runner" / "project", tmp_path / "laptop"

@@ -187,7 +187,15 @@ def own_commands(page: str) -> list[tuple[str, str]]:
     ]
 
 
-COSTLY_PAGES = ("debugging", "extensions", "failure-detectors", "more-protocols", "test-a-service")
+COSTLY_PAGES = (
+    "debugging",
+    "extensions",
+    "failure-detectors",
+    "more-protocols",
+    "programs",
+    "scenarios",
+    "test-a-service",
+)
 """Pages whose commands take minutes in all, so that only ``make test-long`` runs them."""
 
 

@@ -76,6 +76,7 @@ def test_docstring_sections_and_literal_blocks_become_markdown() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_reference_is_identical_on_every_python(every_interpreter: Path) -> None:
     program = "from docs.api_reference import api_page; print(ascii(api_page(testing=False)))"
     output = subprocess.check_output([every_interpreter, "-c", program], cwd=DOCS.parent, text=True)

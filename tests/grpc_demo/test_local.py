@@ -62,6 +62,7 @@ async def test_three_nodes_survive_the_crash_of_their_leader(cluster: LocalClust
 
 
 @pytest.mark.slow
+@pytest.mark.long
 async def test_a_paused_leader_is_replaced_and_follows_when_it_wakes(cluster: LocalCluster) -> None:
     leader = await leader_of(cluster)
     cluster.signal(leader, signal.SIGSTOP)

@@ -267,6 +267,7 @@ def status(splitbrain: Splitbrain) -> Any:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.timeout(400)
 def test_cluster_lifecycle_end_to_end(splitbrain: Splitbrain, running_cluster: Path) -> None:
     """Covers keys, a crash, a new member, a leadership transfer, a removal and a full restart."""
@@ -315,6 +316,7 @@ def test_cluster_lifecycle_end_to_end(splitbrain: Splitbrain, running_cluster: P
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.timeout(400)
 def test_watch_survives_replacement_of_all_nodes(
     splitbrain: Splitbrain, start: Callable[..., subprocess.Popen[str]], running_cluster: Path

@@ -190,6 +190,7 @@ def is_shown(shown, printed):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.timeout(400)
 def test_documented_demonstration_works(cluster, start):
     isolated = watch = None

@@ -33,8 +33,9 @@ def children() -> list[str]:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.timeout(400)
-@pytest.mark.parametrize("kind", long_except(["crashes"], KINDS))
+@pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.realtime
 def test_no_acknowledged_write_is_lost_and_no_process_left(
     kind: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

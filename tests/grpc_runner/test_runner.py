@@ -80,6 +80,7 @@ def test_default_grace_detects_a_real_node_that_crashes_at_once():
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.realtime
 def test_real_nodes_detect_a_crash_by_gossip_and_route_around_a_broken_link():
     """The default timeout of three members is 26.7 intervals, or 1.3 s."""
@@ -101,6 +102,7 @@ def test_real_nodes_detect_a_crash_by_gossip_and_route_around_a_broken_link():
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.realtime
 def test_the_same_scenario_runs_on_real_processes(splitbrain: Splitbrain, folder: Path) -> None:
     """Isolate the leader, kill its successor, and apply the simulator's checks."""

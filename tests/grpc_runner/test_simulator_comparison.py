@@ -61,6 +61,7 @@ def pretend(monkeypatch: pytest.MonkeyPatch, machine: Machine) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize(
     "part",
     ["sync", *(pytest.param(part, marks=pytest.mark.slow) for part in ("transport", "service"))],

@@ -45,6 +45,7 @@ def test_enough_seeded_bugs_are_covered() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize(("name", "scenario", "seed"), CASES)
 def test_correct_protocol_passes_and_seeded_bug_is_caught(
     name: str, scenario: str, seed: int

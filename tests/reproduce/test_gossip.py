@@ -17,6 +17,7 @@ from tests.reproduce.mismatches import wrong
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("table", [1, 2, 3])
 def test_demers_tables_in_a_few_runs(table: int) -> None:
     rows = demers_rows(60, tables=[table])

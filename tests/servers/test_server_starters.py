@@ -24,6 +24,7 @@ def python(tmp_path_factory):
     return run
 
 
+@pytest.mark.long
 def test_etcd_starter_fuzzes_and_catches_stale_reads(python):
     assert "cannot run yet" not in python("splitbrain new server etcd")
     assert "1 ok" in python("splitbrain fuzz etcd.yaml -v --num-seeds 1 --workers 1")

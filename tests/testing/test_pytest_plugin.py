@@ -97,6 +97,7 @@ def test_the_seeds_can_be_chosen_and_workers_do_not_matter(tmp_path: Path) -> No
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_invalid_marks_and_scenarios_are_explained(tmp_path: Path) -> None:
     (tmp_path / "test_user.py").write_text(
         "import pytest\n"

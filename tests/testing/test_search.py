@@ -248,6 +248,7 @@ def test_a_lambda_is_shrunk_but_not_saved(artifacts):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_without_its_internals_hypothesis_shrinks_by_itself(monkeypatch):
     monkeypatch.setattr(hypothesis_internals, "control", object())
     scenario = printed(report_of(searching(booters(), check, phases=tuple(Phase)[:-1])))
@@ -266,6 +267,7 @@ def test_other_arguments_still_shrink():
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_tracing_on_every_python(every_interpreter, tmp_path):
     packages = extra_packages(every_interpreter, "hypothesis", "pytest")
     shutil.copy(__file__, tmp_path)

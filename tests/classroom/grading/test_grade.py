@@ -198,6 +198,7 @@ def test_a_hang_while_explaining_keeps_the_verdict():
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize(
     "check", ["no-such-check", "own:broken", {"always": {"that": "own:broken"}}]
 )

@@ -23,6 +23,7 @@ SHOWN = {
 }
 TIMED = ("deadlines", "hedging")
 """Examples that demonstrate deadlines of less than a second."""
+IN_CI = ("metadata", "retries")
 
 
 def test_there_is_a_test_for_each_example() -> None:
@@ -30,11 +31,15 @@ def test_there_is_a_test_for_each_example() -> None:
     assert files - {"__init__"} == set(SHOWN)
 
 
+def example_case(name):
+    marks = [pytest.mark.realtime] if name in TIMED else []
+    if name not in IN_CI:
+        marks.append(pytest.mark.long)
+    return pytest.param(name, marks=marks)
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "name",
-    [pytest.param(name, marks=[pytest.mark.realtime] if name in TIMED else []) for name in SHOWN],
-)
+@pytest.mark.parametrize("name", [example_case(name) for name in SHOWN])
 def test_example_prints_the_expected_output(name: str) -> None:
     command = [sys.executable, "-m", f"splitbrain.grpc_demo.examples.{name}"]
     done = subprocess.run(command, capture_output=True, text=True, timeout=300, cwd=ROOT)

@@ -244,6 +244,7 @@ def test_seeded_bug_shows_its_decisive_steps(scenario, bug, seed, changes, expec
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_explanation_does_not_depend_on_the_hash_seed():
     program = (
         "import splitbrain as sb\n"

@@ -112,7 +112,7 @@ def test_syntax_errors_suggest_a_fix(text: str, says: str) -> None:
             b"\n".join(b"k%d: 1" % at for at in range(50_001)),
             (50_000, 9),
             "too many values",
-            marks=pytest.mark.slow,
+            marks=[pytest.mark.slow, pytest.mark.long],
         ),
         (b"[" * 500_000, (1, 41), "41 levels"),
         (b"{" * 10_000, (1, 2), "a collection as a key"),

@@ -17,6 +17,7 @@ def test_lucky(simulate):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_pytest_reports_the_root_cause_on_request(tmp_path: Path) -> None:
     seed = failure(TOSSED).seed
     (tmp_path / "test_user.py").write_text(TEST.replace("SEED", str(seed)))

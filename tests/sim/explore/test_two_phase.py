@@ -35,6 +35,7 @@ def test_depth_is_the_length_of_the_commit_path(rms: int, depth: int) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_state_count_matches_tlc_for_seven_resource_managers() -> None:
     """296,448 distinct states, as TLC counts."""
     found = explore(two_phase(7))

@@ -31,6 +31,8 @@ def test_every_kind_is_drawn(word: str) -> None:
     plan.validate(nodes=NODES, roles=(), duration_us=5 * SECOND)
 
 
+@pytest.mark.slow
+@pytest.mark.long
 def test_faults_shrink_to_a_minimal_plan() -> None:
     plans = fault_plans(NODES, until="10s")
     found = find(plans, lambda plan: any(isinstance(x, Crash) for x in plan), settings=FEW)

@@ -139,6 +139,8 @@ def violated(raw: dict[str, Any]) -> bool:
     return run(raw).verdict.verdict == "violated"
 
 
+@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("machine", ["kv", "counter", "lock"])
 def test_default_commands_of_each_machine_can_be_invoked(machine: str) -> None:
     @given(scenarios("raft", traffic=workloads(machine=machine)))

@@ -42,6 +42,7 @@ def test_plot_from_trace_equals_plot_from_result(
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("ending", ["svg", "png", "pdf"])
 def test_plots_ignore_user_matplotlib_settings(ending: str, run: RunResult, tmp_path: Path) -> None:
     import matplotlib
@@ -70,6 +71,7 @@ OF_LEADERS = ("roles", "operations", "latency", "spacetime", "timeline")
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("name", "kinds"),
     [pytest.param("led", OF_LEADERS, marks=pytest.mark.long), ("run", ("suspicion",))],

@@ -88,6 +88,7 @@ def splitbrain(*words, cwd):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 def test_stored_run_replays_and_shrinks_from_another_folder(untrusted, tmp_path):
     stored, small = tmp_path / "run", untrusted.folder / "small"
     assert splitbrain("run", "project/s.yaml", "--trust", "--out", stored, cwd=tmp_path).returncode

@@ -28,6 +28,7 @@ def test_transport_behaves_like_cpythons_on_loopback(name):
 
 @on_linux
 @pytest.mark.slow
+@pytest.mark.long
 def test_transport_behaves_like_cpythons_on_every_python(every_interpreter):
     command = [every_interpreter, "-m", differential.__name__, "transport"]
     done = subprocess.run(command, capture_output=True, text=True)
