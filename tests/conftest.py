@@ -5,6 +5,7 @@ from __future__ import annotations
 import gc
 import os
 import signal
+import sys
 from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
@@ -31,7 +32,14 @@ BUSY_MACHINE = settings(
 settings.register_profile("ci", BUSY_MACHINE, derandomize=True, database=None)
 settings.register_profile("dev", BUSY_MACHINE, derandomize=False)
 settings.register_profile("fresh", BUSY_MACHINE, derandomize=False, max_examples=1000)
-settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "ci" if os.environ.get("CI") else "dev"))
+PROFILE = os.environ.get("HYPOTHESIS_PROFILE", "ci" if os.environ.get("CI") else "dev")
+settings.load_profile(PROFILE)
+
+# Hypothesis also draws the constants in the project's imported modules. The examples of a
+# derandomized test would then depend on which tests its worker has already run.
+providers = sys.modules.get("hypothesis.internal.conjecture.providers")  # old versions lack it
+if providers and PROFILE != "fresh":
+    providers.is_local_module_file = lambda path: False
 
 # Tests that isolate the user's cache would otherwise make matplotlib index the fonts each time.
 os.environ.setdefault("MPLCONFIGDIR", str(ROOT / "build" / "matplotlib"))
