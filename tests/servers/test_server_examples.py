@@ -97,7 +97,11 @@ def test_campaign_finds_and_shrinks_issue_14370():
 @HUNDRED_SEEDS
 def test_fixed_single_member_loses_no_write(seeds):
     result = sb.campaign(ISSUE_14370, seeds, workers=1, **FIXED_ETCD)
-    assert result.passed
+    assert not result.failing_seeds
+    # etcd copies a torn 64 MB log before repairing it, which takes about 6 s on this slow disk.
+    # After a late crash, the final reads then need a longer run.
+    for seed in result.inconclusive_seeds:
+        assert sb.run(ISSUE_14370, seed, trace=False, duration="20s", **FIXED_ETCD).passed
 
 
 @pytest.mark.long
