@@ -98,6 +98,7 @@ def test_campaign_finds_and_shrinks_issue_14370():
 def test_fixed_single_member_loses_no_write(seeds):
     result = sb.campaign(ISSUE_14370, seeds, workers=1, **FIXED_ETCD)
     assert not result.failing_seeds
+    assert result.passed or result.inconclusive_seeds  # otherwise no fault took effect
     # etcd copies a torn 64 MB log before repairing it, which takes about 6 s on this slow disk.
     # After a late crash, the final reads then need a longer run.
     for seed in result.inconclusive_seeds:
