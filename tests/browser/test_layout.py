@@ -49,7 +49,7 @@ QUICK = "two-generals"
 
 
 def layout_case(name, size):
-    """Run one lesson at every size in CI, and one with logs at the narrowest."""
+    """Keep QUICK in CI at every screen size, and Raft's logs on a phone; mark the rest long."""
     marks = pytest.mark.slow if (name, size) == ("raft-figure-7", "phone") else pytest.mark.long
     return pytest.param(name, size, marks=() if name == QUICK else marks)
 
