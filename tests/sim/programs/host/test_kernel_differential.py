@@ -14,6 +14,7 @@ import pytest
 
 from splitbrain.sim.programs.host.running import running
 from tests.sim.programs.host.harness import simulate
+from tests.sim.programs.host.threads.socket_cases import bound, unused_port
 
 pytestmark = [
     pytest.mark.slow,
@@ -67,16 +68,10 @@ class Server(ExitStack):
 class RealServer(Server):
     def __enter__(self):
         # The port stays reserved on another address, so that nobody takes it after the kill.
-        tcp = self.enter_context(socket.socket())
-        udp = self.enter_context(socket.socket(type=socket.SOCK_DGRAM))
-        udp.bind(("127.0.0.1", 0))
-        while True:
-            with suppress(OSError):
-                tcp.bind(udp.getsockname())
-                break
-            udp = self.enter_context(socket.socket(type=socket.SOCK_DGRAM))
-            udp.bind(("127.0.0.1", 0))
-        self.address = "127.0.0.2", tcp.getsockname()[1]
+        port = unused_port()
+        for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM):
+            self.enter_context(bound(kind, port=port))
+        self.address = "127.0.0.2", port
         code = (
             f"import asyncio, socket\nfrom contextlib import suppress\n{inspect.getsource(serve)}"
         )

@@ -50,6 +50,18 @@ def port_of(sock):
     return sock.getsockname()[1]
 
 
+def unused_port():
+    """Return a port that is free on every address, for both TCP and UDP.
+
+    Binding one address to port 0 can give a port that another test holds on a different address,
+    or has left there in TIME_WAIT.
+    """
+    while True:
+        with bound(TCP, host=ANY) as tcp, new_socket(UDP) as udp:
+            if attempt(udp.bind, tcp.getsockname()) != "EADDRINUSE":
+                return port_of(tcp)
+
+
 @contextmanager
 def connected_pair():
     with (
@@ -293,8 +305,9 @@ def which_sockets_may_share_a_port():
     for kind in (TCP, UDP):
         for old, new in ((old, new) for old in reuses for new in reuses):
             for host in (HOST, OTHER_HOST, ANY):
-                with bound(kind, *old) as first, new_socket(kind, *new) as second:
-                    calls = [partial(second.bind, (host, port_of(first)))]
+                port = unused_port()
+                with bound(kind, *old, port=port) as first, new_socket(kind, *new) as second:
+                    calls = [partial(second.bind, (host, port))]
                     calls += [first.listen, second.listen] if kind == TCP else []
                     outcomes[kind, old, new, host] = [attempt(call) for call in calls]
     return outcomes
@@ -302,10 +315,10 @@ def which_sockets_may_share_a_port():
 
 @case
 def most_specific_address_receives():
-    reuse = socket.SO_REUSEADDR
+    reuse, port = socket.SO_REUSEADDR, unused_port()
     with (
-        bound(UDP, reuse, host=ANY) as earlier,
-        bound(UDP, reuse, host=OTHER_HOST, port=(port := port_of(earlier))) as exact,
+        bound(UDP, reuse, host=ANY, port=port) as earlier,
+        bound(UDP, reuse, host=OTHER_HOST, port=port) as exact,
         bound(UDP, reuse, host=ANY, port=port) as later,
         new_socket(UDP) as client,
     ):
@@ -316,7 +329,7 @@ def most_specific_address_receives():
 
 @case
 def listener_is_reachable_only_at_its_address():
-    with socket.create_server((OTHER_HOST, 0)) as listener:
+    with socket.create_server((OTHER_HOST, unused_port())) as listener:
         refused = attempt(socket.create_connection, (HOST, port_of(listener)))
         socket.create_connection(listener.getsockname()).close()  # first, to take the TIME_WAIT
         with listener.accept()[0] as server:
