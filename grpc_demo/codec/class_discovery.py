@@ -19,7 +19,7 @@ from typing import Any
 from splitbrain._compat.old_names import import_named, old_name
 from splitbrain.protocols import api, client, step
 from splitbrain.protocols.canonical import is_value_class
-from splitbrain.protocols.machines import MACHINES, Machine, transactions
+from splitbrain.protocols.machines import MACHINES, Machine, grow_only_set, transactions
 from splitbrain.protocols.spec import spec_of
 
 MOVED = {
@@ -72,7 +72,7 @@ def _classes_near(origins: Iterable[type]) -> tuple[type, ...]:
     waiting = [cls.__module__ for cls in origins]
     roots = {"protocols", *map(_root, waiting)}
     waiting += [api.__name__, client.__name__, step.__name__, transactions.__name__]
-    waiting += [machine.__module__ for machine in MACHINES.values()]
+    waiting += [machine.__module__ for machine in (*MACHINES.values(), grow_only_set.GrowOnlySet)]
     seen: set[str] = set()
     classes: dict[str, type] = {}
     while waiting:

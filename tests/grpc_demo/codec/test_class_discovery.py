@@ -5,6 +5,8 @@ from __future__ import annotations
 import subprocess
 import sys
 from enum import Enum
+from importlib import import_module
+from pkgutil import iter_modules
 
 import pytest
 
@@ -15,7 +17,7 @@ from splitbrain.grpc_demo.codec.class_discovery import (
     names_in,
     value_class_named,
 )
-from splitbrain.protocols import canonical
+from splitbrain.protocols import canonical, machines
 from splitbrain.protocols.clients.messages import Request, Response
 from splitbrain.protocols.consensus.raft.entries import Entry, Snapshot
 from splitbrain.protocols.consensus.raft.messages import AppendEntries
@@ -24,7 +26,9 @@ from splitbrain.protocols.consensus.raft.state import Role
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.protocols.detectors.phi_accrual import PhiAccrual
 from splitbrain.protocols.machines.bank import Bank
+from splitbrain.protocols.machines.grow_only_set import GrowOnlySet
 from splitbrain.protocols.machines.kv import KeyValueStore, Put
+from splitbrain.protocols.machines.machine import Machine
 from splitbrain.protocols.step import Receive, Send
 from splitbrain.protocols.values import Map
 
@@ -37,6 +41,21 @@ def test_known_classes_follow_the_imports_of_a_process() -> None:
     assert {Send, Receive} <= {*raft}
     assert AppendEntries not in known_classes(PushHeartbeat)
     assert all(issubclass(c, Enum) or canonical.is_value_class(c) for c in raft)
+
+
+def test_every_bundled_machine_and_its_commands_are_known() -> None:
+    """Regression: Raft could not encode the commands of the workload ``set``."""
+    found = iter_modules(machines.__path__, f"{machines.__name__}.")
+    modules = [import_module(module.name) for module in found]
+    bundled = {
+        cls
+        for module in modules
+        for cls in vars(module).values()
+        if isinstance(cls, type) and Machine in cls.__bases__
+    }
+    assert GrowOnlySet in bundled
+    for machine in bundled:
+        assert {machine, *machine.commands} <= {*known_classes(RaftServer)}, machine
 
 
 def test_a_process_is_found_by_name_or_the_error_says_why_not() -> None:
