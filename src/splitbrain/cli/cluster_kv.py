@@ -110,7 +110,10 @@ def put(key: str, value: str, timeout: float, as_json: bool, folder: Path) -> No
 @client_options
 @click.pass_context
 def get(ctx: click.Context, key: str, timeout: float, as_json: bool, folder: Path) -> None:
-    """Print the value of KEY. Exits with 1 if it has none."""
+    """Print the value of KEY.
+
+    Exits with 1 if the key has no value.
+    """
     from splitbrain.protocols.machines.kv import Get
 
     value = _call(open_cluster(folder), timeout, Get(key), as_json)
@@ -138,7 +141,10 @@ def cas(
     as_json: bool,
     folder: Path,
 ) -> None:
-    """Set KEY to NEW if its value is EXPECTED. Exits with 1 if it is not."""
+    """Set KEY to NEW if its value is EXPECTED.
+
+    Exits with 1 if the comparison fails.
+    """
     from splitbrain.protocols.machines.kv import Cas
 
     if len(values) != (1 if absent else 2):
@@ -155,7 +161,10 @@ def cas(
 @client_options
 @click.pass_context
 def delete(ctx: click.Context, key: str, timeout: float, as_json: bool, folder: Path) -> None:
-    """Delete KEY and its value. Exits with 1 if it had none."""
+    """Delete KEY and its value.
+
+    Exits with 1 if the key had no value.
+    """
     from splitbrain.protocols.machines.kv import Delete
 
     existed = _call(open_cluster(folder), timeout, Delete(key), as_json)

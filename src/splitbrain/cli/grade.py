@@ -46,7 +46,7 @@ _PATH = click.Path(path_type=Path)
 )
 @click.option("--fresh", is_flag=True, help="Grade unchanged submissions again.")
 @out_option("DIR", "Folder for grades and feedback. [default: grades/ASSIGNMENT]")
-@time_option("Stop after this time, such as 10m, and exit with 4. Repeat the command to resume.")
+@time_option("Stop after this time, such as 10m. Repeat the command to resume.")
 @worker_count_option()
 @trust_option()
 @json_option
@@ -67,8 +67,8 @@ def command(
     lists the bundled assignments. Given only ASSIGNMENT, it lists that assignment's stages.
     Submissions run with your permissions: this is not a sandbox.
 
-    Exits with 0 if every stage passes, 1 if one fails or a submission is unreadable, and 3 after
-    an error in the grader or the assignment.
+    Exits with 0 if every stage passes, 1 if one fails or a submission is unreadable, 3 after an
+    error in the grader or the assignment, and 4 if --time ran out.
     """
     from splitbrain.classroom.grading import assignment as assignments
 

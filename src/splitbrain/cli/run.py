@@ -122,7 +122,7 @@ class Settings:
 @click.option(
     "--check-determinism",
     is_flag=True,
-    help="Run the seed twice, in separate processes, and show the first divergence (exit 1).",
+    help="Run the seed twice, in separate processes, and show the first divergence.",
 )
 @machine_option
 @trust_option("the Python code in a shared link or file")
@@ -148,8 +148,9 @@ def command(
     the faults, a viewer (view.html) and, if matplotlib is installed, a plot in runs/NAME-seedN-….
     Set SPLITBRAIN_RUNS to use a folder other than runs/.
 
-    Exits with 0 if all checks hold, 1 if one is violated, 4 if the result is inconclusive or --time
-    ran out. If the protocol raises an exception, the run is stored up to there, and the code is 3.
+    Exits with 0 if all checks hold, 1 if one is violated or --check-determinism finds a divergence,
+    4 if the result is inconclusive or --time ran out. If the protocol raises an exception, the run
+    is stored up to there, and the code is 3.
     """
     settings = Settings(**given, overridden=bool(given["changes"] or machine))
     if seed is not None and seeds is not None:
