@@ -173,7 +173,7 @@ def digest_shown(page: Any) -> str:
 
 
 @pytest.mark.slow
-def test_lab_is_at_most_12_mb_zipped(file: Path) -> None:
+def test_lab_is_at_most_16_mb_zipped(file: Path) -> None:
     assert len(gzip.compress(file.read_bytes(), 6)) <= 16_000_000
 
 
