@@ -14,7 +14,8 @@ if TYPE_CHECKING:
 
 HUNG = "hung"
 """Failure kind of a run that makes no progress or exceeds its time limit."""
-_EXCEPTION = Obligation("no-exception", "runs")
+NO_EXCEPTION = Obligation("no-exception", "runs")
+"""The rule that a run violates if an error ends it."""
 _NOT_IN_REGISTRY = ("error", "runs-unchanged")
 
 
@@ -86,7 +87,7 @@ def error_kind(error: BaseException) -> str:
 
 def error_as_violation(error: RunError, at_us: int) -> tuple[str, Violated]:
     """Convert an exception raised by a protocol into a (failure kind, violation) pair."""
-    found = Evidence().violate(_EXCEPTION, str(error.__cause__ or error), time_us=at_us)
+    found = Evidence().violate(NO_EXCEPTION, str(error.__cause__ or error), time_us=at_us)
     assert isinstance(found, Violated)
     return error_kind(error), found
 

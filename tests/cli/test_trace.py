@@ -165,3 +165,14 @@ def test_logs_shows_each_printed_line_after_its_time_and_node(
     silent = splitbrain("trace", run, "--logs")
     assert not silent.stdout
     assert "no program printed" in silent.stderr
+
+
+def test_logs_shows_the_output_of_the_step_that_failed(splitbrain: Splitbrain) -> None:
+    Path("failing.py").write_text("print('no such config')\nraise SystemExit(3)")
+    Path("failing.yaml").write_text(
+        "{protocol: command, nodes: 1, duration: 2s, parameters: {command: python failing.py}}"
+    )
+    splitbrain("run", "failing.yaml", "--trust", "--out", "failing-run")
+    done = splitbrain("trace", "failing-run", "--logs")
+    assert "no such config" in done.stderr
+    assert "no program printed" not in done.stderr

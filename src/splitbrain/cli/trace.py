@@ -103,7 +103,8 @@ def command(
         return
     events = _events(trace, why, cone)
     if logs:
-        _print_logs(islice(filter(_output_of, chosen.select(events)), limit or None))
+        printing = islice(filter(_output_of, chosen.select(events)), limit or None)
+        _print_logs(printing, _final_error(stored.result or {}))
         return
     known = _clocks(trace, None if why is None else events) if clocks else None
     if as_json:
@@ -218,7 +219,15 @@ def _output_of(event: dict[str, Any]) -> list[str]:
     ]
 
 
-def _print_logs(events: Iterable[dict[str, Any]]) -> None:
+def _final_error(result: Mapping[str, Any]) -> str | None:
+    """Return the message of the error that ended a stored run, if one did."""
+    from splitbrain.scenarios.checks.violation_kinds import NO_EXCEPTION
+
+    checks = result.get("checks", ())
+    return next((check["why"] for check in checks if check.get("rule") == NO_EXCEPTION.id), None)
+
+
+def _print_logs(events: Iterable[dict[str, Any]], error: str | None) -> None:
     from splitbrain.sim.trace.format_events import format_output_line
 
     lines = (format_output_line(event, text) for event in events for text in _output_of(event))
@@ -226,7 +235,9 @@ def _print_logs(events: Iterable[dict[str, Any]]) -> None:
     while batch := list(islice(lines, _BATCH_LINES)):
         print_text("\n".join(batch))
         is_empty = False
-    if is_empty:
+    if error is not None:  # it quotes a program's last output, which the trace lacks
+        note(f"the run ended in a step that is not in the trace: {error}")
+    elif is_empty:
         note("no program printed anything in the selected events")
 
 
