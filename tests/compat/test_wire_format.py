@@ -6,6 +6,7 @@ name in the codec's ``MOVED`` table.
 
 from __future__ import annotations
 
+from functools import cache
 from pkgutil import resolve_name
 
 from msgspec import msgpack
@@ -57,6 +58,11 @@ def runnable(cls: type) -> type:
     return cls if hasattr(cls, "on_start") else type("Own", (cls,), {"on_start": lambda *_: None})
 
 
+@cache
+def class_numbers(process: str) -> frozenset[int]:
+    return frozenset(Codec.for_process(runnable(resolve_name(process))).names)
+
+
 @since("4b29ed2")
 def test_clients_and_seeded_bugs_decode_the_same_classes(release: str) -> None:
     classes = recorded(release, "classes")
@@ -64,7 +70,7 @@ def test_clients_and_seeded_bugs_decode_the_same_classes(release: str) -> None:
     for codec in classes["codecs"]:
         expected = classes["common"]["classes"] + codec["classes"]
         for path in codec["processes"]:
-            lost = missing(expected, Codec.for_process(runnable(resolve_name(path))).names)
+            lost = missing(expected, class_numbers(path))
             assert [signatures[number] for number in lost] == [], path
 
 
