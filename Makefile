@@ -5,6 +5,9 @@ unexport PYTHONDONTWRITEBYTECODE
 
 PYTHON ?= python3
 PEERS_PYTHON ?= $(shell $(PYTHON) -c 'from tests.interpreters import find_interpreter as find; print(find("3.13") or find("3.14") or "")')
+# The first of these that is Python 3.11, or else $(PYTHON).
+LOWEST_PYTHON = $(shell for python in "$(PYTHON)" python3.11 "$(PYTHON)"; do \
+  "$$python" -V 2>/dev/null | grep -q ' 3\.11\.' && break; done; echo "$$python")
 BIN := .venv/bin
 # The pinned versions have no wheels for a later Python than those that they were tested with.
 PINS = $(shell $(BIN)/python -c 'import sys; sys.exit(sys.version_info >= (3, 16))' && echo -c constraints.txt)
@@ -17,7 +20,8 @@ OLD_NAMES := src/splitbrain/_old_names/_splitbrain_old_names.py
 TESTS := $(BIN)/python -m pytest -q
 # Tests of browsers and real processes run apart from the rest, on two workers however many cores
 # there are. Those marked `realtime` run alone.
-EXTERNAL := tests/browser tests/grpc_demo tests/grpc_runner
+REALTIME := tests/grpc_demo tests/grpc_runner
+EXTERNAL := tests/browser $(REALTIME)
 # Tests that exercise each dependency: first those of the core, then those of each extra.
 DEPENDENCY_TESTS := tests/sim/test_engine_conformance.py tests/sim/topology tests/scenarios/reading \
   tests/cli/test_command_group.py tests/cli/test_run.py tests/cli/test_progress.py \
@@ -60,7 +64,7 @@ test-slow-programs: .venv/.examples
 
 test-slow-external: .venv/.examples
 	$(TESTS) --tier expensive --tier slow --record slow-external $(APART); failed=$$?; \
-	$(TESTS) --tier realtime --record realtime && exit $$failed
+	$(TESTS) --tier realtime --record realtime $(REALTIME) && exit $$failed
 
 test-long: .venv/.all ## run the longest tests: full-size reproductions, and every scenario with many seeds
 	$(TESTS) --tier long -m "not realtime" --record long -n auto --ignore=tests/release; failed=$$?; \
@@ -157,7 +161,7 @@ SAY_IF_UNPINNED = @test -n "$(PINS)" || echo "This Python is newer than 3.15, th
 # Old dependencies trigger deprecation warnings, so warnings are not errors in this environment.
 .venv-lowest/.ready: pyproject.toml constraints-lowest.txt
 	rm -rf .venv-lowest
-	$$(python3.11 -c '' 2>/dev/null && echo python3.11 || echo $(PYTHON)) -m venv .venv-lowest
+	$(LOWEST_PYTHON) -m venv .venv-lowest
 	.venv-lowest/bin/python -m pip install --quiet --disable-pip-version-check --no-compile \
 	  -c constraints-lowest.txt -e '.[all,test]'
 	@touch $@

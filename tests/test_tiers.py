@@ -45,6 +45,17 @@ def test_makefile_runs_every_tier() -> None:
     assert set(re.findall(r"--tier (\w+)", text)) == set(TIERS)
 
 
+def test_makefile_looks_for_realtime_tests_wherever_they_are() -> None:
+    text = (ROOT / "Makefile").read_text(encoding="utf-8")
+    (folders,) = re.findall(r"(?m)^REALTIME := (.*)", text)
+    marked = {
+        f"tests/{path.relative_to(ROOT).parts[1]}"
+        for path in (ROOT / "tests").rglob("*.py")
+        if re.search(rb"mark\.realtime", path.read_bytes())
+    }
+    assert marked == {*folders.split()}
+
+
 def test_cost_of_a_shared_fixture_is_split_among_its_users() -> None:
     first = Duration("a.py::test_first", "fast", 4.5, 0.5, {"a.py::run": 4.0})
     second = Duration("a.py::test_second", "fast", 0.25, 0.25, {"a.py::run": 0.0})
@@ -98,6 +109,7 @@ def test_record_has_the_tests_of_the_selected_tier_that_ran(workers: str, tmp_pa
     sample.write_text(SAMPLE)
     options = f"-c pyproject.toml -p tests.conftest --tier fast -n {workers} --record".split()
     command = [sys.executable, "-m", "pytest", *options, tmp_path / "record", sample]
+    command.append(f"--confcutdir={tmp_path}")  # or pytest lists every other test's folder
     subprocess.run(command, cwd=ROOT, check=True)
     first, second = read_durations(tmp_path)
     assert first.id.endswith("::test_first") and second.id.endswith("::test_second")
