@@ -109,7 +109,6 @@ def test_record_has_the_tests_of_the_selected_tier_that_ran(workers: str, tmp_pa
     sample.write_text(SAMPLE)
     options = f"-c pyproject.toml -p tests.conftest --tier fast -n {workers} --record".split()
     command = [sys.executable, "-m", "pytest", *options, tmp_path / "record", sample]
-    command.append(f"--confcutdir={tmp_path}")  # or pytest lists every other test's folder
     subprocess.run(command, cwd=ROOT, check=True)
     first, second = read_durations(tmp_path)
     assert first.id.endswith("::test_first") and second.id.endswith("::test_second")
