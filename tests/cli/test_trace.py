@@ -167,12 +167,29 @@ def test_logs_shows_each_printed_line_after_its_time_and_node(
     assert "no program printed" in silent.stderr
 
 
-def test_logs_shows_the_output_of_the_step_that_failed(splitbrain: Splitbrain) -> None:
-    Path("failing.py").write_text("print('no such config')\nraise SystemExit(3)")
-    Path("failing.yaml").write_text(
-        "{protocol: command, nodes: 1, duration: 2s, parameters: {command: python failing.py}}"
-    )
+def logs_of_a_failing_program(splitbrain: Splitbrain, ending: str, **parameters: str) -> str:
+    Path("failing.py").write_text(f"print('no such', 'config')\n{ending}")
+    parameters["command"] = "python failing.py"
+    scenario = {"protocol": "command", "nodes": 1, "duration": "2s", "parameters": parameters}
+    Path("failing.yaml").write_text(json.dumps(scenario))
     splitbrain("run", "failing.yaml", "--trust", "--out", "failing-run")
-    done = splitbrain("trace", "failing-run", "--logs")
-    assert "no such config" in done.stderr
-    assert "no program printed" not in done.stderr
+    return splitbrain("trace", "failing-run", "--logs").stderr
+
+
+@pytest.mark.parametrize(
+    ("ending", "error"), [("raise SystemExit(3)", "status 3"), ("assert False", "AssertionError")]
+)
+def test_logs_shows_the_output_and_the_error_of_the_step_that_failed(
+    splitbrain: Splitbrain, ending: str, error: str
+) -> None:
+    shown = logs_of_a_failing_program(splitbrain, ending)
+    assert "no such config" in shown and "n1 failed" in shown and error in shown
+    assert "no program printed" not in shown
+
+
+def test_logs_names_the_log_files_of_a_server_that_never_became_ready(
+    splitbrain: Splitbrain,
+) -> None:
+    shown = logs_of_a_failing_program(splitbrain, "raise SystemExit(3)", ready="listening")
+    assert shown == f"each node's complete output is in {Path('failing-run/node-logs')}\n"
+    assert Path("failing-run/node-logs/n1.log").read_text().startswith("no such config\n")

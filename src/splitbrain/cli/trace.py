@@ -22,6 +22,7 @@ from splitbrain.cli.common import (
 from splitbrain.cli.error_handling import CommandError
 
 if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.run_directory import StoredRun
     from splitbrain.sim.trace.query import Filter
     from splitbrain.sim.trace.read import Trace
 
@@ -104,7 +105,7 @@ def command(
     events = _events(trace, why, cone)
     if logs:
         printing = islice(filter(_output_of, chosen.select(events)), limit or None)
-        _print_logs(printing, _final_error(stored.result or {}))
+        _print_logs(printing, _untraced_output(stored))
         return
     known = _clocks(trace, None if why is None else events) if clocks else None
     if as_json:
@@ -219,15 +220,20 @@ def _output_of(event: dict[str, Any]) -> list[str]:
     ]
 
 
-def _final_error(result: Mapping[str, Any]) -> str | None:
-    """Return the message of the error that ended a stored run, if one did."""
+def _untraced_output(run: StoredRun) -> str | None:
+    """Return a note on the output of a step that failed, which never reaches the trace."""
     from splitbrain.scenarios.checks.violation_kinds import NO_EXCEPTION
 
-    checks = result.get("checks", ())
-    return next((check["why"] for check in checks if check.get("rule") == NO_EXCEPTION.id), None)
+    result = run.result or {}
+    if any(check.get("rule") == NO_EXCEPTION.id for check in result.get("checks", ())):
+        report = result.get("story") or result.get("why")
+        return f"The step that ended the run is not in the trace. The run's report:\n\n{report}"
+    if (logs := run.path.parent / "node-logs").is_dir():  # as after a failed start-up
+        return f"each node's complete output is in {logs}"
+    return None
 
 
-def _print_logs(events: Iterable[dict[str, Any]], error: str | None) -> None:
+def _print_logs(events: Iterable[dict[str, Any]], untraced: str | None) -> None:
     from splitbrain.sim.trace.format_events import format_output_line
 
     lines = (format_output_line(event, text) for event in events for text in _output_of(event))
@@ -235,8 +241,8 @@ def _print_logs(events: Iterable[dict[str, Any]], error: str | None) -> None:
     while batch := list(islice(lines, _BATCH_LINES)):
         print_text("\n".join(batch))
         is_empty = False
-    if error is not None:  # it quotes a program's last output, which the trace lacks
-        note(f"the run ended in a step that is not in the trace: {error}")
+    if untraced is not None:
+        note(untraced)
     elif is_empty:
         note("no program printed anything in the selected events")
 
