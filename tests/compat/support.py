@@ -17,8 +17,12 @@ import pytest
 from splitbrain.scenarios.cli import main
 
 HERE = Path(__file__).resolve().parent
-RELEASES = ("baf7fe6", "4b29ed2", "d67757be", "3308a4ea", "75ed3dd2")
+RELEASES = ("baf7fe6", "4b29ed2", "d67757be", "3308a4ea", "75ed3dd2", "6e3e0986")
 """The commits of all releases, oldest first."""
+VERSIONS = {commit: f"0.{minor}" for minor, commit in enumerate(RELEASES, 1)}
+REDUCED = {"6e3e0986": "75ed3dd2"}
+"""The releases whose folder has only what differs from that of another release."""
+UNCHANGED = "unchanged.txt"
 
 
 def since(release: str) -> pytest.MarkDecorator:
@@ -37,7 +41,14 @@ def read_jsonl(path: str | Path) -> list[Any]:
 @cache
 def recorded(release: str, name: str) -> Any:
     """Load the fixture ``<release>/<name>.json``."""
-    return read_json(HERE / release / f"{name}.json")
+    fixture = read_json(HERE / release / f"{name}.json")
+    return _merged(recorded(REDUCED[release], name), fixture) if release in REDUCED else fixture
+
+
+def _merged(old: Any, changed: Any) -> Any:
+    if not (isinstance(old, dict) and isinstance(changed, dict)):
+        return changed
+    return old | {key: _merged(old.get(key), value) for key, value in changed.items()}
 
 
 def missing(expected: Iterable[Any], actual: Container[Any]) -> list[Any]:
@@ -47,6 +58,10 @@ def missing(expected: Iterable[Any], actual: Container[Any]) -> list[Any]:
 def copy_stored(release: str, folder: Path) -> None:
     """Copy the stored data of a release as if it had been written in ``folder``."""
     shutil.copytree(HERE / release / "stored", folder, ignore=shutil.ignore_patterns("__pycache__"))
+    if release in REDUCED:
+        for name in (HERE / release / UNCHANGED).read_text().splitlines():
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(HERE / REDUCED[release] / "stored" / name, folder / name)
     for path in folder.glob("runs/*/result.json"):
         path.write_bytes(path.read_bytes().replace(b"FOLDER", bytes(folder)))
 

@@ -68,10 +68,11 @@ def test_viewer_gets_every_stored_timeline_whole(stored: Path) -> None:
 
 
 @since("75ed3dd2")
-def test_stored_story_of_a_failure_is_read_whole(stored: Path) -> None:
+def test_stored_story_of_a_failure_is_read_whole(release: str, stored: Path) -> None:
     results = {path.parent: read_json(path) for path in Path("runs").glob("*/result.json")}
     stories = {run: old for run, result in results.items() if (old := result.get("story"))}
-    assert {"auto", "bundled", "slow_phi", "tie"} <= {run.name for run in stories}
+    by_default = "slow_phi" if release == "75ed3dd2" else "slow_heartbeat"  # each fails in one
+    assert {"auto", "bundled", by_default, "tie"} <= {run.name for run in stories}
     for run, old in stories.items():
         assert source_of(run).story == old, run
 

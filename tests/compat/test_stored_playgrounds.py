@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from splitbrain.scenarios.loader import from_bytes, load
-from tests.compat.support import cli_json, read_json, since
+from tests.compat.support import VERSIONS, cli_json, read_json, since
 from tests.compat.tools.classroom import request, serve
 
 pytestmark = [
@@ -39,7 +39,7 @@ def test_playground_resumes_with_its_actions_and_parameters(name: str) -> None:
                 assert resumed.get(key) == raw.get(key), (branch, key)
 
 
-def test_saved_scenario_repeats_its_events(name: str) -> None:
+def test_saved_scenario_repeats_its_events(release: str, name: str) -> None:
     """A scenario file names no version, so the test does: the first timers have other delays."""
-    cli_json(f"run playgrounds/{name}.yaml --set release=0.5 --out new")
+    cli_json(f"run playgrounds/{name}.yaml --set release={VERSIONS[release]} --out new")
     assert cli_json("trace new")["events"] == cli_json(f"trace runs/saved-{name}")["events"]

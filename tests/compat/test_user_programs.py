@@ -14,6 +14,7 @@ from tests.compat.support import (
     HERE,
     cli,
     cli_json,
+    copy_stored,
     missing,
     read_jsonl,
     recorded,
@@ -48,8 +49,9 @@ def test_program_runs_a_real_cluster() -> None:
 
 
 @pytest.mark.slow
-def test_handwritten_and_generated_pytest_files_pass(release: str) -> None:
-    skeleton = [*(HERE / release).glob("stored/skeleton/*.*")]
+def test_handwritten_and_generated_pytest_files_pass(release: str, tmp_path_factory) -> None:
+    copy_stored(release, stored := tmp_path_factory.mktemp(release) / "stored")
+    skeleton = [*stored.glob("skeleton/*.*")]
     assert skeleton or release == "baf7fe6"
     for file in skeleton:
         shutil.copy(file, ".")
@@ -57,7 +59,7 @@ def test_handwritten_and_generated_pytest_files_pass(release: str) -> None:
     output = subprocess.run(command, capture_output=True, text=True).stdout
     # A corrected false pass: in its three examples, this test never reads what it wrote. Its own
     # release warned that it did not test `linearizable`.
-    idle = [] if release == "baf7fe6" else ["a_users_test.py::test_raft_is_safe"]
+    idle = [] if release in ("baf7fe6", "6e3e0986") else ["a_users_test.py::test_raft_is_safe"]
     assert re.findall(r"^(?:FAILED|ERROR) (\S+)", output, re.MULTILINE) == idle, output
     assert ("no example was conclusive for linearizable" in output) == bool(idle)
     assert len(re.findall(r"a_users_test.py::.* PASSED", output)) == 6 - len(idle)

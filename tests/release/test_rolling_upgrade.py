@@ -31,7 +31,13 @@ from tests.release import kv_load
 
 pytestmark = [pytest.mark.slow, pytest.mark.long]
 
-OLD_VERSIONS = {"4b29ed2": None, "d67757be": "0.3.0", "3308a4ea": "0.4.0", "75ed3dd2": "0.5.0"}
+OLD_VERSIONS = {
+    "4b29ed2": None,
+    "d67757be": "0.3.0",
+    "3308a4ea": "0.4.0",
+    "75ed3dd2": "0.5.0",
+    "6e3e0986": "0.6.0",
+}
 """The commit of each old release, and the version that its nodes report; 0.2 reports none."""
 WRITES = 20
 """Writes that the clients of each release must complete in every state of the cluster."""

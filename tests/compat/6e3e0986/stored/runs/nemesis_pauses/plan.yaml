@@ -1,0 +1,2 @@
+- {at: 9.191s, until: 16.686s, pause: n3}
+- {at: 17.647s, until: 20s, pause: n2, timers_first: true}

@@ -1,0 +1,70 @@
+name: commit
+title: commit
+protocol: {participant: command, coordinator: command}
+nodes: {participant: 2, coordinator: 1}
+parameters:
+  participant: {command: python commit.py}
+  coordinator:
+    command: "python commit.py {participant| }"
+  watch: {decisions: transactions}
+  directory: "/dev/shm/services"
+link: {latency: 10ms..50ms}
+checks: [atomic-commit]
+duration: 11.2s
+time_scale: 300ms
+faults:
+- at: 356ms
+  until: 824ms
+  partition: {isolate: n1}
+  keep_in_flight: true
+  optional: true
+- at: 1.779s
+  until: 2.466s
+  partition: {isolate: n2}
+  optional: true
+- at: 2.074s
+  until: 2.425s
+  partition: {isolate: n1}
+  keep_in_flight: true
+  optional: true
+- at: 2.519s
+  until: 3.419s
+  partition: {isolate: n1}
+  optional: true
+- at: 2.944s
+  until: 3.274s
+  partition: {isolate: n2}
+  keep_in_flight: true
+  optional: true
+- at: 4.178s
+  until: 4.526s
+  partition: {isolate: n3}
+  optional: true
+- at: 5.494s
+  until: 5.772s
+  partition: {isolate: n3}
+  optional: true
+- at: 6.561s
+  until: 7.386s
+  partition: {isolate: n3}
+  keep_in_flight: true
+  optional: true
+- at: 7.587s
+  until: 7.861s
+  partition: {isolate: n2}
+  optional: true
+- at: 8.449s
+  until: 8.881s
+  partition: {isolate: n3}
+  keep_in_flight: true
+  optional: true
+- at: 9.729s
+  until: 10s
+  partition: {isolate: n2}
+  keep_in_flight: true
+  optional: true
+- at: 9.738s
+  until: 10s
+  partition: {isolate: n3}
+  keep_in_flight: true
+  optional: true
