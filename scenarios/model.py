@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Final, Literal
 
@@ -15,13 +15,15 @@ from splitbrain.scenarios.traffic.spec import Traffic, WorkItem
 from splitbrain.sim.cluster.inbox_limit import InboxLimit
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
-from splitbrain.sim.faults.plan import Plan
+from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.links.latency import Latency
 from splitbrain.sim.topology.topology import DOMAINS, Topology
 from splitbrain.sim.validation import thaw_data
 
 AUTO: Final = "auto"
 """The value of ``nemesis`` that leaves the choice of faults to :mod:`splitbrain.scenarios.auto`."""
+LOSS_UNTIL: Final = "loss_until"
+"""The key of ``link`` that ends its loss. A loaded scenario has that loss among its ``faults``."""
 AUTO_NOT_LOADED = (
     "nemesis: auto must be set when the scenario is loaded, not with dataclasses.replace; "
     "for example, sb.run(scenario, nemesis='auto')"
@@ -142,7 +144,7 @@ class Scenario:
 
         If the scenario has a ``draw`` section, the seed picks a value for each setting in it. If it
         has ``nemesis: auto``, the seed picks a list of faults and varies the load. A scenario with
-        neither is returned unchanged.
+        neither keeps its settings.
 
         Raises:
             ScenarioError: If the seed draws an invalid combination of settings.
@@ -150,7 +152,17 @@ class Scenario:
         concrete = self if self.draw is None else self.draw(self, seed)
         if concrete.nemesis == AUTO:
             raise ValueError(AUTO_NOT_LOADED)
-        return concrete
+        return concrete._with_loss_listed()
+
+    def _with_loss_listed(self) -> Scenario:
+        """Write a loss that ends as its fault, which the shrinker and a playground can edit."""
+        link = self.raw.get("link")
+        if not isinstance(link, Mapping) or link.get(LOSS_UNTIL) is None:
+            return self
+        lasting = {key: link[key] for key in link if key not in ("loss", LOSS_UNTIL)}
+        return replace(
+            self, raw={**self.raw, "link": lasting, "faults": serialize_plan(self.faults)}
+        )
 
     @property
     def has_optional_faults(self) -> bool:

@@ -40,6 +40,7 @@ from splitbrain.scenarios.process.registry import EXPECTED, PROTOCOLS
 from splitbrain.scenarios.reading.assumptions import parse_assumptions
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.reading.faults import FaultContext
+from splitbrain.scenarios.reading.link_loss import SCENARIO_LINK_KEYS, parse_scenario_link
 from splitbrain.scenarios.reading.scalar_fields import (
     default_name,
     parse_clocks,
@@ -62,11 +63,11 @@ from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.scenarios.traffic.parse import parse_node_traffic, parse_traffic
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.scenarios.traffic.workload import parse_workload
+from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.nemesis import draw_plan
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.links.latency_syntax import parse_latency
-from splitbrain.sim.links.links import LINK_KEYS, parse_link
 from splitbrain.sim.topology.parse import parse_topology
 from splitbrain.sim.topology.topology import DEFAULT_LINK, DOMAINS, Topology
 from splitbrain.sim.units import format_duration, parse_positive_duration
@@ -98,6 +99,7 @@ class _ParseContext:
     traffic: Traffic | None
     right: Kinds | None = None  # the kinds without the seeded bug
     make: ProcessFactories | None = None
+    loss: tuple[Fault, ...] = ()  # the fault for ``link.loss_until``
 
 
 def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenario:
@@ -113,7 +115,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     if CLIENT in protocols_named(raw.get("protocol")):
         raw = {**raw, "traffic": raw.get("traffic", {})}
     raw = with_absolute_directories(raw, source)
-    fields = Fields(raw, KEYS, "a scenario", {"link": LINK_KEYS})
+    fields = Fields(raw, KEYS, "a scenario", {"link": SCENARIO_LINK_KEYS})
     values: dict[str, Any] = {
         "name": fields.read_required("name", parse_name, "a name such as my-scenario"),
         "title": fields.read_required("title", parse_title, "a one-line title"),
@@ -198,8 +200,9 @@ def _read_context(fields: Fields) -> _ParseContext:
             "mistake", partial(with_seeded_bug, kinds)
         )
         context.kinds = buggy or kinds
-    link = (
-        fields.read_optional("link", partial(parse_link, base=DEFAULT_LINK), None) or DEFAULT_LINK
+    link, context.loss = fields.read_optional("link", parse_scenario_link, None) or (
+        DEFAULT_LINK,
+        (),
     )
     if nodes is not None:
         clients = traffic.names if traffic else ()
@@ -427,11 +430,12 @@ def _read_faults(fields: Fields, context: _ParseContext) -> Plan:
     if context.nodes is None:
         return Plan()
     before = len(fields.errors)
-    plan = fields.read_optional("faults", _fault_context(context).parse_faults, Plan())
+    plan = fields.read_optional("faults", _fault_context(context).parse_faults, None) or Plan()
     if context.topology is None:  # invalid topology: racks, zones and regions cannot be checked
         rest = [e for error in fields.errors[before:] for e in error.errors]
         fields.errors[before:] = [e for e in rest if not any(k in e.path for k in DOMAINS)]
-    return plan
+    # A scenario that was derived from a loaded one, as by `nemesis: auto`, lists the loss already.
+    return Plan((*plan, *(fault for fault in context.loss if fault not in plan.faults)))
 
 
 def _read_nemesis(fields: Fields, context: _ParseContext) -> NemesisSpec | Literal["auto"] | None:

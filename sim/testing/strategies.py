@@ -36,7 +36,7 @@ def networks(
 
     Each is drawn from a strategy, or from a list of values as a scenario file writes them, which
     shrinks towards its first value. If ``fifo`` is true, FIFO links are generated too. `scenarios`
-    turns the loss into a fault that ends with the others.
+    adds the key ``loss_until``, so that the loss ends with the faults.
     """
     keys: dict[str, st.SearchStrategy[Any]] = {}
     for name, choices in (("latency", latency), ("loss", loss)):

@@ -130,16 +130,23 @@ ENDLESS = fault_plans(["n1", "n2", "n3"], until="4s", kinds=["link", "slow"], he
 @pytest.mark.parametrize("keys", [{}, {"link": networks(loss=["9%"])}, {"faults": ENDLESS}])
 def test_generated_loss_ends_with_the_faults(keys):
     drawn = examples(scenarios("heartbeat", **keys), 20)
-    assert not any("loss" in one["link"] for one in drawn)
-    assert any(f.get("loss") and f["at"] == "0s" for one in drawn for f in one["faults"])
+    lossy = [one for one in drawn if one["link"]["loss"] != "0%"]
+    assert lossy and all("loss_until" in one["link"] for one in lossy)
     assert all(f.until_us <= 5 * sb.SECOND for one in drawn for f in sb.load(one).faults)
+
+
+def test_a_generated_link_keeps_its_loss_and_adds_no_fault():
+    crashes = fault_plans(["n1", "n2", "n3"], until="2s", kinds=["crash"])
+    for one in examples(scenarios("gossip", link=networks(loss=["20%"]), faults=crashes), 5):
+        assert (one["link"]["loss"], one["link"]["loss_until"]) == ("20%", "2s")
+        assert all("crash" in fault for fault in one["faults"])
 
 
 @pytest.mark.slow
 def test_generated_loss_ends_with_the_faults_of_a_scenario():
     *_, last = examples(scenarios("fuzz-phi-accrual", link=networks(loss=["30%"])), 3)
     *others, loss = sb.load(last).faults
-    assert "loss" not in last["link"] and last["faults"][-1]["loss"] == "30%"
+    assert last["link"]["loss"] == "30%" and loss.loss == 0.3
     assert loss.until_us == max(one.until_us or one.at_us for one in others)
     assert run(last).verdict.verdict != "violated"
 

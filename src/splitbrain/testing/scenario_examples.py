@@ -15,7 +15,7 @@ from splitbrain._runtime.example_tally import OPEN, Tally, record_not_tried
 from splitbrain.scenarios.auto.generator import lacks_permanent_crash
 from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.loader import ScenarioError, read_raw
-from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.model import AUTO, LOSS_UNTIL, Scenario
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
 from splitbrain.sim.faults.plan import Plan, serialize_plan
@@ -53,14 +53,11 @@ def concrete_data(scenario: Scenario, seed: int) -> Raw:
 
 
 def with_loss_until(raw: Raw, until_us: int) -> Raw:
-    """Turn a link's loss into a fault. No timeout is long enough for a link that stays lossy."""
-    if not isinstance(raw["link"], Mapping):
+    """End a link's loss. No timeout is long enough for a link that stays lossy."""
+    link = raw["link"]
+    if not isinstance(link, Mapping) or not parse_probability(link.get("loss", "0%")):
         return raw
-    link, faults = dict(raw["link"]), list(raw["faults"])
-    if parse_probability(loss := link.pop("loss", "0%")):
-        window = {"at": "0s", "until": format_duration(until_us)}
-        faults.append({**window, "link": "all", "loss": loss, "optional": True})
-    return {**raw, "link": link, "faults": faults}
+    return {**raw, "link": {**link, LOSS_UNTIL: link.get(LOSS_UNTIL, format_duration(until_us))}}
 
 
 class ScenarioExamples:
@@ -92,7 +89,7 @@ class ScenarioExamples:
             return raw
         drawn = template.for_seed(seed)
         until_us = min(drawn.faults.last_end_us(), drawn.duration_us) or drawn.duration_us // 2
-        return with_loss_until({"faults": [], **raw}, until_us)
+        return with_loss_until(raw, until_us)
 
     def _control(self, changes: Raw) -> Tally:
         """Find out which checks the same protocol would be tested by without the overrides."""

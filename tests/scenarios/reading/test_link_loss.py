@@ -1,0 +1,64 @@
+"""``link.loss_until`` means the same as a fault that ends, however the scenario is used."""
+
+import jsonschema
+import pytest
+
+import splitbrain as sb
+from splitbrain.classroom.live.session import Session
+from splitbrain.scenarios.reading.schema import schema
+
+HEARTBEAT = {"protocol": "heartbeat", "nodes": 3, "duration": "12s", "checks": ["strong-accuracy"]}
+ENDING = HEARTBEAT | {"link": {"latency": "1ms..5ms", "loss": "40%", "loss_until": "6s"}}
+AS_FAULT = HEARTBEAT | {
+    "link": {"latency": "1ms..5ms"},
+    "faults": [{"at": "0s", "until": "6s", "link": "all", "loss": "40%", "optional": True}],
+}
+
+
+def losses(scenario):
+    return [
+        (fault.loss, fault.until_us)
+        for fault in scenario.faults
+        if getattr(fault, "loss", 0) and not fault.at_us
+    ]
+
+
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_it_gives_the_events_of_the_fault(seed):
+    events = sb.run(ENDING, seed).cluster.recorder.events()
+    drops_us = [event["t"] for event in events if event["kind"] == "drop"]
+    assert drops_us and max(drops_us) <= 6 * sb.SECOND
+    assert events == sb.run(AS_FAULT, seed).cluster.recorder.events()
+
+
+def test_an_override_or_a_draw_changes_the_loss_that_ends():
+    assert losses(sb.load(sb.load(ENDING), link__loss="5%")) == [(0.05, 6 * sb.SECOND)]
+    assert losses(sb.load(ENDING, link__loss="0%")) == []
+    assert losses(sb.load(ENDING, link__loss_until=None)) == []
+    drawn = sb.load(ENDING, draw={"link.loss_until": ["2s"]}).for_seed(1)
+    assert losses(drawn) == [(0.4, 2 * sb.SECOND)]
+
+
+def test_a_derived_scenario_has_the_loss_once():
+    generated = sb.load(ENDING, nemesis="auto").for_seed(1)
+    pinned = Session(sb.load(ENDING)).branch.scenario
+    for scenario in (generated, pinned):
+        assert "loss" not in scenario.raw["link"]
+        assert losses(sb.load(dict(scenario.raw))) == [(0.4, 6 * sb.SECOND)]
+
+
+def test_the_schema_accepts_it():
+    jsonschema.validate(ENDING, schema())
+
+
+@pytest.mark.parametrize(
+    ("changes", "path"),
+    [
+        ({"link__loss_until": "soon"}, "link.loss_until"),
+        ({"link__loss_until": "0s"}, "link.loss_until"),
+        ({"topology": {"shape": "ring", "link": {"loss_until": "1s"}}}, "topology.link.loss_until"),
+    ],
+)
+def test_an_invalid_time_or_place_is_refused(changes, path):
+    with pytest.raises(sb.ScenarioError, match=path):
+        sb.load(ENDING, **changes)
