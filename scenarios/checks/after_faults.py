@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import takewhile
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
@@ -27,6 +28,29 @@ def has_restart_after_success(run: RunResult) -> bool:
     """Return whether some node recovered from a crash that followed a successful operation."""
     outages = [crash for crash, back in _outages(run) if back <= run.end_us]
     return bool(outages) and any(end_us <= max(outages) for _, end_us in _successes(run))
+
+
+def spans_crash(run: RunResult) -> bool | None:
+    """Return whether operations succeeded both before a crash and after the node's recovery.
+
+    It is None if the run gave no occasion: no node recovered from a crash that followed a success,
+    or the workload was over by then. Under random faults, the latter is no excuse for a history
+    check, whose clients may have stopped because of the crash.
+    """
+    if not run.cluster.lifecycle or not (answers := _answers(run)):
+        return None
+    first_us = min(end_us for _, end_us in answers)
+    backs = [back for crash, back in _outages(run) if first_us <= crash and back <= run.end_us]
+    if not backs:
+        return None
+    back_us = min(backs)
+    if any(start_us >= back_us for start_us, _ in answers):
+        return True
+    latest = (one for one in reversed(run.history) if not is_administrative(one))
+    last_failures = takewhile(lambda one: not has_succeeded(one), latest)
+    is_tried = any(one.completed_us is None or one.completed_us >= back_us for one in last_failures)
+    has_random_faults = run.scenario.nemesis is not None or run.scenario.from_auto_nemesis
+    return False if is_tried or (has_random_faults and checks_history(run.checks)) else None
 
 
 def reads_across_crash(run: RunResult) -> bool:
@@ -62,6 +86,26 @@ def _successes(run: RunResult) -> list[tuple[int, int]]:
         for one in run.history
         if has_succeeded(one) and not is_administrative(one)
     ]
+
+
+def _answers(run: RunResult) -> list[tuple[int, int]]:
+    """Return the `_successes` and, unless a history check needs those, the ordinary refusals.
+
+    A refusal is ordinary if the working system gave the same one before any fault, as a lock does
+    while it is held. Repeating it after a crash is what shows that the lock survived.
+    """
+    successes = _successes(run)
+    if not successes or checks_history(run.checks):
+        return successes
+    from_us = min(end for _, end in successes)
+    until_us = min((usage.start_time_us for usage in run.usage if usage.touched), default=0)
+    refusals = [
+        (one.invoked_us, one.completed_us or 0, repr(one.outcome.value))
+        for one in run.history
+        if one.outcome and one.outcome.kind == "fail" and not is_administrative(one)
+    ]
+    ordinary = {reason for start, end, reason in refusals if from_us <= start and end < until_us}
+    return successes + [(start, end) for start, end, reason in refusals if reason in ordinary]
 
 
 def _outages(run: RunResult) -> list[tuple[int, int]]:

@@ -11,7 +11,9 @@ from typing import Any
 
 import pytest
 
+import splitbrain as sb
 from tests.compat.support import (
+    VERSIONS,
     cli,
     cli_json,
     read_json,
@@ -171,3 +173,10 @@ def test_failure_under_automatic_faults_replays_and_stays_a_regression_test() ->
     (test,) = (one for name, one in runpy.run_path(str(path)).items() if name.startswith("test_"))
     with pytest.raises(AssertionError, match="leader completeness"):
         test()
+
+
+def test_refused_resume_names_the_release_that_wrote_the_folder(release: str) -> None:
+    with pytest.raises(ValueError, match=rf"results of splitbrain {VERSIONS[release]}\.0, "):
+        sb.campaign("highest.yaml", seeds=6, out="campaigns/finished", resume=True)
+    with pytest.raises(ValueError, match=r"results of splitbrain 0\.6 or earlier, "):
+        sb.sweep("cut.yaml", {"nodes": [3, 5]}, seeds=2, out="sweep", resume=True)

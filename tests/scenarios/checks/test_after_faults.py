@@ -3,8 +3,8 @@
 import pytest
 
 import splitbrain as sb
-from splitbrain.scenarios.checks.after_faults import reads_across_crash
-from splitbrain.search.campaign.tally import Tally
+from splitbrain.scenarios.checks.after_faults import reads_across_crash, spans_crash
+from splitbrain.search.campaign.tally import Tally, evidence_fields
 
 CRASH = {"at": "250ms", "for": "10ms", "crash": "n1"}
 
@@ -51,6 +51,53 @@ def run(later, boots_served=1, puts=1):
 
 def test_a_run_without_a_success_gives_the_outcomes():
     assert run(later=2, boots_served=0).verdict.why == "no operation succeeded: 4 × locked"
+
+
+def test_a_row_says_whether_an_operation_succeeded_after_the_crash():
+    rows = [evidence_fields(one) for one in (run(0), run(1), run(1, boots_served=2))]
+    assert [row.get("spans_crash", "absent") for row in rows] == ["absent", False, True]
+
+
+@sb.process
+class Lock:
+    hangs: bool = False
+    holder: str | None = sb.durable(None)
+
+    def on_start(self, ctx):
+        pass
+
+    @sb.on_operation(Put)
+    def acquire(self, ctx, id, op):
+        if self.holder is None:
+            self.holder = op.value
+            ctx.reply(id, sb.ok())
+        elif not self.hangs:
+            ctx.reply(id, sb.fail("held"))
+
+
+def is_up(state):
+    return bool(state.processes)
+
+
+def run_lock(times, every="100ms", **more):
+    put = {"at": "100ms", "every": every, "times": times, "node": "n1", "invoke": "Put"}
+    workload = [put | {"with": {"key": "x", "value": "c{i}"}}]
+    more = {"faults": [CRASH], "checks": [{"finally": {"that": is_up}}], **more}
+    return sb.run({}, protocol=Lock, nodes=1, workload=workload, duration="1s", **more)
+
+
+def test_a_refusal_that_also_preceded_the_faults_counts_as_activity():
+    assert spans_crash(run_lock(times=6))
+    assert spans_crash(run_lock(times=4, every="200ms")) is False
+
+
+def test_an_operation_that_never_ends_is_an_occasion_for_a_later_success():
+    assert spans_crash(run_lock(times=2, parameters={"hangs": True})) is False
+
+
+def test_a_single_operation_under_random_faults_is_no_occasion():
+    found = run_lock(times=1, nemesis={"kinds": ["pause"], "start": "500ms", "stop": "800ms"})
+    assert found.cluster.lifecycle and spans_crash(found) is None
 
 
 def test_an_overwritten_value_is_not_read_back():

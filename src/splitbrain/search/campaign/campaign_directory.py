@@ -21,7 +21,7 @@ from typing import TYPE_CHECKING, Any
 from splitbrain.scenarios.checks.violation_kinds import HUNG
 from splitbrain.scenarios.runs.run_directory import runs_folder
 from splitbrain.search.campaign.definition import Campaign
-from splitbrain.search.campaign.errors import CampaignError, check_empty
+from splitbrain.search.campaign.errors import CampaignError, check_empty, refuse_other_version
 from splitbrain.search.campaign.explanations import explain_failures
 from splitbrain.search.campaign.seed_rows import WORKER_DIED
 from splitbrain.search.campaign.stored_inputs import StoredInputs
@@ -183,6 +183,8 @@ class Folder:
             return
         except ValueError:
             stored = None
+        if isinstance(stored, dict) and "version" in stored:
+            refuse_other_version(self.path, stored)
         if stored != json.loads(json.dumps(self._campaign.identity)):
             raise CampaignError(
                 f"{self.path}: contains results of another campaign (the scenario, settings or "

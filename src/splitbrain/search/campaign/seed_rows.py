@@ -13,8 +13,8 @@ A row is one line of ``seeds.jsonl``, with these keys::
     deferred                 true if a check is unfinished; counted in the summary's seeds.deferred
     nemesis                  if there is a nemesis, the number of its faults that took effect
     vacuous                  true if the run was unknown only for lack of activity
-    reads_back               if a node recovered after a success: whether a later operation
-                             returned earlier data
+    spans_crash, reads_back  if a node recovered after a success: whether a later operation
+                             succeeded, and whether one returned earlier data
     warnings                 each with category and message, and module and line if known
     metrics                  values by dotted path; times in µs
     faults                   for each kind of fault: how many were planned, how many took effect,

@@ -51,7 +51,7 @@ _ROW_FIELDS = (
         "evaluated",
         "nemesis",
         "vacuous",
-        "spans_crash",  # in the rows of earlier releases
+        "spans_crash",
         "reads_back",
         "optional_operations",
         "warnings",

@@ -14,7 +14,8 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from splitbrain.search.campaign.errors import CampaignError, check_empty
+from splitbrain._version import __version__
+from splitbrain.search.campaign.errors import CampaignError, check_empty, refuse_other_version
 from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.search.campaign.sweep import Sweep
 from splitbrain.sim.campaign.result_store import Row, Rows, decode_row, encode_row, try_decode_row
@@ -57,6 +58,7 @@ class Store(Rows):
             "vary": sweep.vary,
             "seeds": sweep.seeds,
             "digest": sweep.digest,
+            "version": __version__,
         }
         self._header = encode_row(header)
         if self.path.exists():
@@ -89,6 +91,8 @@ class Store(Rows):
             )
         with self.path.open("rb") as file:
             header = try_decode_row(file.readline())
+        if header is not None and "splitbrain_sweep" in header:
+            refuse_other_version(self.path, header)
         if header != decode_row(self._header):
             raise CampaignError(
                 f"{self.path}: contains results of another sweep (the settings, seeds, "

@@ -23,6 +23,7 @@ from splitbrain.scenarios.checks.after_faults import (
     checks_history,
     has_restart_after_success,
     reads_across_crash,
+    spans_crash,
 )
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.failed_admin_operations import optional_successes
@@ -107,6 +108,8 @@ def evidence_fields(run: RunResult) -> Row:
             for u in run.usage
             if u.touched
         )
+    if (spans := spans_crash(run)) is not None:
+        row["spans_crash"] = spans
     if checks_history(run.checks) and has_restart_after_success(run):
         row["reads_back"] = reads_across_crash(run)
     if is_vacuous(run):
