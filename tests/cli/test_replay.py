@@ -151,3 +151,20 @@ def test_a_trace_without_a_scenario_is_not_replayed(splitbrain: Splitbrain, tmp_
     done = splitbrain("replay", tmp_path / "x.jsonl")
     assert done.exit_code == 2
     assert "holds no scenario" in done.stderr
+
+
+def test_a_run_of_another_release_passes_if_its_events_and_verdict_are_the_same(
+    splitbrain: Splitbrain, run: Path
+) -> None:
+    older = rewrite(run, f'"version":"{__version__}"'.encode(), b'"version":"0.6.0"')
+    older.replace(run / "trace.jsonl.gz")
+    result = json.loads((run / "result.json").read_bytes())
+    done = splitbrain("replay", run, "--json")
+    found = json.loads(done.stdout)
+    assert (done.exit_code, found["outcome"], found["identical"]) == (0, "same-events", False)
+
+    (run / "result.json").write_text(json.dumps(result | {"verdict": "violated"}))
+    done = splitbrain("replay", run)
+    assert done.exit_code == 1 and "the verdict was violated, and is now" in done.stdout
+
+    assert splitbrain("replay", rewrite(run, b'"seed":1', b'"seed":2')).exit_code == 1

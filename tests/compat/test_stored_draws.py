@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import runpy
 from pathlib import Path
 from typing import Any
@@ -10,7 +11,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.scenarios.loader import parse_scenario_plan
-from tests.compat.support import cli_json, read_json, read_jsonl, since
+from tests.compat.support import cli, cli_json, read_json, read_jsonl, since
 
 pytestmark = [since("75ed3dd2"), pytest.mark.usefixtures("stored")]
 
@@ -56,7 +57,7 @@ def assert_stored_draws(campaign: str, seed: int, runs: list[sb.RunResult]) -> N
 
 @pytest.mark.parametrize("run", RUNS)
 def test_run_replays_with_its_recorded_events(run: str) -> None:
-    replay = cli_json(f"replay runs/{run}")
+    replay = json.loads(cli(f"replay runs/{run} --json").stdout)  # which exits with 0
     assert replay["outcome"] in ("identical", "same-events")
     assert replay["verdict"] == read_json(f"runs/{run}/result.json")["verdict"]
 

@@ -52,9 +52,10 @@ SCHEMA = "splitbrain.replay/1"
 def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bool) -> None:
     """Repeat a recorded run with the same scenario, seed and faults.
 
-    Exits with 0 if the new trace is byte-identical. Otherwise exits with 1, and reports the first
-    differing event and whether the code has changed. For a run shared from the browser lab
-    (splitbrain site), only the digest is compared.
+    Exits with 0 if the new trace is byte-identical, or if another release wrote the run and its
+    events and verdict are the same. Otherwise exits with 1, and reports the first differing event
+    and whether the code has changed. For a run shared from the browser lab (splitbrain site), only
+    the digest is compared.
 
     With --json, the outcome is one of four words. "identical" means that nothing changed,
     "same-events" that only the code changed, and "different-code" that the code and the events both
@@ -111,6 +112,12 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
     }
     what = f"{name} seed {seed}", f"{events:,} events"
     lines = list(_lines(trace, what, verdict, found, outcome, codes, changes))
+    recorded_verdict = (stored.result or {}).get("verdict", verdict.verdict)  # a trace has none
+    is_same_verdict = recorded_verdict == verdict.verdict
+    if not is_same_verdict:
+        lines.append(
+            f"the verdict was {recorded_verdict}, and is now {verdict.verdict}: {verdict.why}"
+        )
     if unset:
         lines.append(f"replayed without variables that the recorded run lacked: {', '.join(unset)}")
     if has_real_randomness and outcome == "different":
@@ -120,7 +127,8 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
 
         lines += possible_causes(stored.path.parent)
     print_result(as_json, data, lines)
-    ctx.exit(0 if found is None else 1)
+    is_only_upgraded = is_other_version and outcome == "same-events" and is_same_verdict
+    ctx.exit(0 if found is None or is_only_upgraded else 1)
 
 
 def _has_real_randomness(run: RunResult) -> bool:
