@@ -219,6 +219,7 @@ def _lock_session(folder: Path) -> Iterator[None]:
 def _resume_session(keeper: SessionStore, session: Session) -> bool:
     """Resume the session stored in the folder, and return whether there was one."""
     from splitbrain.classroom.live.persistence import SessionMismatchError
+    from splitbrain.scenarios import releases
 
     try:
         continues = keeper.take_up(session)
@@ -229,6 +230,12 @@ def _resume_session(keeper: SessionStore, session: Session) -> bool:
         ) from None
     if continues:
         note(f"Resuming the session in {keeper.folder}.")
+    if continues and releases.KEY not in session.branch.origin.raw:
+        note(
+            "Its files do not say which release wrote them, so it runs with today's defaults. If "
+            "that was 0.5 or earlier, its events may differ. To record the release and keep the "
+            "events, repeat the command with --set release=0.5 or --set release=0.6."
+        )
     return continues
 
 

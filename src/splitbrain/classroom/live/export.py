@@ -17,6 +17,8 @@ from typing import Any
 
 from splitbrain.classroom.live.persistence import SessionMismatchError, restore_session, to_data
 from splitbrain.classroom.live.session import Branch, Session
+from splitbrain.scenarios.loader import read_raw
+from splitbrain.scenarios.releases import CURRENT, KEY, Release, parse_release
 from splitbrain.scenarios.runs.run_directory import RUNS
 from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
@@ -25,6 +27,7 @@ LIST = "branches.json"
 CLASS = "class.json"
 """Names of the branch index and the resumable state file in a session's folder."""
 MAX_SLUG_LENGTH = 50  # maximum number of characters of a branch name used in its file name
+_NEW_IN_0_6 = ("gossip-heartbeat", "timers_first", "one-leader-per-term", "Start from figure 7")
 
 
 def free_folder(name: str) -> Path:
@@ -61,6 +64,7 @@ class SessionStore:
             if (self.folder / LIST).exists():
                 raise SessionMismatchError from None
             return False
+        given = session.branch.origin.release
         try:
             saved = json.loads(data)
             restore_session(session, saved)
@@ -68,7 +72,29 @@ class SessionStore:
         except (LookupError, TypeError, ValueError) as error:
             raise SessionMismatchError from error
         self._own[path] = data
+        if KEY in saved["scenario"]:
+            return True
+        if release := given if given != CURRENT else self._release_shown(session):
+            with suppress(OSError):
+                self.write(session)  # recognizes the unedited files, which are about to change
+            restore_session(
+                session, {**saved, "scenario": {**saved["scenario"], KEY: str(release)}}
+            )
         return True
+
+    def _release_shown(self, session: Session) -> Release | None:
+        """Infer the release of a folder that names none. Releases 0.5 and 0.6 write the same files.
+
+        The user may have added it to the branches' files, or the session uses a feature of 0.6.
+        """
+        added = set()
+        for file in self.folder.glob("[0-9]*.yaml"):
+            with suppress(OSError, ValueError):  # most have no release, and any may be invalid
+                added.add(parse_release(read_raw(file).get(KEY)))
+        if added:
+            return added.pop() if len(added) == 1 else None
+        saved = json.dumps(to_data(session))
+        return Release(0, 6) if any(json.dumps(name) in saved for name in _NEW_IN_0_6) else None
 
     def clear(self) -> None:
         """Delete the unmodified files that this session wrote, and the folder if it is empty."""
@@ -98,10 +124,12 @@ class SessionStore:
 
     def _list(self, session: Session) -> dict[str, Any]:
         files = {name: file.name for name, file in self.files.items()}
+        origin = session.branch.origin
         return {
             "schema": SCHEMA,
-            "scenario": session.branch.origin.name,
+            "scenario": origin.name,
             "seed": session.seed,
+            **({KEY: origin.raw[KEY]} if KEY in origin.raw else {}),
             "branches": [
                 {**branch_summary(branch), "file": files.get(branch.name)}
                 for branch in session.branches.values()

@@ -12,6 +12,7 @@ from typing import Any
 from splitbrain.classroom.live.session import Act, Branch, Session
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import without_description
+from splitbrain.scenarios.releases import CURRENT, KEY
 
 SCHEMA = "splitbrain.class/1"
 
@@ -47,14 +48,18 @@ def to_data(session: Session) -> dict[str, Any]:
 
 
 def restore_session(session: Session, data: Any) -> None:
-    """Load the branches of a saved session into a new ``session``.
+    """Load the branches of a saved session into a new ``session``, with the release that it names.
 
     Raises SessionMismatchError if the data is malformed or has a different scenario or seed.
     """
     try:
-        origin = session.branch.origin
-        same = (data["schema"], without_description(data["scenario"]), data["seed"])
-        if same != (SCHEMA, without_description(origin.raw), session.seed):
+        given, saved = session.branch.origin, data["scenario"]
+        same = (data["schema"], without_description(saved) | {KEY: None}, data["seed"])
+        if same != (SCHEMA, without_description(given.raw) | {KEY: None}, session.seed):
+            raise SessionMismatchError
+        # The saved order of the keys keeps the branches' files the same.
+        origin = from_value({**saved, **given.raw, KEY: saved.get(KEY)}, given.source)
+        if KEY in saved and given.release not in (CURRENT, origin.release):
             raise SessionMismatchError
         chains: list[tuple[Act, ...]] = []  # the actions up to and including each action
         for one in data["acts"]:

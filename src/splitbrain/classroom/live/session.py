@@ -27,6 +27,7 @@ from splitbrain.classroom.live.user_actions import ActionContext, apply_action
 from splitbrain.scenarios.loader import from_bytes, from_value, scenario_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
+from splitbrain.scenarios.releases import KEY
 from splitbrain.scenarios.runner import build, full_plan, run_scenario
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.faults.plan import serialize_plan
@@ -302,8 +303,9 @@ class Session:
 
         The first branch must be the unmodified scenario, without user actions.
         """
+        has_same_start = branches[0].origin.raw == self.branch.origin.raw
         self.branches = _with_parents({branch.name: branch for branch in branches})
-        while len(self._runs) > 1:
+        while len(self._runs) > (1 if has_same_start else 0):
             self._runs.popitem(last=False)[1].cluster.close()
         if self._runs:  # keep the run of a new session's only branch
             self._runs = OrderedDict([(branches[0].name, self._runs.popitem()[1])])
@@ -370,7 +372,7 @@ def replay_headless(text: str, seed: int, shown: Sequence[bytes]) -> Replay:
 
 
 def pin_scenario(scenario: Scenario, seed: int) -> Scenario:
-    """Return an equivalent scenario with a fixed seed and an explicit list of faults.
+    """Return an equivalent scenario with a fixed seed and release, and an explicit list of faults.
 
     The nemesis (the random fault generator) is replaced by the faults that it generates for this
     seed.
@@ -378,4 +380,5 @@ def pin_scenario(scenario: Scenario, seed: int) -> Scenario:
     scenario = scenario.for_seed(seed)
     plan = full_plan(scenario, build(scenario, seed))
     raw = {key: value for key, value in scenario.raw.items() if key != "nemesis"}
-    return from_value({**raw, "faults": serialize_plan(plan), "seeds": [seed]}, scenario.source)
+    pinned = {"faults": serialize_plan(plan), "seeds": [seed], KEY: str(scenario.release)}
+    return from_value({**raw, **pinned}, scenario.source)
