@@ -63,7 +63,7 @@ def _patched_libraries() -> Iterator[tuple[str, str]]:
     for module, patches in libraries.LIBRARY_PATCHES:
         if module not in libraries._REFUSALS:
             yield module, getdoc(getattr(patches, "func", patches)) or ""
-    ours = sys.stdlib_module_names | {"splitbrain", "hypothesis"}
+    ours = sys.stdlib_module_names | {"splitbrain"}
     for module, path in EXTENSIONS:
         if module.partition(".")[0] not in ours:
             spec = find_spec(path)  # importing it would need the library

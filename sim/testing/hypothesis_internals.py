@@ -1,6 +1,7 @@
 """What Hypothesis has no public interface for: a machine's rules, and the state of a search.
 
-Any release may change these attributes, so each function has an answer for that case.
+Any release may change these attributes, so each function has an answer for that case, and pytest's
+summary then names the version.
 """
 
 from __future__ import annotations
@@ -8,19 +9,42 @@ from __future__ import annotations
 import inspect
 import sys
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, contextmanager
 from time import perf_counter
+from traceback import walk_stack
 from types import CodeType
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
+import hypothesis
 from hypothesis import control
 from hypothesis import strategies as st
+from hypothesis.errors import InvalidArgument, StopTest, UnsatisfiedAssumption
+
+from splitbrain._runtime.example_tally import OPEN, record_remark
+from splitbrain._runtime.hypothesis_tracer import without_hypothesis_tracer
+from splitbrain._version import __version__
 
 Preconditions = Sequence[Callable[[Any], object]]
 
-_MONITORING: Any = getattr(sys, "monitoring", None)  # from Python 3.12
 _CLEANUPS: WeakKeyDictionary[object, ExitStack] = WeakKeyDictionary()
+
+
+class _UnlessMoved:
+    """Skips the rest of a block if Hypothesis has changed an internal that it uses, and says so."""
+
+    def __enter__(self) -> None:
+        pass
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> bool:
+        is_missing = isinstance(error, AttributeError | TypeError | StopIteration)
+        if is_missing and not isinstance(error, InvalidArgument):  # which means that no test runs
+            record_remark(
+                f"Hypothesis {hypothesis.__version__} has changed internals that splitbrain uses. "
+                "Tests may exceed their deadline, which settings(deadline=None) avoids, or search "
+                "and shrink less well. Upgrade splitbrain, or install an earlier Hypothesis."
+            )
+        return is_missing
 
 
 class InvariantStates(NamedTuple):
@@ -46,11 +70,10 @@ def invariant_states(machine: Any) -> InvariantStates | None:
 
 def preconditions_of(machine: Any, name: str) -> Preconditions:
     """Return the preconditions of an invariant; none if they are unknown."""
-    try:
+    with _UnlessMoved():
         found = (one for one in _invariants(machine) if one.function.__name__ == name)
         return next((tuple(one.preconditions) for one in found), ())
-    except (AttributeError, TypeError):
-        return ()
+    return ()
 
 
 def _invariants(machine: Any) -> Any:
@@ -60,11 +83,10 @@ def _invariants(machine: Any) -> Any:
 
 def initializer_codes(machine: Any) -> frozenset[CodeType]:
     """Return the code of a new machine's ``@initialize`` rules; none if they are unknown."""
-    try:
+    with _UnlessMoved():
         rules = machine._initialize_rules_to_run
         return frozenset(inspect.unwrap(one.function).__code__ for one in rules)
-    except (AttributeError, TypeError):
-        return frozenset()
+    return frozenset()
 
 
 class _Initializers(list[Any]):
@@ -80,7 +102,7 @@ class _Initializers(list[Any]):
 
 def initialize_last(machine: Any, name: str) -> None:
     """Make Hypothesis run one ``@initialize`` rule after all others, if possible."""
-    with suppress(AttributeError, TypeError):
+    with _UnlessMoved():
         machine._initialize_rules_to_run = _Initializers(machine._initialize_rules_to_run, name)
 
 
@@ -89,7 +111,7 @@ def keep_rule_enabled(machine: Any, name: str) -> None:
 
     Hypothesis does swarm testing: it disables a random subset of the rules in each example.
     """
-    with suppress(AttributeError, TypeError, StopIteration):
+    with _UnlessMoved():
         rules = machine.rules() if callable(machine.rules) else machine.rules
         kept = next(one for one in rules if one.function.__name__ == name)
         step = st.tuples(st.just(kept), st.fixed_dictionaries(kept.arguments))
@@ -99,10 +121,9 @@ def keep_rule_enabled(machine: Any, name: str) -> None:
 
 def is_final_example() -> bool:
     """Return whether Hypothesis will report the running example if it fails; true if unknown."""
-    try:
+    with _UnlessMoved():
         return bool(control.current_build_context().is_final)
-    except AttributeError:
-        return True
+    return True
 
 
 def running_example() -> tuple[Any, object] | None:
@@ -110,22 +131,23 @@ def running_example() -> tuple[Any, object] | None:
 
     The generator tells one search from the next. It is None in some replays of an example.
     """
-    with suppress(AttributeError):
+    with _UnlessMoved():
         example = control.current_build_context().data
-        for name in ("_random", "_ConjectureData__random"):
-            if hasattr(example, name):
-                return example, getattr(example, name)
+        name = "_random" if hasattr(example, "_random") else "_ConjectureData__random"
+        return example, getattr(example, name)
     return None
 
 
-def has_failed(example: object) -> bool:
+def has_failed(example: Any) -> bool:
     """Return whether a finished example failed its test; false if unknown."""
-    return getattr(getattr(example, "status", None), "name", "") == "INTERESTING"
+    with _UnlessMoved():
+        return example is not None and bool(example.status.name == "INTERESTING")
+    return False
 
 
 def when_example_ends(callback: Callable[[BaseException | None], None]) -> None:
     """Call ``callback`` with the exception that ends the running example, if possible."""
-    with suppress(AttributeError, TypeError):
+    with _UnlessMoved():
         _cleanups().callback(lambda: callback(sys.exception()))
 
 
@@ -135,22 +157,22 @@ def draw_keep(draw: st.DrawFn) -> bool:
     Hypothesis makes further examples by copying values between the draws of one strategy, which
     here would only repeat a run. A primitive draw belongs to no strategy.
     """
-    try:
+    with _UnlessMoved():
         return bool(control.current_build_context().data.draw_boolean(0.999))
-    except (AttributeError, TypeError):
-        return draw(st.sampled_from([False, *[True] * 15]))
+    return draw(st.sampled_from([False, *[True] * 15]))
 
 
 @contextmanager
 def simulating() -> Iterator[None]:
     """Exempt a simulation in a test's body from the deadline and from the explain phase."""
     stop_tracing()
+    track_saved_examples()
     began = perf_counter()
     try:
         yield
     finally:
         # The deadline excludes draws. The health check, which counts them, comes after cleanups.
-        with suppress(AttributeError, TypeError):
+        with _UnlessMoved():
             times = control.current_build_context().data.draw_times
             _cleanups().callback(times.pop, "simulate", None)
             times["simulate"] = times.get("simulate", 0) + perf_counter() - began
@@ -160,10 +182,11 @@ def simulating() -> Iterator[None]:
 def generating() -> Iterator[None]:
     """Exempt a draw, which may run a pilot, from the ``too_slow`` check and the explain phase."""
     stop_tracing()
+    track_saved_examples()
     began = perf_counter()
     yield
     seconds, key = perf_counter() - began, "generate:setup"
-    with suppress(AttributeError, TypeError):
+    with _UnlessMoved():
         times = control.current_build_context().data.draw_times
         _cleanups().callback(lambda: times.update({key: times.get(key, 0) - seconds}))
 
@@ -177,32 +200,30 @@ def _cleanups() -> ExitStack:
 
 
 def stop_tracing() -> None:
-    """Stop the explain phase's line tracer for the rest of the example.
+    """Stop the explain phase's line tracer for the rest of the example."""
+    with _UnlessMoved():
+        if hypothesis.currently_in_test_context():
+            _cleanups().enter_context(without_hypothesis_tracer())
 
-    It would slow the simulator down, and then blame its lines for the failure. The tracer of a
-    debugger or of coverage.py is left alone.
+
+def track_saved_examples() -> None:
+    """Note if another release drew the running test's saved examples, and mark new ones as ours.
+
+    Hypothesis saves its choices and not the scenario, so such an example may now be another one.
     """
-    if type(getattr(sys.gettrace(), "__self__", None)).__module__.startswith("hypothesis."):
-        sys.settrace(None)  # each example gets a new one
-    with suppress(AttributeError, TypeError):
-        if _MONITORING and control.current_build_context() not in _CLEANUPS:
-            for tool in range(6):  # the ids that sys.monitoring allows
-                if _MONITORING.get_tool(tool) in ("scrutineer", "hypothesis"):
-                    _cleanups().enter_context(_without_line_events(tool))
+    with _UnlessMoved():
+        frames = (frame for frame, _ in walk_stack(sys._getframe()))
+        engine = (one for one in frames if one.f_code.co_qualname == "ConjectureRunner.run")
+        search = next((frame.f_locals["self"] for frame in engine), None)  # not in a final replay
+        if search is None or search.settings.database is None or search.database_key is None:
+            return
+        database, key = search.settings.database, search.database_key
+        marker, release = key + b".splitbrain", __version__.encode()
+        if OPEN and [*database.fetch(key)] and release not in database.fetch(marker):
+            OPEN[-1].has_foreign_examples = True
 
+        def mark(error: BaseException | None) -> None:
+            if error is not None and not isinstance(error, StopTest | UnsatisfiedAssumption):
+                database.save(marker, release)
 
-@contextmanager
-def _without_line_events(tool: int) -> Iterator[None]:
-    """Disable each line's event when it first fires, since a tool may have enabled it locally."""
-    has_fired = False
-
-    def disable(code: CodeType, line: int) -> object:
-        nonlocal has_fired
-        has_fired = True
-        return _MONITORING.DISABLE
-
-    previous = _MONITORING.register_callback(tool, _MONITORING.events.LINE, disable)
-    yield
-    _MONITORING.register_callback(tool, _MONITORING.events.LINE, previous)
-    if has_fired:
-        _MONITORING.restart_events()
+        when_example_ends(mark)

@@ -57,6 +57,7 @@ from splitbrain.sim.testing.hypothesis_internals import (
     keep_rule_enabled,
     preconditions_of,
     stop_tracing,
+    track_saved_examples,
 )
 from splitbrain.sim.testing.input_log import InputLog
 from splitbrain.sim.topology.topology import Topology
@@ -138,6 +139,7 @@ class ClusterMachine(RuleBasedStateMachine):
     def __init__(self) -> None:
         super().__init__()
         stop_tracing()
+        track_saved_examples()
         self.nodes: list[NodeId] = [f"n{n + 1}" for n in range(self.node_count)]
         self.cluster = self.__new_cluster()
         has_own_start = type(self).start is not ClusterMachine.start

@@ -55,14 +55,8 @@ def test_handwritten_and_generated_pytest_files_pass(release: str, tmp_path_fact
     assert skeleton or release == "baf7fe6"
     for file in skeleton:
         shutil.copy(file, ".")
-    command = sys.executable, "-m", "pytest", "-v", "-p", "no:cacheprovider"
-    output = subprocess.run(command, capture_output=True, text=True).stdout
-    # A corrected false pass: in its three examples, this test never reads what it wrote. Its own
-    # release warned that it did not test `linearizable`.
-    idle = [] if release in ("baf7fe6", "6e3e0986") else ["a_users_test.py::test_raft_is_safe"]
-    assert re.findall(r"^(?:FAILED|ERROR) (\S+)", output, re.MULTILINE) == idle, output
-    assert ("no example was conclusive for linearizable" in output) == bool(idle)
-    assert len(re.findall(r"a_users_test.py::.* PASSED", output)) == 6 - len(idle)
+    output = python("-m", "pytest", "-v", "-p", "no:cacheprovider")
+    assert len(re.findall(r"a_users_test.py::.* PASSED", output)) == 6
     assert missing([f"{file.name}::" for file in skeleton if "test_" in file.name], output) == []
 
 

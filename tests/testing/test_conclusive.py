@@ -14,7 +14,7 @@ import pytest
 from hypothesis import given, settings, strategies as st
 from hypothesis.stateful import invariant, precondition, rule
 import splitbrain as sb
-from splitbrain.testing import ClusterMachine, check
+from splitbrain.testing import ClusterMachine, check, scenarios
 
 FEW = settings(max_examples=5, stateful_step_count=5, deadline=None, database=None)
 
@@ -57,13 +57,31 @@ def test_passes_if_it_expects_a_violation():
     with pytest.raises(AssertionError):
         check(case(FAILS))
 
-def test_fails_if_only_some_checks_hold():
+def test_warns_if_only_some_checks_hold():
     check(case(HOLDS, LATE))
+
+@FEW
+@given(scenarios(Idle, duration="1s", checks=[HOLDS, LATE], release="0.5"))
+def test_warns_in_a_form_of_0_5(scenario):
+    check(scenario)
+
+@FEW
+@given(scenarios(Idle, duration="1s", checks=[LATE]))
+def test_fails_in_a_form_of_0_5_if_nothing_held(scenario):
+    check(scenario)
+
+@FEW
+@given(st.data())
+@pytest.mark.parametrize("keys", [
+    {"nodes": st.just(2)}, {"link": "1ms"}, {"faults": []}, {"link__loss": "1%"}
+], ids=["strategy", "link", "faults", "nested"])
+def test_fails_in_a_form_of_0_6(keys, data):
+    check(data.draw(scenarios(Idle, duration="1s", checks=[HOLDS, LATE], **keys)))
 
 def also_zero(state):
     return zero(state)
 
-def test_fails_if_one_check_is_idle_although_some_examples_pass():
+def test_warns_if_one_check_is_idle_although_some_examples_pass():
     check(case(HOLDS))
     check(case(HOLDS, {"always": {"that": also_zero, "from": "5s"}}))
 
@@ -181,7 +199,7 @@ class SelfChecking(Idle):
 def test_warns_if_the_protocol_asserts():
     check({**case(), "protocol": SelfChecking})
 
-def test_fails_for_an_idle_check_although_the_protocol_asserts():
+def test_warns_for_an_idle_check_if_the_protocol_asserts():
     check({**case(LATE), "protocol": SelfChecking})
 
 def test_fails_for_a_bundled_protocol_without_checks():
@@ -256,7 +274,7 @@ def test_each_test_has_the_outcome_in_its_name(folder):
         vacuous = "conclusive" in text or "runs nothing" in text
         outcome = ("warns" if "UserWarning" in text else "fails") if vacuous else text or "passes"
         outcomes[f"{case.get('classname')}.{case.get('name')}"] = outcome
-    assert len(outcomes) == 39, done.stdout
+    assert len(outcomes) == 45, done.stdout
     assert {name: one for name, one in outcomes.items() if f"_{one}_" not in name} == {}
     assert "test_user.test_passes_on_its_own_seeds[seed4]" in outcomes
 

@@ -191,3 +191,33 @@ def test_regression_tests_with_the_same_name_each_run_their_own_scenario(tmp_pat
         (tmp_path / name / "test_minimal.py").write_text(source)
     printed = _pytest(tmp_path).stdout
     assert "1 failed, 2 passed" in printed and "FAILED second-bug/test_minimal.py" in printed
+
+
+SAVES_A_FAILURE = """
+import os
+from hypothesis import given, settings
+from hypothesis.database import DirectoryBasedExampleDatabase
+from splitbrain.testing import run, scenarios
+
+@settings(max_examples=2, derandomize=False, database=DirectoryBasedExampleDatabase("saved"))
+@given(scenarios("heartbeat", duration="1s"))
+def test_saved(scenario):
+    run(scenario)
+    assert os.path.exists("fixed")
+"""
+AS_0_5 = """
+from splitbrain.sim.testing import hypothesis_internals
+hypothesis_internals.track_saved_examples = lambda: None
+"""
+
+
+@pytest.mark.slow
+def test_the_summary_says_that_another_release_saved_the_examples(tmp_path: Path) -> None:
+    (tmp_path / "test_user.py").write_text(SAVES_A_FAILURE)
+    (tmp_path / "conftest.py").write_text(AS_0_5)
+    assert _pytest(tmp_path).returncode == 1
+    (tmp_path / "conftest.py").unlink()
+    (tmp_path / "fixed").touch()
+    done = _pytest(tmp_path, "-n1")
+    assert done.returncode == 0
+    assert done.stdout.count("test_user.py::test_saved replayed examples that another release") == 1

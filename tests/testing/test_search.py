@@ -11,15 +11,18 @@ import sys
 import time
 from datetime import timedelta
 
+import hypothesis
 import pytest
 from hypothesis import Phase, assume, event, example, given, seed, settings, target
 from hypothesis import strategies as st
 from hypothesis.database import InMemoryExampleDatabase
 from hypothesis.errors import DeadlineExceeded
+from hypothesis.stateful import run_state_machine_as_test
 
 import splitbrain as sb
+from splitbrain._runtime.example_tally import OPEN, Tally
 from splitbrain.sim.testing import hypothesis_internals
-from splitbrain.testing import check, run, scenarios
+from splitbrain.testing import ClusterMachine, check, run, scenarios, step_invariant
 from splitbrain.testing.session import SESSIONS, Session
 from tests.interpreters import extra_packages
 
@@ -275,3 +278,81 @@ def test_tracing_on_every_python(every_interpreter, tmp_path):
     environment = {**os.environ, "PYTHONPATH": str(packages)}
     done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+FALSE_PROPERTY = """
+import asyncio
+from hypothesis import given, settings, strategies as st
+import splitbrain as sb
+
+async def ticks():
+    while True:
+        await asyncio.sleep(0.1)
+
+@settings(deadline=None, database=None, derandomize=True)
+@given(st.booleans())
+def test(flag):
+    crash = {"at": "200ms", "for": "100ms", "crash": "n1"}
+    sb.run({"protocol": ticks, "nodes": 1, "duration": "500ms", "faults": [crash]})
+    assert not flag
+
+try:
+    test()
+except BaseException as error:
+    print(type(error).__name__)
+"""
+
+
+def test_explain_phase_does_not_disturb_a_program_that_crashes(tmp_path):
+    (tmp_path / "property.py").write_text(FALSE_PROPERTY)
+    done = subprocess.run([sys.executable, "property.py"], cwd=tmp_path, capture_output=True)
+    assert (done.stdout.split(), done.stderr) == ([b"AssertionError"], b"")
+
+
+@pytest.fixture
+def tally():
+    """Provide a tally of its own."""
+    OPEN.append(Tally())
+    yield OPEN[-1]
+    OPEN.pop()
+
+
+def test_this_version_of_hypothesis_has_every_internal_that_we_use(tally):
+    class Machine(ClusterMachine):
+        def process(self, node, nodes):
+            return Booter()
+
+        @step_invariant
+        def has_booted(self):
+            assert all(node.process.boots for node in self.cluster.nodes.values())
+
+    run_state_machine_as_test(Machine, settings=settings(SEARCH, max_examples=2))
+    report_of(searching(booters(), check, database=InMemoryExampleDatabase()))
+    assert tally.examples and not tally.unobserved and not tally.remarks
+
+
+def test_a_missing_internal_names_the_version_once(tally, monkeypatch):
+    monkeypatch.setattr(hypothesis_internals, "control", object())
+    searching(booters(), run, max_examples=2)()
+    remark, _ = tally.remarks.popitem()
+    assert not tally.remarks
+    assert remark.startswith(f"Hypothesis {hypothesis.__version__} has changed internals")
+
+
+@pytest.mark.parametrize(("saved_by", "is_foreign"), [(sb.__version__, False), ("0.1.0", True)])
+def test_examples_that_another_release_saved_are_noticed(tally, monkeypatch, saved_by, is_foreign):
+    database, phases = InMemoryExampleDatabase(), (Phase.reuse, Phase.generate)
+    test = searching(booters(), check, database=database, phases=phases)
+    with monkeypatch.context() as patched:
+        patched.setattr(hypothesis_internals, "__version__", saved_by)
+        report_of(test)
+    assert not tally.has_foreign_examples
+    report_of(test)
+    assert tally.has_foreign_examples is is_foreign
+    tally.has_foreign_examples = False  # or else this session's summary would say so
+
+
+def test_a_test_that_passes_saves_nothing():
+    database = InMemoryExampleDatabase()
+    searching(booters(), run, database=database, max_examples=3)()
+    assert not any(database.data.values())

@@ -33,6 +33,9 @@ class Isolation(Protocol):
     def begin_run(self) -> None:
         """Apply the patches."""
 
+    def library_warnings(self) -> list[str]:
+        """Name the libraries in use that could not be patched in full."""
+
     def end_run(self) -> None:
         """Revert the patches, unless another run is open."""
 

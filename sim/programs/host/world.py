@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from itertools import count
 from typing import Any
 
+from splitbrain._runtime.hypothesis_tracer import without_hypothesis_tracer
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.programs.host.captured_functions import why_not_redirectable
@@ -55,6 +56,7 @@ class World:
                 f"default_factory=time.time, may stay real on this interpreter, because {why}; "
                 "use a standard build of CPython"
             )
+        cluster.cleanup.enter_context(without_hypothesis_tracer())
         cluster.cleanup.enter_context(keep_generator_hooks())
         cluster.cleanup.callback(self._close)
         self.isolation.begin_run()
@@ -119,6 +121,7 @@ class World:
                 run_cleanup_in_dead_host(self.collector, gc.collect)
                 run_cleanup_in_dead_host(self.collector, self.collector.release_program_objects)
             self.isolation.report_shared_values(self.cluster, self.unmodelled)
+            self.cluster.warnings += self.isolation.library_warnings()
         finally:
             self.isolation.end_run()
         self.cluster.warnings += (f"{what} is not modelled" for what in self.unmodelled)

@@ -8,7 +8,7 @@ from __future__ import annotations
 import gc
 import sys
 import threading
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from functools import cache, partial
 from importlib import import_module
@@ -30,6 +30,7 @@ from splitbrain.sim.programs.python.patches import (
     thread_patches,
 )
 from splitbrain.sim.programs.python.patches.libraries import LIBRARY_PATCHES
+from splitbrain.sim.programs.python.patches.missing_targets import LibraryPatches
 from splitbrain.sim.programs.python.preemption import make_module_preemptible
 
 _HEAP_GROWTH = 1.1  # collect before a run once the heap has grown by this factor
@@ -45,17 +46,15 @@ class Environment:
         self._lock = threading.RLock()
         self._undo = ExitStack()
         # The libraries that have not been imported yet, each with a function for its patches.
-        self._pending: list[tuple[str, Callable[[], Iterable[Patch]]]] = []
+        self._pending: list[tuple[str, Callable[[], LibraryPatches]]] = []
+        self._applied: list[LibraryPatches] = []
 
     def begin_run(self) -> None:
         """Begin a run."""
         with self._lock:
             self._runs += 1
             if self._runs == 1:
-                self._pending = [
-                    *((name, partial(_load_patches_from_module, one)) for name, one in EXTENSIONS),
-                    *LIBRARY_PATCHES,
-                ]
+                self._pending, self._applied = optional_patches(), []
                 self._undo.enter_context(process_settings.preserve_settings())
                 for _ in range(2):  # the second call finishes if Ctrl-C interrupts the first
                     self._undo.callback(self.patcher.revert)
@@ -83,11 +82,18 @@ class Environment:
     def patch_new_modules(self) -> None:
         """Extend the patches to the modules that have been imported since the last call."""
         with self._lock:
-            for library, patches in list(self._pending):
-                if library in sys.modules:
-                    self._pending.remove((library, patches))
-                    self.patcher.apply(patches())
+            for module, load in list(self._pending):
+                if sys.modules.get(module) is not None:
+                    self._pending.remove((module, load))
+                    library = load()
+                    library.is_used = not library.patches  # without any, we cannot tell
+                    self._applied.append(library)
+                    self.patcher.apply(library.patches)
             self.patcher.redirect_aliases()
+
+    def library_warnings(self) -> list[str]:
+        """Name the libraries that the open runs have used, although they lack a patch's target."""
+        return [one.warning for one in self._applied if one.warning and one.is_used]
 
     def _suspend_gc(self) -> None:
         """Disable automatic garbage collection, and freeze the objects that already exist.
@@ -164,9 +170,17 @@ def _core_patches() -> list[Patch]:
     return [_IMPORT, *(patch for module in modules for patch in module.patches())]
 
 
+def optional_patches() -> list[tuple[str, Callable[[], LibraryPatches]]]:
+    """Pair each module that is patched only once it is imported with a function for its patches."""
+    return [
+        *((module, partial(_load_extension, module, path)) for module, path in EXTENSIONS),
+        *((module, partial(LibraryPatches, module, load)) for module, load in LIBRARY_PATCHES),
+    ]
+
+
 @cache
-def _load_patches_from_module(module: str) -> list[Patch]:
-    return list(import_module(module).patches())
+def _load_extension(module: str, path: str) -> LibraryPatches:
+    return LibraryPatches(module, lambda: import_module(path).patches())
 
 
 def _reset_libc_rand() -> None:

@@ -16,7 +16,6 @@ EXTENSIONS: tuple[tuple[str, str], ...] = (
     ),
     ("werkzeug.serving", "splitbrain.sim.programs.python.patches.werkzeug_server"),
     ("uvicorn.config", "splitbrain.sim.programs.python.patches.uvicorn_server"),
-    ("hypothesis.internal.scrutineer", "splitbrain.sim.programs.python.patches.hypothesis_tracer"),
     ("grpc", "splitbrain.sim.programs.python.grpc.patches"),
 )
 """Pairs of a library and the module whose ``patches()`` apply once that library is imported."""

@@ -30,6 +30,9 @@ class PythonIsolation:
     def begin_run(self) -> None:
         ENVIRONMENT.begin_run()
 
+    def library_warnings(self) -> list[str]:
+        return ENVIRONMENT.library_warnings()
+
     def end_run(self) -> None:
         ENVIRONMENT.end_run()
 

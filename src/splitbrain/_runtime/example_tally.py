@@ -7,10 +7,11 @@ does not import the simulator.
 from __future__ import annotations
 
 import atexit
+import sys
 import warnings
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, Literal
 
 from splitbrain._runtime.rule_coverage import RuleCoverage
 
@@ -34,6 +35,10 @@ class Tally:
         without_overrides: If the test inherits its checks from a scenario and overrides other keys,
             a function that runs a few examples without those overrides.
         failed_program: The latest run of a Python program that failed.
+        forms: The releases that introduced the ways in which the test made its examples.
+        could_have_failed: Whether a check held in full, or the protocol has assertions of its own.
+        has_foreign_examples: Whether another release drew the examples that Hypothesis has saved.
+        remarks: Lines for pytest's summary that are not about this test in particular.
     """
 
     examples: int = 0
@@ -49,6 +54,10 @@ class Tally:
     not_tried: str = ""
     without_overrides: Callable[[], Tally] | None = None
     failed_program: Any = None
+    forms: set[Literal["0.5", "0.6"]] = field(default_factory=set[Literal["0.5", "0.6"]])
+    could_have_failed: bool = False
+    has_foreign_examples: bool = False
+    remarks: dict[str, None] = field(default_factory=dict[str, None])
 
     def add(self, inconclusive: str = "") -> None:
         """Count an example, with the reason if it was inconclusive."""
@@ -79,6 +88,8 @@ class Tally:
         """Whether the test passes in spite of its `problem`."""
         if self.ambiguous or self.unobserved:
             return True
+        if self.could_have_failed and "0.6" not in self.forms:  # as release 0.5 promised
+            return True
         if not self.held:
             return False
         idle = self._idle_checks()
@@ -93,6 +104,7 @@ class Tally:
 OPEN: list[Tally] = []
 """The tallies of the running tests. There are several if a test runs pytest."""
 _UNMANAGED: dict[str, Tally] = {}
+_PRINTED: set[str] = set()
 
 
 def current_tally(place: str) -> Tally:
@@ -118,6 +130,15 @@ def record_not_tried(text: str) -> None:
     """Record what the faults of the running test, if there is one, leave out."""
     if OPEN:
         OPEN[-1].not_tried = text
+
+
+def record_remark(text: str) -> None:
+    """Add a line to pytest's summary. Without the plugin, print it once."""
+    if OPEN:
+        OPEN[-1].remarks[text] = None
+    elif text not in _PRINTED:
+        _PRINTED.add(text)
+        print(f"splitbrain: {text}", file=sys.stderr)
 
 
 def record_failed_program(run: object) -> None:

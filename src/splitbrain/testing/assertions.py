@@ -99,8 +99,9 @@ def check(
     run passes, since it has handled the verdict itself. A test passes with a warning if it reads
     other attributes, or if it has no checks but the protocol has an ``assert`` or ``raise`` that
     could have failed a run. So does a test whose overrides left one of its scenario's checks
-    idle. Without the pytest plugin, nothing can fail the test afterwards, so you get a warning when
-    Python exits.
+    idle. A test that release 0.5 could run, such as one of ``scenarios("raft", checks=[...])``,
+    also only warns if another check held or the protocol has an ``assert`` or ``raise``. Without
+    the pytest plugin, nothing can fail the test afterwards, so you get a warning when Python exits.
 
     Args:
         scenario: A scenario as a dict, as for `splitbrain.load`.
@@ -152,12 +153,20 @@ def count_example(result: RunResult, tally: Tally) -> RunResult:
     tally.held |= {label for label, _ in checks if label not in undecided}
     if result.passed:  # the implicit check has a result only if it does not hold
         tally.held.add(recovers.NAME)
-    if result.passed and not any(untested_required_rules(one) for _, one in checks):
+    if local_names(result.scenario.raw):
+        tally.forms.add("0.6")
+    in_full = [one.verdict == "ok" and not untested_required_rules(one) for _, one in checks]
+    tally.could_have_failed = tally.could_have_failed or any(in_full) or _has_assertions(result)
+    if result.passed and all(in_full):
         return result
     if not checks and not tally.ambiguous:
-        # Programs can fail a run by exiting with an error.
-        tally.ambiguous = result.scenario.kinds.has_programs or protocol_can_fail(result.cluster)
+        tally.ambiguous = _has_assertions(result)
     return _InconclusiveRun.of(result, tally)
+
+
+def _has_assertions(result: RunResult) -> bool:
+    # Programs can fail a run by exiting with an error.
+    return result.scenario.kinds.has_programs or protocol_can_fail(result.cluster)
 
 
 def _no_checks(result: RunResult) -> str:

@@ -42,6 +42,11 @@ T = TypeVar("T")
 MARK = "splitbrain"
 _SEED = "splitbrain_seed"
 _NOT_TRIED = "splitbrain_not_tried"
+_REMARK = "splitbrain_remark"
+_FOREIGN_EXAMPLES = (
+    "replayed examples that another release saved in Hypothesis's database. They may now draw "
+    "other scenarios, so a saved failure can pass unfixed; keep a failure with @example."
+)
 _VACUOUS = pytest.StashKey[VacuousSeeds]()
 
 
@@ -324,12 +329,19 @@ def pytest_runtest_call(item: pytest.Item) -> None:
 
 
 def pytest_terminal_summary(terminalreporter: Any) -> None:
-    """Say which faults the tests that passed have not tried."""
-    lines = (
+    """Say which faults the tests that passed have not tried, and print each remark once."""
+    lines = [
         f"splitbrain: {report.nodeid.partition('[')[0]} has not tried {text}"
         for report in terminalreporter.stats.get("passed", ())
         for name, text in getattr(report, "user_properties", ())
         if name == _NOT_TRIED
+    ]
+    lines += (
+        f"splitbrain: {text}"
+        for reports in terminalreporter.stats.values()
+        for report in reports
+        for name, text in getattr(report, "user_properties", ())
+        if name == _REMARK
     )
     for line in dict.fromkeys(lines):
         terminalreporter.write_line(line)
@@ -351,7 +363,11 @@ def _arguments_of(item: pytest.Item) -> tuple[str, ...]:
 
 
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
-    """Explain a failure and hide splitbrain's frames, before pytest formats the exception."""
+    """Attach remarks, explain a failure and hide our frames, before pytest makes its report."""
+    if call.when == "call" and OPEN:
+        item.user_properties.extend((_REMARK, text) for text in OPEN[-1].remarks)
+        if OPEN[-1].has_foreign_examples:
+            item.user_properties.append((_REMARK, f"{item.nodeid} {_FOREIGN_EXAMPLES}"))
     # Not a wrapper, which would run before pytest has collected a unittest test's exception.
     if call.excinfo is not None and "splitbrain._runtime.error_attribution" in sys.modules:
         from splitbrain.testing.tracebacks import prepare_for_report

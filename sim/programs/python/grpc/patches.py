@@ -39,7 +39,9 @@ def patches() -> Iterator[Patch]:
         cygrpc, "AioServer", lambda host, *args: Server(_make_grpc_environment(host), *args)
     )
     channels, servers = import_module("grpc.aio._channel"), import_module("grpc.aio._server")
-    yield Patch(channels.Channel, "_register_call", _register_call)
+    version = tuple(map(int, import_module("grpc").__version__.split(".")[:2]))
+    if version >= (1, 85) or hasattr(channels.Channel, "_register_call"):  # 1.74 tracks no calls
+        yield Patch(channels.Channel, "_register_call", _register_call)
     call = import_module("grpc.aio._call").Call  # asyncio.as_completed puts calls in a set
     yield Patch(call, "__hash__", lambda host, instance: hash_by_first_use(instance))
     yield Patch(channels.Channel, "get_state", _refuse_real_grpc_object, _wraps_real_grpc_object)
@@ -76,7 +78,8 @@ def _synchronous_api_patches() -> Iterator[Patch]:
         yield Patch(servers, name, _refuse_real_grpc_object, _wraps_real_grpc_object)
     for call_type in (*_CALL_TYPES, "SingleThreadedUnaryStream"):
         stub_method = getattr(channels, f"_{call_type}MultiCallable")
-        for name in ("__call__", "with_call", "future"):
+        has_one_response = call_type.endswith("Unary")
+        for name in ("__call__", "with_call", "future") if has_one_response else ("__call__",):
             yield Patch(stub_method, name, _refuse_real_grpc_object, _wraps_real_grpc_object)
 
 

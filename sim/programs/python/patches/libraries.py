@@ -76,6 +76,7 @@ _REFUSALS = {
         _POOL,
     ),
 }
+PROMETHEUS_TABLES = ("_collector_to_names", "_names_to_collectors")
 _LOCKS = ("Lock", "RLock", "Condition", "Event", "Semaphore", "BoundedSemaphore", "Barrier")
 
 
@@ -90,8 +91,9 @@ def _find(module: str, *path: str) -> Any:
 def _refusal_patches(module: str, entries: str, what: str, instead: str) -> Iterator[Patch]:
     for entry in entries.split():
         *path, name = entry.split(".")
-        if (owner := _find(module, *path)) is not None:
-            yield make_refusal_patch(owner, name, what, instead)
+        if (owner := _find(module, *path)) is None:
+            owner, name = sys.modules[module], entry  # which is then reported as missing
+        yield make_refusal_patch(owner, name, what, instead)
 
 
 def _monkey_patch_refusals(module: str) -> Iterator[Patch]:
@@ -131,8 +133,7 @@ def _psutil_patches() -> Iterator[Patch]:
     """Refuse ``psutil.Process()`` for the node itself, which is no real process."""
     what = "psutil.Process() for a node"
     instead = "a node is no real process, so turn off process monitoring or use a fake"
-    if process := _find("psutil", "Process"):
-        patch = make_refusal_patch(process, "__init__", what, instead)
+    for patch in _refusal_patches("psutil", "Process.__init__", what, instead):
         patch.when = lambda host, process, pid=None: pid in (None, os.getpid(), os.getppid())
         yield patch
 
@@ -158,9 +159,16 @@ def _uvloop_patches() -> Iterator[Patch]:
     def run(host: Host, main: Any, *, loop_factory: object = None, **options: Any) -> Any:
         return asyncio.run(main, **options)
 
-    if loop := _find("uvloop", "Loop"):
-        yield Patch(sys.modules["uvloop"], "run", run)
-        yield Patch(loop, "__new__", lambda host, cls: asyncio.SelectorEventLoop())
+    uvloop = sys.modules["uvloop"]
+    yield Patch(uvloop, "run", run)
+    yield Patch(uvloop.Loop, "__new__", lambda host, cls: asyncio.SelectorEventLoop())
+
+
+def _prometheus_patches() -> Iterator[Patch]:
+    """Give each boot of a command an empty registry of metrics."""
+    for name in PROMETHEUS_TABLES:  # raises if one has moved; the interpreter replaces them
+        getattr(sys.modules["prometheus_client"].REGISTRY, name)
+    return iter(())
 
 
 LIBRARY_PATCHES: list[tuple[str, Callable[[], Iterator[Patch]]]] = [
@@ -171,6 +179,7 @@ LIBRARY_PATCHES: list[tuple[str, Callable[[], Iterator[Patch]]]] = [
     ("apsw", partial(_database_file_patches, "apsw", "Connection", "filename")),
     ("duckdb", partial(_database_file_patches, "duckdb", "connect", "database")),
     ("psutil", _psutil_patches),
+    ("prometheus_client", _prometheus_patches),
     ("uvloop", _uvloop_patches),
     ("loguru._handler", capture.loguru_patches),
 ]

@@ -42,6 +42,7 @@ from splitbrain.sim.programs.lifecycle import Checkpoint
 from splitbrain.sim.programs.python.files.paths import FileSystem
 from splitbrain.sim.programs.python.globals.global_variables import variables_of_host
 from splitbrain.sim.programs.python.patches import hashing
+from splitbrain.sim.programs.python.patches.libraries import PROMETHEUS_TABLES
 from splitbrain.sim.programs.python.scripts.app import App, Instances, Lookups
 from splitbrain.sim.programs.python.scripts.classes import Counterparts, Family
 from splitbrain.sim.programs.python.scripts.imports import Importer
@@ -296,7 +297,7 @@ class Interpreter:
         """
         registry = getattr(sys.modules.get("prometheus_client"), "REGISTRY", None)
         if registry is not None and not self.overlay.has(registry):
-            for name in ("_collector_to_names", "_names_to_collectors"):
+            for name in PROMETHEUS_TABLES:
                 self.overlay.set(registry, name, {})
 
     def clear_modules(self) -> None:

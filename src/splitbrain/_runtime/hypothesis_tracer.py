@@ -1,0 +1,50 @@
+"""Suspends the tracer with which Hypothesis explains a failure, using only Python's interfaces.
+
+It would slow the simulator down, and then blame its lines for the failure. It also resolves the
+path of each file that it meets, which inside a program's host uses the simulated file system. The
+tracer of a debugger or of coverage.py is left alone.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from types import CodeType
+from typing import Any
+
+_MONITORING: Any = getattr(sys, "monitoring", None)  # from Python 3.12
+
+
+@contextmanager
+def without_hypothesis_tracer() -> Iterator[None]:
+    """Suspend the tracer. On Python 3.11, it stays off for the rest of the example."""
+    if type(getattr(sys.gettrace(), "__self__", None)).__module__.startswith("hypothesis."):
+        sys.settrace(None)  # each example gets a new one
+    with ExitStack() as suspended:
+        for tool in range(6) if _MONITORING else ():  # the ids that sys.monitoring allows
+            if _MONITORING.get_tool(tool) in ("scrutineer", "hypothesis"):
+                suspended.enter_context(_without_callbacks(tool))
+        yield
+
+
+@contextmanager
+def _without_callbacks(tool: int) -> Iterator[None]:
+    """Disable each line's event when it first fires, since a tool may have enabled it locally."""
+    has_fired = False
+
+    def disable(code: CodeType, line: int) -> object:
+        nonlocal has_fired
+        has_fired = True
+        return _MONITORING.DISABLE
+
+    register, events = _MONITORING.register_callback, vars(_MONITORING.events)
+    previous = {event: register(tool, event, None) for event in sorted(events.values()) if event}
+    register(tool, events["LINE"], disable)
+    try:
+        yield
+    finally:
+        for event, callback in reversed(previous.items()):  # BRANCH also sets its two successors
+            register(tool, event, callback)
+        if has_fired:
+            _MONITORING.restart_events()
