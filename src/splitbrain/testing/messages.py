@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import sys
+from dataclasses import replace
 
-from splitbrain._runtime.example_tally import record_failed_program
+from splitbrain._runtime.example_tally import OPEN, record_failed_program
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.brief import wrapped
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.sanitize import one_line, printable
+from splitbrain.scenarios import releases
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.result import Violated
@@ -79,6 +81,11 @@ def explained_error(run: RunResult) -> BaseException:
 def _explain(run: RunResult) -> Explanation | str:
     if run.scenario.kinds.has_asyncio:
         record_failed_program(run)
+    if OPEN and "0.5" in OPEN[-1].forms and run.scenario.release == releases.CURRENT:
+        # The strategy has added the release. The test may be older, and count on former defaults.
+        raw = {key: value for key, value in run.scenario.raw.items() if key != releases.KEY}
+        known = {key: one for key, one in run.known.items() if not isinstance(one, Explanation)}
+        run = replace(run, scenario=replace(run.scenario, raw=raw), known=known)
     try:
         return explain(run) or ""
     except Exception as error:  # it must not replace the failure, which the test may expect

@@ -16,6 +16,7 @@ from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain._user_warnings import warn_user
 from splitbrain.report.explanation.app_state import with_app_state
 from splitbrain.report.explanation.candidates import Candidates
+from splitbrain.report.explanation.changed_defaults import describe_changed_defaults
 from splitbrain.report.explanation.clocks import describe_clocks, with_exact_clocks
 from splitbrain.report.explanation.exceptions import events_with_failed_step, with_exception
 from splitbrain.report.explanation.leads import was_missed
@@ -89,6 +90,9 @@ def _explain_recorded(run: RunResult, kind: str, rerun: bool) -> Explanation:
         witness = replace(witness, notes=(race, *witness.notes))
         if run.error is not None:
             run.error.is_start_race = True
+    with_other = partial(_rerun, run, kind, trace=False) if rerun else lambda scenario: None
+    if defaults := describe_changed_defaults(run, witness, with_other):
+        witness = replace(witness, notes=(*witness.notes, defaults))
     selected = explain_witness(*with_app_state(run, witness, events, states_at_start(run)))
     located = _or_else(partial(with_locations, selected, run, events), selected)
     return with_threads(with_exception(located, run), run)
