@@ -13,6 +13,7 @@ import click
 import pytest
 
 from splitbrain.classroom.site import build, pyodide_runtime
+from splitbrain.cli import run_plots
 from tests.docs.test_docs import save_files
 from tests.installation import ROOT, all_commands
 
@@ -118,8 +119,10 @@ def test_command_runs(line: str, splitbrain, tiny: Path, folder: Path, monkeypat
         shutil.copyfile(script, folder / script.name)
     reply = "64 bytes from 192.0.2.1: icmp_seq={} ttl=64 time=1.{} ms\n"
     (folder / "ping.txt").write_text("".join(reply.format(n, n % 7) for n in range(1, 3000)))
-    for name in INPUTS.keys() & line.split():
-        splitbrain(*INPUTS[name].split())
+    with monkeypatch.context() as patched:
+        patched.setattr(run_plots, "_installed", lambda: False)  # a plot costs more than its run
+        for name in INPUTS.keys() & line.split():
+            splitbrain(*INPUTS[name].split())
     check(splitbrain, line, SIMULATED[line])
 
 

@@ -8,7 +8,6 @@ import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cache
-from importlib.metadata import entry_points
 from typing import Literal
 
 from splitbrain.sim.validation import did_you_mean
@@ -109,4 +108,6 @@ def _has_python_shebang(path: str) -> bool:
 
 @cache
 def _console_scripts() -> dict[str, str]:
+    from importlib.metadata import entry_points  # slow to import
+
     return {one.name: f"{one.module}:{one.attr}" for one in entry_points(group="console_scripts")}

@@ -43,7 +43,8 @@ class CompatFinder:
         if name in _redirects():
             return _redirect_spec(name, _redirects()[name])
         if name not in renamed_names() and name not in _former_submodules():
-            return None
+            # pytest would rewrite the asserts of the whole package, because it has a plugin.
+            return PathFinder.find_spec(name, path) if "_pytest" in sys.modules else None
         spec = PathFinder.find_spec(name, path)
         if spec is not None and spec.origin and isinstance(spec.loader, SourceFileLoader):
             spec.loader = _AliasingLoader(name, spec.origin)

@@ -25,7 +25,7 @@ import warnings
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from enum import EnumType
-from functools import wraps
+from functools import cache, wraps
 from types import FunctionType, MemberDescriptorType, ModuleType, UnionType, WrapperDescriptorType
 from typing import Any, get_args
 from weakref import WeakKeyDictionary, WeakValueDictionary
@@ -140,6 +140,8 @@ class Counterparts:
 
     def _report_late_imports(self) -> None:
         """Withhold the verdict if the driver has a class that is not the nodes' counterpart."""
+        if not (self._keys or self._enums):
+            return
         modules = _user_modules(list(sys.modules.values()))
         late = [
             (file, name)
@@ -170,13 +172,18 @@ def _user_modules(candidates: list[Any]) -> dict[str, ModuleType]:
     modules = (one for one in candidates if issubclass(type(one), ModuleType))
     files = ((object.__getattribute__(one, "__dict__").get("__file__"), one) for one in modules)
     return {
-        os.path.realpath(file): module
+        path: module
         for file, module in files
         if type(file) is str
         and "-packages" not in file
         and not module.__name__.startswith("splitbrain.")
-        and is_user_code(file)
+        and (path := _user_path(os.path.abspath(file)))
     }
+
+
+@cache  # a test suite has thousands of modules, and each run of a command asks for all of them
+def _user_path(file: str) -> str:
+    return os.path.realpath(file) if is_user_code(file) else ""
 
 
 def _class_in(module: object, qualified_name: str) -> type | None:

@@ -1,8 +1,8 @@
 """A temporary project whose scripts run as nodes."""
 
+import os
 import sys
 from importlib import invalidate_caches
-from pathlib import Path
 from textwrap import dedent
 
 import pytest
@@ -46,7 +46,8 @@ def project(tmp_path, monkeypatch):
     monkeypatch.setattr(sys, "path", [*sys.path, str(folder)])
     monkeypatch.setattr(sys, "dont_write_bytecode", True)
     yield Project(folder)
+    inside = os.path.join(folder, "")  # a Path for each of thousands of modules would be slow
     for name, module in list(sys.modules.items()):
-        if Path(vars(module).get("__file__") or "").is_relative_to(folder):
+        if str(vars(module).get("__file__")).startswith(inside):
             del sys.modules[name]
     clear_class_cache()
