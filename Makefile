@@ -14,6 +14,7 @@ PINS = $(shell $(BIN)/python -c 'import sys; sys.exit(sys.version_info >= (3, 16
 PIP_INSTALL = $(BIN)/python -m pip install --quiet --disable-pip-version-check $(PINS)
 # Without a wheel, pip would silently compile C++ for minutes.
 PIP = $(PIP_INSTALL) --only-binary :all:
+NEWEST_PIP := .venv-newest/bin/python -m pip install --quiet --disable-pip-version-check --only-binary :all:
 ESLINT := .ci/eslint
 SOURCES := pyproject.toml constraints.txt hatch_build.py src/splitbrain_old_names.pth
 OLD_NAMES := src/splitbrain/_old_names/_splitbrain_old_names.py
@@ -27,7 +28,7 @@ DEPENDENCY_TESTS := tests/sim/test_engine_conformance.py tests/sim/topology test
   tests/cli/test_command_group.py tests/cli/test_run.py tests/cli/test_progress.py \
   tests/views/plots/test_registry.py tests/search/campaign/test_campaign.py tests/grpc_demo/disk \
   tests/grpc_demo/interceptors tests/api tests/sim/testing tests/testing/test_assertions.py \
-  tests/testing/test_pytest_plugin.py tests/testing/test_search.py
+  tests/testing/test_pytest_plugin.py tests/testing/test_search.py tests/sim/programs/test_patch_targets.py
 PARALLEL := -n auto --dist worksteal --ignore=tests/lint $(EXTERNAL:%=--ignore=%)
 # Each run of a program searches all loaded modules for names to patch. These slow tests make
 # thousands of runs, so they get a pytest session that has not imported all the other tests.
@@ -35,7 +36,7 @@ PROGRAMS := tests/sim/programs
 APART := -n 2 --dist loadfile $(EXTERNAL)
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-slow test-slow-main test-slow-programs test-slow-external test-long servers durations update-tiers test-release test-lowest test-windows lint lint-js types bench bench-compare bench-peers bench-smoke docs pictures chapters notebooks wheel clean
+.PHONY: help demo test test-all test-rest test-slow test-slow-main test-slow-programs test-slow-external test-long test-fresh servers durations update-tiers test-release test-lowest test-newest test-windows lint lint-js types bench bench-compare bench-peers bench-smoke docs pictures chapters notebooks wheel clean
 
 help: ## show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -43,15 +44,21 @@ help: ## show this list
 demo: .venv/.demo ## run the five core protocols, each under a partition and a crash
 	@$(BIN)/python -m examples.demo
 
-test: .venv/.ready ## run the fast tests; AREA=protocols runs only those in tests/protocols
+test: .venv/.ready ## test the core, and sample the rest; AREA=cli runs what test-all has in tests/cli
 ifdef AREA
 	@test -d 'tests/$(AREA)' || { \
 	  echo "AREA=$(AREA): expected a folder in tests:" $$(cd tests && ls -d [a-z]*/ | tr -d /) >&2; exit 1; }
-	$(TESTS) --tier fast -n 2 --dist loadfile tests/$(AREA)
+	$(TESTS) --tier quick --tier fast -n 2 --dist loadfile tests/$(AREA)
 else
+	$(TESTS) --tier quick --record quick $(PARALLEL); failed=$$?; \
+	$(TESTS) --tier quick --record quick-external $(APART) && exit $$failed
+endif
+
+test-all: test test-rest ## test every area; takes a few minutes
+
+test-rest: .venv/.ready
 	$(TESTS) --tier fast --record fast $(PARALLEL); failed=$$?; \
 	$(TESTS) --tier fast --record fast-external $(APART) && exit $$failed
-endif
 
 test-slow: .venv/.examples ## run the slow tests
 	@$(MAKE) --no-print-directory --keep-going --jobs 1 test-slow-main test-slow-programs test-slow-external
@@ -70,13 +77,16 @@ test-long: .venv/.all ## run the longest tests: full-size reproductions, and eve
 	$(TESTS) --tier long -m "not realtime" --record long -n auto --ignore=tests/release; failed=$$?; \
 	$(TESTS) --tier long -m realtime --record long-realtime --ignore=tests/release && exit $$failed
 
+test-fresh: .venv/.all ## run CI's Hypothesis tests with new random examples, and more of them
+	HYPOTHESIS_PROFILE=fresh $(TESTS) -m "hypothesis and not long" -n auto --timeout 1800
+
 servers: ## fetch etcd, Redis and the other servers that the slow tests run; needs micromamba, java and Debian 12
 	@examples/servers/fetch.sh
 
 durations: .venv/.ready ## show the most expensive tests of the last test runs
 	@$(BIN)/python -m tests.tiers
 
-update-tiers: .venv/.ready ## move tests between test and test-slow, by their last recorded durations
+update-tiers: .venv/.ready ## move tests between test, test-all and test-slow, by their last recorded durations
 	$(BIN)/python -m tests.tiers --update
 
 test-release: .venv/.uv ## test installations by pip and uv, and a rolling upgrade; needs npm and git history
@@ -84,6 +94,15 @@ test-release: .venv/.uv ## test installations by pip and uv, and a rolling upgra
 
 test-lowest: .venv-lowest/.ready ## test with the lowest supported version of each dependency
 	.venv-lowest/bin/python -m pytest -q -m "not slow" -W default $(DEPENDENCY_TESTS)
+
+# A new environment each time, because the newest versions change without a change here.
+test-newest: ## run test-all with the newest release of each dependency and of each patched library
+	rm -rf .venv-newest
+	$(PYTHON) -m venv .venv-newest
+	$(NEWEST_PIP) -e '.[plot,test,rich,dask,grpc,wasm,tracing]'
+	$(MAKE) --no-print-directory --keep-going test-all BIN=.venv-newest/bin --assume-old .venv/.ready
+	$(NEWEST_PIP) -r tests/sim/programs/patched-libraries.txt
+	.venv-newest/bin/python -m pytest -q tests/sim/programs/test_patch_targets.py
 
 test-windows: .venv/.ready ## smoke-test the wheel on Windows' Python, under Wine
 	tests/platforms/test-windows.sh
@@ -132,7 +151,7 @@ wheel: .venv/.dev ## build the wheel and the source archive into dist
 	$(BIN)/python -m build --outdir dist
 
 clean: ## remove build output and environments
-	rm -rf .venv .venv-interpreters .venv-lowest .venv-peers build dist docs/_build .mypy_cache .ruff_cache .pytest_cache $(ESLINT)/node_modules
+	rm -rf .venv .venv-interpreters .venv-lowest .venv-newest .venv-peers build dist docs/_build .mypy_cache .ruff_cache .pytest_cache $(ESLINT)/node_modules
 
 # Installing generates these modules; this rule keeps them current afterwards.
 $(OLD_NAMES): $(addprefix src/splitbrain/_compat/,modules.txt generate.py startup.py)

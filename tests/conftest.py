@@ -21,7 +21,7 @@ from tests.interpreters import (
     environment_for,
     find_interpreter,
 )
-from tests.tiers import TIERS, long_except, read_expensive, tier_of
+from tests.tiers import FAST, QUICK, TIERS, has_quick_tests, long_except, tier_of
 
 SLOW_SECONDS = 1800  # ten times what the slowest takes on a quiet machine
 
@@ -39,6 +39,7 @@ settings.load_profile(PROFILE)
 # derandomized test would then depend on which tests its worker has already run.
 providers = sys.modules.get("hypothesis.internal.conjecture.providers")  # old versions lack it
 if providers and PROFILE != "fresh":
+    assert hasattr(providers, "is_local_module_file"), "Hypothesis has moved this function"
     providers.is_local_module_file = lambda path: False
 
 # Tests that isolate the user's cache would otherwise make matplotlib index the fonts each time.
@@ -71,13 +72,24 @@ def pytest_collection():
         gc.enable()
 
 
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Do not import what has no quick tests, which would take longer than running those."""
+    if config.getoption("tier") == ["quick"] and not has_quick_tests(collection_path):
+        return True
+    return None
+
+
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Select by tier, and extend the timeout of slow tests and of those that need environments."""
-    expensive = read_expensive()
+    expensive, moderate = FAST.read(), QUICK.read()
+    is_quick = {path: has_quick_tests(path) for path in {item.path for item in items}}
     for item in items:
         markers = {marker.name for marker in item.iter_markers()}
-        item.tier = tier_of(item.originalname, markers, expensive)
-        patient = item.tier not in ("fast", "expensive") or "every_interpreter" in item.fixturenames
+        not_quick = moderate if is_quick[item.path] else None
+        item.tier = tier_of(item.originalname, markers, expensive, not_quick)
+        patient = (
+            item.tier in ("slow", "realtime", "long") or "every_interpreter" in item.fixturenames
+        )
         if patient and "timeout" not in markers:
             item.add_marker(pytest.mark.timeout(SLOW_SECONDS))
     if tiers := config.getoption("tier"):

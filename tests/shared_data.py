@@ -18,5 +18,5 @@ def shared_data(*parts: str) -> Path:
     """Return a path in the third-party data, or skip the test if it is missing."""
     path = data_folder().joinpath(*parts)
     if not path.exists():
-        pytest.skip("optional third-party test data is missing; see CONTRIBUTING.md")
+        pytest.skip("optional third-party test data is missing; see tests/README.md")
     return path

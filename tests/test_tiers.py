@@ -8,10 +8,23 @@ import sys
 from pathlib import Path
 
 import pytest
+import yaml
 
 from tests.durations import Duration, costs, read_durations
 from tests.interpreters import ROOT
-from tests.tiers import TIERS, budget_shares, report, tier_of, updated
+from tests.tiers import (
+    CORE,
+    FAST,
+    QUICK,
+    SMOKE,
+    TESTS,
+    TIERS,
+    budget_shares,
+    has_quick_tests,
+    report,
+    tier_of,
+    updated,
+)
 
 
 @pytest.mark.parametrize(
@@ -19,7 +32,7 @@ from tests.tiers import TIERS, budget_shares, report, tier_of, updated
     [
         ("test_new", [], "fast"),
         ("test_listed", [], "expensive"),
-        ("test_listed", ["smoke"], "fast"),
+        ("test_listed", ["smoke"], "quick"),
         ("test_listed", ["slow"], "slow"),
         ("test_new", ["slow", "realtime"], "realtime"),
         ("test_new", ["slow", "realtime", "long"], "long"),
@@ -27,6 +40,36 @@ from tests.tiers import TIERS, budget_shares, report, tier_of, updated
 )
 def test_markers_take_precedence_over_measured_cost(name, markers, tier) -> None:
     assert tier_of(name, markers, {"test_listed"}) == tier
+
+
+def test_a_core_test_is_quick_unless_it_is_listed() -> None:
+    tiers = [tier_of(name, [], {"test_c"}, {"test_b"}) for name in ("test_a", "test_b", "test_c")]
+    assert tiers == ["quick", "fast", "expensive"]
+
+
+@pytest.mark.parametrize(
+    ("path", "expected"),
+    [
+        ("sim/cluster/test_network.py", True),
+        ("sim/programs", True),  # for its smoke test
+        ("sim/programs/host/test_host.py", True),
+        ("sim/programs/host/test_kernel.py", False),
+        ("sim/programs/linux", False),
+        ("cli/test_run.py", False),
+        ("test_tiers.py", False),
+    ],
+)
+def test_make_test_collects_the_core_and_the_smoke_tests(path: str, expected: bool) -> None:
+    assert has_quick_tests(TESTS / path) is expected
+
+
+def test_make_test_samples_every_area() -> None:
+    areas = {path.relative_to(TESTS).parts[0] for path in TESTS.glob("*/**/test_*.py")}
+    sampled = {file.partition("/")[0] for file in SMOKE}
+    assert areas - {*CORE, *sampled} == {"lint", "release", "servers"}  # none of theirs is fast
+    too_costly = QUICK.read() | FAST.read()
+    for file in SMOKE:
+        assert set(re.findall(r"def (test\w+)", (TESTS / file).read_text("utf-8"))) - too_costly
 
 
 def test_smoke_test_cannot_be_slow() -> None:
@@ -114,3 +157,10 @@ def test_record_has_the_tests_of_the_selected_tier_that_ran(workers: str, tmp_pa
     assert first.id.endswith("::test_first") and second.id.endswith("::test_second")
     (fixture,) = (name for name in first.shared if name.endswith("::shared"))
     assert first.shared[fixture] > second.shared[fixture] == 0
+
+
+def test_the_workflow_runs_every_stage_of_ci() -> None:
+    (stages,) = re.findall(r'(?m)^stages="(.*)"', (ROOT / ".ci/run").read_text(encoding="utf-8"))
+    jobs = yaml.safe_load((ROOT / ".github/workflows/ci.yml").read_bytes())["jobs"]
+    listed = [jobs[name]["strategy"]["matrix"]["stage"] for name in ("linux", "nightly")]
+    assert [*listed[0], *listed[1]] == stages.split()

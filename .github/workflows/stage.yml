@@ -1,0 +1,44 @@
+name: Stage of .ci/run
+
+on:
+  workflow_call:
+    inputs:
+      stage:
+        type: string
+        required: true
+      minutes:
+        type: number
+        required: true
+
+permissions:
+  contents: read
+
+jobs:
+  stage:
+    name: ${{ inputs.stage }}
+    runs-on: ubuntu-latest
+    timeout-minutes: ${{ inputs.minutes }}
+    container:
+      image: python:3.11-bookworm # the examples with real servers use Debian 12's packages
+      options: --privileged --init # for ptrace and namespaces, and to reap detached nodes
+    env:
+      XDG_CACHE_HOME: /var/cache/ci # pip ignores a cache in a home that root does not own
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0 # the compatibility tests read earlier releases
+      - run: git config --global --add safe.directory "$PWD"
+      - uses: actions/cache@v5 # wheels, Go, the other Pythons, Pyodide and the servers
+        with:
+          path: /var/cache/ci
+          # The stages that run tests download the same, so they share an entry.
+          key: >-
+            ${{ contains(fromJSON('["lint", "lowest"]'), inputs.stage) && inputs.stage || 'tests' }}-${{
+            hashFiles('.ci/run', 'constraints*.txt', 'examples/servers/fetch.sh',
+            'src/splitbrain/classroom/site/pyodide_runtime.py') }}
+      - uses: mamba-org/setup-micromamba@v3 # for Go, the other Pythons and the servers
+        with:
+          init-shell: none
+      - run: .ci/run "$STAGE"
+        env:
+          STAGE: ${{ inputs.stage }}
