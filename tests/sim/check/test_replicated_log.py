@@ -485,3 +485,15 @@ def test_docs_list_every_invariant() -> None:
     page = (Path(__file__).parents[3] / "docs" / "checkers.md").read_text()
     for rule in RULES:
         assert not rule.source or f"| {rule.name} | {rule.source} |" in page
+
+
+def test_every_rule_is_checked_at_each_boot_although_its_field_is_unchanged() -> None:
+    checked: list[Step] = []
+    rule = Rule("no snapshot", "a test", about=("snapshot",), check=checked.append)
+    cluster, _ = build(RaftServer, (rule,), snapshot_every=1000)
+    cluster.run_until(400 * MS)
+    assert len(checked) == len(NODES)
+    cluster.nodes["n2"].crash()
+    cluster.nodes["n2"].recover()
+    cluster.run_until(500 * MS)
+    assert len(checked) == len(NODES) + 1

@@ -61,6 +61,15 @@ def test_replay_uses_recorded_choices_delays_and_clocks() -> None:
     assert cluster.nodes["n1"].local_time() == 1244
 
 
+def test_only_a_start_counts_as_a_boot() -> None:
+    """The checks of failure detectors excuse the suspicion of a node that has not booted."""
+    cluster, replayer = told()
+    replayer.boot_node("n2", Subject(me="n2"), 0)
+    replayer.replay_step("n2", RecordedStep(5, Start(), drawn=(20 * MS,)))
+    replayer.replay_step("n2", RecordedStep(9, Receive("n1", Note(1))))
+    assert cluster.boots == [(5, "n2")]
+
+
 def test_observers_and_watchers_see_each_step() -> None:
     cluster, retold = told()
     seen: list[object] = []

@@ -142,6 +142,16 @@ def test_a_follower_that_lost_its_chunks_gets_them_again() -> None:
     assert again.number == 0
 
 
+def test_a_late_acknowledgement_of_an_older_snapshot_does_not_end_the_transfer() -> None:
+    s = leader()
+    fire(s, HeartbeatDue())
+    hear(s, "n3", SnapshotReply(term=2, last_index=3, received=1, done=False))
+    hear(s, "n3", SnapshotReply(term=2, last_index=2, received=1, done=True))
+    assert s.progress["n3"] is Progress.SNAPSHOT
+    (chunk_sent,) = sent(fire(s, HeartbeatDue()), "n3")
+    assert (chunk_sent.last_index, chunk_sent.number) == (3, 1)
+
+
 def test_new_entries_do_not_go_to_a_follower_that_gets_a_snapshot() -> None:
     s = leader()
     fire(s, HeartbeatDue())

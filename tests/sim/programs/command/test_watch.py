@@ -366,6 +366,26 @@ def test_decisions_feed_atomic_commit(project, script, verdict):
     assert not emitted(result, "Began")
 
 
+@pytest.mark.parametrize(
+    ("coordinators", "may_block", "verdict"),
+    [
+        (1, "coordinator-down", "violated"),  # the coordinator stays up
+        (2, "coordinator-down", "unknown"),
+        (1, "all-uncertain", "unknown"),
+    ],
+)
+def test_blocking_is_judged_only_against_a_single_coordinator(
+    project, coordinators, may_block, verdict
+):
+    checks = [{"atomic-commit": {"bound": "1s", "may_block": may_block}}]
+    kinds = {"protocol": {"coordinator": "command", "participant": "command"}}
+    kinds["nodes"] = {"coordinator": coordinators, "participant": 2}
+    script = "table = {1: 'prepared' if me == 1 else 'commit'}"
+    result = run(project, script, DECISIONS, checks, **kinds)
+    assert result.checks[0][1].verdict == verdict, result.verdict.why
+    assert ("`watch` supports may_block" in result.verdict.why) == (verdict == "unknown")
+
+
 def test_new_transaction_does_not_inherit_the_state_of_the_last(project):
     script = "tx, state = 1, 'commit'\ntime.sleep(1)\ntx = 2\nsend()\nstate = 'abort'"
     assert run(project, script, {"decisions": "{tx: state}"}, ["atomic-commit"]).passed
