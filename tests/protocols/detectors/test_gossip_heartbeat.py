@@ -121,6 +121,15 @@ def test_an_adaptive_detector_does_not_prolong_the_relaying_of_a_counter():
     assert "n3" not in next_table(node)
 
 
+def test_an_adaptive_detector_learns_from_every_risen_counter():
+    node, alone = Alone(member(detectors=(("d", akka()),))), akka()
+    for counter, second in enumerate((1, 2, 4, 5), 1):
+        node.advance(second * SECOND)
+        hear(node, "n2", n3=counter)
+        alone = alone.heartbeat(counter, second * SECOND)
+    assert node.process.watched["n3"].estimators["d"].deadline_us() == alone.deadline_us()
+
+
 def test_a_failed_partner_does_not_take_the_place_of_a_live_one():
     node = Alone(member(peers=("n3", "n2"), fanout=1))  # the test's first choice is always n3
     for second in range(40):

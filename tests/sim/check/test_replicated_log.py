@@ -493,7 +493,7 @@ def test_every_rule_is_checked_at_each_boot_although_its_field_is_unchanged() ->
     cluster, _ = build(RaftServer, (rule,), snapshot_every=1000)
     cluster.run_until(400 * MS)
     assert len(checked) == len(NODES)
-    cluster.nodes["n2"].crash()
-    cluster.nodes["n2"].recover()
+    cluster.crash("n2")
+    cluster.recover("n2")
     cluster.run_until(500 * MS)
     assert len(checked) == len(NODES) + 1

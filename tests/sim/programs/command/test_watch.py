@@ -379,9 +379,11 @@ def test_blocking_is_judged_only_against_a_single_coordinator(
 ):
     checks = [{"atomic-commit": {"bound": "1s", "may_block": may_block}}]
     kinds = {"protocol": {"coordinator": "command", "participant": "command"}}
-    kinds["nodes"] = {"coordinator": coordinators, "participant": 2}
+    kinds["nodes"] = {"coordinator": coordinators, "participant": ["crashes", "waits"]}
     script = "table = {1: 'prepared' if me == 1 else 'commit'}"
-    result = run(project, script, DECISIONS, checks, **kinds)
+    result = run(
+        project, script, DECISIONS, checks, faults=[{"at": "1s", "crash": "crashes"}], **kinds
+    )
     assert result.checks[0][1].verdict == verdict, result.verdict.why
     assert ("`watch` supports may_block" in result.verdict.why) == (verdict == "unknown")
 
