@@ -60,7 +60,7 @@ def liveness_table() -> str:
 
 BLOCKS: dict[str, Callable[[], str]] = {
     "generated keys": partial(key_table, keys.SCENARIO),
-    "generated link": partial(key_table, keys.LINK | keys.SCENARIO_LINK),
+    "generated link": partial(key_table, keys.LINK),
     "generated latency": partial(key_table, keys.LATENCY, "distribution"),
     "generated shapes": partial(key_table, keys.SHAPES, "shape"),
     "generated topology": partial(key_table, keys.TOPOLOGY_OPTIONS, "option"),

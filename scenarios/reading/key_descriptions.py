@@ -56,10 +56,6 @@ LINK = {
     "fifo": "If true, messages never overtake each other.",
     "recording": "A file of ping output or CSV, which is played in order instead of `latency`.",
 }
-SCENARIO_LINK = {
-    "loss_until": "Ends `loss` at this time. The loss is then an optional fault on all links, also "
-    "those of clients, and deadlines count from its end. Only in the top-level `link`.",
-}
 
 LATENCY = {
     "constant": "A duration.",

@@ -126,7 +126,7 @@ def _keys() -> dict[str, Schema]:
         "node_parameters": {"type": "object", "additionalProperties": {"type": "object"}},
         "nodes": _any(_nodes(), _per_kind(_nodes())),
         "topology": _ref("topology"),
-        "link": _link(loss_until=_ref("duration")),
+        "link": _ref("link"),
         "service": _ref("latency"),
         "inbox": _inbox(),
         "disk": _mapping({"sync": _ref("latency")}),
@@ -300,7 +300,7 @@ def _latency() -> Schema:
     return {"description": text, **_any(duration, _ref("range"), _one_form(forms))}
 
 
-def _link(**more: Schema) -> Schema:
+def _link() -> Schema:
     share, time = _ref("probability"), _ref("duration")
     burst = _any(
         _mapping({"loss": share, "length": {**_FLOAT, "minimum": 1}}),
@@ -345,7 +345,7 @@ def _link(**more: Schema) -> Schema:
         ),
     }
     assert tuple(keys) == LINK_KEYS
-    keys = described(keys, descriptions.LINK) | described(more, descriptions.SCENARIO_LINK)
+    keys = described(keys, descriptions.LINK)
     text = "A directed link: a latency, or a mapping of properties such as latency and loss."
     return {"description": text, **_any(_ref("latency"), _mapping({}, keys))}
 

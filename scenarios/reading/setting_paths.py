@@ -15,9 +15,9 @@ from typing import Any
 from splitbrain._runtime.parameters import key_aliases
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.process.parameters import has_custom_parser, parameter_names
-from splitbrain.scenarios.reading.link_loss import SCENARIO_LINK_KEYS
 from splitbrain.scenarios.reading.scenario import KEYS
 from splitbrain.scenarios.reading.schema import NEMESIS_KEYS
+from splitbrain.sim.links.links import LINK_KEYS
 from splitbrain.sim.validation import FieldError, Path, format_field_path, unknown_name_error
 
 Raw = dict[str, Any]
@@ -192,7 +192,7 @@ def _valid_keys(raw: Raw, path: Path) -> tuple[str, ...] | None:
     if path != ("parameters",):
         known: Mapping[Path, tuple[str, ...]] = {
             (): KEYS,
-            ("link",): SCENARIO_LINK_KEYS,
+            ("link",): LINK_KEYS,
             ("nemesis",): NEMESIS_KEYS,
         }
         return known.get(path)

@@ -185,9 +185,7 @@ def link_mapping(value: object) -> dict[str, Any]:
     return {"latency": value} if _is_bare_latency_value(value) else dict(cast(Any, value))
 
 
-def parse_link(
-    value: object, base: LinkSpec | None = None, *, keys: tuple[str, ...] = LINK_KEYS
-) -> LinkSpec:
+def parse_link(value: object, base: LinkSpec | None = None) -> LinkSpec:
     """Parse a link from a mapping with the keys `LINK_KEYS`, or from a bare latency.
 
     Example: {latency: 10ms, loss: 1%, burst: {loss: 1%, length: 4}, duplicate: 1%, reorder: 1% or
@@ -196,11 +194,13 @@ def parse_link(
 
     Omitted keys are inherited from `base`; without a base, latency is required and the rest is off.
     null disables burst, bandwidth or queue, and disabling bandwidth also removes the queue. Raises
-    FieldErrors with all validation errors. ``keys`` may allow further keys, which the caller reads.
+    FieldErrors with all validation errors.
     """
     if isinstance(value, LinkSpec):
         return value
-    fields = Fields({"latency": value} if _is_bare_latency_value(value) else value, keys, "a link")
+    fields = Fields(
+        {"latency": value} if _is_bare_latency_value(value) else value, LINK_KEYS, "a link"
+    )
     if base is None and "latency" not in fields.value and not fields.value.get("recording"):
         fields.read_required("latency", parse_latency, 'a latency such as "10ms"')
     given: dict[str, Any] = {

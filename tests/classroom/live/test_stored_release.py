@@ -6,7 +6,6 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.classroom.live.export import SessionStore
-from splitbrain.classroom.live.persistence import SessionMismatchError
 from splitbrain.classroom.live.session import Session
 from splitbrain.cli.serve import _resume_session
 from splitbrain.scenarios.releases import CURRENT
@@ -63,8 +62,6 @@ def test_a_folder_is_resumed_with_its_release(tmp_path, capsys):
     session.switch("as written")
     assert str(session.course.scenario.release) == "0.5"
     assert "release" not in capsys.readouterr().err.replace(str(tmp_path), "")
-    with pytest.raises(SessionMismatchError):
-        SessionStore(tmp_path).take_up(Session(sb.load(SLOW, release="0.6")))
 
 
 def test_an_older_folder_gets_a_note_until_the_user_names_its_release(tmp_path, capsys):
@@ -73,6 +70,7 @@ def test_an_older_folder_gets_a_note_until_the_user_names_its_release(tmp_path, 
     resume(tmp_path)
     assert "--set release=0.5" in capsys.readouterr().err
     assert releases_in(tmp_path) == {None}  # a guess is not recorded
+    assert events_of(resume(tmp_path, release=0.6)) != events  # a wrong choice can be corrected
     assert events_of(resume(tmp_path, release=0.5)) == events
     assert "--set" not in capsys.readouterr().err
     assert releases_in(tmp_path) == {"0.5"}
@@ -93,3 +91,16 @@ def test_an_older_folder_with_a_feature_of_0_6_gets_that_release(tmp_path):
     remove_release(tmp_path)
     resume(tmp_path, protocol="gossip-heartbeat")
     assert releases_in(tmp_path) == {"0.6"}
+
+
+@pytest.mark.parametrize("release", ["0.5", "0.6"])
+def test_an_older_folder_gets_the_release_that_draws_its_faults(tmp_path, release):
+    pauses = {
+        "nemesis": {"kinds": ["pause"], "budget": 6, "start": "5s", "stop": "18s"},
+        "seeds": [2],
+    }
+    events = store(tmp_path, release=release, **pauses)
+    assert events_of(resume(tmp_path, **pauses)) == events
+    remove_release(tmp_path)
+    assert events_of(resume(tmp_path, **pauses)) == events
+    assert releases_in(tmp_path) == {release}

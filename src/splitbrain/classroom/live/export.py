@@ -15,7 +15,12 @@ from itertools import count
 from pathlib import Path
 from typing import Any
 
-from splitbrain.classroom.live.persistence import SessionMismatchError, restore_session, to_data
+from splitbrain.classroom.live.persistence import (
+    SessionMismatchError,
+    matching_origin,
+    restore_session,
+    to_data,
+)
 from splitbrain.classroom.live.session import Branch, Session
 from splitbrain.scenarios.loader import read_raw
 from splitbrain.scenarios.releases import CURRENT, KEY, Release, parse_release
@@ -27,6 +32,7 @@ LIST = "branches.json"
 CLASS = "class.json"
 """Names of the branch index and the resumable state file in a session's folder."""
 MAX_SLUG_LENGTH = 50  # maximum number of characters of a branch name used in its file name
+_UNRECORDED = (Release(0, 5), Release(0, 6))
 _NEW_IN_0_6 = ("gossip-heartbeat", "timers_first", "one-leader-per-term", "Start from figure 7")
 
 
@@ -64,37 +70,41 @@ class SessionStore:
             if (self.folder / LIST).exists():
                 raise SessionMismatchError from None
             return False
-        given = session.branch.origin.release
         try:
             saved = json.loads(data)
-            restore_session(session, saved)
+            release = self._release_to_record(session, saved)
+            restore_session(session, saved, release)
             self.name = f"{int(saved['class'], 16):016x}"  # sanitized for use in a file name
-        except (LookupError, TypeError, ValueError) as error:
+        except (AttributeError, LookupError, TypeError, ValueError) as error:
             raise SessionMismatchError from error
         self._own[path] = data
-        if KEY in saved["scenario"]:
-            return True
-        if release := given if given != CURRENT else self._release_shown(session):
+        if release is not None:
             with suppress(OSError):
                 self.write(session)  # recognizes the unedited files, which are about to change
-            restore_session(
-                session, {**saved, "scenario": {**saved["scenario"], KEY: str(release)}}
-            )
+            restore_session(session, saved | {"scenario": saved["scenario"] | {KEY: str(release)}})
         return True
 
-    def _release_shown(self, session: Session) -> Release | None:
-        """Infer the release of a folder that names none. Releases 0.5 and 0.6 write the same files.
+    def _release_to_record(self, session: Session, saved: Any) -> Release | None:
+        """Return the release that the user has given, or else that of a folder which names none.
 
-        The user may have added it to the branches' files, or the session uses a feature of 0.6.
+        Releases 0.5 and 0.6 mostly write the same files. But the user may have added it to the
+        branches' files, or only one release draws the saved faults or has a feature in use.
         """
+        if session.given.release != CURRENT:
+            return session.given.release
+        if KEY in saved["scenario"]:
+            return None
         added = set()
         for file in self.folder.glob("[0-9]*.yaml"):
             with suppress(OSError, ValueError):  # most have no release, and any may be invalid
                 added.add(parse_release(read_raw(file).get(KEY)))
-        if added:
-            return added.pop() if len(added) == 1 else None
-        saved = json.dumps(to_data(session))
-        return Release(0, 6) if any(json.dumps(name) in saved for name in _NEW_IN_0_6) else None
+        possible = [one for one in _UNRECORDED if matching_origin(session, saved, one)]
+        if any(json.dumps(name) in json.dumps(saved) for name in _NEW_IN_0_6):
+            possible = possible[-1:]
+        for known in (added & {*possible}, possible):
+            if len(known) == 1:
+                return min(known)
+        return None
 
     def clear(self) -> None:
         """Delete the unmodified files that this session wrote, and the folder if it is empty."""

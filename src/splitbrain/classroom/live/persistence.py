@@ -11,8 +11,8 @@ from typing import Any
 
 from splitbrain.classroom.live.session import Act, Branch, Session
 from splitbrain.scenarios.loader import from_value
-from splitbrain.scenarios.model import without_description
-from splitbrain.scenarios.releases import CURRENT, KEY
+from splitbrain.scenarios.model import Scenario, without_description
+from splitbrain.scenarios.releases import CURRENT, KEY, Release, parse_release
 
 SCHEMA = "splitbrain.class/1"
 
@@ -47,19 +47,27 @@ def to_data(session: Session) -> dict[str, Any]:
     }
 
 
-def restore_session(session: Session, data: Any) -> None:
-    """Load the branches of a saved session into a new ``session``, with the release that it names.
+def matching_origin(session: Session, data: Any, release: Release) -> Scenario | None:
+    """Return the session's first scenario under ``release``, if ``data`` has the same."""
+    origin, saved = session.origin_under(release), data["scenario"]
+    if without_description(saved) | {KEY: None} != without_description(origin.raw) | {KEY: None}:
+        return None
+    # The saved order of the keys keeps the branches' files the same.
+    return from_value({**saved, **origin.raw, KEY: saved.get(KEY)}, origin.source)
+
+
+def restore_session(session: Session, data: Any, release: Release | None = None) -> None:
+    """Load the branches of a saved session into a new ``session``.
+
+    ``release`` is the one that drew its faults; by default, the one that it names.
 
     Raises SessionMismatchError if the data is malformed or has a different scenario or seed.
     """
     try:
-        given, saved = session.branch.origin, data["scenario"]
-        same = (data["schema"], without_description(saved) | {KEY: None}, data["seed"])
-        if same != (SCHEMA, without_description(given.raw) | {KEY: None}, session.seed):
-            raise SessionMismatchError
-        # The saved order of the keys keeps the branches' files the same.
-        origin = from_value({**saved, **given.raw, KEY: saved.get(KEY)}, given.source)
-        if KEY in saved and given.release not in (CURRENT, origin.release):
+        release = release or parse_release(data["scenario"].get(KEY) or CURRENT)
+        origin = matching_origin(session, data, release)
+        is_same = (data["schema"], data["seed"]) == (SCHEMA, session.seed)
+        if origin is None or not is_same:
             raise SessionMismatchError
         chains: list[tuple[Act, ...]] = []  # the actions up to and including each action
         for one in data["acts"]:
@@ -73,5 +81,5 @@ def restore_session(session: Session, data: Any) -> None:
             for one in data["branches"]
         ]
         session.take(branches, data["current"], data["look"])
-    except (LookupError, TypeError, ValueError) as error:
+    except (AttributeError, LookupError, TypeError, ValueError) as error:
         raise SessionMismatchError from error

@@ -27,7 +27,7 @@ from splitbrain.classroom.live.user_actions import ActionContext, apply_action
 from splitbrain.scenarios.loader import from_bytes, from_value, scenario_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
-from splitbrain.scenarios.releases import KEY
+from splitbrain.scenarios.releases import KEY, Release
 from splitbrain.scenarios.runner import build, full_plan, run_scenario
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.faults.plan import serialize_plan
@@ -99,15 +99,21 @@ class Session:
     def __init__(self, scenario: Scenario, seed: int | None = None) -> None:
         self.seed = scenario.seeds[0] if seed is None else seed
         self._described = DescribedFaults.from_scenario(scenario)
-        first = Branch(
-            "as written", self._described.update_description(pin_scenario(scenario, self.seed))
-        )
+        self.given = scenario
+        """The scenario as it was given, before `pin_scenario`."""
+        first = Branch("as written", self.origin_under(scenario.release))
         self.branches: dict[str, Branch] = {first.name: first}
         self.current = first.name
         self.look: dict[str, Any] = {}
         """The teacher's view position (``us``, ``chapter``, ``view``). Empty until first set."""
         self._runs: OrderedDict[str, BranchRun] = OrderedDict()  # LRU order, most recent last
         self._reached: dict[str, int] = {}  # time reached by each run evicted from the cache
+
+    def origin_under(self, release: Release) -> Scenario:
+        """Return the scenario of the first branch, with the faults that ``release`` draws."""
+        is_own = release == self.given.release
+        scenario = self.given if is_own else scenario_of(self.given, {KEY: str(release)})
+        return self._described.update_description(pin_scenario(scenario, self.seed))
 
     # -- current branch -------------------------------------------------------------------
 
