@@ -17,9 +17,9 @@ from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
 import hypothesis
-from hypothesis import control
+from hypothesis import Phase, control
 from hypothesis import strategies as st
-from hypothesis.errors import InvalidArgument, StopTest, UnsatisfiedAssumption
+from hypothesis.errors import InvalidArgument
 
 from splitbrain._runtime.example_tally import OPEN, record_remark
 from splitbrain._runtime.hypothesis_tracer import without_hypothesis_tracer
@@ -207,23 +207,24 @@ def stop_tracing() -> None:
 
 
 def track_saved_examples() -> None:
-    """Note if another release drew the running test's saved examples, and mark new ones as ours.
+    """Note if the running test replays examples of another release, and mark new ones as ours.
 
     Hypothesis saves its choices and not the scenario, so such an example may now be another one.
     """
     with _UnlessMoved():
-        frames = (frame for frame, _ in walk_stack(sys._getframe()))
-        engine = (one for one in frames if one.f_code.co_qualname == "ConjectureRunner.run")
-        search = next((frame.f_locals["self"] for frame in engine), None)  # not in a final replay
-        if search is None or search.settings.database is None or search.database_key is None:
+        frames = {frame.f_code.co_qualname: frame for frame, _ in walk_stack(sys._getframe())}
+        if "ConjectureRunner.run" not in frames:  # an explicit example, or a final replay
             return
+        search = frames["ConjectureRunner.run"].f_locals["self"]
         database, key = search.settings.database, search.database_key
+        if database is None or key is None:
+            return
         marker, release = key + b".splitbrain", __version__.encode()
-        if OPEN and [*database.fetch(key)] and release not in database.fetch(marker):
-            OPEN[-1].has_foreign_examples = True
-
-        def mark(error: BaseException | None) -> None:
-            if error is not None and not isinstance(error, StopTest | UnsatisfiedAssumption):
-                database.save(marker, release)
-
-        when_example_ends(mark)
+        if release in database.fetch(marker):
+            return
+        has_saved = bool([*database.fetch(key)])
+        if search._current_phase == "reuse":
+            if OPEN and has_saved:
+                OPEN[-1].has_foreign_examples = True
+        elif not has_saved or Phase.reuse in search.settings.phases:  # none is left to replay
+            database.save(marker, release)

@@ -352,7 +352,12 @@ def test_examples_that_another_release_saved_are_noticed(tally, monkeypatch, sav
     tally.has_foreign_examples = False  # or else this session's summary would say so
 
 
-def test_a_test_that_passes_saves_nothing():
-    database = InMemoryExampleDatabase()
-    searching(booters(), run, database=database, max_examples=3)()
-    assert not any(database.data.values())
+def test_a_failure_before_the_simulation_is_not_taken_for_another_releases(tally):
+    def body(number):
+        assert number < 50
+        run({"protocol": Booter, "nodes": 1, "duration": "1s"})
+
+    test = searching(st.integers(0, 100), body, database=InMemoryExampleDatabase())
+    for _ in range(2):
+        report_of(test)
+    assert not tally.has_foreign_examples
