@@ -47,6 +47,13 @@ def test_it_says_if_the_former_values_would_not_help():
     assert "fails too" in note_of(LATE_BOOT, faults=[{"at": "0s", "for": "15s", "pause": "n2"}])
 
 
+def test_only_the_checked_detector_is_named():
+    detectors = {"phi": {}, "slow": {"use": "fixed", "timeout": "8s"}}
+    checks = [{"timely-detection": {"bound": "4s", "detector": "slow"}}]
+    note = note_of(LATE_DETECTION, parameters__detectors=detectors, checks=checks)
+    assert "detector phi" not in note
+
+
 def test_a_default_within_the_options_of_phi_is_named():
     note = note_of(LATE_BOOT, parameters={"interval": "100ms", "detectors": {"phi": {}}})
     assert "first_heartbeat_estimate of the detector phi is 100ms (was 1s)" in note

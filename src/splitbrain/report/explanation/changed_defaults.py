@@ -36,7 +36,9 @@ def describe_changed_defaults(
     if releases.KEY in scenario.raw or run.error is not None:
         return ""
     processes = (node.process for node in run.cluster.nodes.values())
-    changed = [text for process in processes for text in _detector_defaults(process)]
+    specs = (spec for spec in scenario.checks if witness.check.startswith(spec.id))
+    checked = {spec.parameters.get("detector") for spec in specs} or {None}  # None means all
+    changed = [text for process in processes for text in _detector_defaults(process, checked)]
     if witness.operations or witness.check not in CHECKS:  # a user's check may read operations
         changed += _changed_fields(getattr(scenario.traffic, "options", None), "the clients")
     if not changed:
@@ -45,19 +47,18 @@ def describe_changed_defaults(
     former = rerun(replace(scenario, release=release, traffic=traffic))
     if former is not None and _behaviour(former) == _behaviour(run):
         return ""  # none of these timeouts expired, with either value
-    sentences = [f"Defaults have changed since 0.5: {'; '.join(dict.fromkeys(changed))}"]
-    if former is not None:
-        outcome = (
-            "fails too" if witness.kind in dict(failures(former)) else "does not fail this way"
-        )
-        sentences.append(f"With the former values, the run {outcome}")
-    return ". ".join([*sentences, 'To use them, add `release: "0.5"` to the scenario'])
+    advice = 'To use the former values, add `release: "0.5"` to the scenario'
+    if former is not None and witness.kind in dict(failures(former)):
+        advice = 'The run fails too with the former values, which `release: "0.5"` restores'
+    elif former is not None:
+        advice += "; with them, the run does not fail this way"
+    return f"Defaults have changed since 0.5: {'; '.join(dict.fromkeys(changed))}. {advice}"
 
 
-def _detector_defaults(process: Any) -> Iterator[str]:
+def _detector_defaults(process: Any, checked: set[str | None]) -> Iterator[str]:
     spec = spec_of(type(process))
     for part in spec.inner:
-        yield from _detector_defaults(getattr(process, part))
+        yield from _detector_defaults(getattr(process, part), checked)
     if "detectors" not in spec.params:  # which also saves the imports
         return
     from splitbrain.protocols.detectors.gossip_heartbeat import GossipHeartbeat
@@ -66,6 +67,8 @@ def _detector_defaults(process: Any) -> Iterator[str]:
     if not isinstance(process, PushHeartbeat) or isinstance(process, GossipHeartbeat):  # new in 0.6
         return
     for name, estimator in process.detectors:
+        if checked.isdisjoint((name, None)):
+            continue
         owner = f"the detector {name}"
         yield from _changed_fields(estimator, owner)
         if is_default(process.initial_grace_us) and estimator.deadline_us() is None:
