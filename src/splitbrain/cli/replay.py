@@ -53,9 +53,9 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
     """Repeat a recorded run with the same scenario, seed and faults.
 
     Exits with 0 if the new trace is byte-identical, or if another release wrote the run and its
-    events and verdict are the same. Otherwise exits with 1, and reports the first differing event
-    and whether the code has changed. For a run shared from the browser lab (splitbrain site), only
-    the digest is compared.
+    events and verdict are the same (a trace without its folder has no verdict). Otherwise exits
+    with 1, and reports the first differing event and whether the code has changed. For a run shared
+    from the browser lab (splitbrain site), only the digest is compared.
 
     With --json, the outcome is one of four words. "identical" means that nothing changed,
     "same-events" that only the code changed, and "different-code" that the code and the events both
@@ -112,7 +112,9 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
     }
     what = f"{name} seed {seed}", f"{events:,} events"
     lines = list(_lines(trace, what, verdict, found, outcome, codes, changes))
-    recorded_verdict = (stored.result or {}).get("verdict", verdict.verdict)  # a trace has none
+    recorded_verdict = (stored.result or {}).get("verdict", verdict.verdict)
+    if is_other_version and stored.result is None:
+        lines.append("a trace has no verdict, so only the events were compared")
     is_same_verdict = recorded_verdict == verdict.verdict
     if not is_same_verdict:
         lines.append(
