@@ -13,17 +13,20 @@ from splitbrain.scenarios.process.node_kinds import Kinds, with_seeded_bug
 from splitbrain.scenarios.releases import CURRENT, Release
 from splitbrain.scenarios.traffic.spec import Traffic, WorkItem
 from splitbrain.sim.cluster.inbox_limit import InboxLimit
+from splitbrain.sim.faults.ending_loss import parse_loss_until
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.links.latency import Latency
+from splitbrain.sim.links.links import link_mapping
 from splitbrain.sim.topology.topology import DOMAINS, Topology
+from splitbrain.sim.units import parse_probability
 from splitbrain.sim.validation import thaw_data
 
 AUTO: Final = "auto"
 """The value of ``nemesis`` that leaves the choice of faults to :mod:`splitbrain.scenarios.auto`."""
 LOSS_UNTIL: Final = "loss_until"
-"""The key of ``link`` that ends its loss. A loaded scenario has that loss among its ``faults``."""
+"""The key that ends the loss of ``link``. A loaded scenario has that loss among its ``faults``."""
 AUTO_NOT_LOADED = (
     "nemesis: auto must be set when the scenario is loaded, not with dataclasses.replace; "
     "for example, sb.run(scenario, nemesis='auto')"
@@ -156,13 +159,13 @@ class Scenario:
 
     def _with_loss_listed(self) -> Scenario:
         """Write a loss that ends as its fault, which the shrinker and a playground can edit."""
-        link = self.raw.get("link")
-        if not isinstance(link, Mapping) or link.get(LOSS_UNTIL) is None:
+        if (end := self.raw.get(LOSS_UNTIL)) is None:
             return self
-        lasting = {key: link[key] for key in link if key not in ("loss", LOSS_UNTIL)}
-        return replace(
-            self, raw={**self.raw, "link": lasting, "faults": serialize_plan(self.faults)}
-        )
+        raw = {key: value for key, value in self.raw.items() if key != LOSS_UNTIL}
+        link = link_mapping(raw.get("link"))
+        if parse_loss_until(end, parse_probability(link.pop("loss", 0))):
+            raw |= {"link": link, "faults": serialize_plan(self.faults)}
+        return replace(self, raw=raw)
 
     @property
     def has_optional_faults(self) -> bool:

@@ -14,6 +14,7 @@ SCENARIO = {
     "It may be omitted if `topology` is a graph.",
     "topology": "Which nodes are linked. Default: a full mesh.",
     "link": "The properties of every network link. Default: 1 ms and no loss.",
+    "loss_until": "The time at which the `loss` of `link` ends. Default: never.",
     "service": "The time that a node takes for each step. Default: 0.",
     "inbox": "How many messages may wait for a busy node: a number, or `{limit: 100, shed: "
     "oldest}` to drop the oldest instead of the newest. Default: `unbounded`.",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from itertools import chain
 from pathlib import Path
@@ -18,7 +18,7 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.parse import check_names, parse_checks
 from splitbrain.scenarios.checks.sometimes_assertions import parse_coverage_conditions
-from splitbrain.scenarios.model import AUTO, CheckSpec, Scenario, failure_domains
+from splitbrain.scenarios.model import AUTO, LOSS_UNTIL, CheckSpec, Scenario, failure_domains
 from splitbrain.scenarios.process.class_loading import protocols_named
 from splitbrain.scenarios.process.client_settings import CLIENT, COMMAND_PROTOCOLS
 from splitbrain.scenarios.process.command_scenarios import with_absolute_directories
@@ -40,7 +40,6 @@ from splitbrain.scenarios.process.registry import EXPECTED, PROTOCOLS
 from splitbrain.scenarios.reading.assumptions import parse_assumptions
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.reading.faults import FaultContext
-from splitbrain.scenarios.reading.link_loss import SCENARIO_LINK_KEYS, parse_scenario_link
 from splitbrain.scenarios.reading.scalar_fields import (
     default_name,
     parse_clocks,
@@ -63,11 +62,13 @@ from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.scenarios.traffic.parse import parse_node_traffic, parse_traffic
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.scenarios.traffic.workload import parse_workload
-from splitbrain.sim.faults.faults import Fault
+from splitbrain.sim.faults.ending_loss import parse_loss_until
+from splitbrain.sim.faults.faults import Link
 from splitbrain.sim.faults.nemesis import draw_plan
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.links.latency_syntax import parse_latency
+from splitbrain.sim.links.links import LINK_KEYS, parse_link
 from splitbrain.sim.topology.parse import parse_topology
 from splitbrain.sim.topology.topology import DEFAULT_LINK, DOMAINS, Topology
 from splitbrain.sim.units import format_duration, parse_positive_duration
@@ -75,9 +76,9 @@ from splitbrain.sim.validation import FieldError, Fields, parse_flag, unknown_na
 
 KEYS = (
     *("name", "title", "text", "protocol", "parameters", "node_parameters", "nodes", "topology"),
-    *("link", "service", "inbox", "disk", "clocks", "workload", "traffic", "faults", "nemesis"),
-    *("checks", "metrics", "duration", "seeds", "unavailable_after", "random_ties", "mistake"),
-    *("sometimes", "draw", "drawn", "assumptions", "time_scale", "simpy", "release"),
+    *("link", LOSS_UNTIL, "service", "inbox", "disk", "clocks", "workload", "traffic", "faults"),
+    *("nemesis", "checks", "metrics", "duration", "seeds", "unavailable_after", "random_ties"),
+    *("mistake", "sometimes", "draw", "drawn", "assumptions", "time_scale", "simpy", "release"),
 )
 """The top-level keys of a scenario file."""
 REQUIRED_KEYS = ("protocol", "nodes", "duration")
@@ -99,7 +100,7 @@ class _ParseContext:
     traffic: Traffic | None
     right: Kinds | None = None  # the kinds without the seeded bug
     make: ProcessFactories | None = None
-    loss: tuple[Fault, ...] = ()  # the fault for ``link.loss_until``
+    loss: Link | None = None  # the fault for ``loss_until``
 
 
 def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenario:
@@ -115,7 +116,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     if CLIENT in protocols_named(raw.get("protocol")):
         raw = {**raw, "traffic": raw.get("traffic", {})}
     raw = with_absolute_directories(raw, source)
-    fields = Fields(raw, KEYS, "a scenario", {"link": SCENARIO_LINK_KEYS})
+    fields = Fields(raw, KEYS, "a scenario", {"link": LINK_KEYS})
     values: dict[str, Any] = {
         "name": fields.read_required("name", parse_name, "a name such as my-scenario"),
         "title": fields.read_required("title", parse_title, "a one-line title"),
@@ -200,10 +201,12 @@ def _read_context(fields: Fields) -> _ParseContext:
             "mistake", partial(with_seeded_bug, kinds)
         )
         context.kinds = buggy or kinds
-    link, context.loss = fields.read_optional("link", parse_scenario_link, None) or (
-        DEFAULT_LINK,
-        (),
+    link = (
+        fields.read_optional("link", partial(parse_link, base=DEFAULT_LINK), None) or DEFAULT_LINK
     )
+    context.loss = fields.read_optional(LOSS_UNTIL, partial(parse_loss_until, loss=link.loss), None)
+    if context.loss is not None:
+        link = replace(link, loss=0.0)
     if nodes is not None:
         clients = traffic.names if traffic else ()
         parse_links = partial(parse_topology, nodes=nodes, link=link, clients=clients)
@@ -435,7 +438,9 @@ def _read_faults(fields: Fields, context: _ParseContext) -> Plan:
         rest = [e for error in fields.errors[before:] for e in error.errors]
         fields.errors[before:] = [e for e in rest if not any(k in e.path for k in DOMAINS)]
     # A scenario that was derived from a loaded one, as by `nemesis: auto`, lists the loss already.
-    return Plan((*plan, *(fault for fault in context.loss if fault not in plan.faults)))
+    if context.loss is None or context.loss in plan.faults:
+        return plan
+    return Plan((*plan, context.loss))
 
 
 def _read_nemesis(fields: Fields, context: _ParseContext) -> NemesisSpec | Literal["auto"] | None:

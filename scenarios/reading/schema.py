@@ -127,6 +127,10 @@ def _keys() -> dict[str, Schema]:
         "nodes": _any(_nodes(), _per_kind(_nodes())),
         "topology": _ref("topology"),
         "link": _ref("link"),
+        "loss_until": _any(
+            _ref("positive_duration"),
+            _mapping({"at": _ref("positive_duration")}, {"if_loss": _ref("probability")}),
+        ),
         "service": _ref("latency"),
         "inbox": _inbox(),
         "disk": _mapping({"sync": _ref("latency")}),

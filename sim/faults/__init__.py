@@ -9,5 +9,6 @@
 * `nemesis_kinds` registers the kinds of random fault, for all nemeses.
 * `nemesis` generates random plans within the limits of a `nemesis_spec`, using `nemesis_rng`.
   `nemesis_options` holds per-kind options, and `downtime` enforces ``max_down``.
+* `ending_loss` reads the scenario key ``loss_until``, which stands for a fault.
 * `triggers` starts faults on protocol events, and `trigger_syntax` parses those events.
 """

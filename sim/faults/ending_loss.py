@@ -1,27 +1,27 @@
-"""Reads ``link.loss_until``, which turns the loss of a scenario's link into a fault that ends."""
+"""Reads ``loss_until``, which turns the loss of a scenario's ``link`` into a fault that ends."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import replace
 
-from splitbrain.scenarios.model import LOSS_UNTIL
-from splitbrain.sim.faults.faults import Fault, Link
+from splitbrain.sim.faults.faults import Link
 from splitbrain.sim.faults.targets import ALL
-from splitbrain.sim.links.links import LINK_KEYS, LinkSpec, parse_link
-from splitbrain.sim.topology.topology import DEFAULT_LINK
-from splitbrain.sim.units import parse_positive_duration
+from splitbrain.sim.units import parse_positive_duration, parse_probability
 from splitbrain.sim.validation import Fields
 
-SCENARIO_LINK_KEYS = (*LINK_KEYS, LOSS_UNTIL)
 
+def parse_loss_until(value: object, loss: float) -> Link | None:
+    """Return the fault that replaces a link's ``loss``, or None if there is no loss that ends.
 
-def parse_scenario_link(value: object) -> tuple[LinkSpec, tuple[Fault, ...]]:
-    """Return the lasting properties of a scenario's ``link``, and the fault for its other loss."""
-    link = parse_link(value, base=DEFAULT_LINK, keys=SCENARIO_LINK_KEYS)
-    if not isinstance(value, Mapping) or value.get(LOSS_UNTIL) is None:
-        return link, ()
-    fields = Fields(value, SCENARIO_LINK_KEYS, "a link")
-    until_us = fields.read_or_raise(LOSS_UNTIL, parse_positive_duration)
-    fault = Link(at_us=0, until_us=until_us, src=(ALL,), dst=(ALL,), loss=link.loss, optional=True)
-    return replace(link, loss=0.0), (fault,) if link.loss else ()
+    A generated end names its rate in ``if_loss``, so that a rate which a test then sets lasts.
+    """
+    if isinstance(value, Mapping):
+        fields = Fields(value, ("at", "if_loss"), "loss_until")
+        until_us = fields.read_required("at", parse_positive_duration, 'a time such as "5s"')
+        ending = fields.read_optional("if_loss", parse_probability, loss)
+        fields.raise_errors()
+    else:
+        until_us, ending = parse_positive_duration(value), loss
+    if not loss or loss != ending:
+        return None
+    return Link(at_us=0, until_us=until_us, src=(ALL,), dst=(ALL,), loss=loss, optional=True)

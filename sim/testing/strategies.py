@@ -36,7 +36,7 @@ def networks(
 
     Each is drawn from a strategy, or from a list of values as a scenario file writes them, which
     shrinks towards its first value. If ``fifo`` is true, FIFO links are generated too. `scenarios`
-    adds the key ``loss_until``, so that the loss ends with the faults.
+    adds the scenario key ``loss_until``, so that the loss ends with the faults.
     """
     keys: dict[str, st.SearchStrategy[Any]] = {}
     for name, choices in (("latency", latency), ("loss", loss)):

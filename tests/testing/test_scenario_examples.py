@@ -131,14 +131,14 @@ ENDLESS = fault_plans(["n1", "n2", "n3"], until="4s", kinds=["link", "slow"], he
 def test_generated_loss_ends_with_the_faults(keys):
     drawn = examples(scenarios("heartbeat", **keys), 20)
     lossy = [one for one in drawn if one["link"]["loss"] != "0%"]
-    assert lossy and all("loss_until" in one["link"] for one in lossy)
+    assert lossy and all("loss_until" in one for one in lossy)
     assert all(f.until_us <= 5 * sb.SECOND for one in drawn for f in sb.load(one).faults)
 
 
 def test_a_generated_link_keeps_its_loss_and_adds_no_fault():
     crashes = fault_plans(["n1", "n2", "n3"], until="2s", kinds=["crash"])
     for one in examples(scenarios("gossip", link=networks(loss=["20%"]), faults=crashes), 5):
-        assert (one["link"]["loss"], one["link"]["loss_until"]) == ("20%", "2s")
+        assert (one["link"]["loss"], one["loss_until"]["at"]) == ("20%", "2s")
         assert all("crash" in fault for fault in one["faults"])
 
 
@@ -153,7 +153,16 @@ def test_generated_loss_ends_with_the_faults_of_a_scenario():
 
 @pytest.mark.parametrize("keys", [{"link": {"loss": "5%"}}, {"link__loss": "5%"}])
 def test_a_loss_that_the_test_wrote_lasts(keys):
-    assert {one["link"]["loss"] for one in examples(scenarios("heartbeat", **keys), 3)} == {"5%"}
+    drawn = examples(scenarios("heartbeat", **keys), 3)
+    assert {(one["link"]["loss"], one.get("loss_until")) for one in drawn} == {("5%", None)}
+
+
+def test_a_loss_that_the_test_sets_in_its_example_lasts():
+    (one,) = examples(scenarios("heartbeat", link=networks(loss=["10%"]), faults=[]), 1)
+    one["link"]["loss"] = "60%"
+    scenario = sb.load(one).for_seed(1)
+    assert not scenario.faults and scenario.raw["link"]["loss"] == "60%"
+    assert scenario.topology.links_on_route("n1", "n2")[0].loss == 0.6
 
 
 def test_closures_of_one_function_stay_distinct():

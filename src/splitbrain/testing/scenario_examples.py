@@ -57,7 +57,8 @@ def with_loss_until(raw: Raw, until_us: int) -> Raw:
     link = raw["link"]
     if not isinstance(link, Mapping) or not parse_probability(link.get("loss", "0%")):
         return raw
-    return {**raw, "link": {**link, LOSS_UNTIL: link.get(LOSS_UNTIL, format_duration(until_us))}}
+    end = {"at": format_duration(until_us), "if_loss": link["loss"]}
+    return {**raw, LOSS_UNTIL: raw.get(LOSS_UNTIL, end)}
 
 
 class ScenarioExamples:

@@ -1,4 +1,4 @@
-"""``link.loss_until`` means the same as a fault that ends, however the scenario is used."""
+"""``loss_until`` means the same as a fault that ends, however the scenario is used."""
 
 import jsonschema
 import pytest
@@ -8,7 +8,7 @@ from splitbrain.classroom.live.session import Session
 from splitbrain.scenarios.reading.schema import schema
 
 HEARTBEAT = {"protocol": "heartbeat", "nodes": 3, "duration": "12s", "checks": ["strong-accuracy"]}
-ENDING = HEARTBEAT | {"link": {"latency": "1ms..5ms", "loss": "40%", "loss_until": "6s"}}
+ENDING = HEARTBEAT | {"link": {"latency": "1ms..5ms", "loss": "40%"}, "loss_until": "6s"}
 AS_FAULT = HEARTBEAT | {
     "link": {"latency": "1ms..5ms"},
     "faults": [{"at": "0s", "until": "6s", "link": "all", "loss": "40%", "optional": True}],
@@ -34,8 +34,8 @@ def test_it_gives_the_events_of_the_fault(seed):
 def test_an_override_or_a_draw_changes_the_loss_that_ends():
     assert losses(sb.load(sb.load(ENDING), link__loss="5%")) == [(0.05, 6 * sb.SECOND)]
     assert losses(sb.load(ENDING, link__loss="0%")) == []
-    assert losses(sb.load(ENDING, link__loss_until=None)) == []
-    drawn = sb.load(ENDING, draw={"link.loss_until": ["2s"]}).for_seed(1)
+    assert losses(sb.load(ENDING, loss_until=None)) == []
+    drawn = sb.load(ENDING, draw={"loss_until": ["2s"]}).for_seed(1)
     assert losses(drawn) == [(0.4, 2 * sb.SECOND)]
 
 
@@ -49,16 +49,17 @@ def test_a_derived_scenario_has_the_loss_once():
 
 def test_the_schema_accepts_it():
     jsonschema.validate(ENDING, schema())
+    jsonschema.validate(ENDING | {"loss_until": {"at": "6s", "if_loss": "40%"}}, schema())
 
 
 @pytest.mark.parametrize(
     ("changes", "path"),
     [
-        ({"link__loss_until": "soon"}, "link.loss_until"),
-        ({"link__loss_until": "0s"}, "link.loss_until"),
-        ({"topology": {"shape": "ring", "link": {"loss_until": "1s"}}}, "topology.link.loss_until"),
+        ({"loss_until": "soon"}, "loss_until"),
+        ({"loss_until": "0s"}, "loss_until"),
+        ({"loss_until": {"if_loss": "1%"}}, "loss_until.at"),
     ],
 )
-def test_an_invalid_time_or_place_is_refused(changes, path):
+def test_an_invalid_end_is_refused(changes, path):
     with pytest.raises(sb.ScenarioError, match=path):
         sb.load(ENDING, **changes)
