@@ -28,6 +28,7 @@ SMOKE = (
     "browser/test_smoke.py",
     "classic_bugs/test_matrix.py",
     "classroom/live/test_playgrounds.py",
+    "cli/test_check_false_passes.py",
     "cli/test_smoke.py",
     "compat/test_python_api.py",
     "docs/test_generate.py",
