@@ -76,9 +76,9 @@ from splitbrain.sim.validation import FieldError, Fields, parse_flag, unknown_na
 
 KEYS = (
     *("name", "title", "text", "protocol", "parameters", "node_parameters", "nodes", "topology"),
-    *("link", LOSS_UNTIL, "service", "inbox", "disk", "clocks", "workload", "traffic", "faults"),
-    *("nemesis", "checks", "metrics", "duration", "seeds", "unavailable_after", "random_ties"),
-    *("mistake", "sometimes", "draw", "drawn", "assumptions", "time_scale", "simpy", "release"),
+    *("link", "service", "inbox", "disk", "clocks", "workload", "traffic", "faults", "nemesis"),
+    *("checks", "metrics", "duration", "seeds", "unavailable_after", "random_ties", "mistake"),
+    *("sometimes", "draw", "drawn", "assumptions", "time_scale", "simpy", "release", LOSS_UNTIL),
 )
 """The top-level keys of a scenario file."""
 REQUIRED_KEYS = ("protocol", "nodes", "duration")

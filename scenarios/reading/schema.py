@@ -127,10 +127,6 @@ def _keys() -> dict[str, Schema]:
         "nodes": _any(_nodes(), _per_kind(_nodes())),
         "topology": _ref("topology"),
         "link": _ref("link"),
-        "loss_until": _any(
-            _ref("positive_duration"),
-            _mapping({"at": _ref("positive_duration")}, {"if_loss": _ref("probability")}),
-        ),
         "service": _ref("latency"),
         "inbox": _inbox(),
         "disk": _mapping({"sync": _ref("latency")}),
@@ -153,6 +149,10 @@ def _keys() -> dict[str, Schema]:
         "time_scale": _ref("positive_duration"),
         "simpy": _any(PATH_SCHEMA, _list(PATH_SCHEMA)),
         "release": {"type": ["string", "number"]},
+        "loss_until": _any(
+            _ref("positive_duration"),
+            _mapping({"at": _ref("positive_duration")}, {"if_loss": _ref("probability")}),
+        ),
     }
     nullable = {key: one if key in REQUIRED_KEYS else _any(one, _NULL) for key, one in keys.items()}
     return described(nullable, descriptions.SCENARIO)
