@@ -75,13 +75,14 @@ def test_classroom_serves_its_routes() -> None:
             "replay": {},
             "save": {"us": 1_000_000},
             "set": {"path": "parameters.retries", "value": 3},
+            "start": {"label": "Start from figure 7"},
             "reveal": {"title": "Chapter", "show": "tally"},
         }
         assert actions.keys() == routes["POST /do"].keys()
         for action, values in actions.items():
             body = {key: values[key] for key in routes["POST /do"][action]}
-            # These two read their keys, but this scenario has no questions and is no playground.
-            if refused := {"reveal": "title", "set": "path"}.get(action):
+            # These read their keys, but this scenario has no questions and is no playground.
+            if refused := {"reveal": "title", "set": "path", "start": "label"}.get(action):
                 refusal = json.loads(request(address, "/do", {"do": action, **body}, token, 400))
                 assert refusal["mistakes"][0]["given"] == repr(body[refused])
             else:

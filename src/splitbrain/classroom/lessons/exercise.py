@@ -30,7 +30,7 @@ from splitbrain.sim.faults.syntax import FAULT_SYNTAX
 from splitbrain.sim.validation import FieldError
 
 Raw = dict[str, Any]
-_IGNORED_KEYS = ("name", "title", "text", "seeds", "checks", "metrics")
+_IGNORED_KEYS = ("name", "title", "text", "seeds", "checks", "metrics", "release")
 """Scenario keys that are ignored in a student's attempt."""
 _QUOTED_ENTRIES = 3
 
