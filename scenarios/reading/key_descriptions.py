@@ -14,7 +14,6 @@ SCENARIO = {
     "It may be omitted if `topology` is a graph.",
     "topology": "Which nodes are linked. Default: a full mesh.",
     "link": "The properties of every network link. Default: 1 ms and no loss.",
-    "loss_until": "The time at which the `loss` of `link` ends. Default: never.",
     "service": "The time that a node takes for each step. Default: 0.",
     "inbox": "How many messages may wait for a busy node: a number, or `{limit: 100, shed: "
     "oldest}` to drop the oldest instead of the newest. Default: `unbounded`.",
@@ -40,6 +39,7 @@ SCENARIO = {
     "simpy": "Generator functions that run as SimPy processes beside the cluster.",
     "release": "An earlier release whose defaults and random draws apply. splitbrain writes this "
     "key when it repeats what that release stored. Default: the installed release.",
+    "loss_until": "The time at which the `loss` of `link` ends. Default: never.",
 }
 
 LINK = {

@@ -252,10 +252,11 @@ def test_a_lambda_is_shrunk_but_not_saved(artifacts):
 
 @pytest.mark.slow
 @pytest.mark.long
-def test_without_its_internals_hypothesis_shrinks_by_itself(monkeypatch):
+def test_without_its_internals_hypothesis_shrinks_by_itself(tally, monkeypatch):
     monkeypatch.setattr(hypothesis_internals, "control", object())
     scenario = printed(report_of(searching(booters(), check, phases=tuple(Phase)[:-1])))
     assert scenario["faults"] == crashes(scenario)[:1]
+    assert tally.remarks.popitem()  # removed, or pytest's summary would show it
 
 
 @pytest.mark.slow
