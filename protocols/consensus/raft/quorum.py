@@ -14,17 +14,17 @@ Learners and non-members never count towards a quorum.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from enum import Enum
 from typing import Final
 
 from splitbrain.protocols.consensus.raft.configuration import Configuration
+from splitbrain.protocols.named import Named
 from splitbrain.protocols.values import NodeId
 
 UNBOUNDED: Final = (1 << 64) - 1
 """The committed index of an empty voter set, higher than any log index."""
 
 
-class VoteResult(Enum):
+class VoteResult(Named):
     """The status of an election."""
 
     WON = "won"
