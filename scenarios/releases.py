@@ -6,7 +6,8 @@ shrinker, and into the files that they write. Code that changes what a seed prod
 ``scenario.release`` through a property of its own, so that this module lists all such changes.
 
 Verdicts and metrics do not depend on the release, because a wrong result is not worth repeating.
-The exception is a check that has become more lenient, and would let a stored failure pass.
+The exceptions are a check that has become more lenient, and would let a stored failure pass, and
+one that extends a run, and so has events of its own.
 """
 
 from __future__ import annotations
@@ -111,6 +112,30 @@ class Release(NamedTuple):
     def allows_for_unfinished_work(self) -> bool:
         """Whether ``converged`` and ``jobs`` are inconclusive if work may still be in progress."""
         return self >= (0, 6)
+
+    @property
+    def draws_easy_cases(self) -> bool:
+        """Whether some seeds of ``nemesis: auto`` have no faults, idle clients or a late start."""
+        return self >= (0, 7)
+
+    @property
+    def shapes_need_target(self) -> bool:
+        """Whether ``{minority: leader}`` cuts nothing without a leader, and not random nodes."""
+        return self >= (0, 7)
+
+    @property
+    def judges_end_of_recovery(self) -> bool:
+        """Whether ``recovers`` extends a run after a relapse, and allows for the clients' backlog.
+
+        Otherwise it also ignores a fault that ends with the run, and a type of operation that was
+        refused even before the faults.
+        """
+        return self >= (0, 7)
+
+    @property
+    def allows_for_spreading(self) -> bool:
+        """Whether ``converged`` is inconclusive soon after the last update or fault."""
+        return self >= (0, 7)
 
 
 def _release_of(version: object) -> Release | None:

@@ -41,4 +41,9 @@ def target_rules(
     if inferred_roles(scenario.kinds):
         groups[COORDINATOR] = find_coordinator
     release = scenario.release
-    return TargetRules(groups, release.picks_affected_nodes, release.sizes_shapes_over_servers)
+    return TargetRules(
+        groups,
+        release.picks_affected_nodes,
+        release.sizes_shapes_over_servers,
+        release.shapes_need_target,
+    )

@@ -19,7 +19,7 @@ from splitbrain.sim.faults.network_faults import (
     PartitionRule,
 )
 from splitbrain.sim.faults.target_resolver import TargetResolver
-from splitbrain.sim.faults.usage import StartHandler, Undo, Usage, sort_groups
+from splitbrain.sim.faults.usage import StartHandler, Undo, Usage, lacks_target, sort_groups
 
 _SIZED_SHAPES = ("minority", "majority", "halves", "bridge", "ring")
 
@@ -94,7 +94,10 @@ class NetworkEffects:
         is_sized = fault.shape in _SIZED_SHAPES and self._targets.rules.sizes_shapes_over_servers
         if is_sized and len(servers) > 1 and {*usage.targets} <= {*servers}:
             nodes = servers
-        cut = PartitionRule.from_shape(fault.shape, groups, nodes, self.rng)
+        is_void = lacks_target(fault, groups) and self._targets.rules.shapes_need_target
+        cut = PartitionRule.from_shape(
+            "isolate" if is_void else fault.shape, groups, nodes, self.rng
+        )
         cut.reason = f"partition ({usage.index})"
         cut.keep_in_flight = fault.keep_in_flight
         there = list(dict.fromkeys((*self.cluster.nodes, *usage.targets)))

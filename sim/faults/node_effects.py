@@ -11,7 +11,7 @@ from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.disk import Disk
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.target_resolver import TargetResolver
-from splitbrain.sim.faults.usage import StartHandler, Undo, Usage
+from splitbrain.sim.faults.usage import StartHandler, Undo, Usage, prolongs_downtime
 from splitbrain.sim.programs.lifecycle import CannotRun
 
 RestartFactory = Callable[[NodeId, Mapping[str, Any]], Any]
@@ -28,6 +28,7 @@ class NodeEffects:
         self.cluster, self._targets, self._restarted = cluster, targets, restarted
         self.rng = cluster.streams["nemesis"]
         self._down: dict[NodeId, list[Usage]] = {}
+        self._found_down: list[tuple[NodeId, Usage]] = []  # crashes that have yet to act
         self._paused: dict[NodeId, list[Usage]] = {}
         self._stuck: dict[NodeId, None] = {}  # nodes kept down only by a corrupt disk
 
@@ -71,8 +72,15 @@ class NodeEffects:
 
         The node recovers unless another crash fault still keeps it down.
         """
-        if self._remove_active_fault(self._down.get(node, []), node, usage):
+        holders = self._down.get(node, [])
+        if self._remove_active_fault(holders, node, usage):
             self._try_recover(node, cause)
+        elif (last := prolongs_downtime(holders, self.cluster.now)) and (
+            node,
+            last,
+        ) in self._found_down:
+            self._found_down.remove((node, last))
+            last.touched += 1
 
     def _try_recover(self, node: NodeId, cause: int) -> bool:
         """Recover the node unless its disk is corrupt, and return whether it recovered."""
@@ -91,6 +99,7 @@ class NodeEffects:
     def _start_crash(self, usage: Usage, cause: int) -> Undo:
         fault = usage.fault_with_actual_times
         hit = self._resolve(usage)
+        self._found_down += [(node, usage) for node in hit if not self.cluster.nodes[node].up]
         if fault.escape is None:
             _record_affected_nodes(
                 usage, hit, sum(self._crash_and_keep_down(n, usage, cause) for n in hit)

@@ -22,11 +22,13 @@ class TargetRules:
         groups: Finds the current nodes of a name that is no process's role, such as a node kind.
         picks_affected_nodes: Whether ``random`` and roles prefer the nodes that a fault can affect.
         sizes_shapes_over_servers: Whether a shape such as ``minority`` leaves out the clients.
+        shapes_need_target: Whether such a shape cuts nothing if its target selects no node.
     """
 
     groups: Mapping[str, Callable[[], Sequence[NodeId]]] = field(default_factory=dict)
     picks_affected_nodes: bool = True
     sizes_shapes_over_servers: bool = True
+    shapes_need_target: bool = True
 
 
 class TargetSelector(ABC):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
+from math import inf
 from typing import Any, TypeVar
 
 from splitbrain.protocols.values import NodeId
@@ -67,6 +68,26 @@ class Usage:
                 return f" (triggered at {format_seconds(self.start_time_us)})"
             return f" (counted from the end of start-up at {format_seconds(self.offset_us)})"
         return "" if self.fault.after is None else " (never triggered)"
+
+
+def prolongs_downtime(crashes: Sequence[Usage], now_us: int) -> Usage | None:
+    """Return which of the crashes that still hold a node keeps it down, now that another has ended.
+
+    A crash acts if it changes a node's time down. One that lies within another does not.
+    """
+
+    def end_us(usage: Usage) -> float:
+        until_us: int | None = usage.fault_with_actual_times.until_us
+        return inf if until_us is None else until_us
+
+    last = max(crashes, key=end_us, default=None)
+    return last if last is not None and end_us(last) > now_us else None
+
+
+def lacks_target(fault: f.Fault, groups: Sequence[Sequence[NodeId]]) -> bool:
+    """Return whether a partition is shaped around a target, such as the leader, that is nobody."""
+    is_shaped = isinstance(fault, f.Partition) and fault.shape in ("minority", "majority", "bridge")
+    return is_shaped and bool(groups) and not groups[0]
 
 
 def sort_groups(groups: Iterable[Sequence[NodeId]]) -> NodeGroups:

@@ -17,6 +17,7 @@ from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.describe import describe_for_trace
 from splitbrain.sim.faults.inject import ENVIRONMENT_FAULTS, RestartFactory, Usage
 from splitbrain.sim.faults.plan import Plan
+from splitbrain.sim.faults.usage import lacks_target, prolongs_downtime
 
 Undo = Callable[[], Awaitable[None]]
 
@@ -136,6 +137,9 @@ class Injector:
             down = self.conditions.of[node].down
             if usage.index in down:
                 down.remove(usage.index)
+            last = prolongs_downtime([self.usage[index] for index in down], self.clock.now)
+            if last is not None and not last.touched:
+                last.touched = 1
         await asyncio.gather(*(self.conditions.recover(node, usage.index) for node in nodes))
 
     async def _crash_loop(self, usage: Usage) -> Undo:
@@ -270,7 +274,9 @@ class Injector:
         groups = [await self.lookout.resolve(targets, fault) for targets in ends]
         if isinstance(fault, f.Partition):
             usage.targets = tuple(node for group in groups for node in group)
-        pairs = pairs_of(fault, groups, self.servers.nodes, self.lookout.rng)
+        pairs: Pairs = {}
+        if not (lacks_target(fault, groups) and self.lookout.rules.shapes_need_target):
+            pairs = pairs_of(fault, groups, self.servers.nodes, self.lookout.rng)
         network = self.servers.network
         if network is not None and isinstance(fault, f.Partition):
             await asyncio.to_thread(network.cut, usage.index, pairs)
