@@ -2,7 +2,8 @@
 
 Most runs show their recovery by themselves. For the others, a *probe* continues the run under a
 light load, until each type of operation has succeeded or the bound has passed. If a type still
-fails, a *control* repeats the probe without faults.
+fails, a *control* repeats the probe without faults. Types that had succeeded again but were failing
+when the run ended get a probe of their own, whose bound starts at that end.
 
 A caller may examine a run's history and final state, so the probe works on a copy: the same seed,
 simulated again. The caller gets the extended run only if the probe changes the verdict. A campaign
@@ -81,24 +82,27 @@ class RecoveryProbe:
         self.starts_early = is_near and recovers.ANY not in owed
         self._start_us = recovery.healed_us if self.starts_early else first.end_us
         self._until_us = until_us
+        self._is_for_relapse = isinstance(recovery, recovers.Relapse)
         self._control: RunResult | None = None
         self._error: RunError | None = None
         self._is_valid = True
 
     @classmethod
-    def of(cls, run: RunResult, probing: Probing) -> RecoveryProbe | None:
-        """Return the probe that a finished run needs, if any."""
+    def needed_by(cls, run: RunResult, probing: Probing) -> list[RecoveryProbe]:
+        """Return the probes that a finished run needs: for a first success, and for a relapse."""
         if any(result.verdict == "violated" for _, result in run.checks):
-            return None
+            return []
         if (recovery := recovers.recovery_of(run)) is None:
-            return None
+            return []
         is_listed = recovers.listed_bound_us(run.scenario) is not None
         if probing != "never" and (is_listed or run.scenario.release.extends_runs):
-            owed = recovery.owed_types(run)
-            return cls(run, recovery, owed, recovery.deadline_us) if owed else None
+            periods = [(recovery, recovery.owed_types(run))]
+            if run.scenario.release.judges_end_of_recovery and (relapse := recovery.relapse(run)):
+                periods.append(relapse)
+            return [cls(run, period, owed, period.deadline_us) for period, owed in periods if owed]
         if not recovery.is_stalled(run, with_pending=False):
-            return None
-        return cls(run, recovery, [recovers.ANY], until_us=run.end_us)  # only for its control
+            return []
+        return [cls(run, recovery, [recovers.ANY], until_us=run.end_us)]  # only for its control
 
     def extend(self, run: Simulation, result: RunResult) -> None:
         """Continue a run under the light load, and update its result."""
@@ -106,7 +110,7 @@ class RecoveryProbe:
         later = run.result()
         result.end_us, result.unstored = later.end_us, later.unstored
         # A SimPy process may have injected another fault.
-        is_healed = recovers.healed_at(later) == self._recovery.healed_us
+        is_healed = recovers.healed_at(later) == self._recovery.fault_end_us
         self._is_valid = is_healed and not isinstance(self._error, CannotRun)
         if self._is_valid and result.end_us > self._start_us:
             self._check_history_again(result)
@@ -127,6 +131,9 @@ class RecoveryProbe:
             if recovery.fails_as_badly(self._run_control(execute), result, kind)
         ]
         failing = [kind for kind in failing if kind not in excused]
+        result.is_recovery_probed = self._until_us > self._start_us
+        if self._is_for_relapse and not failing:  # the result on the first success stands
+            return result
         is_implicit = recovers.listed_bound_us(result.scenario) is None
         found = None if is_implicit and not failing else recovery.verdict(result, failing, excused)
         recovers.set_result(result, found)
@@ -138,10 +145,14 @@ class RecoveryProbe:
         if self._until_us <= self._start_us:
             return self.conclude(first, execute)
         # A run that has stalled is likely to fail, so record its copy at once.
-        is_recorded = self._recovery.is_stalled(first, with_pending=True)
-        copy = self.repeat(execute, bare=None if is_recorded else self._bare_scenario())
+        is_recorded = not self._is_for_relapse and self._recovery.is_stalled(
+            first, with_pending=True
+        )
+        copy = self.repeat(execute, bare=None if is_recorded else _bare(first.scenario))
         if copy.verdict.verdict != "violated":
-            recovers.set_result(first, dict(copy.checks).get(recovers.NAME))
+            first.is_recovery_probed |= copy.is_recovery_probed
+            if not self._is_for_relapse:
+                recovers.set_result(first, dict(copy.checks).get(recovers.NAME))
             if self.starts_early:  # the copy has had another load, so its other checks do not count
                 return self._extend_if_inconclusive(execute)
             if copy.verdict.verdict == first.verdict.verdict:
@@ -174,16 +185,13 @@ class RecoveryProbe:
             self.extend(run, result)
             return result
 
-        with _silence():
+        with silence():
             result = execute(body, bare=bare)
         result.probe = self
         return self.conclude(result, execute)
 
-    def _bare_scenario(self) -> Scenario:
-        return replace(self._first.scenario, checks=(), metrics=(), sometimes={})
-
     def _run_control(self, execute: Execute) -> RunResult:
-        """Run the probe without the faults, except for those that are part of the network."""
+        """Run the probe without the faults."""
 
         def body(run: Simulation) -> RunResult:
             try:
@@ -194,11 +202,8 @@ class RecoveryProbe:
             return replace(run.result(), error=raised)
 
         if self._control is None:
-            first, bare = self._first, self._bare_scenario()
-            if any(usage.is_injected for usage in first.usage):
-                bare = replace(bare, simpy=())
-            lasting = Plan(tuple(filter(is_part_of_network, first.initial_plan)))
-            with _silence():
+            bare, lasting = without_faults(self._first)
+            with silence():
                 self._control = execute(body, bare=bare, faults=lasting)
         return self._control
 
@@ -233,7 +238,7 @@ class RecoveryProbe:
 
         run.stop_faults_and_invariants()
         cluster.on_complete.append(note)
-        LightLoad(cluster, wanted, deadline_us)
+        LightLoad(cluster, wanted, deadline_us, is_steady=self._is_for_relapse)
         try:
             while cluster.now < deadline_us and not (stops_early and is_settled()):
                 step_us = max(_MIN_STEP_US, (cluster.now - self._start_us) // 4)
@@ -257,8 +262,20 @@ class RecoveryProbe:
         result.checks = [(name, changed.get(name, one)) for name, one in result.checks]
 
 
+def _bare(scenario: Scenario) -> Scenario:
+    return replace(scenario, checks=(), metrics=(), sometimes={})
+
+
+def without_faults(run: RunResult) -> tuple[Scenario, Plan]:
+    """Return a run's scenario without checks, and only the faults that are part of the network."""
+    bare = _bare(run.scenario)
+    if any(usage.is_injected for usage in run.usage):
+        bare = replace(bare, simpy=())
+    return bare, Plan(tuple(filter(is_part_of_network, run.initial_plan)))
+
+
 @contextmanager
-def _silence() -> Iterator[None]:
+def silence() -> Iterator[None]:
     """Hide the warnings and prints of users' code, which the first run has shown."""
     with warnings.catch_warnings(action="ignore"), redirect_stdout(io.StringIO()):
         yield

@@ -337,22 +337,24 @@ def run_scenario(
     """
     template, scenario = scenario, scenario.for_seed(seed)
     began = time.perf_counter()
-    probe: RecoveryProbe | None = None
+    probes: list[RecoveryProbe] = []
 
     def complete(run: ActiveRun) -> RunResult:
-        nonlocal probe
         result = _complete(run, template, began, progress, raises)
-        probe = RecoveryProbe.of(result, probing)
-        if probe is not None and probing == "in-place" and not probe.starts_early:
-            probe.extend(run, result)
-            result.probe = probe
+        probes[:] = RecoveryProbe.needed_by(result, probing)
+        if len(probes) == 1 and probing == "in-place" and not probes[0].starts_early:
+            probes[0].extend(run, result)
+            result.probe = probes[0]
         return result
 
     execute = partial(_execute, scenario, seed, trace, plan, prepare)
     result = execute(complete)
-    if probe is not None:
-        is_extended = result.probe is not None
+    if probes:
+        probe, is_extended = probes[0], result.probe is not None
         result = probe.conclude(result, execute) if is_extended else probe.conclude_on_copy(execute)
+    if len(probes) > 1 and result.verdict.verdict != "violated":
+        relapsed = probes[1].conclude_on_copy(execute)
+        result = relapsed if relapsed.verdict.verdict == "violated" else result
     if raises and result.error is not None:
         raise result.error
     return result

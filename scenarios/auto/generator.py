@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from random import Random
 from typing import Any
 
+from splitbrain.scenarios.auto.easy_cases import is_fault_free, with_quiet_stretch
 from splitbrain.scenarios.auto.fault_model import FaultModel, fault_model
 from splitbrain.scenarios.auto.faults import FaultPlanner, possible_kinds
 from splitbrain.scenarios.auto.host_faults import HostFaults
@@ -49,13 +50,22 @@ class AutoSettings:
         traffic = self.scenario.traffic
         return bool(traffic and traffic.names) and not isinstance(traffic, MaelstromTraffic)
 
-    def generate(self, rng: Random, *, vary_load: bool = True) -> dict[str, Any]:
-        """Draw an ordinary scenario, as plain data, that lists its faults and needs no pilot."""
+    def generate(
+        self, rng: Random, *, vary_load: bool = True, seed: int | None = None
+    ) -> dict[str, Any]:
+        """Draw an ordinary scenario, as plain data, that lists its faults and needs no pilot.
+
+        ``seed`` selects the `easy_cases`; without it there are none.
+        """
         scenario, pilot, model, scale_us = self.scenario, self.pilot, self.model, self.time_scale_us
         finest_us = max(1, min(scale_us // 100, (pilot.latency_us or scale_us) // 10))
         draw, needs = Sampler(rng, 10 ** (len(str(finest_us)) - 1)), Needs.of(scenario.checks)
         load = Load(scenario, needs, draw)
         line = draw_timeline(load, pilot, scale_us, vary_load=vary_load)
+        seed = seed if scenario.release.draws_easy_cases else None
+        if seed is not None and vary_load:
+            own_draw = replace(draw, rng=Random(f"quiet stretch {seed}"))
+            line = with_quiet_stretch(seed, line, load, scale_us, own_draw)
         clients = [f"c{n + 1}" for n in range(load.clients)] if self._has_fallible_clients else []
         planner = FaultPlanner(
             model,
@@ -75,6 +85,8 @@ class AutoSettings:
             own_rng = Random(f"late duplicates {copy(rng).getrandbits(64)}")
             faults += planner.plan_late_duplicates(replace(draw, rng=own_rng))
         clocks, host_faults = HostFaults(scenario, model, pilot).plan(line, draw)
+        if seed is not None and is_fault_free(seed):
+            faults, clocks, host_faults = [], {}, []
         raw = {key: value for key, value in scenario.raw.items() if key not in ("nemesis", "draw")}
         if model.assumptions.fifo and not (link := link_mapping(raw.get("link"))).get("reorder"):
             raw["link"] = {**link, "fifo": True}
@@ -181,7 +193,7 @@ class AutoNemesis:
         # A load that was replaced in Python is not in the file's data, which the variations edit.
         as_loaded = (scenario.traffic, scenario.workload) == (base.traffic, base.workload)
         settings = AutoSettings(drawn, self.pilot(scenario))
-        raw = settings.generate(Streams(seed)["auto-nemesis"], vary_load=as_loaded)
+        raw = settings.generate(Streams(seed)["auto-nemesis"], vary_load=as_loaded, seed=seed)
         concrete = read_with_draw(raw, scenario.source)
         kept = keep_replaced(base, scenario, concrete)
         faults, duration_us = concrete.faults, concrete.duration_us

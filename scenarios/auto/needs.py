@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.contracts import DETECTOR
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.model import CheckSpec
 from splitbrain.sim.check.detector_timing import DETECTION_TIME
@@ -26,6 +27,7 @@ class Needs:
         late_operations: Whether operations must be invoked after the last fault.
         permanent_crash: Whether a node must crash for good.
         own_liveness: Whether a property of the user's must hold in the end.
+        watches_detector: Whether a check is about a failure detector.
         same_calls: Whether the user's code checks the run, and so may count on its operations.
         same_times: Whether a check counts on the scenario's own times.
     """
@@ -38,6 +40,7 @@ class Needs:
     same_calls: bool
     same_times: bool
     own_liveness: bool = False
+    watches_detector: bool = False
 
     @classmethod
     def of(cls, specs: Iterable[CheckSpec]) -> Needs:
@@ -60,6 +63,7 @@ class Needs:
             same_calls=opaque or any("that" in parameters for parameters in given),
             same_times=opaque or any(parameters.get("from_us") for parameters in given),
             own_liveness=any(check.id in ("eventually-always", "finally") for check, _ in checks),
+            watches_detector=any(check.contract is DETECTOR for check, _ in checks),
         )
 
 

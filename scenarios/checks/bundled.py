@@ -168,7 +168,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
         ),
         Check(
             "delivered-to-all",
-            "every rumor reaches every live node within the time bound after the last fault",
+            "every live node has received every rumor within the time bound after the last fault",
             {"bound_us": None},
             check_delivery,
             obligations=gossip.OBLIGATIONS,

@@ -1,4 +1,4 @@
-"""Notices an open loop whose operations wait in their clients instead of loading the servers."""
+"""Tells the time that operations wait in their clients from the time that the servers take."""
 
 from __future__ import annotations
 
@@ -6,9 +6,58 @@ import math
 from typing import TYPE_CHECKING
 
 from splitbrain._user_warnings import warn_user
+from splitbrain.protocols.clients.session_client import SessionClient
+from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.cluster import OperationRecord
+
+
+def sending_times(run: RunResult) -> dict[int, int | None]:
+    """Return when each call that queued behind another was sent, by id; None if it never was.
+
+    Only an open loop builds up a backlog, because a client sends one operation at a time.
+    """
+    traffic, kinds = run.scenario.traffic, run.scenario.kinds
+    is_serial = bool(kinds.callers) or issubclass(kinds.client, SessionClient)
+    if traffic is None or traffic.loop != "open" or not is_serial:
+        return {}
+    free_us: dict[str, float] = dict.fromkeys(kinds.callers or traffic.names, 0)
+    crashed_us = _last_crashes(run)
+    sent_us: dict[int, int | None] = {}
+    for call in (call for call in run.history if call.node in free_us):
+        if call.outcome is None and call.invoked_us <= crashed_us.get(call.node, -1):
+            continue
+        end_us, ahead_us = (
+            math.inf if call.completed_us is None else call.completed_us,
+            free_us[call.node],
+        )
+        if ahead_us > call.invoked_us:
+            is_sent = ahead_us <= end_us and ahead_us != math.inf
+            sent_us[call.id] = int(ahead_us) if is_sent else None
+        free_us[call.node] = max(ahead_us, end_us)
+    return sent_us
+
+
+def answerable_calls(run: RunResult, since_us: int) -> list[OperationRecord]:
+    """Return the calls that ended after a time or may still end, except those never sent."""
+    crashed_us = _last_crashes(run)
+    sent_us = sending_times(run) if run.scenario.release.judges_end_of_recovery else {}
+    return [
+        call
+        for call in run.history
+        if (
+            (call.completed_us or 0) > since_us
+            if call.outcome
+            else call.invoked_us > crashed_us.get(call.node, -1)
+        )
+        if sent_us.get(call.id, 0) is not None and not is_administrative(call)
+    ]
+
+
+def _last_crashes(run: RunResult) -> dict[str, int]:
+    return {node: at_us for at_us, node, event in run.cluster.lifecycle if event == "crash"}
 
 
 def warn_of_client_queues(run: RunResult) -> None:

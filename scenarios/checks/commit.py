@@ -27,7 +27,7 @@ from splitbrain.sim.check.commit import (
     collect_transactions,
     in_doubt_periods,
 )
-from splitbrain.sim.check.commit_evidence import find_inconclusive_reasons
+from splitbrain.sim.check.commit_evidence import NO_COUNTED, ONE_DECIDER, find_inconclusive_reasons
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import Call, Model, analyse_history
 from splitbrain.sim.check.result import Obligation, Result
@@ -75,18 +75,14 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
         evidence.undecided(AC5, f"cannot check termination (AC5): {why}")
     # A bundled protocol lacks these observations only if a fault kept it from emitting them.
     is_complete = is_watched or is_bundled(run.scenario)
+    lacking = None
     if not is_complete and any(one.decided for one in found.values()):
-        rules = {rule.id: rule for rule in OBLIGATIONS}
-        for why, gap in find_inconclusive_reasons(run.honest(run.settled), found, failure_free):
-            text = f"{gap.invariant} cannot be checked: {why}; expected {gap.needs}"
-            evidence.undecided(rules[gap.invariant], text, gap.needs)
-        if not any(one.yes or one.no for one in found.values()):
-            evidence.undecided(AC3, "no participant voted")
+        lacking = _record_gaps(run, found, failure_free, evidence)
     if not failure_free:
         evidence.skip(AC4, "a run without faults or lost messages")
     if not bound_us:
         evidence.skip(AC5, "a deadline, such as bound: 3s")
-    return check_commit_properties(
+    result = check_commit_properties(
         found,
         end_us=run.end_us,
         failure_free=failure_free,
@@ -98,6 +94,24 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
         crashes_known=True,
         evidence=evidence,
     )
+    return result if lacking is None else evidence.lacks(*lacking)
+
+
+def _record_gaps(
+    run: RunResult, found: Mapping[Any, Transaction], failure_free: bool, evidence: Evidence
+) -> tuple[Obligation, str] | None:
+    """Record what a user's protocol did not emit. Return the rule that only lacks activity."""
+    rules = {rule.id: rule for rule in OBLIGATIONS}
+    has_votes = any(one.yes or one.no for one in found.values())
+    has_commit = any(one.outcome for one in found.values())
+    for why, gap in find_inconclusive_reasons(run.honest(run.settled), found, failure_free):
+        text = f"{gap.invariant} cannot be checked: {why}; expected {gap.needs}"
+        if gap is NO_COUNTED and has_commit and run.scenario.from_auto_nemesis:
+            evidence.skip(AC4, gap.needs)  # the generated load may have caused a timeout
+        elif has_votes or gap is not ONE_DECIDER:
+            evidence.undecided(rules[gap.invariant], text, gap.needs)
+    # Faults may keep every request for a vote from arriving.
+    return None if has_votes else (AC3, "no participant voted")
 
 
 def _limit_to_watched(

@@ -22,6 +22,7 @@ from splitbrain.protocols.step import Recording, Start, dispatch
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.checker_inputs import stable_from
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.spreading import TimerSamples, time_to_spread
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.step_watchers import add_after_step_callback
@@ -57,7 +58,10 @@ def watch_field(cluster: Cluster, p: Mapping[str, Any]) -> None:
     field, changed = str(p["field"]), cluster.get_or_create_shared_state(_ChangedFields)
     booted: dict[NodeId, object] = {}
 
+    note_step = cluster.get_or_create_shared_state(TimerSamples).note_step
+
     def compare(node: Node) -> None:
+        note_step(node)
         if field not in changed:
             value = getattr(node.process, field)
             if value is not booted.setdefault(node.id, value) and value != booted[node.id]:
@@ -103,16 +107,22 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
     if why := _describe_inactivity(run, values, field, differ=found is not None):
         return evidence.lacks(EQUAL_REPLICAS, f"nothing to compare: {why} ({', '.join(up)})")
     stable_us = stable_from(run)
+    spreading = time_to_spread(run) if found is not None or run.end_us < stable_us else None
+    since_us, due_us = spreading or (0, 0)
     if found is not None and run.end_us <= stable_us:
         why = "the run ended before the last fault did, so convergence cannot be checked"
-        return evidence.undecided(EQUAL_REPLICAS, why, due_us=stable_us)
+        return evidence.undecided(EQUAL_REPLICAS, why, due_us=due_us)
     if run.end_us < stable_us:
         why = "the run ended while a fault was in force, so convergence cannot be checked"
-        return evidence.undecided(EQUAL_REPLICAS, why, due_us=stable_us)
+        return evidence.undecided(EQUAL_REPLICAS, why, due_us=due_us)
     is_lenient = run.scenario.release.allows_for_unfinished_work
     if found is not None and is_lenient and (cure := _advice_on_endless_traffic(run)):
         why = f"{found[1]}, but operations went on until then, so updates may be in flight; {cure}"
         return evidence.undecided(EQUAL_REPLICAS, why)
+    if found is not None and spreading and run.scenario.release.allows_for_spreading:
+        what = "the last fault ended" if since_us == stable_us > 0 else "the last update was"
+        why = f"{found[1]}, but {what} at {format_duration(since_us)}, so updates may be in flight"
+        return evidence.undecided(EQUAL_REPLICAS, why, due_us=due_us)
     evidence.count(EQUAL_REPLICAS, len(up))
     if found is not None:
         pair, why = found

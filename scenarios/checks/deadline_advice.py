@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import join_with_and
 from splitbrain.scenarios.checks.checker_inputs import fault_ends, stable_from
+from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.check.result import Result, Unknown
 from splitbrain.sim.faults import faults as f
@@ -16,6 +17,8 @@ from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+
+_QUIET = ("converged", "eventual")
 
 
 def with_deadline_advice(
@@ -31,6 +34,10 @@ def with_deadline_advice(
         for index, (_, found) in enumerate(results)
         if isinstance(found, Unknown) and found.due_us >= run.end_us > 0
     }
+    # A check without a bound, such as `converged`, has estimated the time that it needs.
+    stable_us, bounds_us = stable_from(run) if pending else 0, [*bounds_us]
+    for index, found in pending.items():
+        bounds_us[index] = bounds_us[index] or max(0, found.due_us - stable_us)
     # Only a fault that is in force at the end can put a deadline a whole bound after the end.
     waiting = [i for i, found in pending.items() if found.due_us >= run.end_us + bounds_us[i]]
     advised = list(results)
@@ -85,6 +92,10 @@ def settings_to_reach(run: RunResult, due_us: int, bound_us: int | None) -> dict
             settings["traffic.until"] = format_duration(due_us - run.startup_us)
     if due_us >= run.end_us and not scenario.from_auto_nemesis:  # which draws its own duration
         settings["duration"] = format_duration(_round_up(due_us - run.startup_us, digits=2))
+        traffic, needs_quiet = scenario.traffic, any(one.id in _QUIET for one in scenario.checks)
+        if needs_quiet and isinstance(traffic, NodeTraffic) and traffic.until_us is None:
+            until_us, _ = traffic.phases(run.plan, scenario.duration_us)  # a share of the duration
+            settings["traffic.until"] = format_duration(until_us)
         if nemesis:  # by default, its faults would spread over the longer run
             settings["nemesis.stop"] = format_duration(nemesis.stop_us)
     return settings

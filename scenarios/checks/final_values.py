@@ -25,6 +25,7 @@ from splitbrain.protocols.values import NodeId
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import OperationRecord
 
+READS = (Read, Get)
 _KNOWN_OPERATIONS = (Add, Remove, Read, Insert, Erase, Put, Delete, Get)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -28,10 +29,11 @@ from splitbrain.sim.check.linearizable import (
     lookup_builtin_model,
 )
 from splitbrain.sim.check.linearizable.activity import COMPLETED, OBSERVED, lacks_premise
-from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.result import Obligation, Result, Unknown
 from splitbrain.sim.check.workloads.reporting import end_time_or_start
 from splitbrain.sim.history.from_simulation import call_to_op_key_value, history_from_records
 from splitbrain.sim.history.operations import History
+from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
 
 if TYPE_CHECKING:
@@ -77,6 +79,8 @@ def consistency_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], R
 
             check = partial(check_consistency, budget=budget, within=within, linearizable=known)
             result = check(history, model, [name])[name]
+            if isinstance(result, Unknown) and result.due_us:
+                return _with_time_for_reads(run, result, within or 0)
             listed = {spec.id for spec in run.scenario.checks}
             if lacks_premise(result) and (more := listed.intersection(stronger_models(name))):
                 return check(history, model, [*sorted(more), name])[name]
@@ -85,6 +89,19 @@ def consistency_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], R
             return Evidence().undecided(CONSISTENCIES[name].rule, str(error))
 
     return checker
+
+
+def _with_time_for_reads(run: RunResult, result: Unknown, within_us: int) -> Unknown:
+    """Turn the time from which ``eventual`` counts reads into one by which a run will have them."""
+    if run.scenario.kinds.callers:  # their final reads are spread until the end
+        return replace(result, due_us=max(run.end_us, result.due_us + within_us // 2))
+    after = format_duration(result.due_us - run.startup_us)
+    if result.due_us >= run.end_us and (traffic := run.scenario.traffic) and not traffic.calls:
+        until = format_duration(traffic.until_us or run.scenario.duration_us)
+        cure = f"set `traffic.until: {until}`, and read twice after {after} in `traffic.also`"
+    else:
+        cure = f"read twice after {after}"
+    return replace(result, why=f"{result.why}; {cure}", due_us=result.due_us + within_us // 2)
 
 
 def _time_from_last_update_to_healing(run: RunResult, history: History, model: Model) -> int:

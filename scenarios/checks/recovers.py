@@ -22,6 +22,7 @@ from splitbrain.scenarios.checks.checker_inputs import (
     is_part_of_network,
     stable_from,
 )
+from splitbrain.scenarios.checks.client_queues import answerable_calls, sending_times
 from splitbrain.scenarios.checks.deadline_advice import describe_unending_faults
 from splitbrain.scenarios.checks.failed_operations import describe_failures, has_succeeded
 from splitbrain.scenarios.process.client_settings import ClientSettings
@@ -54,7 +55,7 @@ OFF = -1
 """The value of ``bound_us`` that switches the check off."""
 
 _MIN_DEFAULT_BOUND_US = 60_000_000
-_MIN_FAILURES = 3  # a call or two may still meet a connection that a fault broke
+MIN_FAILURES = 3  # a call or two may still meet a connection that a fault broke
 _RECENT_CALLS = 8
 _MAX_CHANCE = 1e-6
 _SWITCH_OFF = "`recovers: {bound: off}`"
@@ -77,10 +78,19 @@ def listed_bound_us(scenario: Scenario) -> int | None:
 
 @dataclass(frozen=True, slots=True)
 class Recovery:
-    """The period in which a run must recover: ``bound_us`` from the end of its last fault."""
+    """The period in which a run must recover: ``bound_us`` from the end of its last fault.
+
+    ``backlog`` has the ids of the calls that were still queued in their clients when it began.
+    """
 
     healed_us: int
     bound_us: int
+    backlog: frozenset[int] = frozenset()
+
+    @property
+    def fault_end_us(self) -> int:
+        """The end of the last fault."""
+        return self.healed_us
 
     @property
     def deadline_us(self) -> int:
@@ -88,18 +98,41 @@ class Recovery:
         return self.healed_us + self.bound_us
 
     def is_shown_by(self, call: OperationRecord) -> bool:
-        """Return whether a call was invoked after the faults, and succeeded in time."""
-        is_timely = has_succeeded(call) and (call.completed_us or 0) <= self.deadline_us
-        return is_timely and call.invoked_us > self.healed_us and not is_administrative(call)
+        """Return whether a call was sent after the faults, and succeeded in time."""
+        is_timely = self.healed_us < (call.completed_us or 0) <= self.deadline_us
+        is_late = call.invoked_us > self.healed_us or call.id in self.backlog
+        return is_timely and is_late and has_succeeded(call) and not is_administrative(call)
 
-    def owed_types(self, run: RunResult, *, with_pending: bool = True) -> list[type]:
+    def owed_types(self, run: RunResult, *, can_extend: bool = True) -> list[type]:
         """Return the types of operation that have yet to succeed after the faults."""
         served = self._served_types(run)
         generated = run.cluster.get_or_create_shared_state(ClientLoops).latest_by_type()
         owed = [kind for kind in generated if kind not in served]
-        if owed := [kind for kind in owed if not _is_always_refused(run, kind)]:
-            return owed
-        return [ANY] if self.is_stalled(run, with_pending=with_pending) else []
+        if not (can_extend and run.scenario.release.judges_end_of_recovery):
+            owed = [kind for kind in owed if not _is_always_refused(run, kind)]
+        return owed or ([ANY] if self.is_stalled(run, with_pending=can_extend) else [])
+
+    def final_failures(self, run: RunResult) -> dict[type, list[OperationRecord]]:
+        """Return each type's failed calls after the faults that no success followed, if any."""
+        failures: dict[type, list[OperationRecord]] = {}
+        ended: set[type] = set()
+        for call in reversed(answerable_calls(run, self.healed_us)):
+            if has_succeeded(call):
+                ended.add(type(call.call))
+            elif call.outcome and call.invoked_us > self.healed_us and type(call.call) not in ended:
+                failures.setdefault(type(call.call), []).append(call)
+        return {kind: calls[::-1] for kind, calls in failures.items()}
+
+    def relapse(self, run: RunResult) -> tuple[Relapse, list[type]] | None:
+        """Return the period after the run, and the types that succeeded but have failed since."""
+        generated = run.cluster.get_or_create_shared_state(ClientLoops).latest_by_type()
+        if not (failing := self.final_failures(run).keys() & generated):
+            return None
+        served = self._served_types(run)
+        kinds = [kind for kind in generated if kind in failing and kind in served]
+        bound_us = max(self.bound_us, default_bound_us(run.scenario))
+        period = Relapse(run.end_us, bound_us, _backlog(run, run.end_us), self.healed_us)
+        return (period, kinds) if kinds else None
 
     def is_stalled(self, run: RunResult, *, with_pending: bool) -> bool:
         """Return whether operations were tried after the faults, and none has succeeded."""
@@ -112,7 +145,7 @@ class Recovery:
         if with_pending and may_loop and not all(call.outcome for call in calls):
             return True
         tried = [c for c in calls if c.invoked_us > self.healed_us and (with_pending or c.outcome)]
-        return len(tried) >= _MIN_FAILURES
+        return len(tried) >= MIN_FAILURES
 
     def failing_types(self, run: RunResult, owed: Sequence[type]) -> list[type]:
         """Return the ``owed`` types that still failed or hung when the deadline came near."""
@@ -152,6 +185,9 @@ class Recovery:
             return self._stall(run)
         if failing:
             return self._violation(run, failing)
+        if queued := self._types_stuck_in_backlog(run):
+            why = f"no {_names(queued)} was sent within the bound, because of the clients' backlog"
+            return evidence.lacks(SERVICE_RESUMES, f"{why}; raise the `bound` of `recovers`")
         if silent := [kind for kind in excused if not self._has_answer(run, kind)]:
             why = f"even without faults, a {_names(silent)} may take longer than the bound"
             return evidence.lacks(SERVICE_RESUMES, f"{why}; raise the `bound` of `recovers`")
@@ -165,12 +201,23 @@ class Recovery:
             summary = f"no {_names(excused)} succeeded in time, but they fail without faults too"
         return evidence.verdict(summary)
 
+    def _types_stuck_in_backlog(self, run: RunResult) -> set[type]:
+        unsent = {type(call.call) for call in run.history if call.id in self.backlog}
+        return {
+            kind for kind in unsent - self._served_types(run) if not self._late_calls(run, kind)
+        }
+
+    def _describe_absence(self, run: RunResult, failing: Sequence[type]) -> str:
+        return (
+            f"no {_names(failing)} succeeded within {format_duration(self.bound_us)} of the end of "
+            f"the last fault at {format_duration(self.healed_us)}"
+        )
+
     def _violation(self, run: RunResult, failing: Sequence[type]) -> Result:
         calls = [call for kind in failing for call in self._late_calls(run, kind)]
         longer = format_duration(5 * self.bound_us)
         why = (
-            f"no {_names(failing)} succeeded within {format_duration(self.bound_us)} of the end of "
-            f"the last fault at {format_duration(self.healed_us)}: {_describe(run, calls)}. "
+            f"{self._describe_absence(run, failing)}: {describe_calls(run, calls)}. "
             "Without the faults, such operations succeed. To allow more time, add "
             f"`recovers: {{bound: {longer}}}` to `checks`. If the refusal is correct, reply with "
             f"`ok`, or add {_SWITCH_OFF}"
@@ -188,12 +235,12 @@ class Recovery:
         why = (
             f"no operation succeeded from the end of the last fault at "
             f"{format_duration(self.healed_us)} to "
-            f"{format_duration(min(run.end_us, self.deadline_us))}: {_describe(run, calls)}. Check "
-            f"that the nodes restart and the clients reconnect; if this is correct, add "
+            f"{format_duration(min(run.end_us, self.deadline_us))}: {describe_calls(run, calls)}. "
+            f"Check that the nodes restart and the clients reconnect; if this is correct, add "
             f"{_SWITCH_OFF} to `checks`"
         )
         # A campaign tolerates some runs that show too little, but not a system that stays dead.
-        is_lasting = sum(call.invoked_us > self._halfway_us for call in calls) >= _MIN_FAILURES
+        is_lasting = sum(call.invoked_us > self._halfway_us for call in calls) >= MIN_FAILURES
         record = Evidence().undecided if is_lasting else Evidence().lacks
         return record(SERVICE_RESUMES, why)
 
@@ -206,13 +253,14 @@ class Recovery:
 
     def _lasting_calls(self, run: RunResult, kind: type) -> list[OperationRecord]:
         """Return a type's calls that ended in the second half of the bound, or that hang."""
+        sent_us = sending_times(run) if self.backlog else {}
         return [
             call
             for call in self._late_calls(run, kind)
             if (
                 (call.completed_us or 0) > self._halfway_us
                 if call.outcome
-                else _elapsed_us(call, run) >= self.bound_us // 10
+                else run.end_us - (sent_us.get(call.id) or call.invoked_us) >= self.bound_us // 10
             )
         ]
 
@@ -222,29 +270,66 @@ class Recovery:
 
     def _late_calls(self, run: RunResult, kind: type) -> list[OperationRecord]:
         """Return a type's calls that ended after the faults, or that may still end."""
-        crashed_us = {node: at for at, node, event in run.cluster.lifecycle if event == "crash"}
+        sent_us = sending_times(run) if self.backlog else {}
         return [
             call
-            for call in run.history
-            if kind in (ANY, type(call.call)) and call.invoked_us <= self.deadline_us
-            if (
-                (call.completed_us or 0) > self.healed_us
-                if call.outcome
-                else call.invoked_us > crashed_us.get(call.node, -1)
-            )
-            if not is_administrative(call)
+            for call in answerable_calls(run, self.healed_us)
+            if kind in (ANY, type(call.call))
+            if (sent_us.get(call.id) or call.invoked_us) <= self.deadline_us
         ]
+
+
+@dataclass(frozen=True, slots=True)
+class Relapse(Recovery):
+    """The period after a run, in which the types that were failing at its end must succeed again.
+
+    It begins at ``healed_us``, which is the end of the run; the faults ended at ``recovered_us``.
+    """
+
+    recovered_us: int = 0
+
+    @property
+    def fault_end_us(self) -> int:
+        """The end of the last fault."""
+        return self.recovered_us
+
+    def _describe_absence(self, run: RunResult, failing: Sequence[type]) -> str:
+        successes = (one for one in run.history if type(one.call) in failing and has_succeeded(one))
+        last_us = max(one.completed_us or 0 for one in successes)
+        return (
+            f"the service came back after the last fault ended at "
+            f"{format_duration(self.recovered_us)}, but no {_names(failing)} succeeded from "
+            f"{format_duration(last_us)} to {format_duration(self.deadline_us)}"
+        )
+
+
+def is_enabled(scenario: Scenario) -> bool:
+    """Return whether a scenario has the check, listed or implicit."""
+    if (bound_us := listed_bound_us(scenario)) is not None:
+        return bound_us != OFF
+    is_safety_only = isinstance(scenario.nemesis, NemesisSpec) and scenario.nemesis.mode == "safety"
+    return bool(scenario.checks) and not is_safety_only
 
 
 def recovery_of(run: RunResult) -> Recovery | None:
     """Return the period in which a run must recover, or None if the check does not apply."""
-    scenario, bound_us = run.scenario, listed_bound_us(run.scenario)
-    is_safety_only = isinstance(scenario.nemesis, NemesisSpec) and scenario.nemesis.mode == "safety"
-    if bound_us == OFF or (bound_us is None and (is_safety_only or not scenario.checks)):
+    scenario = run.scenario
+    if not (is_enabled(scenario) and run.history) or (healed_us := healed_at(run)) is None:
         return None
-    if not run.history or (healed_us := healed_at(run)) is None:
-        return None
-    return Recovery(healed_us, bound_us or default_bound_us(scenario))
+    bound_us = listed_bound_us(scenario) or default_bound_us(scenario)
+    return Recovery(healed_us, bound_us, _backlog(run, healed_us))
+
+
+def _backlog(run: RunResult, at_us: int) -> frozenset[int]:
+    """Return the calls that had been invoked at a time, and were waiting to be sent."""
+    if not run.scenario.release.judges_end_of_recovery:
+        return frozenset()
+    queued = ((run.history[number], sent_us) for number, sent_us in sending_times(run).items())
+    return frozenset(
+        call.id
+        for call, sent_us in queued
+        if call.invoked_us <= at_us < (sent_us or call.completed_us or at_us + 1)
+    )
 
 
 def default_bound_us(scenario: Scenario) -> int:
@@ -263,13 +348,15 @@ def healed_at(run: RunResult) -> int | None:
     if any(end_us is None for *_, end_us in fault_ends(run)):
         return None
     healed_us = stable_from(run)
+    if healed_us == run.end_us and run.scenario.release.judges_end_of_recovery:
+        return healed_us
     return healed_us if healed_us < run.end_us else None
 
 
 def _is_always_refused(run: RunResult, kind: type) -> bool:
     """Return whether a type has never succeeded, and had failed before any fault.
 
-    Any other type may be one that an early fault disabled before its first success.
+    This stands in for the run without faults where a run cannot be extended.
     """
     calls = [call for call in run.history if type(call.call) is kind and call.outcome]
     first_us = min(usage.start_time_us for usage in run.usage if usage.touched)
@@ -292,7 +379,7 @@ def check_recovers(run: RunResult, parameters: Parameters) -> Result | dict[str,
         why = describe_unending_faults(run) or "no fault took effect and then ended for good"
         why = why if run.history else "no operation was invoked"
         return Evidence().lacks(SERVICE_RESUMES, f"{why}, so recovery was not tested")
-    owed = recovery.owed_types(run, with_pending=False)
+    owed = recovery.owed_types(run, can_extend=False)
     if owed and ANY not in owed:
         why = f"no {_names(owed)} has succeeded in time after the last fault"
         return Evidence().lacks(SERVICE_RESUMES, f"{why}, and this run could not be extended")
@@ -316,12 +403,17 @@ def set_result(run: RunResult, result: Result | None) -> None:
     run.stall = "".join(one.why for _, one in shown if one.verdict != "ok")
 
 
+def name_of(kind: type) -> str:
+    """Return the word for a type of operation."""
+    return "operation" if kind is ANY else kind.__name__.lower()
+
+
 def _names(kinds: Collection[type]) -> str:
-    *others, last = sorted("operation" if kind is ANY else kind.__name__.lower() for kind in kinds)
+    *others, last = sorted(map(name_of, kinds))
     return f"{', '.join(others)} or {last}" if others else last
 
 
-def _describe(run: RunResult, calls: Sequence[OperationRecord]) -> str:
+def describe_calls(run: RunResult, calls: Sequence[OperationRecord]) -> str:
     """Count the calls by outcome. A success after the deadline counts as "no answer"."""
     texts = run.cluster.get_or_create_shared_state(ClientSettings).error_texts
     unanswered = (replace(call, outcome=None) if has_succeeded(call) else call for call in calls)

@@ -17,6 +17,6 @@ faults:
   - {at: 1s, until: 12s, partition: {majority: n1}}  # or name one side: [[n4, n5]]
   - {at: 10s, crash: n1}  # with for: 5s, the node restarts
 checks:
-  # Within 10 s of the last fault, every live node knows the rumor.
+  # Within 10 s of the last fault, every live node has received the rumor.
   - delivered-to-all: {bound: 10s}
 duration: 32s  # must exceed the end of the last fault by more than the bound

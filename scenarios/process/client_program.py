@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import ast
 import json
+import linecache
 import os
 import re
+import warnings
 import zlib
 from collections import deque
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import astuple, replace
 from types import NoneType
 from typing import TYPE_CHECKING, Any
@@ -21,13 +25,14 @@ from splitbrain.scenarios.process.client_settings import ClientSettings, Pending
 from splitbrain.scenarios.process.command_program import Command
 from splitbrain.sim.programs.command import client_script
 from splitbrain.sim.programs.command.console import Console
-from splitbrain.sim.programs.command.keys import Launch
+from splitbrain.sim.programs.command.keys import Launch, launch_of
 from splitbrain.sim.programs.command.python_entry import Entry
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.validation import FieldError
 
 if TYPE_CHECKING:
+    from splitbrain.sim.programs.host.machine import Machine
     from splitbrain.sim.programs.linux.tracer.executable import Executable
 
 _ADDRESS = re.compile(r"0x[0-9a-f]{6,}")
@@ -48,6 +53,26 @@ _RESULTS: Mapping[type, tuple[tuple[type, ...], str] | None] = {
 _NAMES = ",".join(dict.fromkeys(command.__name__.lower() for command in _RESULTS))
 
 
+class _ChosenKinds(list[str]):
+    """The parameters of ``connect`` that get one node of their kind, and not all of them."""
+
+    def __init__(self, host: Host) -> None:
+        super().__init__()
+
+
+def _parameters_for_one_node(script: str) -> list[str]:
+    """Read the signature of ``connect`` from the source, because the script may run elsewhere."""
+    with suppress(OSError, SyntaxError, ValueError), warnings.catch_warnings(action="ignore"):
+        for node in ast.parse("".join(linecache.getlines(script))).body:
+            if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef) and node.name == "connect":
+                return [
+                    one.arg
+                    for one in (*node.args.args, *node.args.kwonlyargs)
+                    if one.annotation is None or ast.unparse(one.annotation) in ("str", "'str'")
+                ]
+    return []
+
+
 class _Calls:
     """The operations of one incarnation. The script performs them one at a time, in order."""
 
@@ -62,7 +87,7 @@ class _Calls:
         settings = cluster.get_or_create_shared_state(ClientSettings)
         # The time decides, so that an operation keeps its server when shrinking removes others.
         drawn = zlib.crc32(f"{process.me} {cluster.now - cluster.startup.offset_us}".encode())
-        request = {
+        request: dict[str, Any] = {
             "name": type(command).__name__.lower(),
             "arguments": astuple(command),
             "has_result": _RESULTS[type(command)] is not None,
@@ -71,6 +96,12 @@ class _Calls:
             "choice": process.members.index(process.me) if settings.is_pinned else drawn,
             "reconnect": process.me in settings.reconnecting,
         }
+        kinds = (
+            process._kinds.get(name) for name in self._host.get_or_create_component(_ChosenKinds)
+        )
+        settings.servers[number] = [
+            nodes[request["choice"] % len(nodes)] for nodes in kinds if nodes
+        ]
         settings.reconnecting.discard(process.me)
         self._unanswered.append((number, command))
         self._console.type_line(json.dumps(request))
@@ -176,6 +207,13 @@ class Client(Command):
         if entry.kind != "script" or os.path.basename(entry.target).partition(".")[2] != "py":
             raise FieldError(self.command, "a script, as in python client.py", path=("command",))
         return entry.target, *entry.argv[1:]
+
+    def _attach_new_host(self, machine: Machine) -> Host:
+        host, nodes = super()._attach_new_host(machine), machine.node.cluster.nodes
+        launch = launch_of(self, lambda node: nodes[node].process, str, self._placeholder_node())
+        script = os.path.join(launch.directory, self._script_and_arguments(launch)[0])
+        host.get_or_create_component(_ChosenKinds).extend(_parameters_for_one_node(script))
+        return host
 
     def _name_program(self, launch: Launch) -> str:
         script = os.path.relpath(self._script_and_arguments(launch)[0], launch.directory)

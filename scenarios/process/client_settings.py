@@ -23,6 +23,7 @@ class ClientSettings:
         is_pinned: Whether each client keeps to one server.
         reconnecting: The clients whose next operation must not use an earlier connection.
         has_read_set: Whether a script's ``read`` has returned a set, which hides duplicates.
+        servers: The nodes that splitbrain chose for each operation, by the operation's id.
         error_texts: The message of each operation's exception, by the operation's id. Its outcome
             has only the class, because a message may differ between two runs of one seed.
     """
@@ -31,4 +32,5 @@ class ClientSettings:
         self.timeout_us, self.is_pinned = 0, False
         self.reconnecting: set[str] = set()
         self.has_read_set = False
+        self.servers: dict[int, list[str]] = {}
         self.error_texts: dict[int, str] = {}

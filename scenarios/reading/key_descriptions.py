@@ -147,6 +147,7 @@ TRAFFIC = {
     "`timeout` limits one attempt (default: 500ms), and `deadline` the whole operation (default: "
     "the larger of 5s and five timeouts).",
     "pinned": "If true, c1 uses only the first server, c2 the second, and so on, as in Jepsen.",
+    "idle": "A period in which the clients start no operation: `{from: 2s, until: 5s}`.",
     "calls": "Operations at fixed times, instead of generated ones: "
     "`[{at: 1s, client: c1, put: [k1, v1]}]`.",
     "also": "Like `calls`, but in addition to the generated operations.",

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from splitbrain._runtime import hash_seed
+from splitbrain._runtime.property_coverage import PropertyCoverage
 from splitbrain._runtime.text import join_first
 from splitbrain._version import __version__
 from splitbrain.protocols.values import NodeId
@@ -23,6 +24,7 @@ from splitbrain.scenarios.runs.failed_admin_operations import (
     rejected_operations,
 )
 from splitbrain.sim.check.evidence import CHECKS_HOLD, Evidence, combine_results
+from splitbrain.sim.check.invariants import probe_findings
 from splitbrain.sim.check.override_guesses import override_guesses
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.stream import StreamOrder
@@ -78,6 +80,8 @@ class RunResult:
         stall: How operations kept failing after all faults had ended; empty if they did not.
         outage: Always empty. The ``timeline`` shows when operations failed.
         probe: Internal. It is set if the check ``recovers`` has extended the run.
+        is_recovery_probed: Internal. Whether ``recovers`` has extended this run or a copy of it.
+        recovery_notes: Internal. What the check ``recovers`` adds to ``notes``.
         on: The runtime that was used: ``"simulator"`` or ``"grpc"``.
     """
 
@@ -102,6 +106,8 @@ class RunResult:
     stall: str = field(default="", kw_only=True)
     outage: str = field(default="", kw_only=True)
     probe: Any = field(default=None, kw_only=True, repr=False)
+    is_recovery_probed: bool = field(default=False, kw_only=True, repr=False)
+    recovery_notes: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
 
     on: ClassVar[str] = "simulator"
 
@@ -267,6 +273,12 @@ class RunResult:
         """The warnings about methods that may or may not be meant to override a bundled one."""
         return override_guesses(node.process for node in self.cluster.nodes.values())
 
+    @property
+    def notes(self) -> list[str]:
+        """What limits the verdict without changing it, such as a comparison that cannot be true."""
+        properties = PropertyCoverage([{"properties": probe_findings(self.attached)}])
+        return [*properties.mismatches(), *self.recovery_notes]
+
     def to_json(self) -> dict[str, Any]:
         """Return the result as a JSON-serializable dict with schema ``splitbrain.run/1``."""
         network = self.cluster.network
@@ -285,6 +297,7 @@ class RunResult:
             "digest": self.digest,
             "verdict": self.verdict.verdict,
             "why": self.verdict.why,
+            **({"notes": notes} if (notes := self.notes) else {}),
             "checks": [{"check": name, **found.to_json()} for name, found in self.checks],
             "metrics": self.metrics,
             **({"skipped_metrics": self.skipped_metrics} if self.skipped_metrics else {}),

@@ -12,6 +12,7 @@ from splitbrain.scenarios.traffic.schedule import MIN_THINK_US, ClientLoop, Clie
 from splitbrain.sim.cluster import Cluster, OperationRecord
 
 _MIN_CALLERS = 5
+_STEADY_TICKS = 400
 
 
 class LightLoad:
@@ -20,10 +21,14 @@ class LightLoad:
     The scenario's own load stops, because it may be an overload. Every other call is of one of the
     ``wanted`` types, which the caller may shrink. The rest follow the mix, because one type may
     depend on another, as releasing a lock depends on acquiring it.
+
+    A load that ``is_steady`` keeps its pace, so that it meets a service that is up only at times.
     """
 
-    def __init__(self, cluster: Cluster, wanted: Collection[type], until_us: int) -> None:
-        self._cluster, self._wanted = cluster, wanted
+    def __init__(
+        self, cluster: Cluster, wanted: Collection[type], until_us: int, *, is_steady: bool = False
+    ) -> None:
+        self._cluster, self._wanted, self._is_steady = cluster, wanted, is_steady
         self._from_us, self._until_us = cluster.now, until_us
         self._final_reads = cluster.get_or_create_shared_state(FinalReads)
         self._calls = 0
@@ -79,4 +84,6 @@ class LightLoad:
         """Slow down, so that a dead system costs few calls, and speed up again near the end."""
         now, hundredth_us = self._cluster.now, max(1, (self._until_us - self._from_us) // 100)
         longest_us = max(hundredth_us, (self._until_us - now) // 2)
+        if self._is_steady:
+            longest_us = max(1, (self._until_us - self._from_us) // _STEADY_TICKS)
         return min(longest_us, max(min(MIN_THINK_US, hundredth_us), (now - self._from_us) // 6))

@@ -220,6 +220,16 @@ def _client_options(retry_budget: RetryBudget | None = None, **options: Any) -> 
     return BudgetedOptions(retry_budget=retry_budget, **options)
 
 
+def _idle_period(value: object) -> tuple[int, int]:
+    fields = Fields(value, ("from", "until"), "an idle period")
+    from_us = fields.read_required("from", parse_duration, 'a time such as "2s"')
+    until_us = fields.read_required("until", parse_duration, 'a time such as "5s"')
+    fields.raise_errors()
+    if until_us <= from_us:
+        raise FieldError(fields.value["until"], "a time after `from`", path=("until",))
+    return from_us, until_us
+
+
 _COUNT = partial(parse_integer, minimum=1)
 _BACKOFF: Keys = {
     "base": ("base_us", parse_duration),
@@ -257,6 +267,7 @@ _KEYS: Keys = {
     "until": ("until_us", lambda value: None if value is None else parse_duration(value)),
     "client": ("options", partial(_options, keys=_CLIENT, what="a client", make=_client_options)),
     "pinned": ("pinned", parse_flag),
+    "idle": ("idle", _idle_period),
     "calls": ("calls", parse_calls),
     "also": ("also", parse_calls),
 }

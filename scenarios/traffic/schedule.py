@@ -233,7 +233,11 @@ class ClientLoop(ABC):
 
     def call_next(self, _: None) -> None:
         """Invoke the next operation if the client is up and the loop has not finished."""
-        if not self.finished():
+        if self.finished():
+            return
+        if (idle := self.traffic.idle) and idle[0] <= self.cluster.now < idle[1]:
+            self.cluster.engine.call_at(idle[1] + self.pause(), self.call_next, None)
+        else:
             up = self.cluster.nodes[self.name].up
             if up:
                 self.call()

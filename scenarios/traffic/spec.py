@@ -90,6 +90,7 @@ class Traffic(Commands):
         operations: Maximum operations per client; None for no limit.
         from_us: Start time of the traffic.
         until_us: Time after which no operation is invoked; None for the end of the run.
+        idle: The start and end of a period in which no operation is generated, or None.
         options: The clients' timeout, retry and queueing policy.
         pinned: Whether client i uses only server i, wrapping around if there are more clients.
         calls: Scripted calls that replace the loop.
@@ -108,6 +109,7 @@ class Traffic(Commands):
     calls: tuple[ScriptedCall, ...] = ()
     also: tuple[ScriptedCall, ...] = ()
     pinned: bool = False
+    idle: tuple[int, int] | None = None
 
     def __post_init__(self) -> None:
         try:
@@ -195,4 +197,5 @@ T = TypeVar("T", bound=Traffic)
 def postponed_load(traffic: T, by_us: int) -> T:
     """Return traffic whose generated operations start and end later."""
     until_us = None if traffic.until_us is None else traffic.until_us + by_us
-    return replace(traffic, from_us=traffic.from_us + by_us, until_us=until_us)
+    idle = traffic.idle and (traffic.idle[0] + by_us, traffic.idle[1] + by_us)
+    return replace(traffic, from_us=traffic.from_us + by_us, until_us=until_us, idle=idle)

@@ -301,6 +301,13 @@ class _Survivors:
         nodes = dict.fromkeys((*one.yes, one.coordinator))
         return [node for node in nodes if node not in self.down]
 
+    def have_decided(self, one: Transaction) -> bool:
+        required = self.nodes_required_to_decide(one)
+        return bool(required) and None not in map(one.durably_decided_us, required)
+
+    def down_among(self, one: Transaction) -> frozenset[str]:
+        return frozenset(self.down).intersection((one.coordinator, *one.participants))
+
     def may_have_forgotten(self, one: Transaction, node: str) -> bool:
         return node not in one.yes and node not in self.never_crashed
 
@@ -351,8 +358,16 @@ def _check_termination(
                 why = f"{node} had not decided {format_duration(bound_us)} after the failures"
                 evidence.violate(AC5, _with_tx(why, one), (node,), due_us, keys=[one.tx])
     # Under steady load, every run ends with some transactions in progress. They are not owed once
-    # the deadline of an earlier one has passed, and with it that of all from before the faults.
-    for due_us, node, one in () if has_reached_deadline else pending:
+    # the deadline of an earlier one has passed, and with it that of all from before the faults. But
+    # the faults may affect them too, unless one that began under the same conditions was decided.
+    decided_despite = {
+        survivors.down_among(one)
+        for one in found.values()
+        if one.began_us >= stable_us and survivors.have_decided(one)
+    }
+    for due_us, node, one in pending:
+        if has_reached_deadline and any(survivors.down_among(one) <= d for d in decided_despite):
+            continue
         why = f"the run ended before {format_duration(due_us)}, by when {node} must have decided"
         evidence.undecided(AC5, AC5.render(_with_tx(why, one)), due_us=due_us)
     return slowest

@@ -11,6 +11,7 @@ from splitbrain.sim.check.commit import Transaction
 from splitbrain.sim.check.result import Skipped
 
 NO_COUNTED = Skipped("AC4", "Counted(tx, participant) when the coordinator receives a vote")
+ONE_DECIDER = Skipped("AC1", "Decided(tx, commit) from participants and the coordinator")
 
 
 def find_inconclusive_reasons(
@@ -33,5 +34,4 @@ def find_inconclusive_reasons(
         elif not any(one.outcome for one in every):
             yield why, Skipped("AC4", "a coordinator that waits long enough to count every vote")
     if not any(len({node for _, node, _, _ in one.decided}) > 1 for one in every):
-        needs = "Decided(tx, commit) from participants and the coordinator"
-        yield "no two nodes decided the same transaction", Skipped("AC1", needs)
+        yield "no two nodes decided the same transaction", ONE_DECIDER

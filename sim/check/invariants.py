@@ -33,6 +33,7 @@ from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.half_updates import HalfUpdates, copy_containers
 from splitbrain.sim.check.predicates import Pairs, evaluate_predicate, nodes_of_kind
+from splitbrain.sim.check.probes.probed_predicate import ProbedPredicate
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.programs.lifecycle import AppUsage
@@ -171,6 +172,7 @@ class _PredicateCheck:
     def __init__(self, cluster: Cluster, predicate: Predicate) -> None:
         self.cluster = cluster
         self.predicate = predicate
+        self._probed = ProbedPredicate(predicate)
         nodes = cluster.non_byzantine_nodes
         self.present = ClusterState(tuple(nodes.values()), cluster.history, cluster.kinds)
         self._evaluations = array("q")  # the times of those that could have failed
@@ -192,6 +194,12 @@ class _PredicateCheck:
     def stop(self) -> None:
         """Ignore further steps, because the run continues for another purpose."""
         self._is_stopped = True
+
+    def probe_findings(self) -> dict[str, Any]:
+        """Return which of the predicate's comparisons and tests could have had an effect."""
+        if not self._has_read:
+            return {}
+        return self._probed.findings(type(node.process) for node in self.present._nodes.values())
 
     def _on_step(self, node: Node) -> None:
         if self._is_stopped:
@@ -238,7 +246,8 @@ class _PredicateCheck:
         state._missed = state._received = False
         apps = self._apps
         if not (apps.booted or apps.commands or apps.preempted):  # no programs, so no precautions
-            why = evaluate_predicate(self.predicate, state, warn=self.cluster.warn)
+            probed = self._probed.function
+            why = evaluate_predicate(self.predicate, state, warn=self.cluster.warn, probed=probed)
         elif not apps.preempted:
             why = self._call_predicate()
         else:
@@ -301,9 +310,10 @@ class _PredicateCheck:
         return self._last_answer
 
     def _call_on(self, state: ClusterState) -> str | None:
+        warn, probed = self.cluster.warn, self._probed.function
+        call = partial(evaluate_predicate, self.predicate, state, warn=warn, probed=probed)
         if not (self._apps.booted or self._apps.commands):  # only programs have the clock patched
-            return evaluate_predicate(self.predicate, state, warn=self.cluster.warn)
-        call = partial(evaluate_predicate, self.predicate, state, warn=self.cluster.warn)
+            return call()
         return self._real_clock.call(call)
 
     def _hint_on_unsynced_changes(self) -> str:
@@ -485,3 +495,10 @@ class Finally(_PredicateCheck):
         if why is not None:
             evidence.violate(INVARIANT, why, (), self.cluster.now)
         return evidence.verdict("the property held at the end")
+
+
+def probe_findings(monitors: Mapping[str, object]) -> dict[str, Any]:
+    """Return the findings on each user's predicate among a run's monitors, by check."""
+    # A monitor may be listed under several names, of which the last is the check's own.
+    names = {one: name for name, one in monitors.items() if isinstance(one, _PredicateCheck)}
+    return {name: found for one, name in names.items() if (found := one.probe_findings())}

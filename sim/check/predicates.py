@@ -29,18 +29,21 @@ _FALSE = "the predicate is false"
 
 
 def evaluate_predicate(
-    predicate: Callable[..., Any], *arguments: Any, warn: Callable[[str], None] = warn_user
+    predicate: Callable[..., Any],
+    *arguments: Any,
+    warn: Callable[[str], None] = warn_user,
+    probed: Callable[..., Any] | None = None,
 ) -> str | None:
     """Call a predicate; return a failure message, or None if it holds.
 
     A failed ``assert`` is a failure. Other exceptions propagate. A doubtful answer is passed to
-    ``warn``.
+    ``warn``. If given, ``probed`` is an instrumented copy to call instead.
 
     Raises:
         ProtocolError: If the answer says nothing about whether the predicate holds.
     """
     try:
-        answer = predicate(*arguments)
+        answer = (probed or predicate)(*arguments)
     except AssertionError as error:
         return describe_failed_assertion(error)
     if answer is True or (answer is None and diagnose_none(predicate) is None):

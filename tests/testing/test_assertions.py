@@ -24,7 +24,7 @@ def test_check_returns_a_passing_run() -> None:
 def test_a_violation_raises_assertion_error() -> None:
     cut = [{"at": "500ms", "until": "4999ms", "partition": [["n1"], ["n2"]]}]
     with pytest.raises(AssertionError, match="converged: n1 and n2 hold different store"):
-        check({**RAW, "faults": cut})
+        check({**RAW, "faults": cut, "time_scale": "10us"})  # so 1 ms is time enough to converge
 
 
 def test_a_protocol_exception_raises_run_error(monkeypatch: pytest.MonkeyPatch) -> None:

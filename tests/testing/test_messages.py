@@ -292,7 +292,7 @@ def test_hypothesis_saves_the_minimal_scenario_instead_of_printing_it(tmp_path):
 
 def cut_off(until_ms=4999):
     faults = [{"at": "500ms", "until": f"{until_ms}ms", "partition": [["n1"], ["n2"]]}]
-    return {**RAW, "faults": faults}
+    return {**RAW, "faults": faults, "time_scale": "10us"}  # so 1 ms is time enough to converge
 
 
 def test_message_contains_the_explanation_of_the_run():

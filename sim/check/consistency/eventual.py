@@ -97,6 +97,7 @@ class _ObjectHistory:
         self._last = max(
             (end_time_or_start(task.operation) for task in self._updates), default=None
         )
+        self._due = 0 if self._last is None else deadline(self._last)
         self._reads = [
             task
             for task in tasks
@@ -128,6 +129,7 @@ class _ObjectHistory:
                 _RULE,
                 f"cannot check convergence: {too_few_reads}{self._of_key} began "
                 f"{self._long_after} the last update",
+                due_us=self._due,
             )
         elif differ and lost is not None:
             evidence.undecided(

@@ -15,6 +15,7 @@ from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios import runner
 from splitbrain.scenarios.checks.client_queues import warn_of_client_queues
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.recovery_notes import recovery_notes
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import check_writable, default_folder, runs_folder
 from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
@@ -116,13 +117,16 @@ def execute(
     require_importable({"protocol": scenario.raw["protocol"]}, "gRPC node processes")
     from splitbrain.grpc_runner.runner import run_real
 
-    return run_real(scenario, seed, trace=trace, progress=progress, namespaces=namespaces)
+    result = run_real(scenario, seed, trace=trace, progress=progress, namespaces=namespaces)
+    result.recovery_notes = recovery_notes(result)
+    return result
 
 
 def _simulate(scenario: Scenario, seed: int, raises: bool, **options: Any) -> RunResult:
     """Run in the simulator, and confirm a program's failure."""
     result = runner.run_scenario(scenario, seed, raises=False, **options)
     warn_of_client_queues(result)
+    result.recovery_notes = recovery_notes(result)
     if scenario.kinds.has_asyncio:
         from splitbrain.search.confirmation import confirm_failure
 

@@ -13,6 +13,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
+from splitbrain._runtime.property_coverage import PropertyCoverage
 from splitbrain._runtime.rule_coverage import RuleCoverage
 
 
@@ -28,6 +29,8 @@ class Tally:
         unobserved: The state machine runs for which it is unknown which invariants they evaluated.
         simulated: Whether the test ran a simulation or a search, through any interface.
         rules: Which required rules the examples tested.
+        properties: What the examples showed about the user's predicates.
+        deadlines: The time bounds with which the checks of a failure detector held, in µs.
         held: The checks that held in some example.
         undecided: The checks that were inconclusive in some example, with the latest reason.
         handled: Whether the test itself dealt with an inconclusive verdict or a failure.
@@ -58,6 +61,8 @@ class Tally:
     could_have_failed: bool = False
     has_foreign_examples: bool = False
     remarks: dict[str, None] = field(default_factory=dict[str, None])
+    properties: PropertyCoverage = field(default_factory=PropertyCoverage)
+    deadlines: dict[str, set[int]] = field(default_factory=dict[str, set[int]])
 
     def add(self, inconclusive: str = "") -> None:
         """Count an example, with the reason if it was inconclusive."""
@@ -77,6 +82,8 @@ class Tally:
     @property
     def problem(self) -> str:
         """Why the test is inconclusive; empty if it is not, or if it ran no example."""
+        if self.properties.problem:
+            return self.properties.problem
         if idle := self._idle_checks():
             return "\n".join(idle.values())
         if self.conclusive or not self.examples:
@@ -86,6 +93,8 @@ class Tally:
     @property
     def only_warns(self) -> bool:
         """Whether the test passes in spite of its `problem`."""
+        if self.properties.problem:
+            return False
         if self.ambiguous or self.unobserved:
             return True
         if self.could_have_failed and "0.6" not in self.forms:  # as release 0.5 promised

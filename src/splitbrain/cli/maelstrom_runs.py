@@ -22,7 +22,7 @@ from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.search.campaign.tally import Tally, is_vacuous
+from splitbrain.search.campaign.tally import Tally, is_fault_free_seed, is_vacuous
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation
 from splitbrain.sim.cluster import Cluster
@@ -78,9 +78,8 @@ def _decisive_run(scenario: Scenario, seeds: Sequence[int], reporting: Reporting
         if not run.passed and not is_vacuous(run):
             return run
         last[run.passed] = run
-        tally.add(
-            {"seed": seed, "verdict": run.verdict.verdict, "why": "", "vacuous": not run.passed}
-        )
+        row = {"seed": seed, "verdict": run.verdict.verdict, "why": "", "vacuous": not run.passed}
+        tally.add(row | {"is_fault_free": is_fault_free_seed(run)})
     return last[tally.verdict().verdict == "ok"]
 
 

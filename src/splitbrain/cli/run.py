@@ -396,11 +396,12 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         raise first
     totals = tally.to_json(stopped_early=timed_out)
     counts = {name: tally.verdicts[name] for name in ("ok", "violated", "unknown")}
+    shared_keys = ["verdict", "why", "notes", "evaluated"]
     data = {
         "schema": MULTI_RUN_SCHEMA,
         "scenario": scenario.name,
         "seeds": list(seeds),
-        **{key: totals[key] for key in ("verdict", "why", "evaluated")},
+        **{key: totals[key] for key in shared_keys if key in totals},
         "verdicts": counts,
         "runs": results,
         "stopped": list(stopped),

@@ -13,7 +13,7 @@ from splitbrain._runtime.text import is_repetition, join_first, pluralize
 from splitbrain.report.campaign import format_seeds, not_tried_lines
 from splitbrain.report.explanation.brief import counterexample_lines, first_few, wrapped
 from splitbrain.report.explanation.model import Explanation
-from splitbrain.report.many_runs import warning_lines
+from splitbrain.report.many_runs import note_lines, warning_lines
 from splitbrain.report.run_summary import without_module
 from splitbrain.report.table import coloured
 from splitbrain.scenarios.checks.registry import CHECKS
@@ -49,6 +49,7 @@ def brief_report(
     yield from _counterexample(failures[0]) if failures else _activity(summary)
     yield ""
     yield from _verdicts(summary)
+    yield from note_lines(summary)
     yield from _gaps(summary)
     for line in not_tried_lines(summary):
         yield from wrapped(line)

@@ -7,6 +7,7 @@ from textwrap import wrap
 from typing import Any
 
 from splitbrain._runtime.text import is_repetition, pluralize
+from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
 
 _MAX_WARNINGS = 10
@@ -43,13 +44,21 @@ def warning_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
 
 
 def overall_doubt(summary: Mapping[str, Any]) -> Iterator[str]:
-    """Yield why many runs are inconclusive together, unless one run gives that reason."""
+    """Yield why many runs are inconclusive together, unless one run says so, and their notes."""
     counts = summary["verdicts"]
     why = summary.get("why", "")
     is_said = any(is_repetition(one["why"], why) for one in summary.get("unknown", ()))
     if summary["verdict"] == "unknown" and counts["ok"] and not is_said:
         yield ""
         yield f"{coloured('unknown')}: {summary['why']}"
+    yield from note_lines(summary)
+
+
+def note_lines(result: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the notes of a run's result or of a summary, which belong right under the verdict."""
+    for note in result.get("notes", ()):
+        if note != result.get("why"):
+            yield from _wrapped(f"note: {one_line(note)}", "  ")
 
 
 def _wrapped(text: str, indent: str) -> list[str]:

@@ -10,6 +10,7 @@ from splitbrain._runtime.text import is_repetition, join_first, join_with_and, p
 from splitbrain.report import run_summary
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.brief import WIDTH, first_few, wrapped
+from splitbrain.report.many_runs import note_lines
 from splitbrain.report.metrics_brief import brief_metric_lines, describe_transactions
 from splitbrain.report.run_timeline import timeline
 from splitbrain.report.sanitize import one_line
@@ -65,6 +66,7 @@ def _verdict(run: RunResult) -> Iterator[str]:
         label = run_summary.VERDICT_LABELS[verdict]
         first, *rest = wrapped(f"{label}: {text}")
         yield from (coloured(verdict, label) + first[len(label) :], *rest)
+        yield from note_lines({"notes": run.notes})
 
     verdict, first = run.verdict, explain(run)
     if first is not None:

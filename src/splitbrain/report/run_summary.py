@@ -16,6 +16,7 @@ from splitbrain.report.client_links import client_links
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.brief import first_few
 from splitbrain.report.maelstrom import missing_key_lines
+from splitbrain.report.many_runs import note_lines
 from splitbrain.report.metrics import metric_lines
 from splitbrain.report.number_format import count, format_timestamp
 from splitbrain.report.table import coloured, table
@@ -132,6 +133,7 @@ def _verdicts(run: RunResult, first: Explanation | None, folder: str) -> Iterato
     why = verdict.why if first is None else f"{broken} of {len(run.checks)} checks"
     yield ""
     yield f"{coloured(verdict.verdict, VERDICT_LABELS[verdict.verdict])}: {why}"
+    yield from note_lines({"notes": run.notes})
     if first is not None:
         yield from ("", *first.lines(wrap=True))
         if first.steps and run.cluster.recorder is not None:

@@ -15,6 +15,7 @@ from splitbrain._runtime import shell
 from splitbrain._runtime.example_tally import Tally, current_tally
 from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.contracts import DETECTOR
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_bytes
@@ -93,7 +94,8 @@ def check(
     One inconclusive run does not fail the test, since a generated fault may have no effect;
     ``--hypothesis-show-statistics`` shows how many runs were inconclusive. But if one of the checks
     is inconclusive in every run, the pytest plugin fails the test. It does the same if no run
-    tested a required rule, such as completeness when no node crashes, or if there are no checks.
+    tested a required rule, such as completeness when no node crashes, if there are no checks, or if
+    the declared types show that a property of yours cannot fail.
 
     There are exceptions. A test that reads ``verdict``, ``passed`` or ``checks`` of an inconclusive
     run passes, since it has handled the verdict itself. A test passes with a warning if it reads
@@ -144,7 +146,11 @@ def check(
 
 def count_example(result: RunResult, tally: Tally) -> RunResult:
     """Add a run without a failure to the test's tally, and return it for the test to examine."""
-    tally.rules.add(rule_fields(result))
+    tally.rules.add(row := rule_fields(result))
+    tally.properties.add(row)
+    for spec in result.scenario.checks:
+        if (bound_us := spec.parameters.get("bound_us")) and CHECKS[spec.id].contract is DETECTOR:
+            tally.deadlines.setdefault(spec.id, set()).add(bound_us)
     tally.add("" if result.passed else result.verdict.why if result.checks else _no_checks(result))
     labels = stable_labels(check_label(result, name) for name, _ in result.checks)
     checks = [(labels[check_label(result, name)], one) for name, one in result.checks]
@@ -216,7 +222,9 @@ def _run_and_assert(
         _assert_no_failure(result)
     except Exception as error:
         if result.error is None:  # the test may catch this, and no other run may test these rules
-            tally.rules.add({"evaluated": rule_fields(result)["evaluated"]})
+            row = rule_fields(result)
+            tally.rules.add({"evaluated": row["evaluated"]})
+            tally.properties.add(row)
         if search is not None:
             search.note_violation(scenario, seed, error)
         raise

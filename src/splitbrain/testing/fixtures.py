@@ -123,6 +123,7 @@ class ScenarioRunner:
         if verdict.verdict == "ok":
             return
         lines = [f"{run.scenario.name}, seed {run.seed}: {verdict.verdict}: {verdict.why}"]
+        lines += (f"note: {note}" for note in run.notes)
         if run.seed in self.vacuous[1:]:
             lines.append(f"{TOO_MANY}: {', '.join(map(str, self.vacuous))}")
         if run.scenario.drawn:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 
 from splitbrain._runtime.example_tally import OPEN, record_failed_program
@@ -14,6 +15,7 @@ from splitbrain.scenarios import releases
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.result import Violated
+from splitbrain.sim.units import format_duration
 from splitbrain.testing.session import is_verbose
 
 
@@ -90,3 +92,12 @@ def _explain(run: RunResult) -> Explanation | str:
         return explain(run) or ""
     except Exception as error:  # it must not replace the failure, which the test may expect
         return f"The failure could not be explained: {error!r}"
+
+
+def describe_deadlines(bounds_us: Mapping[str, Collection[int]]) -> str:
+    """State the time bounds of a test's checks, because a slower reaction would still pass."""
+    spans = {
+        check: " to ".join(map(format_duration, dict.fromkeys((min(some), max(some)))))
+        for check, some in bounds_us.items()
+    }
+    return "these deadlines: " + ", ".join(f"{check} {span}" for check, span in spans.items())

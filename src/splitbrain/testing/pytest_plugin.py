@@ -32,7 +32,7 @@ from splitbrain._compat import finder
 from splitbrain._compat.keywords import translate_keywords
 from splitbrain._runtime.example_tally import OPEN, Tally, current_tally
 from splitbrain.testing.session import SESSIONS, Session
-from splitbrain.testing.vacuous_seeds import VacuousSeeds
+from splitbrain.testing.vacuous_seeds import REMARK, VacuousSeeds
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -42,7 +42,6 @@ T = TypeVar("T")
 MARK = "splitbrain"
 _SEED = "splitbrain_seed"
 _NOT_TRIED = "splitbrain_not_tried"
-_REMARK = "splitbrain_remark"
 _FOREIGN_EXAMPLES = (
     "replayed examples that another release saved in Hypothesis's database. They may now draw "
     "other scenarios, so a saved failure can pass unfixed; keep a failure with @example."
@@ -211,7 +210,11 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
         trace: bool = True,
         **changes: object,
     ) -> RunResult:
-        from splitbrain.search.campaign.tally import is_vacuous, tolerated_vacuous_runs
+        from splitbrain.search.campaign.tally import (
+            is_fault_free_seed,
+            is_vacuous,
+            tolerated_vacuous_runs,
+        )
         from splitbrain.testing.fixtures import ScenarioRunner
 
         __tracebackhide__ = True
@@ -238,6 +241,10 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             if must_pass:
                 request.config.stash[_VACUOUS].add(request.node, result)
             if must_pass and seed is None and is_vacuous(result):
+                if is_fault_free_seed(result) and len(seeds) > 1:
+                    return result
+                if is_fault_free_seed(result):
+                    request.config.stash[_VACUOUS].skip_if_among_others(request.node, result)
                 runs.vacuous.append(number)
                 if len(runs.vacuous) <= tolerated_vacuous_runs(len(seeds)):
                     return result
@@ -341,7 +348,7 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
         for reports in terminalreporter.stats.values()
         for report in reports
         for name, text in getattr(report, "user_properties", ())
-        if name == _REMARK
+        if name == REMARK
     )
     for line in dict.fromkeys(lines):
         terminalreporter.write_line(line)
@@ -362,12 +369,24 @@ def _arguments_of(item: pytest.Item) -> tuple[str, ...]:
     return () if function is None else tuple(inspect.signature(function).parameters)
 
 
+def _remarks(item: pytest.Item, tally: Tally, *, has_passed: bool) -> Iterator[str]:
+    """Yield the lines that a test adds to pytest's summary."""
+    yield from tally.remarks
+    if tally.has_foreign_examples:
+        yield f"{item.nodeid} {_FOREIGN_EXAMPLES}"
+    for note in tally.properties.notes(have_passed=has_passed):
+        yield f"{item.nodeid}: {note}"
+    if has_passed and tally.deadlines:
+        from splitbrain.testing.messages import describe_deadlines
+
+        yield f"{item.nodeid} passed with {describe_deadlines(tally.deadlines)}"
+
+
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
     """Attach remarks, explain a failure and hide our frames, before pytest makes its report."""
     if call.when == "call" and OPEN:
-        item.user_properties.extend((_REMARK, text) for text in OPEN[-1].remarks)
-        if OPEN[-1].has_foreign_examples:
-            item.user_properties.append((_REMARK, f"{item.nodeid} {_FOREIGN_EXAMPLES}"))
+        remarks = _remarks(item, OPEN[-1], has_passed=call.excinfo is None)
+        item.user_properties.extend((REMARK, text) for text in remarks)
     # Not a wrapper, which would run before pytest has collected a unittest test's exception.
     if call.excinfo is not None and "splitbrain._runtime.error_attribution" in sys.modules:
         from splitbrain.testing.tracebacks import prepare_for_report

@@ -3,7 +3,7 @@
 A case cannot tell whether it is one too many, because under pytest-xdist the others run in other
 processes. So it skips itself and labels its report. The process that receives all reports counts
 the labels, and turns the skips beyond the limit into failures. It also fails the last case if no
-seed tested a required rule.
+seed tested a required rule, or if a property cannot fail.
 
 The limit is a quarter of the selected seeds, so a seed without activity fails when it runs alone.
 """
@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from splitbrain._runtime.property_coverage import PropertyCoverage
 from splitbrain._runtime.rule_coverage import RuleCoverage
 
 if TYPE_CHECKING:
@@ -23,6 +24,8 @@ if TYPE_CHECKING:
     from splitbrain.sim.campaign.result_store import Row
 
 TOO_MANY = "more than a quarter of the test's seeds had too little activity"
+REMARK = "splitbrain_remark"
+"""The name of a report's properties that pytest's summary prints."""
 _LABEL = "splitbrain_vacuous"  # pytest-xdist transfers a report's extra attributes
 _ROWS = "splitbrain_rows"
 
@@ -57,6 +60,12 @@ class VacuousSeeds:
             label = {"test": cases[0], "limit": limit, "seed": run.seed, "why": why}
             self._labels[item.nodeid] = label
             pytest.skip(why)
+
+    def skip_if_among_others(self, item: pytest.Item, run: RunResult) -> None:
+        """Skip the case of a vacuous run that was meant to have no faults, without counting it."""
+        __tracebackhide__ = True
+        if len(self._cases_of_test(item)) > 1:
+            pytest.skip(f"seed {run.seed} has no faults, which the checks need")
 
     def _cases_of_test(self, item: pytest.Item) -> list[str]:
         for one in () if self._cases else item.session.items:
@@ -110,6 +119,10 @@ def _require_coverage(report: pytest.TestReport, rows: list[Row]) -> None:
     rules = RuleCoverage()
     for row in rows:
         rules.add(row)
-    if rules.gap:
+    properties = PropertyCoverage(rows)
+    if problem := properties.problem or rules.gap:
         report.outcome = "failed"
-        report.longrepr = f"the test's seeds as a whole: unknown: {rules.gap}"
+        report.longrepr = f"the test's seeds as a whole: unknown: {problem}"
+    test = report.nodeid.partition("[")[0]
+    for note in properties.notes(have_passed=not problem):
+        report.user_properties.append((REMARK, f"{test}: {note}"))

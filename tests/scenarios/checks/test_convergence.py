@@ -104,10 +104,12 @@ def test_replicas_converge_once_the_traffic_stops_as_advised() -> None:
 
 
 @pytest.mark.parametrize("limit", [{"until": "750ms"}, {"operations": 5}])
-def test_difference_after_the_traffic_has_stopped_is_a_violation(limit: Any) -> None:
+def test_difference_after_the_traffic_has_stopped_is_a_violation_in_time(limit: Any) -> None:
     cut_off = [{"at": "0s", "until": "1499ms", "partition": {"isolate": "n3"}}]
     traffic = {**WRITES, "client": {"timeout": "100ms"}, **limit}
-    assert verdict_of(**BUSY_RAFT, faults=cut_off, traffic=traffic)[0] == "violated"
+    assert verdict_of(**BUSY_RAFT, faults=cut_off, traffic=traffic)[0] == "unknown"
+    hasty = verdict_of(**BUSY_RAFT, faults=cut_off, traffic=traffic, time_scale="10us")
+    assert hasty[0] == "violated"
 
 
 def test_failure_that_an_earlier_release_stored_still_fails() -> None:

@@ -123,8 +123,9 @@ def test_a_type_that_a_fault_disabled_before_its_first_success_is_owed():
     assert "no put succeeded" in result.verdict.why
 
 
-def test_a_type_that_was_always_refused_needs_no_extension():
-    assert run_scenario(scenario(capacity=0), 1, trace=False, probing="in-place").probe is None
+def test_a_type_that_is_always_refused_is_excused_by_the_run_without_faults():
+    result = run_scenario(scenario(capacity=0), 1, trace=False, probing="in-place")
+    assert "recovers" not in dict(result.checks) and result.probe is not None
 
 
 def test_a_run_that_another_check_convicts_gets_no_further_result():

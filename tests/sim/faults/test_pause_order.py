@@ -78,7 +78,7 @@ def test_a_nemesis_draws_the_order_and_otherwise_the_faults_of_release_0_5(nemes
     no_crashes = partial(stalled, nemesis=nemesis, assumptions={"max_failures": 0, "fifo": True})
     old, new = (
         [fault for seed in range(40) for fault in full_plan(scenario, build(scenario, seed))]
-        for scenario in (no_crashes(release="0.5"), no_crashes())
+        for scenario in (no_crashes(release="0.5"), no_crashes(release="0.6"))
     )
     assert {fault.timers_first for fault in new if isinstance(fault, Pause)} == {False, True}
     plain = [replace(one, timers_first=False) if isinstance(one, Pause) else one for one in new]

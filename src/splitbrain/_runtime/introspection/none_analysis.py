@@ -85,7 +85,7 @@ class _Source:
             return None
         code = function.__code__
         text = "".join(linecache.getlines(code.co_filename, function.__globals__))
-        found = _definitions(text).get((code.co_name, code.co_firstlineno), ())
+        found = definitions_in(text).get((code.co_name, code.co_firstlineno), ())
         return cls(function, found[0], depth) if len(found) == 1 else None
 
     def doubt(self) -> Doubt | None:
@@ -306,7 +306,7 @@ class _Source:
 
 
 @lru_cache(maxsize=16)
-def _definitions(text: str) -> dict[tuple[str, int], list[ast.FunctionDef | ast.Lambda]]:
+def definitions_in(text: str) -> dict[tuple[str, int], list[ast.FunctionDef | ast.Lambda]]:
     """Index a file's functions by their name and first line, as code objects record them."""
     found: dict[tuple[str, int], list[ast.FunctionDef | ast.Lambda]] = {}
     try:

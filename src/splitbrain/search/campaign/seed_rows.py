@@ -10,9 +10,11 @@ A row is one line of ``seeds.jsonl``, with these keys::
     undecided                the check and rule of each inconclusive result, if any
     untested                 the check, rule and why of each required rule that a check which held
                              did not test, if any
+    properties               for each of the user's predicates, what its probes saw
     deferred                 true if a check is unfinished; counted in the summary's seeds.deferred
     nemesis                  if there is a nemesis, the number of its faults that took effect
     vacuous                  true if the run was unknown only for lack of activity
+    is_fault_free            true if ``nemesis: auto`` left this seed without faults
     spans_crash, reads_back  if a node recovered after a success: whether a later operation
                              succeeded, and whether one returned earlier data
     warnings                 each with category and message, and module and line if known

@@ -48,6 +48,8 @@ _ROW_FIELDS = (
         "failures",
         "undecided",
         "untested",
+        "properties",
+        "is_fault_free",
         "evaluated",
         "nemesis",
         "vacuous",

@@ -3,7 +3,8 @@
 `evidence_fields` reduces a run to a few fields of its row, and a `Tally` adds the rows up. Rows of
 earlier releases have only ``verdict`` and ``why``, so every other field is optional.
 
-The runs are inconclusive if none of them tested a required rule (see `RuleCoverage`).
+The runs are inconclusive if none of them tested a required rule (see `RuleCoverage`), or if a
+user's property cannot fail (see `PropertyCoverage`).
 
 A pass with a history check gets a warning if nodes recovered after a success in ten runs, and none
 of them read a value back across a crash.
@@ -18,7 +19,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._runtime.property_coverage import PropertyCoverage
 from splitbrain._runtime.rule_coverage import RuleCoverage
+from splitbrain.scenarios.auto.easy_cases import is_fault_free
 from splitbrain.scenarios.checks.after_faults import (
     checks_history,
     has_restart_after_success,
@@ -29,6 +32,7 @@ from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.failed_admin_operations import optional_successes
 from splitbrain.scenarios.runs.result import FAULTS_TAKE_EFFECT, SERVICE_RESUMES
 from splitbrain.sim.check.evidence import Evidence, untested_required_rules
+from splitbrain.sim.check.invariants import probe_findings
 from splitbrain.sim.check.result import Obligation, Result, Unknown
 
 if TYPE_CHECKING:
@@ -59,7 +63,7 @@ OPERATIONS_ACT = Obligation("optional-operations-succeed", "optional operations"
 
 
 def rule_fields(run: RunResult) -> Row:
-    """Return the fields of a run's row that a `RuleCoverage` reads."""
+    """Return the fields of a run's row that a `RuleCoverage` and a `PropertyCoverage` read."""
     evaluated: dict[str, dict[str, int]] = {}
     untested: dict[tuple[str, str], str] = {}
     for name, result in run.checks:
@@ -70,7 +74,8 @@ def rule_fields(run: RunResult) -> Row:
             counts.setdefault(skipped.invariant, 0)
         untested |= {(label, rule.id): rule.if_none for rule in untested_required_rules(result)}
     listed = [{"check": check, "rule": rule, "why": why} for (check, rule), why in untested.items()]
-    return {"evaluated": evaluated, **({"untested": listed} if listed else {})}
+    optional = {"untested": listed, "properties": probe_findings(run.attached)}
+    return {"evaluated": evaluated, **{key: found for key, found in optional.items() if found}}
 
 
 def evidence_fields(run: RunResult) -> Row:
@@ -114,6 +119,8 @@ def evidence_fields(run: RunResult) -> Row:
         row["reads_back"] = reads_across_crash(run)
     if is_vacuous(run):
         row["vacuous"] = True
+    if is_fault_free_seed(run):
+        row["is_fault_free"] = True
     if successes := optional_successes(run.scenario, run.history, run.settled):
         row["optional_operations"] = successes
     return row
@@ -132,6 +139,17 @@ def is_vacuous(run: RunResult) -> bool:
         return False
     is_decided = all(one.vacuous for _, one in run.checks if isinstance(one, Unknown))
     return is_decided and (verdict.vacuous or verdict.obligation is FAULTS_TAKE_EFFECT)
+
+
+def is_fault_free_seed(run: RunResult) -> bool:
+    """Return whether ``nemesis: auto`` left a run without faults on purpose.
+
+    Many checks need a fault. So if such a run is vacuous, it does not count towards the limit.
+    """
+    scenario = run.scenario
+    return (
+        scenario.from_auto_nemesis and scenario.release.draws_easy_cases and is_fault_free(run.seed)
+    )
 
 
 def tolerated_vacuous_runs(runs: int) -> int:
@@ -176,9 +194,10 @@ class Tally:
     def __init__(self, rows: Iterable[Row] = ()) -> None:
         self.verdicts = dict.fromkeys(VERDICTS, 0)
         self.rules = RuleCoverage()
+        self._properties = PropertyCoverage()
         self._first: dict[str, Row] = {}  # the first failing and the first inconclusive row
         self._nemesis: int | None = None
-        self._vacuous = 0
+        self._vacuous = self._vacuous_without_faults = 0
         self._reads_back: dict[bool, _Group] = {}
         self._optional_successes: Counter[str] = Counter()
         self._evaluated: dict[str, dict[str, int]] = {}
@@ -192,13 +211,15 @@ class Tally:
         verdict = row["verdict"]
         self.verdicts[verdict] += 1
         self.rules.add(row)
+        self._properties.add(row)
         self._first.setdefault("failed" if verdict in FAILING_VERDICTS else verdict, row)
         self._vacuous += row.get("vacuous", False)
+        self._vacuous_without_faults += bool(row.get("vacuous") and row.get("is_fault_free"))
         if verdict == "unknown" and not row.get("vacuous"):
             self._first.setdefault("undecided", row)
         if "reads_back" in row:
             self._reads_back.setdefault(row["reads_back"], _Group(row)).add(row)
-        if "nemesis" in row:
+        if "nemesis" in row and not row.get("is_fault_free"):
             self._nemesis = (self._nemesis or 0) + row["nemesis"]
         self._optional_successes.update(row.get("optional_operations", {}))
         for check, counts in row.get("evaluated", {}).items():
@@ -239,7 +260,10 @@ class Tally:
             at_us = min((one.get("time_us", 0) for one in row.get("failures", ())), default=0)
             share = f"{counts['violated'] + counts['error']:,} of {runs:,} runs failed"
             evidence.violate(RUNS_PASS, f"{share}; {_describe(row)}", time_us=at_us)
-        is_rare = self._vacuous <= tolerated_vacuous_runs(runs)
+        if self._properties.problem:
+            evidence.undecided(RULES_TESTED, self._properties.problem)
+        excused = self._vacuous_without_faults if counts["ok"] else 0
+        is_rare = self._vacuous - excused <= tolerated_vacuous_runs(runs)
         if row := self._first.get("undecided") or (None if is_rare else self._first["unknown"]):
             share = f"{counts['unknown']:,} of {runs:,} runs were inconclusive"
             evidence.undecided(RUNS_PASS, f"{share}; {_describe(row)}")
@@ -262,9 +286,11 @@ class Tally:
         """
         verdict = self.verdict(stopped_early=stopped_early)
         unknown = sorted(self._unknown.values(), key=lambda group: -group.count)
+        notes = self._properties.notes(have_passed=verdict.verdict == "ok")
         return {
             "verdict": "error" if self.verdicts["error"] else verdict.verdict,
             "why": verdict.why,
+            **({"notes": notes} if notes else {}),
             "verdicts": self.verdicts,
             "unknown": [
                 {

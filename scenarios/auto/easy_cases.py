@@ -1,0 +1,68 @@
+"""The seeds of ``nemesis: auto`` that are easier than the rest, and so find other bugs.
+
+Some rules apply only if nothing fails, such as that a transaction commits if all vote yes. Steady
+requests can hide that a leader sends no heartbeats. And faults that always come early hide what
+grows with a detector's uptime. A seed's number decides its case, so that a short search has them.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from splitbrain.scenarios.auto.load import Load
+from splitbrain.scenarios.auto.sampling import Sampler
+from splitbrain.scenarios.auto.timeline import Timeline
+from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
+from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
+from splitbrain.sim.faults.plan import Plan
+from splitbrain.sim.units import format_duration
+
+_FAULT_FREE_PERIOD, _FAULT_FREE_SEED = 20, 3
+_QUIET_PERIOD, _QUIET_SEED = 12, 6  # even, and so never a seed without faults
+_IDLE_SCALES = 4  # beyond the checks' deadline
+
+
+def is_fault_free(seed: int) -> bool:
+    """Return whether a seed gets no generated faults."""
+    return seed % _FAULT_FREE_PERIOD == _FAULT_FREE_SEED
+
+
+def with_quiet_stretch(
+    seed: int, line: Timeline, load: Load, scale_us: int, draw: Sampler
+) -> Timeline:
+    """Give some seeds an idle stretch in their ``load`` or, for a detector, a long uptime."""
+    scenario = load.scenario
+    if seed % _QUIET_PERIOD != _QUIET_SEED:
+        return line
+    if scenario.traffic is not None and not load.needs.same_times:
+        return _with_idle_clients(line, load, scale_us, draw)
+    if load.needs.watches_detector and not (scenario.workload or scenario.faults):
+        # A mistake that lasts as long as the uptime then outlasts the deadline.
+        by_us = draw.time(load.needs.bound_us * draw.between(1, 1.5))
+        start_us, heal_us = line.start_us + by_us, line.heal_us + by_us
+        return Timeline(line.pace_us, start_us, heal_us, line.duration_us + by_us)
+    return line
+
+
+def _with_idle_clients(line: Timeline, load: Load, scale_us: int, draw: Sampler) -> Timeline:
+    """Pause the clients from some time among the faults until the checks' deadline has passed.
+
+    The end of the load and of the run move by as much, so the checks lose no operations.
+    """
+    scenario, traffic = load.scenario, load.scenario.traffic
+    assert traffic is not None
+    if traffic.calls or traffic.also or traffic.idle or isinstance(traffic, MaelstromTraffic):
+        return line
+    heal_us = max(line.heal_us, scenario.faults.last_end_us())
+    from_us = draw.time(draw.between(max(line.start_us, load.first_us), line.heal_us))
+    until_us = heal_us + load.needs.bound_us + _IDLE_SCALES * scale_us
+    last_us = load.last_us
+    if last_us is None and isinstance(traffic, NodeTraffic):  # by default, a share of the duration
+        last_us = max(heal_us, traffic.phases(Plan(), line.duration_us)[0])
+    if from_us >= min(until_us, last_us or line.duration_us):
+        return line
+    idle = {"from": format_duration(from_us), "until": format_duration(until_us)}
+    load.traffic_changes["idle"] = idle
+    if last_us is not None:
+        load.stop_traffic(last_us + until_us - from_us)
+    return replace(line, duration_us=line.duration_us + until_us - from_us)

@@ -1,0 +1,70 @@
+"""Estimates whether an update or a heal may still be spreading when a run ends.
+
+``converged`` has no time bound. So replicas get ten rounds, which is the least that
+``nemesis: auto`` gives them, but at most a third of the run. A round is the scenario's
+``time_scale``, or else the longest timer that a replica has set.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from splitbrain.protocols.machines import is_read_only
+from splitbrain.scenarios.checks.checker_inputs import stable_from
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.cluster import Cluster
+    from splitbrain.sim.cluster.node import Node
+
+_ROUNDS = 10
+_SAMPLE_EVERY = 7  # steps; a prime, so that it does not follow a protocol's own cycle
+
+
+class TimerSamples:
+    """The longest delay that was seen on each type of the replicas' timers."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.delays_us: dict[type, int] = {}
+        self._engine, self._steps = cluster.engine, -1
+
+    def note_step(self, node: Node) -> None:
+        """Look at a node's timers after some of its steps."""
+        self._steps += 1
+        if self._steps % _SAMPLE_EVERY == 0:
+            for value, timer in node.timers.items():
+                known_us = self.delays_us.get(type(value), 0)
+                self.delays_us[type(value)] = max(known_us, timer.due - self._engine.now)
+
+
+def time_to_spread(run: RunResult) -> tuple[int, int] | None:
+    """Return when the last update or fault ended, and a time by which it will have spread.
+
+    Return None if the run has lasted long enough.
+    """
+    from splitbrain.scenarios.checks.final_values import READS  # imports the protocols
+
+    updates = (one for one in run.history if not isinstance(one.call, READS))
+    updated_us = max((one.invoked_us for one in updates if not is_read_only(one.call)), default=0)
+    since_us, limit_us = max(updated_us, stable_from(run)), run.scenario.duration_us // 3
+    needed_us = 0 if _is_quiescent(run) else _ROUNDS * _round_us(run) or limit_us
+    if run.end_us > since_us and run.end_us - since_us >= min(needed_us, limit_us):
+        return None
+    # With random partners, a round may miss a node. So the advice leaves a margin.
+    return since_us, since_us + (2 * needed_us or limit_us)
+
+
+def _round_us(run: RunResult) -> int:
+    delays_us = run.cluster.get_or_create_shared_state(TimerSamples).delays_us.values()
+    # A timer that outlasts the run, such as one that expires tombstones, spreads nothing in it.
+    within_run = (one for one in delays_us if one < run.scenario.duration_us)
+    return run.scenario.time_scale_us or max(within_run, default=min(delays_us, default=0))
+
+
+def _is_quiescent(run: RunResult) -> bool:
+    """Return whether no timer is set and no message is in flight, so that nothing will change."""
+    network = run.cluster.network
+    if any(node.up and node.timers for node in run.cluster.nodes.values()):
+        return False
+    ended = run.cluster.delivered_count + sum(network.drop_counts_by_reason().values())
+    return network.sent + network.duplicated <= ended

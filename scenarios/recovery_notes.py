@@ -1,0 +1,129 @@
+"""Says what the check ``recovers`` left open in a run. None of it changes the verdict."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator
+from contextlib import suppress
+
+from splitbrain._runtime.text import pluralize
+from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.checker_inputs import fault_ends, is_part_of_network
+from splitbrain.scenarios.checks.client_queues import answerable_calls
+from splitbrain.scenarios.checks.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.histories import operations_of
+from splitbrain.scenarios.process.client_settings import ClientSettings
+from splitbrain.scenarios.recovery_probe import silence, without_faults
+from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.traffic.schedule import ClientLoops
+from splitbrain.sim.cluster import OperationRecord
+from splitbrain.sim.history.errors import HistoryError
+from splitbrain.sim.history.from_simulation import call_to_op_key_value
+from splitbrain.sim.programs.lifecycle import CannotRun
+from splitbrain.sim.units import format_duration
+
+_MAX_NAMED = 3
+Calls = list[OperationRecord]
+
+
+def recovery_notes(run: RunResult) -> tuple[str, ...]:
+    """Return the notes on a finished run. This may simulate it once more, without faults."""
+    has_finding = any(name == recovers.NAME and found != "ok" for name, found in run.checks)
+    if has_finding or run.verdict.verdict == "violated" or not recovers.is_enabled(run.scenario):
+        return ()
+    acted = {usage.index for usage in run.usage if usage.touched}
+    times_us = [
+        fault.at_us if end_us is None or end_us > run.end_us else end_us
+        for index, fault, end_us in fault_ends(run)
+        if index in acted and not is_part_of_network(fault)
+    ]
+    if not times_us or not (calls := operations_of(run)):
+        return ()
+    recovery, since_us = recovers.recovery_of(run), max(times_us)
+    late = [call for call in calls if call.outcome is None or (call.completed_us or 0) > since_us]
+    if not any(map(has_succeeded, late)):
+        return () if run.is_recovery_probed else (*_untested(run, late),)
+    if recovery is None:
+        return ()
+    return (
+        *_unresolved(run, recovery),
+        *(_stranded(run, recovery) if run.on == "simulator" else ()),
+    )
+
+
+def _untested(run: RunResult, late: Calls) -> Iterator[str]:
+    # With no call to serve, a liveness check that held is all that recovery can mean.
+    rules = (one for _, found in run.checks if found == "ok" for one in found.evaluated)
+    if late or not any(rule.liveness and count for rule, count in rules):
+        outcomes = f" ({recovers.describe_calls(run, late)})" if late else ""
+        yield f"recovery was not tested: no operation succeeded after the last fault{outcomes}"
+
+
+def _unresolved(run: RunResult, recovery: recovers.Recovery) -> Iterator[str]:
+    """Describe the failures at the end of a run that no extension has followed up."""
+    failing = recovery.final_failures(run)
+    is_probed = run.is_recovery_probed and run.scenario.release.judges_end_of_recovery
+    probed = (
+        run.cluster.get_or_create_shared_state(ClientLoops).latest_by_type() if is_probed else {}
+    )
+    kinds = [
+        k for k, calls in failing.items() if len(calls) >= recovers.MIN_FAILURES and k not in probed
+    ]
+    for kind in sorted(kinds, key=recovers.name_of)[:_MAX_NAMED]:
+        yield (
+            f"every {recovers.name_of(kind)} failed from "
+            f"{format_duration(failing[kind][0].invoked_us)} on "
+            f"({recovers.describe_calls(run, failing[kind])}), and this run cannot be extended to "
+            "see whether that lasts"
+        )
+
+
+def _stranded(run: RunResult, recovery: recovers.Recovery) -> Iterator[str]:
+    """Name the servers, clients and keys that succeed after the faults only if there are none."""
+    healed_us = recovery.healed_us
+    found = {
+        subject: calls
+        for subject, calls in _calls_by_subject(run, healed_us).items()
+        if not any(map(has_succeeded, calls)) and _is_persistent(calls, healed_us, run.end_us)
+    }
+    if not found:
+        return
+    scenario, plan = without_faults(run)
+    control: dict[str, Calls] = {}
+    with silence(), suppress(CannotRun):
+        again = run_scenario(scenario, run.seed, trace=False, plan=plan, raises=False)
+        control = _calls_by_subject(again, healed_us)
+    named = [subject for subject in found if any(map(has_succeeded, control.get(subject, ())))]
+    for subject in named[:_MAX_NAMED]:
+        yield (
+            f"{subject} has had no success since the last fault ended at "
+            f"{format_duration(healed_us)} ({recovers.describe_calls(run, found[subject])}), "
+            "although it has without the faults"
+        )
+    if more := len(named[_MAX_NAMED:]):
+        yield f"the same holds for {pluralize(more, 'more server, client or key', 'more of them')}"
+
+
+def _is_persistent(calls: Calls, healed_us: int, end_us: int) -> bool:
+    """Return whether calls failed too often, or hung too long, to have met a broken connection."""
+    waits_us = ((one.completed_us or end_us) - max(healed_us, one.invoked_us) for one in calls)
+    return len(calls) >= recovers.MIN_FAILURES or 2 * max(waits_us) > end_us - healed_us
+
+
+def _calls_by_subject(run: RunResult, since_us: int) -> dict[str, Calls]:
+    """Group the calls that ended after a time, or never, by server, client and key."""
+    servers = run.cluster.get_or_create_shared_state(ClientSettings).servers
+    traffic = run.scenario.traffic
+    clients = {*run.scenario.kinds.callers, *(traffic.names if traffic else ())}
+    groups: list[dict[str, Calls]] = [defaultdict(list) for _ in range(3)]
+    by_server, by_caller, by_key = groups
+    for call in answerable_calls(run, since_us):
+        for server in servers.get(call.id, ()):
+            by_server[f"server {server}"].append(call)
+        by_caller[f"{'client' if call.node in clients else 'node'} {call.node}"].append(call)
+        with suppress(HistoryError, TypeError):
+            name, key, _ = call_to_op_key_value(call.call)
+            if key is not None:
+                by_key[f"{name} of the key {key!r}"].append(call)
+    return {subject: calls for group in groups for subject, calls in group.items()}

@@ -1,0 +1,141 @@
+"""`recovers` judges the end of a run, and the report says what it left open."""
+
+from random import Random
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.protocols.machines.kv import Put
+from splitbrain.scenarios.runner import repeat_run, run_scenario
+
+CRASH = {"at": "1s", "for": "200ms", "crash": "n1"}
+FOREVER = "1000h"
+
+
+@sb.process(clock=True)
+class Flaky:
+    """After a restart, alternates between serving for ``up_us`` and refusing for ``down_us``."""
+
+    initial: sb.Machine | None = None
+    up_us: int = sb.SECOND
+    down_us: int = 0
+    refuses: str = "all"
+    warm_up_us: int = 0
+    closes_us: int = 10**12
+    machine: sb.Machine | None = sb.durable(None)
+    last: sb.Map = sb.durable(sb.Map())
+    restarted_us: int | None = sb.durable(None)
+
+    def on_start(self, ctx):
+        if self.machine is None:
+            self.machine = self.initial
+        else:
+            self.restarted_us = ctx.now()
+
+    def refusal(self, now, m):
+        is_write = isinstance(m.command, Put)
+        if now > self.closes_us:
+            return "closed"
+        if self.restarted_us is None:
+            return is_write and now < self.warm_up_us and "warming up"
+        is_down = (now - self.restarted_us) % (self.up_us + self.down_us) >= self.up_us
+        affected = ("all", m.client, is_write and "writes", is_write and m.command.key)
+        return is_down and self.refuses in affected and "unavailable"
+
+    @sb.on(sb.Request)
+    def serve(self, ctx, src, m):
+        last = self.last.get(m.client)
+        if last is None or (m.session, m.sequence) > (last.session, last.sequence):
+            if why := self.refusal(ctx.now(), m):
+                outcome = sb.fail(why)
+            else:
+                self.machine, result = self.machine.apply(m.command)
+                outcome = sb.ok(result)
+            self.last = self.last.set(m.client, sb.Response(m.session, m.sequence, outcome))
+        ctx.send(src, self.last[m.client])
+
+
+def scenario(more=(), **parameters):
+    traffic = {"clients": 2, "think": "100ms", "keys": 2, "mix": {"get": "50%", "put": "50%"}}
+    raw = {"protocol": Flaky, "nodes": 1, "duration": "5s", "parameters": parameters}
+    raw |= {"faults": [CRASH], "traffic": traffic, "checks": ["linearizable"]}
+    return sb.load(raw | dict(more))
+
+
+def run(more=(), **parameters):
+    return sb.run(scenario(more, **parameters), trace=False)
+
+
+@pytest.mark.parametrize(("refuses", "named"), [("all", "get or put"), ("writes", "put")])
+def test_a_service_that_comes_back_and_then_fails_for_good_is_violated(refuses, named):
+    verdict = run(down=FOREVER, refuses=refuses).verdict
+    assert verdict.rule == "recovers" and f"but no {named} succeeded from 2." in verdict.why
+
+
+def test_a_relapse_repeats_with_the_same_events():
+    loaded = scenario(down=FOREVER)
+    first, in_place = run_scenario(loaded, 1), run_scenario(loaded, 1, probing="in-place")
+    assert first.digest == in_place.digest == repeat_run(in_place, trace=True).digest
+
+
+def test_a_service_holds_exactly_if_it_is_alive_at_times():
+    verdicts = set()
+    for seed in range(12):
+        rng = Random(seed)
+        up_ms, down = rng.choice([500, 1000, 2000]), rng.choice(["300ms", "4s", "9s", FOREVER])
+        checks = rng.choice([[], [{"recovers": {"bound": "1s"}}]])
+        more = {"checks": ["linearizable", *checks]}
+        loaded = scenario(more, up=f"{up_ms}ms", down=down, refuses=rng.choice(["all", "writes"]))
+        result = run_scenario(loaded, seed, trace=False, probing=rng.choice(["copy", "in-place"]))
+        assert result.verdict == ("violated" if down == FOREVER else "ok"), (seed, loaded.raw)
+        verdicts.add(result.verdict.verdict)
+    assert len(verdicts) == 2
+
+
+def test_a_relapse_that_the_run_without_faults_has_too_is_excused():
+    result = run(closes="3s")
+    assert result.passed and result.end_us == 5 * sb.SECOND and result.notes == []
+
+
+def test_a_stored_run_of_0_6_keeps_its_verdict_and_gets_a_note():
+    result = run({"release": "0.6"}, down=FOREVER, refuses="writes")
+    assert result.passed and "this run cannot be extended" in result.notes[0]
+
+
+def test_a_refusal_before_the_faults_is_no_excuse():
+    settings = {"warm_up": "2s", "up": "1us", "down": FOREVER, "refuses": "writes"}
+    assert run({"checks": ["recovers"]}, **settings).verdict == "violated"
+
+
+def test_a_fault_that_ends_with_the_run_has_ended():
+    faults = [CRASH, {"at": "4s", "for": "1s", "pause": "n1"}]
+    assert run({"faults": faults}, up="1us", down=FOREVER, refuses="writes").verdict == "violated"
+    assert run({"faults": faults}).passed
+
+
+@pytest.mark.parametrize(("down", "verdict"), [("0s", "ok"), (FOREVER, "violated")])
+def test_the_backlog_of_an_open_loop_counts_as_new_calls(down, verdict):
+    traffic = {"clients": 2, "loop": "open", "rate": "50/s", "mix": {"get": "50%", "put": "50%"}}
+    more = {"traffic": traffic, "link": "12ms", "faults": [CRASH | {"for": "3s"}], "duration": "7s"}
+    more["checks"] = [{"recovers": {"bound": "1500ms"}}]
+    assert run(more, up="1us", down=down, refuses="writes").verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("refuses", "subject"), [("c2", "client c2"), ("k1", "put of the key 'k1'")]
+)
+def test_a_stranded_client_or_key_is_named(refuses, subject):
+    result = run(up="1us", down=FOREVER, refuses=refuses)
+    (note,) = result.notes
+    assert result.passed and note.startswith(f"{subject} has had no success since the last fault")
+
+
+def test_a_service_that_has_recovered_has_no_notes():
+    assert run().notes == []
+
+
+def test_the_report_says_if_recovery_was_not_tested():
+    never_ends = run({"faults": [{"at": "1s", "crash": "n1"}]})
+    assert never_ends.passed and never_ends.notes[0].startswith("recovery was not tested")
+    extended = run({"faults": [{"at": "4s", "until": "5s", "crash": "n1"}]})
+    assert extended.passed and extended.notes == []

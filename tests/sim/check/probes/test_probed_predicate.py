@@ -1,0 +1,277 @@
+"""The probed copy of a predicate answers as the original does, and finds what cannot be true."""
+
+import importlib.util
+import linecache
+from random import Random
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+import splitbrain as sb
+from splitbrain._runtime.property_coverage import PropertyCoverage
+from splitbrain.protocols.consensus.raft.state import Role
+from splitbrain.protocols.election.leading import Role as ElectionRole
+from splitbrain.sim.check.invariants import ClusterState
+from splitbrain.sim.check.probes.probed_predicate import ProbedPredicate
+
+
+@sb.process
+class Server:
+    role: Role = sb.volatile(Role.FOLLOWER)
+    term: int = sb.volatile(1)
+    vote: str | None = sb.volatile(None)
+    suspected: frozenset[tuple[str, str]] = sb.volatile(frozenset({("phi", "n2")}))
+    outcomes: sb.Map[str, bool] = sb.volatile(sb.Map({"t1": True}))
+    result: Any = sb.volatile(7)
+
+
+def cluster(*fields):
+    nodes = []
+    for number, values in enumerate(fields or ({"role": Role.LEADER, "vote": "n1"}, {}), 1):
+        process = Server()
+        for name, value in values.items():
+            setattr(process, name, value)
+        nodes.append(SimpleNamespace(id=f"n{number}", up=True, process=process))
+    return ClusterState(tuple(nodes))
+
+
+def coverage_of(predicate):
+    probed = ProbedPredicate(predicate)
+    assert probed.function is not predicate
+    assert probed.function(cluster()) == predicate(cluster())
+    return PropertyCoverage([{"properties": {"always": probed.findings([Server])}}])
+
+
+def upper_case_role(state):
+    terms = [p.term for p in state.processes if p.role == "LEADER"]
+    return len(terms) == len(set(terms)) or f"two leaders in {terms}"
+
+
+def role_of_another_protocol(state):
+    return sum(p.role is ElectionRole.LEADER for p in state.processes) <= 1
+
+
+def node_among_pairs(state):
+    return all(node not in p.suspected for p in state.processes for node in state.nodes)
+
+
+def appended_behind_a_guard(state):
+    committed = []
+    for p in state.processes:
+        for tx, outcome in p.outcomes.items():
+            if outcome != "commit":
+                continue
+            committed.append(tx)
+    assert len(committed) < 2
+
+
+def optional_vote_with_a_number(state):
+    return not any(p.vote == 1 for _, p in state.items())
+
+
+def map_with_a_dict(state):
+    return state["n1"].outcomes != {}
+
+
+@pytest.mark.parametrize(
+    ("predicate", "types"),
+    [
+        (upper_case_role, "Role with str (a Role equals only 'follower' or"),
+        (role_of_another_protocol, "election.leading.Role"),
+        (node_among_pairs, "str with tuple"),
+        (appended_behind_a_guard, "bool with str"),
+        (optional_vote_with_a_number, "str with int"),
+        (map_with_a_dict, "Map with dict"),
+    ],
+)
+def test_a_property_that_the_declared_types_rule_out_cannot_fail(predicate, types):
+    problem = coverage_of(predicate).problem
+    assert "cannot fail: test_probed_predicate.py:" in problem and types in problem
+
+
+def undeclared_type(state):
+    return all(p.result != "corrupt" for p in state.processes)
+
+
+def with_another_test(state):
+    return all(p.role != "LEADER" and p.term > 0 for p in state.processes)
+
+
+def is_leader(process):
+    return process.role == "Leader"
+
+
+def through_a_helper(state):
+    return sum(is_leader(p) for p in state.processes) <= 1
+
+
+def list_that_may_get_other_items(state):
+    banned = [0]
+    if state["n1"].term > 5:
+        banned.append("n1")
+    return state["n1"].vote not in banned
+
+
+@pytest.mark.parametrize(
+    "predicate",
+    [undeclared_type, with_another_test, through_a_helper, list_that_may_get_other_items],
+)
+def test_a_property_that_might_still_fail_gets_only_a_note(predicate):
+    coverage = coverage_of(predicate)
+    (note,) = coverage.mismatches()
+    assert "only compared unrelated types" in note and not coverage.problem
+
+
+def with_limit(limit):
+    def closure(state, *, extra=0):
+        return len([p for p in state.processes if p.role == "leader"]) <= limit + extra
+
+    return closure
+
+
+def walrus_and_match(state):
+    match state["n1"].role:
+        case "leader" if (term := state["n1"].term) == 1:
+            return term in (p.term for p in state.processes)
+    return False
+
+
+def message_after_a_violation(state):
+    errors = [node for node, p in state.items() if p.term < 0]
+    if errors:
+        return f"negative terms at {[node for node in errors if node != 'n1']}"
+    return not errors or ", ".join(errors)
+
+
+def recursive(state, depth=2):
+    return depth == 0 or recursive(state, depth - 1)
+
+
+def silenced(state):
+    return state["n1"].term > 0 and state["n1"].role != "LEADER"  # splitbrain: ignore
+
+
+def none_before_a_value(state):
+    return all(p.vote != "n2" for p in reversed(state.processes))
+
+
+@pytest.mark.parametrize(
+    "predicate",
+    [with_limit(1), walrus_and_match, message_after_a_violation, recursive, none_before_a_value],
+)
+def test_a_sound_property_has_no_notes(predicate):
+    assert coverage_of(predicate).notes(have_passed=True) == []
+
+
+def test_a_silenced_line_has_no_probe():
+    assert ProbedPredicate(silenced).function is silenced
+
+
+def behind_a_dead_filter(state):
+    dead = [node for node, p in state.items() if p is None]
+    return all(("phi", node) in p.suspected for p in state.processes for node in dead)
+
+
+def test_a_test_that_never_runs_is_named_only_after_a_pass():
+    coverage = coverage_of(behind_a_dead_filter)
+    (note,) = coverage.notes(have_passed=True)
+    assert '`("phi", node) in p.suspected` was never evaluated' in note
+    assert not coverage.problem and not coverage.notes(have_passed=False)
+
+
+def test_one_run_that_satisfies_a_site_clears_it():
+    rows = []
+    for result in (7, "fine"):
+        probed = ProbedPredicate(undeclared_type)
+        probed.function(cluster({"result": result}))
+        rows.append({"properties": {"always": probed.findings([Server])}})
+    assert PropertyCoverage(rows[:1]).mismatches() and not PropertyCoverage(rows).mismatches()
+
+
+def test_the_probes_come_off_once_they_are_satisfied():
+    probed = ProbedPredicate(none_before_a_value)
+    probed.function(cluster())
+    assert probed.function is none_before_a_value
+
+
+def terms_are_popped(state):
+    terms = state.memory.setdefault("terms", [1, 5])
+    assert terms.pop() == abs(state["n1"].term) and is_leader(state["n1"])
+
+
+def test_a_failing_assert_is_evaluated_once_and_shows_the_values_as_pytest_does():
+    messages = []
+    for function in (terms_are_popped, ProbedPredicate(terms_are_popped).function):
+        with pytest.raises(AssertionError) as failure:
+            function(state := cluster())
+        assert state.memory == {"terms": [1]}
+        messages.append(str(failure.value).splitlines()[0])
+    assert messages == ["assert (5 == 1)"] * 2
+    assert ProbedPredicate(terms_are_popped).function is not terms_are_popped
+
+
+def load(path, source):
+    path.write_text(source)
+    spec = importlib.util.spec_from_file_location(path.stem, path)
+    spec.loader.exec_module(module := importlib.util.module_from_spec(spec))
+    return module
+
+
+def test_a_file_that_was_edited_after_its_import_is_not_used(tmp_path):
+    module = load(tmp_path / "edited.py", "def holds(state):\n    return state == 1\n")
+    (tmp_path / "edited.py").write_text("def holds(state):\n    return state != 1\n")
+    linecache.checkcache()
+    assert ProbedPredicate(module.holds).function(1) is True
+
+
+SOUND = ["p.term > 1", "p.role == 'leader'", "p.vote == 'n1'", "p.result == 'bad'", "p.suspected"]
+IMPOSSIBLE = ["p.role == 'LEADER'", "p.term != '1'", "'n2' in p.suspected", "p.vote == 2"]
+SHAPES = [
+    "return all({0} for p in state.processes if {1})",
+    "return not any({0} for p in state.processes)",
+    "return sum(bool({0}) for p in state.processes if {1}) <= 1",
+    "bad = [p.term for p in state.processes if {0}]; return not bad or 'bad'",
+    "for p in state.processes:\n        if {0}:\n            assert {1}",
+    "for p in state.processes:\n        if {0}:\n            continue\n        return {1}",
+    "n = 0\n    for p in state.processes:\n        if {0}:\n            n += 1\n    return n < 2",
+]
+
+
+def random_test(rng, depth=0):
+    if depth == 2 or rng.random() < 0.5:
+        return rng.choice(rng.choice([SOUND, IMPOSSIBLE, IMPOSSIBLE]))
+    left, right = random_test(rng, depth + 1), random_test(rng, depth + 1)
+    return rng.choice([f"({left} and {right})", f"({left} or {right})", f"not ({left})"])
+
+
+def random_cluster(rng):
+    options = {
+        "role": [*Role],
+        "term": [1, 2],
+        "vote": [None, "n1"],
+        "result": [7, "bad"],
+        "suspected": [frozenset(), frozenset({("phi", "n2")})],
+    }
+    return cluster(*({k: rng.choice(v) for k, v in options.items()} for _ in range(2)))
+
+
+def answer(predicate, state):
+    try:
+        return predicate(state)
+    except AssertionError:
+        return False
+
+
+def test_generated_properties_answer_alike_and_never_fail_if_said_not_to(tmp_path):
+    rng, unable = Random(1), 0
+    states = [random_cluster(rng) for _ in range(60)]
+    for number in range(150):
+        body = rng.choice(SHAPES).format(random_test(rng), random_test(rng))
+        holds = load(tmp_path / f"p{number}.py", f"def holds(state):\n    {body}\n").holds
+        probed, answers = ProbedPredicate(holds), [answer(holds, state) for state in states]
+        assert [answer(probed.function, state) for state in states] == answers, body
+        if "cannot_fail" in probed.findings([Server]):
+            unable += 1
+            assert all(one is True or one is None for one in answers), body
+    assert unable > 20
