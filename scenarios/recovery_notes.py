@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import suppress
+from typing import Literal, NamedTuple
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.scenarios.checks import recovers
@@ -27,6 +28,13 @@ _MAX_NAMED = 3
 Calls = list[OperationRecord]
 
 
+class _Subject(NamedTuple):
+    """Something that may not have recovered. A ``type`` is one type of operation on one key."""
+
+    kind: Literal["server", "caller", "key", "type"]
+    text: str
+
+
 def recovery_notes(run: RunResult) -> tuple[str, ...]:
     """Return the notes on a finished run. This may simulate it once more, without faults."""
     has_finding = any(name == recovers.NAME and found != "ok" for name, found in run.checks)
@@ -46,10 +54,8 @@ def recovery_notes(run: RunResult) -> tuple[str, ...]:
         return () if run.is_recovery_probed else (*_untested(run, late),)
     if recovery is None:
         return ()
-    return (
-        *_unresolved(run, recovery),
-        *(_stranded(run, recovery) if run.on == "simulator" else ()),
-    )
+    at_end = [*_final_failures(run, recovery)] or [*_final_silence(run, late)]
+    return (*at_end, *(_stranded(run, recovery) if run.on == "simulator" else ()))
 
 
 def _untested(run: RunResult, late: Calls) -> Iterator[str]:
@@ -60,22 +66,33 @@ def _untested(run: RunResult, late: Calls) -> Iterator[str]:
         yield f"recovery was not tested: no operation succeeded after the last fault{outcomes}"
 
 
-def _unresolved(run: RunResult, recovery: recovers.Recovery) -> Iterator[str]:
-    """Describe the failures at the end of a run that no extension has followed up."""
-    failing = recovery.final_failures(run)
+def _final_failures(run: RunResult, recovery: recovers.Recovery) -> Iterator[str]:
+    """Say why the types of operation that were failing at the end are no violation."""
     is_probed = run.is_recovery_probed and run.scenario.release.judges_end_of_recovery
-    probed = (
-        run.cluster.get_or_create_shared_state(ClientLoops).latest_by_type() if is_probed else {}
-    )
-    kinds = [
-        k for k, calls in failing.items() if len(calls) >= recovers.MIN_FAILURES and k not in probed
-    ]
-    for kind in sorted(kinds, key=recovers.name_of)[:_MAX_NAMED]:
+    generated = run.cluster.get_or_create_shared_state(ClientLoops).latest_by_type()
+    failing = sorted(recovery.final_failures(run).items(), key=lambda one: recovers.name_of(one[0]))
+    for kind, calls in [one for one in failing if len(one[1]) >= recovers.MIN_FAILURES][
+        :_MAX_NAMED
+    ]:
+        outcome = "and this run cannot be extended to see whether that lasts"
+        if is_probed and kind in generated:
+            outcome = "but in a longer run that ends, or happens without the faults too"
         yield (
-            f"every {recovers.name_of(kind)} failed from "
-            f"{format_duration(failing[kind][0].invoked_us)} on "
-            f"({recovers.describe_calls(run, failing[kind])}), and this run cannot be extended to "
-            "see whether that lasts"
+            f"every {recovers.name_of(kind)} failed from {format_duration(calls[0].invoked_us)} on "
+            f"({recovers.describe_calls(run, calls)}), {outcome}"
+        )
+
+
+def _final_silence(run: RunResult, late: Calls) -> Iterator[str]:
+    """Point out calls that have long been pending, if nothing has succeeded in the meantime."""
+    traffic = run.scenario.traffic
+    last_us = max(call.completed_us or 0 for call in late if has_succeeded(call))
+    waiting = [call for call in answerable_calls(run, run.end_us) if call.outcome is None]
+    since_us = max(last_us, min((call.invoked_us for call in waiting), default=run.end_us))
+    if traffic and run.end_us - since_us > traffic.options.retry_interval_us:
+        yield (
+            f"no operation has succeeded since {format_duration(last_us)}, but a pending call is "
+            "no failure; to see whether the service has stopped, raise `duration`"
         )
 
 
@@ -90,14 +107,17 @@ def _stranded(run: RunResult, recovery: recovers.Recovery) -> Iterator[str]:
     if not found:
         return
     scenario, plan = without_faults(run)
-    control: dict[str, Calls] = {}
+    control: dict[_Subject, Calls] = {}
     with silence(), suppress(CannotRun):
         again = run_scenario(scenario, run.seed, trace=False, plan=plan, raises=False)
         control = _calls_by_subject(again, healed_us)
     named = [subject for subject in found if any(map(has_succeeded, control.get(subject, ())))]
+    # If a key is stranded as a whole, its single types of operation add nothing.
+    covered = {call.id for one in named if one.kind == "key" for call in found[one]}
+    named = [one for one in named if one.kind != "type" or found[one][0].id not in covered]
     for subject in named[:_MAX_NAMED]:
         yield (
-            f"{subject} has had no success since the last fault ended at "
+            f"{subject.text} has had no success since the last fault ended at "
             f"{format_duration(healed_us)} ({recovers.describe_calls(run, found[subject])}), "
             "although it has without the faults"
         )
@@ -111,19 +131,20 @@ def _is_persistent(calls: Calls, healed_us: int, end_us: int) -> bool:
     return len(calls) >= recovers.MIN_FAILURES or 2 * max(waits_us) > end_us - healed_us
 
 
-def _calls_by_subject(run: RunResult, since_us: int) -> dict[str, Calls]:
+def _calls_by_subject(run: RunResult, since_us: int) -> dict[_Subject, Calls]:
     """Group the calls that ended after a time, or never, by server, client and key."""
     servers = run.cluster.get_or_create_shared_state(ClientSettings).servers
     traffic = run.scenario.traffic
     clients = {*run.scenario.kinds.callers, *(traffic.names if traffic else ())}
-    groups: list[dict[str, Calls]] = [defaultdict(list) for _ in range(3)]
-    by_server, by_caller, by_key = groups
+    groups: dict[_Subject, Calls] = defaultdict(list)
     for call in answerable_calls(run, since_us):
         for server in servers.get(call.id, ()):
-            by_server[f"server {server}"].append(call)
-        by_caller[f"{'client' if call.node in clients else 'node'} {call.node}"].append(call)
+            groups[_Subject("server", f"server {server}")].append(call)
+        noun = "client" if call.node in clients else "node"
+        groups[_Subject("caller", f"{noun} {call.node}")].append(call)
         with suppress(HistoryError, TypeError):
             name, key, _ = call_to_op_key_value(call.call)
             if key is not None:
-                by_key[f"{name} of the key {key!r}"].append(call)
-    return {subject: calls for group in groups for subject, calls in group.items()}
+                groups[_Subject("key", f"the key {key!r}")].append(call)
+                groups[_Subject("type", f"{name} of the key {key!r}")].append(call)
+    return dict(sorted(groups.items(), key=lambda group: group[0].kind != "server"))

@@ -21,6 +21,7 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.step import Recording, Start, dispatch
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.checker_inputs import stable_from
+from splitbrain.scenarios.checks.deadline_advice import round_up
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.spreading import TimerSamples, time_to_spread
 from splitbrain.sim.check.evidence import Evidence
@@ -116,7 +117,11 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
         why = "the run ended while a fault was in force, so convergence cannot be checked"
         return evidence.undecided(EQUAL_REPLICAS, why, due_us=due_us)
     is_lenient = run.scenario.release.allows_for_unfinished_work
-    if found is not None and is_lenient and (cure := _advice_on_endless_traffic(run)):
+    if (
+        found is not None
+        and is_lenient
+        and (cure := _advice_on_endless_traffic(run, due_us - since_us))
+    ):
         why = f"{found[1]}, but operations went on until then, so updates may be in flight; {cure}"
         return evidence.undecided(EQUAL_REPLICAS, why)
     if found is not None and spreading and run.scenario.release.allows_for_spreading:
@@ -134,8 +139,8 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
     return evidence.verdict(f"{len(values)} nodes hold the same {field}{verified}")
 
 
-def _advice_on_endless_traffic(run: RunResult) -> str:
-    """Say how to stop traffic that ran to the end; return "" if there is none."""
+def _advice_on_endless_traffic(run: RunResult, needed_us: int) -> str:
+    """Say how to leave ``needed_us`` after traffic that ran to the end; "" if there is none."""
     scenario, traffic = run.scenario, run.scenario.traffic
     end_us = scenario.duration_us
     if traffic is None or traffic.calls or traffic.from_us >= end_us:
@@ -148,8 +153,11 @@ def _advice_on_endless_traffic(run: RunResult) -> str:
     clients = scenario.kinds.callers or traffic.names
     if not is_endless or (limit is not None and all(made[name] >= limit for name in clients)):
         return ""
-    until = format_duration((traffic.from_us + end_us) // 2)
-    return f"end them earlier: set `traffic.until: {until}`"
+    until_us = (traffic.from_us + end_us) // 2
+    advice = f"end them earlier: set `traffic.until: {format_duration(until_us)}`"
+    if until_us + needed_us > end_us:
+        advice += f" and `duration: {format_duration(round_up(until_us + needed_us, digits=2))}`"
+    return advice
 
 
 def _describe_inactivity(

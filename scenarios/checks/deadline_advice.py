@@ -79,7 +79,7 @@ def settings_to_reach(run: RunResult, due_us: int, bound_us: int | None) -> dict
         ends = [end_us for *_, end_us in fault_ends(run) if end_us is not None]
         for index, fault in unending:
             if index < len(scenario.faults.faults):
-                for_us = _round_up((run.end_us - fault.at_us) // 4, digits=1)
+                for_us = round_up((run.end_us - fault.at_us) // 4, digits=1)
                 settings[f"faults.{index}.for"] = format_duration(for_us)
                 ends.append(fault.at_us + for_us)
             elif nemesis:
@@ -91,7 +91,7 @@ def settings_to_reach(run: RunResult, due_us: int, bound_us: int | None) -> dict
         if unending and needs_load and until_us and run.startup_us + until_us < due_us:
             settings["traffic.until"] = format_duration(due_us - run.startup_us)
     if due_us >= run.end_us and not scenario.from_auto_nemesis:  # which draws its own duration
-        settings["duration"] = format_duration(_round_up(due_us - run.startup_us, digits=2))
+        settings["duration"] = format_duration(round_up(due_us - run.startup_us, digits=2))
         traffic, needs_quiet = scenario.traffic, any(one.id in _QUIET for one in scenario.checks)
         if needs_quiet and isinstance(traffic, NodeTraffic) and traffic.until_us is None:
             until_us, _ = traffic.phases(run.plan, scenario.duration_us)  # a share of the duration
@@ -112,7 +112,7 @@ def _noun(fault: f.Fault) -> str:
     return keyword if isinstance(fault, (f.Partition, f.Pause)) else f"`{keyword}` fault"
 
 
-def _round_up(time_us: int, digits: int) -> int:
+def round_up(time_us: int, digits: int) -> int:
     """Return the next later time that has only this many significant digits."""
     unit: int = 10 ** max(0, len(str(time_us)) - digits)
     return (time_us // unit + 1) * unit

@@ -100,8 +100,11 @@ class Recovery:
     def is_shown_by(self, call: OperationRecord) -> bool:
         """Return whether a call was sent after the faults, and succeeded in time."""
         is_timely = self.healed_us < (call.completed_us or 0) <= self.deadline_us
-        is_late = call.invoked_us > self.healed_us or call.id in self.backlog
-        return is_timely and is_late and has_succeeded(call) and not is_administrative(call)
+        is_success = has_succeeded(call) and not is_administrative(call)
+        return is_timely and is_success and self._is_sent_after_faults(call)
+
+    def _is_sent_after_faults(self, call: OperationRecord) -> bool:
+        return call.invoked_us > self.healed_us or call.id in self.backlog
 
     def owed_types(self, run: RunResult, *, can_extend: bool = True) -> list[type]:
         """Return the types of operation that have yet to succeed after the faults."""
@@ -119,7 +122,7 @@ class Recovery:
         for call in reversed(answerable_calls(run, self.healed_us)):
             if has_succeeded(call):
                 ended.add(type(call.call))
-            elif call.outcome and call.invoked_us > self.healed_us and type(call.call) not in ended:
+            elif call.outcome and self._is_sent_after_faults(call) and type(call.call) not in ended:
                 failures.setdefault(type(call.call), []).append(call)
         return {kind: calls[::-1] for kind, calls in failures.items()}
 

@@ -1,12 +1,15 @@
 """Estimates whether an update or a heal may still be spreading when a run ends.
 
 ``converged`` has no time bound. So replicas get ten rounds, which is the least that
-``nemesis: auto`` gives them, but at most a third of the run. A round is the scenario's
-``time_scale``, or else the longest timer that a replica has set.
+``nemesis: auto`` gives them. A round is the scenario's ``time_scale``, or else the longest timer
+that a replica has set, plus the latency. That timer may have nothing to do with spreading, and a
+test tolerates inconclusive examples. So a third of the run is enough too, if that is at least five
+rounds by the shortest timer.
 """
 
 from __future__ import annotations
 
+from random import Random
 from typing import TYPE_CHECKING
 
 from splitbrain.protocols.machines import is_read_only
@@ -17,7 +20,8 @@ if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
     from splitbrain.sim.cluster.node import Node
 
-_ROUNDS = 10
+_ROUNDS, _MIN_ROUNDS = 10, 5
+_MAX_ROUTES = 32
 _SAMPLE_EVERY = 7  # steps; a prime, so that it does not follow a protocol's own cycle
 
 
@@ -46,19 +50,31 @@ def time_to_spread(run: RunResult) -> tuple[int, int] | None:
 
     updates = (one for one in run.history if not isinstance(one.call, READS))
     updated_us = max((one.invoked_us for one in updates if not is_read_only(one.call)), default=0)
-    since_us, limit_us = max(updated_us, stable_from(run)), run.scenario.duration_us // 3
-    needed_us = 0 if _is_quiescent(run) else _ROUNDS * _round_us(run) or limit_us
-    if run.end_us > since_us and run.end_us - since_us >= min(needed_us, limit_us):
+    since_us, (shortest_us, longest_us) = max(updated_us, stable_from(run)), _rounds_us(run)
+    limit_us = max(run.scenario.duration_us // 3, _MIN_ROUNDS * shortest_us)
+    needed_us = 0 if _is_quiescent(run) else min(_ROUNDS * longest_us, limit_us)
+    if run.end_us > since_us and run.end_us - since_us >= needed_us:
         return None
     # With random partners, a round may miss a node. So the advice leaves a margin.
-    return since_us, since_us + (2 * needed_us or limit_us)
+    return since_us, since_us + 2 * _ROUNDS * longest_us
 
 
-def _round_us(run: RunResult) -> int:
+def _rounds_us(run: RunResult) -> tuple[int, int]:
+    """Return the length of a round, by the replicas' shortest and by their longest timer."""
+    if scale_us := run.scenario.time_scale_us:
+        return scale_us, scale_us
     delays_us = run.cluster.get_or_create_shared_state(TimerSamples).delays_us.values()
     # A timer that outlasts the run, such as one that expires tombstones, spreads nothing in it.
     within_run = (one for one in delays_us if one < run.scenario.duration_us)
-    return run.scenario.time_scale_us or max(within_run, default=min(delays_us, default=0))
+    shortest_us, latency_us = min(delays_us, default=0), max(1, _latency_us(run))
+    return shortest_us + latency_us, max(within_run, default=shortest_us) + latency_us
+
+
+def _latency_us(run: RunResult) -> int:
+    """Estimate the longest delay of a message from the first node to some of the others."""
+    (first, *others), rng = run.scenario.nodes[:_MAX_ROUTES], Random(0)
+    routes = (run.scenario.topology.links_on_route(first, other) or () for other in others)
+    return max((sum(link.latency.make_sampler(rng)() for link in one) for one in routes), default=0)
 
 
 def _is_quiescent(run: RunResult) -> bool:

@@ -95,12 +95,14 @@ COUNTER = {
         {"faults": [{"at": "500ms", "until": "3990ms", "partition": {"isolate": "n1"}}]},
         {"faults": [{"at": "500ms", "until": "4s", "partition": {"isolate": "n1"}}]},
         {"faults": [{"at": "500ms", "partition": {"isolate": "n1"}}]},
+        {"link": "1500ms", "parameters__period": "100ms", "workload__0__at": "2600ms"},
+        {"parameters__period": "2s", "workload__0__at": "2100ms"},
     ],
-    ids=["update", "heal", "heal at the end", "no heal"],
+    ids=["update", "heal", "heal at the end", "no heal", "slow link", "long period"],
 )
 def test_replicas_that_may_still_converge_do_so_with_the_advised_settings(late):
-    verdict = verdict_of(COUNTER | late)
-    assert verdict == "unknown" and verdict_of(COUNTER | late, **advised(verdict)) == "ok"
+    verdict = verdict_of(COUNTER, **late)
+    assert verdict == "unknown" and verdict_of(COUNTER, **late | advised(verdict)) == "ok"
 
 
 def test_replicas_that_have_had_their_time_are_violated():

@@ -60,7 +60,7 @@ def _of_value(value: object) -> Types:
     if type(value) in (tuple, frozenset):
         items: Any = value
         return [_Type(type(value), ([one for item in items for one in _of_value(item)],))]
-    is_constant = isinstance(value, str | bytes | int | float | Enum | type | None)
+    is_constant = isinstance(value, str | bytes | int | float | Enum | EnumType | None)
     return [_Type(type(value), value=value)] if is_constant else _ANY
 
 
@@ -93,6 +93,12 @@ class DeclaredTypes:
         with suppress(ValueError):  # a variable of the enclosing function is not assigned yet
             self._outer |= getclosurevars(function).nonlocals
         self._resolving: set[str] = set()
+
+    def uses_only_constants(self) -> bool:
+        """Return whether each global or enclosing variable that the predicate reads is constant."""
+        names = (node.id for node in self._names.parents if isinstance(node, ast.Name))
+        values = (self._outer[n] for n in names if n in self._outer and not self._names.bindings(n))
+        return all(_of_value(value) != _ANY for value in values)
 
     def rule_out(self, comparison: ast.Compare) -> bool:
         """Return whether the operands of ``==``, ``is`` or ``in`` can never be equal."""

@@ -39,6 +39,8 @@ class Instrumented(NamedTuple):
 def instrument(function: FunctionType) -> Instrumented | None:
     """Return None if the function has no source, or if that source is not what Python runs."""
     code = function.__code__
+    if PROBES in code.co_freevars:  # it is defined inside a copy, and so has its probes
+        return None
     text = "".join(linecache.getlines(code.co_filename, function.__globals__))
     return _instrument(code, code.co_filename, text, _PYTEST_MARK in function.__globals__)
 
@@ -57,7 +59,7 @@ def _instrument(code: CodeType, path: str, text: str, is_rewritten: bool) -> Ins
             if os.path.isfile(path) and code not in _compile_file(path, text, is_rewritten):
                 return None
             copy = _compile_copy(found[0], code, text, is_rewritten)
-        except (ImportError, AttributeError, TypeError):  # pytest has moved its rewriter
+        except (ImportError, AttributeError, TypeError, SyntaxError):  # watching is optional
             return None
     sites = find_sites(found[0], text.split("\n"))
     return Instrumented(copy, found[0], sites, [_label(one.node, path, text) for one in sites])

@@ -14,6 +14,7 @@ from functools import partial
 from types import CellType, CodeType, FunctionType
 from typing import Any
 
+from splitbrain._runtime.error_attribution import is_user_code
 from splitbrain._runtime.introspection.none_analysis import is_bundled
 from splitbrain.protocols.values import Log, Map
 from splitbrain.sim.check.probes.constant_folding import can_fail
@@ -48,7 +49,8 @@ class ProbedPredicate:
         if type(function) is not FunctionType or is_bundled(function):
             return function
         if (code := function.__code__) not in self._probes:
-            copy = instrument(function)
+            is_library_helper = self._probes and not is_user_code(code.co_filename)
+            copy = None if is_library_helper else instrument(function)
             self._probes[code] = _Probes(copy, self) if copy and copy.sites else None
         probes = self._probes[code]
         return function if probes is None else probes.copy_of(function)
@@ -82,6 +84,8 @@ class ProbedPredicate:
             return []
         tree, sites = root.copy.tree, root.copy.sites
         declared = DeclaredTypes(function, tree, process_classes)
+        if not declared.uses_only_constants():  # any other object might fail an assertion
+            return []
         impossible = [site for site in root.mismatches if declared.rule_out(sites[site].node)]
         if not can_fail(tree, set()) or can_fail(tree, {sites[site].node for site in impossible}):
             return []

@@ -44,13 +44,22 @@ def find_sites(function: ast.FunctionDef | ast.Lambda, lines: list[str]) -> list
             continue
         if _calls_helper(node):
             sites.append(Site("call", node))
-        if any(map(_SILENCER.search, lines[node.lineno - 1 : node.end_lineno])):
+        if any(map(_SILENCER.search, _lines_around(node, parents, lines))):
             continue
         if _is_comparison(node):
             sites.append(Site("comparison", node))
         if _is_test(node, parents):
             sites.append(Site("test", node))
     return sorted(sites, key=lambda site: (site.node.lineno, site.node.col_offset))
+
+
+def _lines_around(node: Any, parents: dict[ast.AST, ast.AST], lines: list[str]) -> list[str]:
+    """Return a node's lines, and the first and last line of a statement that is wrapped."""
+    own = lines[node.lineno - 1 : node.end_lineno]
+    while node in parents and not isinstance(node, ast.stmt):
+        node = parents[node]
+    is_simple = isinstance(node, ast.Return | ast.Assert | ast.Assign | ast.Expr)
+    return [*own, lines[node.lineno - 1], lines[node.end_lineno - 1]] if is_simple else own
 
 
 def _calls_helper(node: ast.AST) -> bool:

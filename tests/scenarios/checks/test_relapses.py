@@ -21,6 +21,7 @@ class Flaky:
     down_us: int = 0
     refuses: str = "all"
     warm_up_us: int = 0
+    is_silent: bool = False
     closes_us: int = 10**12
     machine: sb.Machine | None = sb.durable(None)
     last: sb.Map = sb.durable(sb.Map())
@@ -47,6 +48,8 @@ class Flaky:
         last = self.last.get(m.client)
         if last is None or (m.session, m.sequence) > (last.session, last.sequence):
             if why := self.refusal(ctx.now(), m):
+                if self.is_silent:
+                    return
                 outcome = sb.fail(why)
             else:
                 self.machine, result = self.machine.apply(m.command)
@@ -94,7 +97,8 @@ def test_a_service_holds_exactly_if_it_is_alive_at_times():
 
 def test_a_relapse_that_the_run_without_faults_has_too_is_excused():
     result = run(closes="3s")
-    assert result.passed and result.end_us == 5 * sb.SECOND and result.notes == []
+    assert result.passed and result.end_us == 5 * sb.SECOND
+    assert "happens without the faults too" in result.notes[0]
 
 
 def test_a_stored_run_of_0_6_keeps_its_verdict_and_gets_a_note():
@@ -139,3 +143,15 @@ def test_the_report_says_if_recovery_was_not_tested():
     assert never_ends.passed and never_ends.notes[0].startswith("recovery was not tested")
     extended = run({"faults": [{"at": "4s", "until": "5s", "crash": "n1"}]})
     assert extended.passed and extended.notes == []
+
+
+def test_a_relapse_in_the_middle_of_a_backlog_is_violated():
+    traffic = {"clients": 2, "loop": "open", "rate": "50/s", "mix": {"get": "50%", "put": "50%"}}
+    more = {"traffic": traffic, "link": "12ms", "faults": [CRASH | {"for": "4s"}], "duration": "9s"}
+    assert run(more, down=FOREVER, is_silent=True).verdict == "violated"
+
+
+def test_calls_that_hang_at_the_end_get_a_note_until_they_time_out():
+    short = run(down=FOREVER, is_silent=True)
+    assert short.passed and "a pending call is no failure" in short.notes[0]
+    assert run({"duration": "8s"}, down=FOREVER, is_silent=True).verdict == "violated"

@@ -33,7 +33,9 @@ class Size:
 
 def explicit_scenario(run: RunResult, check: str) -> Raw:
     """Return a run's scenario with all faults listed explicitly and only the failed check."""
-    dropped = ("nemesis", "time_scale", "metrics", "seeds", "drawn")
+    dropped = ["nemesis", "metrics", "seeds", "drawn"]
+    if check != "converged":  # which measures the time that it allows in this unit
+        dropped.append("time_scale")
     raw = {key: value for key, value in run.scenario.raw.items() if key not in dropped}
     checks = raw.get("checks", [])
     names = [next(iter(one)) if isinstance(one, Mapping) else str(one) for one in checks]

@@ -3,6 +3,7 @@
 import importlib.util
 import linecache
 from random import Random
+from statistics import mean
 from types import SimpleNamespace
 from typing import Any
 
@@ -106,6 +107,15 @@ def through_a_helper(state):
     return sum(is_leader(p) for p in state.processes) <= 1
 
 
+def update(state):
+    assert state["n1"].term > 0
+
+
+def helper_with_the_name_of_a_method(state):
+    update(state)
+    return state["n1"].role != "LEADER"
+
+
 def list_that_may_get_other_items(state):
     banned = [0]
     if state["n1"].term > 5:
@@ -115,7 +125,13 @@ def list_that_may_get_other_items(state):
 
 @pytest.mark.parametrize(
     "predicate",
-    [undeclared_type, with_another_test, through_a_helper, list_that_may_get_other_items],
+    [
+        undeclared_type,
+        with_another_test,
+        through_a_helper,
+        helper_with_the_name_of_a_method,
+        list_that_may_get_other_items,
+    ],
 )
 def test_a_property_that_might_still_fail_gets_only_a_note(predicate):
     coverage = coverage_of(predicate)
@@ -152,13 +168,24 @@ def silenced(state):
     return state["n1"].term > 0 and state["n1"].role != "LEADER"  # splitbrain: ignore
 
 
+def with_a_library(state):
+    return mean(p.term for p in state.processes) < 9
+
+
 def none_before_a_value(state):
     return all(p.vote != "n2" for p in reversed(state.processes))
 
 
 @pytest.mark.parametrize(
     "predicate",
-    [with_limit(1), walrus_and_match, message_after_a_violation, recursive, none_before_a_value],
+    [
+        with_limit(1),
+        walrus_and_match,
+        message_after_a_violation,
+        recursive,
+        with_a_library,
+        none_before_a_value,
+    ],
 )
 def test_a_sound_property_has_no_notes(predicate):
     assert coverage_of(predicate).notes(have_passed=True) == []
@@ -275,3 +302,15 @@ def test_generated_properties_answer_alike_and_never_fail_if_said_not_to(tmp_pat
             unable += 1
             assert all(one is True or one is None for one in answers), body
     assert unable > 20
+
+
+def test_a_notebook_cell_with_a_nested_helper_is_watched(monkeypatch):
+    source = """
+def holds(state):
+    def leads(p):
+        return p.role == "LEADER"
+    return sum(leads(p) for p in state.processes) <= 1
+"""
+    monkeypatch.setitem(linecache.cache, "cell", (0, None, source.splitlines(True), "cell"))
+    exec(compile(source, "cell", "exec"), namespace := {})
+    assert coverage_of(namespace["holds"]).mismatches()
