@@ -35,7 +35,7 @@ CONTRACT = {
         "splitbrain.protocols.client",
         "splitbrain.protocols.contract",
     ),
-    *("splitbrain.protocols.spec", "splitbrain.protocols.canonical"),
+    *("splitbrain.protocols.spec", "splitbrain.protocols.canonical", "splitbrain.protocols.named"),
     *("splitbrain.protocols.durations", "splitbrain.protocols.persistent_map"),
 }
 SLOW_TO_IMPORT = {"networkx", "matplotlib", "numpy", "rich", "distributed", "dask", "grpc"}

@@ -34,7 +34,7 @@ class Tired:
 def active(run, idle=0, undecided=0):
     rule = sb.Obligation("acts", "steps", if_none="nothing happened")
     evidence = sb.Evidence(rule)
-    evidence.count(rule, run.seed > idle)
+    evidence.count(rule, run.seed not in (1, 2, 4, 3)[:idle])  # seed 3 has no faults
     return evidence.undecided(rule, "too hard") if run.seed == undecided else evidence
 
 def case(seeds="1..8", **parameters):
@@ -45,6 +45,13 @@ def case(seeds="1..8", **parameters):
 @pytest.mark.parametrize("idle", [2, 3])
 def test_cases(simulate, idle):
     simulate(case(idle=idle))
+
+@pytest.mark.splitbrain(seeds=12)
+def test_fault_free(simulate):
+    simulate(case(idle=4))
+
+def test_fault_free_in_one_case(simulate):
+    simulate(case(seeds="1..12", idle=4))
 
 @pytest.mark.splitbrain(seeds=4)
 def test_undecided(simulate):
@@ -84,6 +91,8 @@ def test_vacuous_seeds_fail_only_beyond_a_quarter(tmp_path, options):
     assert outcomes == {
         "test_cases2": {"passed": 6, "skipped": 2},
         "test_cases3": {"passed": 5, "skipped": 2, "failure": 1},
+        "test_fault_free": {"passed": 8, "skipped": 4},
+        "test_fault_free_in_one_case": {"passed": 1},
         "test_undecided": {"passed": 3, "failure": 1},
         "test_few": {"passed": 2, "failure": 1},
         "test_one_case2": {"passed": 1},
@@ -91,4 +100,4 @@ def test_vacuous_seeds_fail_only_beyond_a_quarter(tmp_path, options):
         "test_recovery1": {"skipped": 2, "failure": 8},
         "test_recovery2": {"passed": 10},
     }, done.stdout
-    assert done.returncode == 1 and "too little activity: 1, 2, 3" in done.stdout
+    assert done.returncode == 1 and "too little activity: 1, 2, 4" in done.stdout
