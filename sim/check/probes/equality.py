@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Set
 from functools import lru_cache
 from numbers import Number
+from types import NoneType
 
 from splitbrain.protocols.named import Named
 from splitbrain.protocols.values import Log, Map
@@ -27,7 +28,7 @@ def are_unrelated(one: type, other: type) -> bool:
 def _family(cls: type) -> object:
     """Return what the classes with comparable instances share, or None if ``==`` is custom."""
     owner = next(base for base in cls.__mro__ if "__eq__" in vars(base))
-    if owner in (object, Named):
+    if owner in (object, Named, NoneType):  # which has its own `__eq__` from Python 3.12 on
         return cls
     if owner.__module__ in _STANDARD_MODULES:
         return next((one for one in _BUILT_IN_FAMILIES if issubclass(cls, one)), None)
