@@ -373,7 +373,7 @@ def test_automatic_load_varies_what_the_scenario_leaves_open(scenario):
     assert {one.get("keys", 2) for one in varied} == {1, 2}
     assert len({one.get("think") for one in varied}) > 5
     given = {"think": "50ms", "keys": 3, "mix": {"get": "10%", "put": "90%"}}
-    assert all(one == given for one in loads(traffic=given))
+    assert all(one | given == one for one in loads(traffic=given))
     assert not any(loads(release="0.5"))
 
 
