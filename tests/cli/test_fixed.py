@@ -9,6 +9,7 @@ import pytest
 
 from tests.cli.conftest import Splitbrain
 
+# The small time_scale makes `converged` impatient, so that lost messages violate it.
 SCENARIO = """\
 name: half
 title: The last message arrives or not
@@ -21,6 +22,7 @@ workload:
 checks:
   - converged: {field: store}
 duration: 200ms
+time_scale: 1ms
 """
 
 

@@ -14,6 +14,7 @@ from splitbrain.search.campaign.sweep import Sweep, plan_sweep
 from splitbrain.sim.campaign.pools import InlinePool, Pool
 from splitbrain.sim.campaign.result_store import Row, decode_row
 
+# The small time_scale makes `converged` impatient, so that a few seeds fail.
 TINY = """\
 name: tiny
 title: Three sites for 200 ms
@@ -27,6 +28,7 @@ nemesis: {budget: 2}
 checks:
   - converged: {field: store}
 duration: 200ms
+time_scale: 1ms
 seeds: [1, 2, 3]
 """
 
