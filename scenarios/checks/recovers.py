@@ -116,7 +116,7 @@ class Recovery:
         return owed or ([ANY] if self.is_stalled(run, with_pending=can_extend) else [])
 
     def final_failures(self, run: RunResult) -> dict[type, list[OperationRecord]]:
-        """Return each type's failed calls after the faults that no success followed, if any."""
+        """Return each type's calls that failed after both the faults and its last success."""
         failures: dict[type, list[OperationRecord]] = {}
         ended: set[type] = set()
         for call in reversed(answerable_calls(run, self.healed_us)):

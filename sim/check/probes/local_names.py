@@ -16,7 +16,7 @@ _READERS = (ast.Compare, ast.comprehension, ast.For, ast.If, ast.Assert, ast.Ret
 
 
 class LocalNames:
-    """The variables of a function and of its inner scopes, which are not told apart."""
+    """The variables of a function and of its inner scopes, treated as one scope."""
 
     def __init__(self, function: ast.AST) -> None:
         self.parents = parents_in(function)
