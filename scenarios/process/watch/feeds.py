@@ -46,6 +46,7 @@ _STATES = {
     for word in words.split()
 }
 _OUTCOMES = ("commit", "abort")
+_TRANSACTION_ID = str | int | tuple | UUID | None
 
 
 class UnusableValue(Exception):
@@ -54,6 +55,8 @@ class UnusableValue(Exception):
 
 def _word(value: object) -> str | None:
     """Return a string, or an enum member's name, as lower-case letters and digits."""
+    if type(value) is str:  # the usual case, and a test for an enum is slow
+        return _normalize(value)
     text = value.name if isinstance(value, Enum) else value
     return _normalize(text) if isinstance(text, str) else None
 
@@ -118,9 +121,11 @@ class Election(Feed):
     def _parse_role(value: object) -> str | None:
         if isinstance(value, bool):
             return "leader" if value else "follower"
+        if (word := _word(value)) in _ROLES:
+            return word
         # An enum may spell the role out in its value, and a state object in its class's name.
-        spellings = value, value.value if isinstance(value, Enum) else None, type(value).__name__
-        role = next((word for word in map(_word, spellings) if word in _ROLES), _word(value))
+        spellings = value.value if isinstance(value, Enum) else None, type(value).__name__
+        role = next((other for other in map(_word, spellings) if other in _ROLES), word)
         if role is None and value is not None:
             raise UnusableValue(
                 f"gave {_describe(value)}; expected a word such as 'leader', an enum member, or "
@@ -206,6 +211,8 @@ class Membership(Feed):
         return set(map(self._entry_text, entries))
 
     def _entry_text(self, entry: object) -> str:
+        if type(entry) in (str, int):
+            return str(entry)
         if isinstance(entry, tuple | list):
             return " ".join(str(part) for part in entry if isinstance(part, str | int))
         if isinstance(entry, bool) or not isinstance(entry, str | int):
@@ -258,7 +265,7 @@ class Commitment(Feed):
                 f"gave {_describe(table)}; expected a dict from transaction ids to states, as in "
                 "{tx_id: state}, or {1: state} if there is only one transaction"
             )
-        if odd := [tx for tx in table if not isinstance(tx, str | int | tuple | UUID | None)]:
+        if odd := [tx for tx in table if not isinstance(tx, _TRANSACTION_ID)]:
             raise UnusableValue(f"has {_describe(odd[0])} as a key; expected a transaction's id")
         return {str(tx): self._parse_state(one) for tx, one in table.items() if tx is not None}
 

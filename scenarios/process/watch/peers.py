@@ -28,6 +28,7 @@ class Peers:
         self.unknown: dict[str, str] = {}
         self.listed: dict[str, set[str]] = {}
         self._hosts = {host: node for node in nodes for host in (node, self._world.ip_of(node))}
+        self._found_hosts: dict[str, str | None] = {}  # by entry
         self._ids = self._read_ids()
 
     def find(self, entry: str) -> str | None:
@@ -39,8 +40,10 @@ class Peers:
         return next((nodes.pop() for nodes in servers if len(nodes) == 1), None)
 
     def _find_host(self, entry: str) -> str | None:
-        parts = _ADDRESS_PART.findall(entry)
-        return next((self._hosts[part] for part in parts if part in self._hosts), None)
+        if entry not in self._found_hosts:
+            nodes = (self._hosts.get(part) for part in _ADDRESS_PART.findall(entry))
+            self._found_hosts[entry] = next(filter(None, nodes), None)
+        return self._found_hosts[entry]
 
     def _read_ids(self) -> dict[str, str]:
         """Map to its node each argument or environment variable that differs on every node."""

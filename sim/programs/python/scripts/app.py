@@ -82,7 +82,8 @@ class Instances:
 
     def newest(self, name: str) -> Any:
         """Return the newest live instance of a class or of its subclasses, or None."""
-        return next((one() for one in reversed(self.live.get(name, {}).values())), None)
+        live = self.live.get(name)
+        return next(reversed(live.values()))() if live else None
 
 
 class App(Variables):

@@ -49,23 +49,25 @@ class Expression:
 
     def evaluate(self) -> Any:
         """Return the value. Call this in the host's context."""
-        values = ((name, self._resolve(name)) for name in self._names)
-        self._scope = {name: value for name, value in values if value is not ABSENT}
-        return eval(self._code, self._scope)
+        main, scope = vars(self._overlay.modules["__main__"]), {}
+        for name in self._names:
+            value = main.get(name, ABSENT)
+            if value is ABSENT and name not in self._main_only:
+                value = self._find_in_modules(name)
+            if name in self._owners and (value is ABSENT or issubclass(type(value), type)):
+                class_name = name if value is ABSENT else value.__name__
+                if live := self._instances.live.get(class_name):
+                    self.crowded_class = class_name if len(live) > 1 else ""
+                    value = self._instances.newest(class_name)
+            if value is not ABSENT:
+                scope[name] = value
+        self._scope = scope
+        return eval(self._code, scope)
 
-    def _resolve(self, name: str) -> Any:
-        value = vars(self._overlay.modules["__main__"]).get(name, ABSENT)
-        if value is ABSENT and name not in self._main_only:
-            modules = self._overlay.current_modules()
-            found = (scope[name] for scope in _namespaces(modules) if name in scope)
-            value = next(found, modules.get(name, ABSENT))
-        is_class = issubclass(type(value), type)
-        if name in self._owners and (is_class or value is ABSENT):
-            class_name = value.__name__ if is_class else name
-            if live := self._instances.live.get(class_name):
-                self.crowded_class = class_name if len(live) > 1 else ""
-                return self._instances.newest(class_name)
-        return value
+    def _find_in_modules(self, name: str) -> Any:
+        modules = self._overlay.current_modules()
+        found = (scope[name] for scope in _namespaces(modules) if name in scope)
+        return next(found, modules.get(name, ABSENT))
 
 
 def _namespaces(modules: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
