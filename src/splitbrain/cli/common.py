@@ -15,6 +15,7 @@ from typing import IO, TYPE_CHECKING, Any, TypeVar
 import click
 
 from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
+from splitbrain.cli.early_restart import pin_for_argument
 from splitbrain.report.sanitize import echo, printable_json
 
 if TYPE_CHECKING:
@@ -44,7 +45,8 @@ def scenario_argument(
     name: str = "scenario", metavar: str = "NAME|FILE", **more: Any
 ) -> Callable[[F], F]:
     """Create an argument for a bundled scenario or a file, with shell completion."""
-    return click.argument(name, metavar=metavar, shell_complete=_complete, **more)
+    more |= {"shell_complete": _complete, "callback": pin_for_argument}
+    return click.argument(name, metavar=metavar, **more)
 
 
 def _complete(ctx: click.Context, parameter: click.Parameter, prefix: str) -> list[CompletionItem]:

@@ -20,6 +20,7 @@ from splitbrain.cli.common import (
     trust_option,
     with_examples,
 )
+from splitbrain.cli.early_restart import pin_for_argument
 from splitbrain.cli.error_handling import INCONCLUSIVE, INTERRUPTED
 from splitbrain.cli.options import out_option, parse_overrides, time_option
 from splitbrain.cli.seed_runner import pool_of, run_seeds, workers_option
@@ -47,7 +48,10 @@ def _confidence(text: str) -> float:
     "splitbrain fixed runs/my-scenario-campaign-1a2b3c4d --confidence 99%",
 )
 @click.argument(
-    "failure", type=click.Path(path_type=Path, exists=True, file_okay=False), metavar="CAMPAIGN"
+    "failure",
+    type=click.Path(path_type=Path, exists=True, file_okay=False),
+    metavar="CAMPAIGN",
+    callback=pin_for_argument,
 )
 @click.option(
     "--kind",

@@ -24,6 +24,7 @@ from splitbrain.cli.common import (
     warn_if_truncated,
     with_examples,
 )
+from splitbrain.cli.early_restart import pin_for_argument
 from splitbrain.cli.error_handling import CommandError, RunStopped
 from splitbrain.cli.progress import progress
 from splitbrain.cli.share_links import unpack_shared
@@ -44,7 +45,9 @@ SCHEMA = "splitbrain.replay/1"
     "splitbrain replay runs/detectors-five-regions-seed1-fe30e716",
     "splitbrain replay bug-report.jsonl.gz --json",
 )
-@click.argument("run", type=click.Path(path_type=Path), metavar="RUNDIR|TRACE")
+@click.argument(
+    "run", type=click.Path(path_type=Path), metavar="RUNDIR|TRACE", callback=pin_for_argument
+)
 @trust_option("Python files in the run's folder")
 @json_option
 @quiet_option
