@@ -14,10 +14,14 @@ import time
 import warnings
 from collections.abc import Callable, Sequence
 from concurrent.futures import BrokenExecutor, Future, ProcessPoolExecutor
+from contextlib import nullcontext
+from glob import glob
 from multiprocessing.process import BaseProcess
 from typing import Any, Protocol, TypeAlias
 
+from splitbrain._runtime.fast_exit import is_command_without_foreign_code
 from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
+from splitbrain._runtime.watchdog import deferred_interrupt, stop_watchdog
 
 __all__ = [
     "ChunkFuture",
@@ -37,6 +41,7 @@ ChunkResult: TypeAlias = tuple[list[Any], float]
 """The result of a chunk: the job's value for each key, and the elapsed seconds."""
 
 _TRIES = 3
+_THREAD_POLLS = 100
 _EXIT_GRACE_S = 5.0
 """Seconds that a worker has to exit after SIGTERM before it is killed."""
 
@@ -108,7 +113,11 @@ class InlinePool:
 
 
 class ProcessPool:
-    """A pool of local worker processes, spawned rather than forked so they inherit no state."""
+    """A pool of local worker processes.
+
+    They are spawned, so that they inherit no state. Only a command that has loaded none of the
+    user's code forks them, which saves importing splitbrain again.
+    """
 
     max_chunk_size = 1024
 
@@ -126,10 +135,16 @@ class ProcessPool:
         """Submit a batch of keys to the workers, restarting the process pool if it is broken."""
         for _ in range(_TRIES):
             try:
-                return self._ensure_executor().submit(run_chunk, job, keys)
+                return self._submit(job, keys)
             except (BrokenExecutor, OSError, ValueError):  # the latter while a broken one closes
                 self._discard_executor()
-        return self._ensure_executor().submit(run_chunk, job, keys)
+        return self._submit(job, keys)
+
+    def _submit(self, job: Job, keys: Sequence[int]) -> ChunkFuture:
+        # An executor forks in its first call. A worker inherits the deferral, which protects it
+        # from Ctrl-C until it ignores that.
+        with deferred_interrupt() if self._executor is None else nullcontext():
+            return self._ensure_executor().submit(run_chunk, job, keys)
 
     def lost(self, error: BaseException) -> bool:
         """Return whether ``error`` means that a worker process died.
@@ -156,8 +171,8 @@ class ProcessPool:
 
     def _ensure_executor(self) -> ProcessPoolExecutor:
         if self._executor is None:
-            spawn = multiprocessing.get_context("spawn")
-            self._executor = ProcessPoolExecutor(self._workers, spawn, initializer=_init_worker)
+            context = multiprocessing.get_context("fork" if _is_safe_to_fork() else "spawn")
+            self._executor = ProcessPoolExecutor(self._workers, context, initializer=_init_worker)
             if sys.version_info < (3, 12, 1):
                 # These executors start workers on demand, unsynchronized with the thread that
                 # cleans up after a dead one. If the two coincide, that thread fails, and the new
@@ -169,6 +184,19 @@ class ProcessPool:
         if self._executor is not None:
             self._executor.shutdown(wait=False, cancel_futures=True)
         self._executor = None
+
+
+def _is_safe_to_fork() -> bool:
+    """Return whether a fork would inherit neither the user's state nor another thread's locks."""
+    if sys.platform != "linux" or not is_command_without_foreign_code("greenlet"):
+        return False
+    stop_watchdog()
+    # Ask the kernel, which also knows native threads. It lists a joined thread a little longer.
+    for _ in range(_THREAD_POLLS):
+        if len(glob("/proc/self/task/*")) == 1:
+            return True
+        time.sleep(0.001)
+    return False
 
 
 def terminate_children_except(others: Sequence[BaseProcess]) -> None:
@@ -190,6 +218,7 @@ def terminate_children_except(others: Sequence[BaseProcess]) -> None:
 def _init_worker() -> None:
     """Set up a worker to ignore Ctrl-C and to exit when its parent does."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)  # a forked worker has its parent's handler
     # The parent has validated the same parameters, and has already shown their warnings.
     warnings.filterwarnings("ignore", category=UserWarning, append=True)
     parent = multiprocessing.parent_process()

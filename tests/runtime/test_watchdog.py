@@ -111,7 +111,7 @@ def test_call_with_timeout_interrupts_a_slow_call() -> None:
 
 
 def test_call_is_not_charged_for_time_before_its_start(monkeypatch: pytest.MonkeyPatch) -> None:
-    watchdog._stop_watchdog()
+    watchdog.stop_watchdog()
     times = iter([0.875, 0.0, 1.0])  # the call's start, then two samples
     stops = iter([False, True])
     monkeypatch.setattr(watchdog, "time", SimpleNamespace(monotonic=lambda: next(times)))

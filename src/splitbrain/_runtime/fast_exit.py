@@ -16,7 +16,7 @@ _PLOTTING_PACKAGES = frozenset(
 """matplotlib and its dependencies. Plots are rendered in memory, so they leave no file open."""
 _HELPER_MODULES = (
     *("__", "_distutils_hack", "_editable", "_sysconfigdata", "_virtualenv"),
-    "_splitbrain_old_names",
+    *("_missing_stdlib_info", "_splitbrain_old_names"),
 )
 """Name prefixes of the modules that Python and package installers add to a process."""
 
@@ -27,11 +27,16 @@ def skip_final_collection() -> None:
     It does nothing if any other code was loaded, because that may rely on a finalizer, for example
     to flush a log file that it never closes.
     """
+    if is_command_without_foreign_code():
+        gc.freeze()
+
+
+def is_command_without_foreign_code(*allowed: str) -> bool:
+    """Return whether this is the ``splitbrain`` command, and has imported only known packages."""
     package = getattr(sys.modules["__main__"], "__package__", None)
     is_command = package == "splitbrain" or sys.argv[0].rpartition(os.sep)[2] == "splitbrain"
-    known = _OWN_PACKAGES | _PLOTTING_PACKAGES | sys.stdlib_module_names
-    if is_command and all(
+    known = _OWN_PACKAGES | _PLOTTING_PACKAGES | sys.stdlib_module_names | {*allowed}
+    return is_command and all(
         name.partition(".")[0] in known or name.startswith(_HELPER_MODULES)
         for name in list(sys.modules)
-    ):
-        gc.freeze()
+    )

@@ -189,7 +189,7 @@ def _on_wake(number: int, frame: FrameType | None) -> None:
     """Do nothing: running any Python code delivers the pending asynchronous exception."""
 
 
-def _stop_watchdog() -> None:
+def stop_watchdog() -> None:
     """Stop the watchdog thread so that forking is safe. :func:`start_watchdog` restarts it."""
     global _thread
     thread, _thread = _thread, None
@@ -200,7 +200,7 @@ def _stop_watchdog() -> None:
 
 
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(before=_stop_watchdog)
+    os.register_at_fork(before=stop_watchdog)
 
 
 def _monitor() -> None:

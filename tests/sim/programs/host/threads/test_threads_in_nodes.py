@@ -240,7 +240,7 @@ def test_watchdog_does_not_sample_a_program_that_makes_progress(monkeypatch):
                 simulate(lambda: None, blocking=True)
             return tick == 4
 
-    watchdog._stop_watchdog()
+    watchdog.stop_watchdog()
     monkeypatch.setattr(watchdog, "start_watchdog", lambda: None)
     monkeypatch.setattr(watchdog, "_stop_requested", Stop())
     monkeypatch.setattr(watchdog, "_thread", threading.current_thread())
