@@ -7,7 +7,8 @@ when the run ended get a probe of their own, whose bound starts at that end.
 
 A caller may examine a run's history and final state, so the probe works on a copy: the same seed,
 simulated again. The caller gets the extended run only if the probe changes the verdict. A campaign
-reads little but the verdict, and saves the copy's cost by probing in place.
+reads little but the verdict, and saves the copy's cost by probing in place. A property-based test
+seldom reads the final state, so it takes a snapshot of the rest and then probes in place too.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ import warnings
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, redirect_stdout
+from copy import copy as shallow_copy
 from dataclasses import replace
 from typing import TYPE_CHECKING, Literal, Protocol
 
@@ -38,7 +40,7 @@ from splitbrain.sim.programs.lifecycle import CannotRun
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
 
-Probing = Literal["copy", "in-place", "never"]
+Probing = Literal["copy", "in-place", "snapshot", "never"]
 """Which run to extend, if one has not shown its recovery."""
 
 _MIN_STEP_US = 10_000
@@ -84,6 +86,7 @@ class RecoveryProbe:
         self._until_us = until_us
         self._is_for_relapse = isinstance(recovery, recovers.Relapse)
         self._control: RunResult | None = None
+        self._extended: RunResult | None = None  # by `extend_after_snapshot`
         self._error: RunError | None = None
         self._is_valid = True
 
@@ -115,6 +118,23 @@ class RecoveryProbe:
         if self._is_valid and result.end_us > self._start_us:
             self._check_history_again(result)
 
+    def extend_after_snapshot(self, run: Simulation) -> None:
+        """Turn the result into a snapshot, and extend the run itself for `conclude_on_copy`."""
+        first = self._first
+        # Programs and SimPy processes add to the result when the run is closed.
+        if first.scenario.kinds.has_programs or first.scenario.simpy:
+            return
+        if self.starts_early or self._until_us <= self._start_us:
+            return
+        self._extended = replace(first, checks=[*first.checks], known={}, stall="", probe=self)
+        first.is_snapshot, first.observations = True, [*first.observations]
+        first.usage = [*map(shallow_copy, first.usage)]
+        first.cluster = cluster = shallow_copy(first.cluster)
+        cluster.history = [one if one.outcome else replace(one) for one in cluster.history]
+        cluster.inconclusive, cluster.warnings = {**cluster.inconclusive}, [*cluster.warnings]
+        with silence():
+            self.extend(run, self._extended)
+
     def conclude(self, result: RunResult, execute: Execute) -> RunResult:
         """Record the verdict of the check in an extended run that has been closed."""
         recovery = self._recovery
@@ -144,11 +164,15 @@ class RecoveryProbe:
         first = self._first
         if self._until_us <= self._start_us:
             return self.conclude(first, execute)
-        # A run that has stalled is likely to fail, so record its copy at once.
-        is_recorded = not self._is_for_relapse and self._recovery.is_stalled(
-            first, with_pending=True
-        )
-        copy = self.repeat(execute, bare=None if is_recorded else _bare(first.scenario))
+        if self._extended is not None:
+            self._extended.nondeterminism = first.nondeterminism
+            is_recorded, copy = True, self.conclude(self._extended, execute)
+        else:
+            # A run that has stalled is likely to fail, so record its copy at once.
+            is_recorded = not self._is_for_relapse and self._recovery.is_stalled(
+                first, with_pending=True
+            )
+            copy = self.repeat(execute, bare=None if is_recorded else _bare(first.scenario))
         if copy.verdict.verdict != "violated":
             first.is_recovery_probed |= copy.is_recovery_probed
             if not self._is_for_relapse:

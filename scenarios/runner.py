@@ -328,7 +328,8 @@ def run_scenario(
         prepare: Called with the fully built cluster just before it starts.
         raises: If false, a protocol's exception becomes the result's ``error`` and only violation.
         probing: Which run the check ``recovers`` extends. With ``"in-place"``, the history and the
-            final state of a run that passes may include the extension.
+            final state of a run that passes may include the extension. With ``"snapshot"``, only
+            the final state may, and ``is_snapshot`` then says so.
 
     Raises:
         RunError: If protocol code raises and ``raises`` is true.
@@ -345,6 +346,8 @@ def run_scenario(
         if len(probes) == 1 and probing == "in-place" and not probes[0].starts_early:
             probes[0].extend(run, result)
             result.probe = probes[0]
+        elif probes and probing == "snapshot":
+            probes[0].extend_after_snapshot(run)
         return result
 
     execute = partial(_execute, scenario, seed, trace, plan, prepare)

@@ -81,6 +81,7 @@ class RunResult:
         outage: Always empty. The ``timeline`` shows when operations failed.
         probe: Internal. It is set if the check ``recovers`` has extended the run.
         is_recovery_probed: Internal. Whether ``recovers`` has extended this run or a copy of it.
+        is_snapshot: Internal. Whether ``cluster`` and ``attached`` have run on past ``end_us``.
         recovery_notes: Internal. What the check ``recovers`` adds to ``notes``.
         on: The runtime that was used: ``"simulator"`` or ``"grpc"``.
     """
@@ -107,6 +108,7 @@ class RunResult:
     outage: str = field(default="", kw_only=True)
     probe: Any = field(default=None, kw_only=True, repr=False)
     is_recovery_probed: bool = field(default=False, kw_only=True, repr=False)
+    is_snapshot: bool = field(default=False, kw_only=True, repr=False)
     recovery_notes: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
 
     on: ClassVar[str] = "simulator"

@@ -42,6 +42,7 @@ class Tally:
         could_have_failed: Whether a check held in full, or the protocol has assertions of its own.
         has_foreign_examples: Whether another release drew the examples that Hypothesis has saved.
         remarks: Lines for pytest's summary that are not about this test in particular.
+        call_sites: What the test does with the runs that each call of ``check`` returns.
     """
 
     examples: int = 0
@@ -63,6 +64,7 @@ class Tally:
     remarks: dict[str, None] = field(default_factory=dict[str, None])
     properties: PropertyCoverage = field(default_factory=PropertyCoverage)
     deadlines: dict[str, set[int]] = field(default_factory=dict[str, set[int]])
+    call_sites: dict[str, Any] = field(default_factory=dict[str, Any])
 
     def add(self, inconclusive: str = "") -> None:
         """Count an example, with the reason if it was inconclusive."""

@@ -6,7 +6,7 @@ import os
 import sys
 from collections.abc import Mapping
 from contextlib import AbstractContextManager, nullcontext, suppress
-from dataclasses import fields, replace
+from dataclasses import replace
 from hashlib import sha256
 from pathlib import Path
 from typing import Any
@@ -22,6 +22,7 @@ from splitbrain.scenarios.loader import from_bytes
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.core_protocols import core_protocol
 from splitbrain.scenarios.reading.yaml import yaml_text
+from splitbrain.scenarios.recovery_probe import Probing
 from splitbrain.scenarios.releases import as_stored_by
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
@@ -31,6 +32,7 @@ from splitbrain.sim.check.evidence import untested_required_rules
 from splitbrain.sim.check.protocol_assertions import protocol_can_fail
 from splitbrain.sim.programs.command.keys import remembering_trust
 from splitbrain.testing.examples import run_example
+from splitbrain.testing.lazy_runs import CallSite, LazyRun
 from splitbrain.testing.local_code import local_names, stable_labels
 from splitbrain.testing.messages import (
     explained_error,
@@ -133,19 +135,26 @@ def check(
     if target not in (None, "divergence", "latency"):
         raise ValueError(f'unknown target {target!r}; expected "divergence" or "latency"')
     caller = sys._getframe(1)
-    tally = current_tally(f"{caller.f_code.co_filename}:{caller.f_lineno}")
+    tally = current_tally(place := f"{caller.f_code.co_filename}:{caller.f_lineno}")
+    site = tally.call_sites.setdefault(place, CallSite())
+    probing = "copy" if target == "divergence" else site.choose_probing()
     try:
         with _simulating():
-            result = _run_and_assert(scenario, seed, target, tally)
+            result = _run_and_assert(scenario, seed, target, tally, probing)
     except Exception:
         tally.add()  # the test either fails, or expects this
         tally.handled = True
         raise
-    return count_example(result, tally)
+    is_conclusive = count_example(result, tally)
+    return (
+        LazyRun.of(result, site)
+        if is_conclusive
+        else _InconclusiveRun.watching(result, site, tally)
+    )
 
 
-def count_example(result: RunResult, tally: Tally) -> RunResult:
-    """Add a run without a failure to the test's tally, and return it for the test to examine."""
+def count_example(result: RunResult, tally: Tally) -> bool:
+    """Add a run without a failure to the test's tally, and return whether it holds in full."""
     tally.rules.add(row := rule_fields(result))
     tally.properties.add(row)
     for spec in result.scenario.checks:
@@ -164,10 +173,10 @@ def count_example(result: RunResult, tally: Tally) -> RunResult:
     in_full = [one.verdict == "ok" and not untested_required_rules(one) for _, one in checks]
     tally.could_have_failed = tally.could_have_failed or any(in_full) or _has_assertions(result)
     if result.passed and all(in_full):
-        return result
+        return True
     if not checks and not tally.ambiguous:
         tally.ambiguous = _has_assertions(result)
-    return _InconclusiveRun.of(result, tally)
+    return False
 
 
 def _has_assertions(result: RunResult) -> bool:
@@ -182,15 +191,15 @@ def _no_checks(result: RunResult) -> str:
     return f"the scenario has no checks; {advice}"
 
 
-class _InconclusiveRun(RunResult):
+class _InconclusiveRun(LazyRun):
     """A run that notices whether the test examines it, which makes the example deliberate."""
 
     _tally = Tally()  # for copies, which belong to no test
     _hidden_gap: RunResult | None = None  # the run, if it holds without testing a required rule
 
     @classmethod
-    def of(cls, run: RunResult, tally: Tally) -> _InconclusiveRun:
-        watched = cls(**{one.name: getattr(run, one.name) for one in fields(run)})
+    def watching(cls, run: RunResult, site: CallSite, tally: Tally) -> _InconclusiveRun:
+        watched = cls.of(run, site)
         watched._tally, watched._hidden_gap = tally, run if run.passed else None
         return watched
 
@@ -200,13 +209,17 @@ class _InconclusiveRun(RunResult):
         if name in ("verdict", "passed", "checks"):
             self._tally.conclusive += 1
             self._tally.handled = True
-        elif not name.startswith("_"):
+        if name != "checks" and not name.startswith("_"):
             self._tally.ambiguous = True
         return super().__getattribute__(name)
 
 
 def _run_and_assert(
-    scenario: Mapping[str, Any], seed: int | None, target: str | None, tally: Tally
+    scenario: Mapping[str, Any],
+    seed: int | None,
+    target: str | None,
+    tally: Tally,
+    probing: Probing = "copy",
 ) -> RunResult:
     __tracebackhide__ = True
     search = minimal = None
@@ -215,7 +228,7 @@ def _run_and_assert(
 
         search = current_search()
         minimal = search.minimal_run(scenario, seed)
-    result = run_example(scenario, seed) if minimal is None else minimal
+    result = run_example(scenario, seed, probing) if minimal is None else minimal
     if search is not None:
         _report_to_hypothesis(result, target)
     try:

@@ -7,6 +7,7 @@ from functools import partial
 from typing import Any
 
 from splitbrain.scenarios import releases
+from splitbrain.scenarios.recovery_probe import Probing
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
@@ -23,9 +24,12 @@ def with_seed(raw: Mapping[str, Any], seed: int) -> dict[str, Any]:
     return {**raw, "seeds": raw.get("seeds") or [seed], releases.KEY: release}
 
 
-def run_example(scenario: Mapping[str, Any], seed: int | None) -> RunResult:
+def run_example(
+    scenario: Mapping[str, Any], seed: int | None, probing: Probing = "copy"
+) -> RunResult:
     """Run a scenario without a trace: with ``seed``, or else that of `with_seed`, or else 0."""
     loaded = load(scenario)
     if seed is None:
         seed = loaded.seeds[0] if {"seeds", releases.KEY} <= loaded.raw.keys() else 0
-    return run_with_chosen_runtimes(loaded, seed, partial(run_scenario, trace=False, raises=False))
+    run = partial(run_scenario, trace=False, raises=False, probing=probing)
+    return run_with_chosen_runtimes(loaded, seed, run)

@@ -1,0 +1,75 @@
+"""The runs that `check` returns, whose final state costs a simulation only if the test reads it.
+
+The check ``recovers`` extends most runs, but a test must see the state at the scenario's end. That
+state can be simulated again on demand, provided that the code is the same, and a test may have
+undone a patch by then. So this is left to tests that have neither read nor kept an earlier run.
+"""
+
+from __future__ import annotations
+
+import weakref
+from dataclasses import dataclass, fields
+from typing import Any, Self
+
+from splitbrain.scenarios.recovery_probe import Probing, silence
+from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.runs.result import RunResult
+
+_FINAL_STATE = ("cluster", "attached")
+_IN_SNAPSHOT = ("verdict", "history", "digest", "startup_us")
+"""The properties that read only the parts of ``cluster`` that a snapshot preserves."""
+
+
+@dataclass(slots=True)
+class CallSite:
+    """What a test has done with the runs that one call of `check` has returned."""
+
+    latest: weakref.ref[RunResult] | None = None
+    needs_final_state: bool = False
+
+    def choose_probing(self) -> Probing:
+        """Choose how to extend the next example."""
+        if self.latest is not None and self.latest() is not None:
+            self.needs_final_state = True  # the test keeps its runs, and may read them later
+        return "copy" if self.latest is None or self.needs_final_state else "snapshot"
+
+
+class LazyRun(RunResult):
+    """A run that leaves ``cluster`` and ``attached`` unset until they are read."""
+
+    _source: tuple[RunResult, CallSite] | None = None
+
+    @classmethod
+    def of(cls, run: RunResult, site: CallSite) -> Self:
+        """Wrap a run, which may be a snapshot, and tell ``site`` how the test uses it."""
+        lazy = cls(**{one.name: getattr(run, one.name) for one in fields(run)})
+        del lazy.cluster, lazy.attached
+        lazy.is_snapshot = False
+        lazy._source, site.latest = (run, site), weakref.ref(lazy)
+        return lazy
+
+    def __getattribute__(self, name: str) -> Any:
+        if name in (*_FINAL_STATE, *_IN_SNAPSHOT) and self._source is not None:
+            run, site = self._source
+            if name in _IN_SNAPSHOT:
+                return getattr(run, name)
+            site.needs_final_state = True
+            final = _repeat_to_end(run) if run.is_snapshot else run
+            self.cluster, self.attached, self._source = final.cluster, final.attached, None
+        return super().__getattribute__(name)
+
+
+def _repeat_to_end(run: RunResult) -> RunResult:
+    with silence():
+        again = run_scenario(run.scenario, run.seed, trace=False, raises=False, probing="never")
+    if _timing(again) != _timing(run):
+        raise RuntimeError(
+            f"seed {run.seed} was simulated again for its final state, but had other events; "
+            "read the state before you undo a patch, or look for unseeded randomness"
+        )
+    return again
+
+
+def _timing(run: RunResult) -> object:
+    operations = [(one.invoked_us, one.completed_us) for one in run.history]
+    return operations, [(at_us, node) for at_us, node, *_ in run.observations]

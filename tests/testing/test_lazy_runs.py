@@ -1,0 +1,80 @@
+"""`check` simulates a passing example once, and still returns the run as the scenario ends it."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from splitbrain.scenarios import runner
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.testing import check, run
+
+# The load ends before the crash does, so `recovers` must extend the run.
+RAW: dict[str, Any] = {
+    "protocol": "raft",
+    "nodes": 3,
+    "duration": "1s",
+    "traffic": {"clients": 2, "think": "50ms", "until": "700ms"},
+    "faults": [{"at": "500ms", "for": "490ms", "crash": "leader"}],
+    "checks": ["replicated-log", "linearizable", "recovers"],
+}
+
+
+@pytest.fixture
+def simulations(monkeypatch: pytest.MonkeyPatch) -> list[int]:
+    seeds: list[int] = []
+    build = runner.build
+
+    def counting(scenario: Any, seed: int) -> Any:
+        seeds.append(seed)
+        return build(scenario, seed)
+
+    monkeypatch.setattr(runner, "build", counting)
+    return seeds
+
+
+def checked(seed: int) -> RunResult:
+    return check(RAW, seed)  # one call site, as in the body of a Hypothesis test
+
+
+def test_only_the_first_example_is_simulated_twice(simulations: list[int]) -> None:
+    for seed in (1, 2, 3):
+        assert checked(seed).passed
+    assert simulations == [1, 1, 2, 3]
+
+
+def test_the_run_ends_where_the_scenario_does(simulations: list[int]) -> None:
+    expected = run(RAW, 2)
+    assert expected.is_recovery_probed
+    checked(1)
+    simulations.clear()
+    found = checked(2)
+    for name in ("end_us", "history", "observations", "usage", "checks", "metrics", "verdict"):
+        assert getattr(found, name) == getattr(expected, name)
+    assert repr(found) == repr(expected)
+    assert simulations == [2]
+
+    assert found.cluster.now == 1_000_000
+    assert found.cluster.nodes["n1"].process.log == expected.cluster.nodes["n1"].process.log
+    assert found.to_json() == expected.to_json()
+    assert simulations == [2, 2]
+
+
+@pytest.mark.parametrize("keeps", [False, True], ids=["reads", "keeps"])
+def test_a_test_that_reads_or_keeps_a_run_gets_the_next_one_complete(
+    simulations: list[int], keeps: bool
+) -> None:
+    first = checked(1) if keeps else checked(1).cluster
+    second = checked(2)
+    simulations.clear()
+    assert second.cluster is not first and second.cluster.now == 1_000_000
+    assert simulations == []
+
+
+def test_a_final_state_that_cannot_be_repeated_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+    checked(1)
+    found, build = checked(2), runner.build
+    monkeypatch.setattr(runner, "build", lambda scenario, seed: build(scenario, seed + 1))
+    with pytest.raises(RuntimeError, match="seed 2 was simulated again for its final state"):
+        _ = found.cluster
