@@ -13,10 +13,10 @@ from tempfile import TemporaryDirectory
 import click
 
 from benchmarks._paired import Comparison, alternate, machine, table
-from benchmarks.compare.cases import COMMANDS, LOOPS
+from benchmarks.compare.cases import COMMANDS, LOOPS, SESSIONS
 from benchmarks.compare.trees import BenchmarkError, export, measure, resolve
 
-CASES = (*COMMANDS, *LOOPS)
+CASES = (*COMMANDS, *LOOPS, *SESSIONS)
 MIN_ROUNDS = 3
 HEAD = ("case", "CPU time", "speed-up", "wall time", "speed-up", "work", "verdict")
 EPILOG = """\b
@@ -29,6 +29,8 @@ Cases:
   recorded-run      raft-split-brain, recorded in memory
   raft-chaos-safety, hunt-elections, two-phase-commit, hunt-swim
                     a few seeds of a campaign, with BASE's scenario file
+  script-campaign   splitbrain fuzz, two seeds of a script (BASE 0.6 or later)
+  readme-test       pytest, the README's Hypothesis test (likewise)
 
 \b
 Examples:

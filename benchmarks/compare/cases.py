@@ -88,6 +88,16 @@ COMMANDS = {
     "raft-split-brain": ("run", "raft-split-brain"),
 }
 """Arguments of ``splitbrain``. The whole process is timed."""
+SESSIONS = ("script-campaign", "readme-test")
+"""Whole processes too, but with a random hash seed, as users have. They need release 0.6."""
+README_TEST = """
+from hypothesis import given
+from splitbrain.testing import check, scenarios
+
+@given(scenarios("fuzz-raft"))
+def test_raft(scenario):
+    check(scenario)
+"""
 LOOPS: dict[str, tuple[Callable[[], Job], int]] = {
     "short-runs": (idle_raft, 500),
     "recorded-run": (partial(library_run, "raft-split-brain", trace=True), 1),
@@ -109,8 +119,13 @@ def check_imports(tree: Path) -> None:
 
 
 def _run(case: str) -> None:
-    if case in COMMANDS:
-        sys.argv[:] = "splitbrain", *COMMANDS[case]  # exit as the installed command does
+    if case == "readme-test":
+        Path("test_raft.py").write_text(README_TEST, encoding="utf-8")
+        sys.exit(import_module("pytest").main(["--hypothesis-seed=0"]))
+    if case not in LOOPS:
+        script = str(Path(os.environ["BENCH_BASE"], "examples/scripts/commit.yaml"))
+        words = COMMANDS.get(case, ("fuzz", script, "--trust", "--num-seeds=2", "--workers=1"))
+        sys.argv[:] = "splitbrain", *words  # exit as the installed command does
         import_module("runpy").run_module("splitbrain", run_name="__main__")
         return
     prepare, seeds = LOOPS[case]

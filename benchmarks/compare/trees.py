@@ -64,6 +64,8 @@ def measure(tree: Path, case: str, base: Path) -> Sample:
     """Run a case once, in an empty directory. Campaigns take their scenario from ``base``."""
     command = [sys.executable, "-P", cases.__file__, str(tree), case]
     env = {**_environment(tree), "BENCH_BASE": str(base)}
+    if case in cases.SESSIONS:
+        del env["PYTHONHASHSEED"]
     with TemporaryDirectory() as folder:
         cpu, wall = _children_cpu_s(), time.perf_counter()
         done = subprocess.run(command, cwd=folder, env=env, capture_output=True, text=True)
@@ -73,7 +75,7 @@ def measure(tree: Path, case: str, base: Path) -> Sample:
                 f"{case} exited with {done.returncode} in the {tree.name} tree:\n"
                 + (done.stderr or done.stdout)
             )
-        if case in cases.COMMANDS:
+        if case not in cases.LOOPS:
             return Sample(cpu, wall, _output_size(Path(folder)))
     cpu, wall, messages = map(float, done.stdout.split())
     return Sample(cpu, wall, {"messages": messages})
