@@ -5,6 +5,7 @@ from __future__ import annotations
 import warnings
 from collections.abc import Callable, Collection
 from contextlib import suppress
+from functools import partial
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.error_attribution import RunHung, SourceLine
@@ -20,20 +21,67 @@ if TYPE_CHECKING:
     from splitbrain.sim.programs.host.inspection.thread_reports import ThreadReports
 
 
-def record_app_snapshots(
-    run: RunResult, names_in: Callable[[type], Collection[str]]
-) -> AppSnapshots | None:
+NamesIn = Callable[[type], Collection[str]]
+"""Returns the names that the failed invariants use, given the class of an object."""
+
+
+def has_app(run: RunResult) -> bool:
+    """Return whether some program has assigned ``node.app``."""
+    return run.on == "simulator" and bool(run.cluster.get_or_create_shared_state(AppUsage).assigned)
+
+
+def inspect_programs(names_in: NamesIn | None, steps: Collection[int], cluster: Cluster) -> None:
+    """Prepare a run to record the lines of ``steps``, and with ``names_in`` also ``node.app``."""
+    from splitbrain.sim.programs.host.inspection.acting_lines import ActingLines
+    from splitbrain.sim.programs.host.inspection.app_snapshots import AppSnapshots
+
+    acting = cluster.get_or_create_shared_state(ActingLines)
+    acting.wanted = steps
+    if names_in is not None:
+        snapshots = cluster.get_or_create_shared_state(AppSnapshots)
+        acting.snapshots = AppSnapshots(cluster)  # the classes that it meets must not be reported
+        acting.snapshots.names_in = snapshots.names_in = names_in
+        snapshots.recording = True
+
+
+def reuse_inspection(run: RunResult) -> None:
+    """Use what `inspect_programs` has recorded in a run, once it is known to be undisturbed."""
+    from splitbrain.sim.programs.host.inspection.acting_lines import ActingLines
+    from splitbrain.sim.programs.host.inspection.app_snapshots import AppSnapshots
+
+    if has_app(run):
+        run.known[record_app_snapshots] = run.cluster.get_or_create_shared_state(AppSnapshots)
+    run.known[ActingLines, *run.cluster.get_or_create_shared_state(ActingLines).wanted] = (
+        run.cluster
+    )
+
+
+def rerun_with_trace(run: RunResult, names_in: NamesIn) -> RunResult | None:
+    """Repeat an untraced run with a trace and ``node.app``; return None if it differs.
+
+    An identical repetition also serves `rerun_program`.
+    """
+    prepare = partial(inspect_programs, names_in if has_app(run) else None, ())
+    again = _repeat(run, prepare, trace=True)
+    if again is not None and _outcome(again) == _outcome(run):
+        run.known[rerun_program] = {}
+        reuse_inspection(again)
+        return again
+    # The recording may be to blame. But a program that varies must not get a second chance to
+    # pass, so it now takes two identical repetitions: this one, and that of `rerun_program`.
+    if _rerun(run, lambda cluster: None) is None:
+        run.known[record_app_snapshots] = None
+    return None
+
+
+def record_app_snapshots(run: RunResult, names_in: NamesIn) -> AppSnapshots | None:
     """Repeat a run, once, and return the values of ``node.app``; None if unused or it differs."""
-    if run.on != "simulator" or not run.cluster.get_or_create_shared_state(AppUsage).assigned:
+    if not has_app(run):
         return None
     from splitbrain.sim.programs.host.inspection.app_snapshots import AppSnapshots
 
-    def prepare(cluster: Cluster) -> None:
-        snapshots = cluster.get_or_create_shared_state(AppSnapshots)
-        snapshots.names_in, snapshots.recording = names_in, True
-
     if record_app_snapshots not in run.known:
-        again = _rerun(run, prepare)
+        again = _rerun(run, partial(inspect_programs, names_in, ()))
         run.known[record_app_snapshots] = again and again.get_or_create_shared_state(AppSnapshots)
         if again:
             run.known.setdefault(rerun_program, {})
@@ -56,7 +104,7 @@ def rerun_program(run: RunResult, steps: Collection[int] = ()) -> dict[int, Sour
     if run.known.get(record_app_snapshots, True) is None:  # it differed even without tracing
         return None
     if steps or run.known.get(rerun_program) is None:
-        again = _rerun(run, prepare)
+        again = run.known.get((ActingLines, *steps)) or _rerun(run, prepare)
         run.known[rerun_program] = again and again.get_or_create_shared_state(ActingLines).found
         if steps and again:
             run.known[thread_reports] = again.get_or_create_shared_state(ActingLines).threads
@@ -71,18 +119,25 @@ def thread_reports(run: RunResult) -> ThreadReports | None:
 
 
 def _rerun(run: RunResult, prepare: Callable[[Cluster], None]) -> Cluster | None:
-    if isinstance(run.error, RunHung):
-        return None
-    with warnings.catch_warnings(action="ignore"), suppress(CannotRun):
-        again = repeat_run(run, trace=run.digest is not None, prepare=prepare)
-        if _fingerprint(again) == _fingerprint(run):
-            return again.cluster
+    again = _repeat(run, prepare, trace=run.digest is not None)
+    return again.cluster if again is not None and fingerprint(again) == fingerprint(run) else None
+
+
+def _repeat(run: RunResult, prepare: Callable[[Cluster], None], *, trace: bool) -> RunResult | None:
+    if not isinstance(run.error, RunHung):
+        with warnings.catch_warnings(action="ignore"), suppress(CannotRun):
+            return repeat_run(run, trace=trace, prepare=prepare)
     return None
 
 
-def _fingerprint(run: RunResult) -> object:
-    violations = [(kind, found.counterexample.time_us) for kind, found in failures(run)]
+def fingerprint(run: RunResult) -> object:
+    """Return a value that is equal for identical runs, if both have a trace or neither has."""
     # The digest does not cover a step that raised.
     output = [seen for _, _, seen, _ in run.observations if isinstance(seen, Output)]
+    return run.digest, output, _outcome(run)
+
+
+def _outcome(run: RunResult) -> object:
+    violations = [(kind, found.counterexample.time_us) for kind, found in failures(run)]
     operations = [(one.invoked_us, one.completed_us) for one in run.history]
-    return run.digest, run.cluster.delivered_count, violations, output, operations
+    return run.cluster.delivered_count, violations, operations

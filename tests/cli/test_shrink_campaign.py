@@ -110,7 +110,7 @@ def test_run_with_several_seeds_explains_each_kind_once(splitbrain: Splitbrain) 
 def test_only_failures_that_are_safe_to_repeat_are_rerun(monkeypatch: pytest.MonkeyPatch) -> None:
     reruns: list[int] = []
 
-    def count(scenario: sb.Scenario, seed: int, kinds: list[str]) -> dict[str, Any]:
+    def count(scenario: sb.Scenario, seed: int, *more: object) -> dict[str, Any]:
         reruns.append(seed)
         return {}
 

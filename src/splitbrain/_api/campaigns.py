@@ -218,6 +218,7 @@ def campaign(
                 pool,
                 stop=stop,
                 seed_s=seed_s,
+                explains=True,
                 resumable=out is not None,
                 announce=lambda line: print(line, file=sys.stderr),
             )

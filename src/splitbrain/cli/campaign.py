@@ -140,7 +140,7 @@ def command(
     path = out or default_folder(campaign)
     folder, chosen = open_campaign(campaign, path, seeds, resume=resume, new=new)
     stop = Stop(1 if until_failure else stop_after, time_s)
-    more: dict[str, Any] = {"chunk": chunk, "seed_s": seed_us / 1e6}
+    more: dict[str, Any] = {"chunk": chunk, "seed_s": seed_us / 1e6, "explains": True}
     pool, quiet = pool_of(on, workers), quiet or as_json
     if not quiet:
         more["announce"] = note

@@ -20,7 +20,7 @@ from splitbrain.report.explanation.changed_defaults import describe_changed_defa
 from splitbrain.report.explanation.clocks import describe_clocks, with_exact_clocks
 from splitbrain.report.explanation.exceptions import events_with_failed_step, with_exception
 from splitbrain.report.explanation.leads import was_missed
-from splitbrain.report.explanation.locations import with_locations
+from splitbrain.report.explanation.locations import program_steps, with_locations
 from splitbrain.report.explanation.model import Explanation, Step
 from splitbrain.report.explanation.payloads import add_printable_parts
 from splitbrain.report.explanation.selection import select_steps
@@ -76,11 +76,23 @@ def explain(run: RunResult, kind: str | None = None, *, rerun: bool = True) -> E
     return explanation
 
 
-def _explain_recorded(run: RunResult, kind: str, rerun: bool) -> Explanation:
+def explained_program_steps(run: RunResult, kind: str) -> list[int]:
+    """Return the steps for whose lines `explain` would repeat a recorded run."""
+    witness, events = _witness_and_events(run, kind)
+    selected = explain_witness(*with_app_state(run, witness, events, states_at_start(run)))
+    return program_steps(run, [events[step.event] for step in selected.steps])
+
+
+def _witness_and_events(run: RunResult, kind: str) -> tuple[Witness, LazyEvents]:
     events = events_with_failed_step(run)
     found = next(result for name, result in failures(run) if name == kind)
     witness = witness_of(run, kind, found, events)
     add_printable_parts(events, witness.details)
+    return witness, events
+
+
+def _explain_recorded(run: RunResult, kind: str, rerun: bool) -> Explanation:
+    witness, events = _witness_and_events(run, kind)
     if rerun and _needs_clock_faults(run, kind):
         clocks, notes = tuple(describe_clocks(run.scenario)), (*witness.notes, _NEEDS_CLOCKS)
         witness = replace(witness, needs_clocks=True, clocks=clocks, notes=notes)

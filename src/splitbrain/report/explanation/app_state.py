@@ -12,7 +12,7 @@ from splitbrain.report.explanation.values import ABSENT, REMOVED
 from splitbrain.report.explanation.witness import Witness
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.violation_kinds import failures
-from splitbrain.scenarios.rerun import record_app_snapshots
+from splitbrain.scenarios.rerun import NamesIn, record_app_snapshots
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -24,9 +24,7 @@ def with_app_state(
     run: RunResult, witness: Witness, events: LazyEvents, initial_states: Mapping[str, Any]
 ) -> tuple[Witness, LazyEvents, Mapping[str, Any]]:
     """Present the parts of each ``node.app`` as fields, if a rerun can record them."""
-    violated = [found for _, found in failures(run)]
-    checks = [name for name, result in run.checks if any(result is one for one in violated)]
-    recorded = events and record_app_snapshots(run, lambda cls: _names(run, checks, [cls]))
+    recorded = events and record_app_snapshots(run, names_used_by(failed_checks(run), run))
     if not recorded:
         return witness, events, initial_states
     from splitbrain.sim.programs.host.inspection.app_snapshots import (
@@ -60,6 +58,17 @@ def with_app_state(
         nodes=tuple(dict.fromkeys([*witness.nodes, *offending])),
     )
     return witness, events.with_deltas(deltas), states
+
+
+def failed_checks(run: RunResult) -> list[str]:
+    """Return the names of a run's violated checks."""
+    violated = [found for _, found in failures(run)]
+    return [name for name, result in run.checks if any(result is one for one in violated)]
+
+
+def names_used_by(checks: list[str], run: RunResult) -> NamesIn:
+    """Return the function that tells a snapshot which attributes the ``checks`` read."""
+    return lambda cls: _names(run, checks, [cls])
 
 
 def _is_boot(events: LazyEvents, number: int) -> bool:

@@ -45,18 +45,28 @@ def locate_steps(run: RunResult, events: Sequence[Event]) -> dict[int, Location]
     its messages are visible.
     """
     lines: dict[int, SourceLine] = {}
-    program_steps, opaque = [], run.cluster.get_or_create_shared_state(AppUsage).opaque
+    for event, process in _steps(run, events):
+        if not isinstance(process, AsyncioNode) and (line := handler_line(process, event)):
+            lines[event["id"]] = line
+    if steps := program_steps(run, events):
+        lines |= rerun_program(run, steps) or {}
+    return {number: Location(*line) for number, line in lines.items()}
+
+
+def program_steps(run: RunResult, events: Sequence[Event]) -> list[int]:
+    """Return the ids of the events whose lines only a rerun can find."""
+    return [one["id"] for one, process in _steps(run, events) if isinstance(process, AsyncioNode)]
+
+
+def _steps(run: RunResult, events: Sequence[Event]) -> Iterator[tuple[Event, Any]]:
+    """Yield the events in which Python code ran, each with its process."""
+    opaque = run.cluster.get_or_create_shared_state(AppUsage).opaque
     for event in (one for one in events if one["kind"] in _TABLES and one["node"] not in opaque):
         node = run.cluster.nodes.get(event["node"]) or run.cluster.twins.find_twin_by_id(
             event["node"]
         )
-        if node is not None and isinstance(node.process, AsyncioNode):
-            program_steps.append(event["id"])
-        elif node is not None and (line := handler_line(node.process, event)):
-            lines[event["id"]] = line
-    if program_steps:
-        lines |= rerun_program(run, program_steps) or {}
-    return {number: Location(*line) for number, line in lines.items()}
+        if node is not None:
+            yield event, node.process
 
 
 def error_frames(run: RunResult) -> tuple[Location, ...]:

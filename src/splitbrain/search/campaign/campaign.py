@@ -105,6 +105,7 @@ def run_campaign(
     seed_s: float = SEED_S,
     resumable: bool = True,
     defers: bool = True,
+    explains: bool = False,
     progress: Callable[[Row | None], None] = lambda row: None,
     announce: Callable[[str], None] = lambda line: None,
     clock: Callable[[], float] = time.monotonic,
@@ -124,9 +125,12 @@ def run_campaign(
     any failure that is discarded because an earlier seed is unfinished.
 
     Unless ``resumable`` is false, the folder also records the data files that the seeds read.
+    With ``explains``, the workers prepare for `Folder.add_explanations`.
     """
     job = replace(campaign.job(), limit_s=seed_s, watches_data=resumable, campaign_id=uuid4().hex)
-    passes = _Passes(job, folder, pool, stop, chunk, progress, clock)
+    passes = _Passes(
+        replace(job, plans_inspection=explains), folder, pool, stop, chunk, progress, clock
+    )
     if campaign.scenario.nemesis == AUTO:
         passes.job, settings = with_pilot(campaign.scenario, job, pool, folder.inputs)
         for line in settings.lines():

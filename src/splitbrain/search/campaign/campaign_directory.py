@@ -33,6 +33,8 @@ from splitbrain.sim.cluster.recorder import write_bytes_atomically
 if TYPE_CHECKING:
     from typing import Self
 
+    from splitbrain.search.campaign.inspection_plans import InspectionPlan
+
 __all__ = ["Folder", "default_folder"]
 
 _RETRIED_KINDS = (WORKER_DIED, HUNG)
@@ -74,6 +76,7 @@ class Folder:
         self.bad: dict[int, None] = {}
         self.deferred: dict[int, None] = {}
         self.kinds: dict[str, int] = {}  # failure kind → count
+        self.inspection_plans: dict[int, InspectionPlan] = {}  # by seed; they are not stored
         self._check(resume)
         self.inputs = StoredInputs(path)
         if not discard_stale:
@@ -121,6 +124,8 @@ class Folder:
         states already listed for a lower seed are omitted.
         """
         seed = row["seed"]
+        if (plan := row.pop("inspection_plan", None)) is not None:
+            self.inspection_plans[seed] = plan
         row["new_states"] = [s for s in row["new_states"] if self._first.get(s, seed) >= seed]
         self._index_row(seed, row)
         self._lines[seed] = self._rows.append_row(row)
@@ -153,7 +158,9 @@ class Folder:
         This reruns one seed per kind in the calling process, each for at most ``limit_s`` seconds.
         A failure that does not repeat gets ``"repeats": False`` and a warning instead.
         """
-        if found := explain_failures(self._campaign.scenario, summary["failures"], limit_s):
+        if found := explain_failures(
+            self._campaign.scenario, summary["failures"], limit_s, self.inspection_plans
+        ):
             for failure in summary["failures"]:
                 if (explanation := found.get(failure["kind"])) is not None:
                     failure["explanation"] = explanation

@@ -9,7 +9,8 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from pickle import PicklingError
-from typing import Any
+from types import MappingProxyType
+from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import hash_seed
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
@@ -18,17 +19,23 @@ from splitbrain.scenarios.checks.violation_kinds import failures as failures_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.search.campaign.seed_rows import WORKER_DIED
 
+if TYPE_CHECKING:
+    from splitbrain.search.campaign.inspection_plans import InspectionPlan
+
 NOT_RERUN = (HUNG, WORKER_DIED, "error: ProgramError (spin)", "error: ProgramError (budget)")
 """Failure kinds that could stall or kill the process that repeats them."""
 
 
 def explain_failures(
-    scenario: Scenario, failures: Iterable[Mapping[str, Any]], limit_s: float
+    scenario: Scenario,
+    failures: Iterable[Mapping[str, Any]],
+    limit_s: float,
+    plans: Mapping[int, InspectionPlan] = MappingProxyType({}),
 ) -> dict[str, dict[str, Any] | None]:
     """Return the explanation of the first seed of each of a summary's ``failures``, by kind.
 
     It is None if the failure does not repeat. A kind is omitted if that cannot be determined within
-    ``limit_s`` seconds (0 for no limit).
+    ``limit_s`` seconds (0 for no limit). ``plans`` has what the workers have prepared, by seed.
     """
     by_seed: dict[int, list[Mapping[str, Any]]] = {}
     for failure in failures:
@@ -38,22 +45,26 @@ def explain_failures(
     for seed, of_seed in by_seed.items():
         # The summary already has the seed's warnings, and the error of a user's check that raises.
         with warnings.catch_warnings(action="ignore"), suppress(Exception, TimeUp):
-            rerun = partial(_explain_seed, scenario, seed, of_seed)
+            rerun = partial(_explain_seed, scenario, seed, of_seed, plans.get(seed))
             found |= call_with_timeout(limit_s or math.inf, rerun)
     return found
 
 
 def _explain_seed(
-    scenario: Scenario, seed: int, expected: list[Mapping[str, Any]]
+    scenario: Scenario, seed: int, expected: list[Mapping[str, Any]], plan: InspectionPlan | None
 ) -> dict[str, dict[str, Any] | None]:
     from splitbrain.report.explanation import explain
     from splitbrain.scenarios.runner import run_scenario
     from splitbrain.search.determinism import run_in_new_process
 
-    run = run_scenario(replace(scenario.for_seed(seed), metrics=()), seed, raises=False)
+    drawn = replace(scenario.for_seed(seed), metrics=())
+    run = None if plan is None else plan.run(drawn, seed)
+    has_differed = plan is not None and run is None
+    if run is None:
+        run = run_scenario(drawn, seed, raises=False)
     repeated = {kind for kind, _ in failures_of(run)}
-    if any(finding.kind == "leaked-state" for finding in run.nondeterminism):
-        # This process may have run the campaign's seeds, and so has the state that they left.
+    if has_differed or any(finding.kind == "leaked-state" for finding in run.nondeterminism):
+        # This process may have run seeds before, and so has the state that they left.
         with suppress(ChildProcessError, PicklingError):
             outcome, _ = run_in_new_process(scenario, seed, hash_seed.CURRENT or hash_seed.DEFAULT)
             repeated &= {*outcome.failure_kinds}

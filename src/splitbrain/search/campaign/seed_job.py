@@ -74,6 +74,7 @@ class SeedJob:
         defers: Whether to abandon long searches. The row is then ``unknown`` and ``deferred``.
         pilot: The pickled pilot of ``nemesis: auto``; if empty, each worker runs its own.
         campaign_id: Equal for the jobs of one campaign, which share a worker's loaded scenario.
+        plans_inspection: Whether the row of a program's failure may have an ``inspection_plan``.
     """
 
     raw: bytes
@@ -91,6 +92,7 @@ class SeedJob:
     defers: bool = False
     pilot: bytes = b""
     campaign_id: str = ""
+    plans_inspection: bool = False
 
     @classmethod
     def for_scenario(cls, raw: Mapping[str, Any], source: Path | None, *, metrics: bool) -> SeedJob:
@@ -170,6 +172,7 @@ class SeedJob:
 
     def _run(self, scenario: Scenario, seed: int, probe: Probe) -> Row:
         from splitbrain.scenarios.runner import run_scenario
+        from splitbrain.search.campaign.inspection_plans import plan_inspection
         from splitbrain.search.confirmation import confirm_failure
 
         watch = probe.watch if self.coverage else None
@@ -178,15 +181,20 @@ class SeedJob:
         )
         for guess in run.override_guesses:  # first issued at import, long before the report
             warn_user(guess)
+        plan = None
         if scenario.kinds.has_asyncio:
             probe.release()
+            if self.plans_inspection:
+                plan = plan_inspection(run, self.campaign_id, self.limit_s)
             if finding := confirm_failure(run):
                 finding.warn()
             if run.replayable and self.hashing not in (None, hash_seed.CURRENT):
                 Finding("hash-seed", "a worker's failure", scenario.name).warn()
         if run.error is None:
-            return result_fields(run)
-        return {**exception_fields(run.error), "faults": faults_of(run.usage)}
+            row = result_fields(run)
+        else:
+            row = {**exception_fields(run.error), "faults": faults_of(run.usage)}
+        return row if plan is None else {**row, "inspection_plan": plan}
 
 
 @lru_cache(maxsize=1)
