@@ -46,7 +46,7 @@ _STATES = {
     for word in words.split()
 }
 _OUTCOMES = ("commit", "abort")
-_TRANSACTION_ID = str | int | tuple | UUID | None
+_ID_TYPES = (str, int, tuple, UUID, type(None))
 
 
 class UnusableValue(Exception):
@@ -265,7 +265,7 @@ class Commitment(Feed):
                 f"gave {_describe(table)}; expected a dict from transaction ids to states, as in "
                 "{tx_id: state}, or {1: state} if there is only one transaction"
             )
-        if odd := [tx for tx in table if not isinstance(tx, _TRANSACTION_ID)]:
+        if odd := [tx for tx in table if not isinstance(tx, _ID_TYPES)]:
             raise UnusableValue(f"has {_describe(odd[0])} as a key; expected a transaction's id")
         return {str(tx): self._parse_state(one) for tx, one in table.items() if tx is not None}
 

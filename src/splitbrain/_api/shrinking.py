@@ -24,7 +24,7 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import check_writable
-from splitbrain.search.campaign.explanations import NOT_RERUN
+from splitbrain.search.campaign.seed_rows import NOT_RERUN
 from splitbrain.search.campaign.stored_failures import is_campaign_folder
 from splitbrain.search.shrinking.candidates import (
     CandidateRunner,

@@ -137,7 +137,7 @@ def check(
     caller = sys._getframe(1)
     tally = current_tally(place := f"{caller.f_code.co_filename}:{caller.f_lineno}")
     site = tally.call_sites.setdefault(place, CallSite())
-    probing = "copy" if target == "divergence" else site.choose_probing()
+    probing: Probing = "copy" if target == "divergence" else site.choose_probing()
     try:
         with _simulating():
             result = _run_and_assert(scenario, seed, target, tally, probing)

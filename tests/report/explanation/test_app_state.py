@@ -133,7 +133,7 @@ def test_a_dict_whose_keys_change_is_shown_as_a_map():
 
 
 def test_the_state_is_left_out_if_the_rerun_differs(monkeypatch):
-    monkeypatch.setattr(rerun, "_fingerprint", lambda run: object())
+    monkeypatch.setattr(rerun, "fingerprint", lambda run: object())
     found = explain(run_of(lease, one_holder))
     assert found.state == ()
     assert [step.effects for step in found.steps[-1:]] == [()]

@@ -14,16 +14,12 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import hash_seed
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
-from splitbrain.scenarios.checks.violation_kinds import HUNG
 from splitbrain.scenarios.checks.violation_kinds import failures as failures_of
 from splitbrain.scenarios.model import Scenario
-from splitbrain.search.campaign.seed_rows import WORKER_DIED
+from splitbrain.search.campaign.seed_rows import NOT_RERUN
 
 if TYPE_CHECKING:
     from splitbrain.search.campaign.inspection_plans import InspectionPlan
-
-NOT_RERUN = (HUNG, WORKER_DIED, "error: ProgramError (spin)", "error: ProgramError (budget)")
-"""Failure kinds that could stall or kill the process that repeats them."""
 
 
 def explain_failures(

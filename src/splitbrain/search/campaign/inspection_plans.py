@@ -23,7 +23,7 @@ from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import begin, run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.search.campaign.explanations import NOT_RERUN
+from splitbrain.search.campaign.seed_rows import NOT_RERUN
 
 
 @dataclass(frozen=True, slots=True)

@@ -46,6 +46,8 @@ if TYPE_CHECKING:
 
 
 WORKER_DIED = "error: its worker died"
+NOT_RERUN = (HUNG, WORKER_DIED, "error: ProgramError (spin)", "error: ProgramError (budget)")
+"""Failure kinds that could stall or kill the process that repeats them."""
 
 
 def result_fields(run: RunResult) -> Row:
