@@ -10,6 +10,24 @@ from typing import Any
 Changes = Mapping[str, Any]
 
 
+class CrashDamage:
+    """Counts a run's crashes of nodes that have a simulated disk.
+
+    Attributes:
+        lost: The crashes that lost unsynced data, in whole or in part.
+        torn: Those of them that kept only a part of one write.
+    """
+
+    def __init__(self, _cluster: object = None) -> None:
+        self.crashes = self.lost = self.torn = 0
+
+    def record(self, *, is_lost: bool, is_torn: bool) -> None:
+        """Count one crash."""
+        self.crashes += 1
+        self.lost += is_lost
+        self.torn += is_torn
+
+
 @dataclass(slots=True, eq=False)
 class Disk:
     """Stores the durable fields of one node. An fsync takes ``sync_us`` (with group commit).

@@ -297,6 +297,7 @@ class InstrumentedContext(SimContext):
         if self.escapes:
             escape, usage = self.escapes.pop(0)
             usage.touched += 1
+            self.node.crash_fault = usage.fault
             hearers = [hear for _, hear in callbacks]
             self._outbox.crash_mid_step(written, held, self._number, escape, hearers)
             return

@@ -16,7 +16,7 @@ from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.step import Receive, Start, durable_state, recovered
 from splitbrain.sim.cluster import step, timers
 from splitbrain.sim.cluster.clocks import NodeClock
-from splitbrain.sim.cluster.disk import Disk
+from splitbrain.sim.cluster.disk import CrashDamage, Disk
 from splitbrain.sim.cluster.network_rules import Envelope
 from splitbrain.sim.cluster.node_state import Guest, NodeState
 from splitbrain.sim.cluster.state_diff import compute_delta, has_changed
@@ -81,6 +81,7 @@ class Node(NodeState):
         self._cancel_all_timers()  # first, because the guest may set one for its kernel
         if was_up and (guest := self._guest_even_before_boot()) is not None:
             guest.crash()
+        self.crash_fault = None
         waiting, self.inbox = self.inbox or (), None
         for event, cause, index, _ in waiting:
             if type(event) is Receive:
@@ -91,7 +92,11 @@ class Node(NodeState):
         self.work = None
         if self.disk is not None:
             self.held = durable_state(self.process)
+            is_torn = bool(self.disk.torn and self.disk.unsynced)
             lost = self.disk.lose_power()
+            if was_up and self.guest is None:  # a program's data is in its files
+                damage = self.cluster.get_or_create_shared_state(CrashDamage)
+                damage.record(is_lost=lost > 0, is_torn=is_torn)
             stored = dict(self.disk.stored)
         else:
             stored = durable_state(self.process)

@@ -55,6 +55,7 @@ class NodeState:
     disk: Disk | None = None  # None: writes are instantly durable
     held: dict[str, Any] | None = None
     """In-memory values of the durable fields at the last crash, including unsynced writes."""
+    crash_fault: Any = field(default=None, init=False)  # the fault behind the crash in progress
     up: bool = False
     paused: int = 0
     timers_first: bool = field(default=False, init=False)  # applies when the current pause ends

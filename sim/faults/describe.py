@@ -170,6 +170,13 @@ def _format_skip_count(skip: int) -> str:
 
 
 def _describe_crash(fault: Crash, style: _Style) -> str:
+    text = _describe_crash_times(fault, style)
+    if fault.power_loss:
+        return f"{text} (power loss{', tearing unsynced writes' if fault.torn else ''})"
+    return f"{text} (a power loss would tear unsynced writes)" if fault.torn else text
+
+
+def _describe_crash_times(fault: Crash, style: _Style) -> str:
     if fault.escape is None:
         return _make_start_end_formatter("crash", "recover")(fault, style)
     if style.times:

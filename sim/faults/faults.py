@@ -97,15 +97,23 @@ class Crash(Fault):
     middle of its next step: the step's durable changes reach the disk, but only its first k
     messages are sent. Use this to cut a broadcast short.
 
+    For a program, the parameter ``crash`` decides between a kill and a power loss. Where it allows
+    both, ``power_loss: true`` selects the power loss. With ``torn: true``, a power loss tears one
+    unsynced write of each file, unless that parameter is ``power-discard``. Neither key has an
+    effect on protocol classes.
+
     Examples:
         {at: 5s, for: 3s, crash: n1}
         {at: 5s, for: 5s, crash: {rack: r1}}
         {at: 5s, for: 5s, crash: {role: follower, random: 1}}
         {at: 5s, crash: n1, escape: 1}
+        {at: 5s, for: 1s, crash: n1, power_loss: true, torn: true}
     """
 
     targets: Targets
     escape: int | None = None
+    power_loss: bool = field(default=False, repr=False)  # see `Fault.after`
+    torn: bool = field(default=False, repr=False)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -489,7 +497,7 @@ NAMES: dict[type[Fault], str] = {cls: name for name, cls in FAULTS.items()}
 def _unpickle(fault: Fault, state: list[Any]) -> None:
     """Restore a fault. Earlier releases pickled it without the fields that came later."""
     names = [one.name for one in fields(fault)]
-    for added in ("threads", "timers_first", "optional"):  # the newest first
+    for added in ("torn", "power_loss", "threads", "timers_first", "optional"):  # the newest first
         if added in names and len(state) < len(names):
             names.remove(added)
             object.__setattr__(fault, added, False)

@@ -65,6 +65,8 @@ class NodeEffects:
         """
         self._down.setdefault(node, []).append(usage)
         self._stuck.pop(node, None)
+        if (target := self.cluster.nodes[node]).up:
+            target.crash_fault = usage.fault
         return int(self.cluster.crash(node, cause=cause))
 
     def _end_crash(self, node: NodeId, usage: Usage, cause: int) -> None:

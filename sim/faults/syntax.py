@@ -317,7 +317,7 @@ def _make_fault_syntax(
 
 
 FAULT_SYNTAX: Mapping[str, FaultSyntax] = {
-    "crash": _make_fault_syntax("crash", _ESCAPE),
+    "crash": _make_fault_syntax("crash", _ESCAPE, _flag_option("power_loss"), _flag_option("torn")),
     "recover": _make_fault_syntax("recover", lasting=False),
     "crash_loop": _make_fault_syntax("crash_loop", *_UP_DOWN),
     "restart": _make_fault_syntax("restart", _PARAMETERS, _flag_option("graceful")),

@@ -146,6 +146,9 @@ class Machine:
         exited = self.host is not None and self.host is self._exited
         mode = "kill" if exited else self.node.process.crash
         power_loss = self.rng.random() < 0.5 if mode == "any" else mode != "kill"
+        # The draw is made in any case, so that shrinking can remove the key and keep later draws.
+        if mode == "any" and getattr(self.node.crash_fault, "power_loss", False):
+            power_loss = True
         self.kernel.on_crash(power_loss)
         if self.host is not None:
             self.node._run_handler(Fire(Shutdown(power_loss)), -1, 0, None)

@@ -16,6 +16,7 @@ from splitbrain.protocols.step import durable_state
 from splitbrain.sim.programs.command.keys import Launch
 from splitbrain.sim.programs.host.disk.storage import (
     change_to_observation,
+    crash_volume,
     draw_sync_latency_us,
     escape_surrogates,
     maybe_crash_before_change,
@@ -159,11 +160,9 @@ class NodeStorage(Storage):
         self._mark_changes_complete()
         disk = self._node.disk
         tears = disk is not None and disk.torn > 0
-        rng, discards = self._machine.rng, self._machine.discards_unsynced
-        for loss in self.disk.crash(rng, power_loss=power_loss, tears=tears, discards=discards):
-            self._machine.add_crash_note(escape_surrogates(loss))
-            if disk is not None and power_loss:
-                disk.increment_fault_hit_counts("torn")
+        losses = crash_volume(self._machine, self.disk, power_loss=power_loss, tears=tears)
+        if disk is not None and power_loss:
+            disk.increment_fault_hit_counts("torn", len(losses))
         if power_loss:
             self.memory = self._initial.memory.copy()
 

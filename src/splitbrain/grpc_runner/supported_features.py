@@ -123,6 +123,8 @@ def _remarks_on_fault(fault: f.Fault) -> Iterator[str]:
         yield "messages to a node that is down may be queued and delivered after it recovers"
     if isinstance(fault, f.Crash) and fault.escape is not None:
         yield "a real process is killed at an arbitrary point, so the escape option has no effect"
+    if isinstance(fault, f.Crash) and (fault.power_loss or fault.torn):
+        yield "a real process is only killed, so power_loss and torn have no effect"
     if isinstance(fault, f.Restart) and fault.until_us is None:
         yield "a node that restarts at once is down for as long as a process needs to start"
     if isinstance(fault, f.Pause) and fault.timers_first:

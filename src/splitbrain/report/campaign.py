@@ -104,6 +104,13 @@ def format_seeds(group: Mapping[str, Any], limit: int) -> str:
     return f"{pluralize(group['count'], 'seed')} ({listed}{more})"
 
 
+def format_crash_damage(counts: Mapping[str, int]) -> str:
+    """Say how many crashes lost data, since the others do not test how a node repairs its data."""
+    crashes = pluralize(counts["crashes"], "crash", "crashes")
+    lost, torn = counts["lost"], counts["torn"]
+    return f"of {crashes} of a node with a disk, {lost:,} lost data and {torn:,} tore a write"
+
+
 def _metrics(metrics: Mapping[str, Mapping[str, Any]]) -> Iterator[str]:
     if not metrics:
         return
@@ -156,6 +163,8 @@ def _coverage(found: Mapping[str, Any]) -> Iterator[str]:
         ]
         yield ""
         yield from table(header, rows, right=range(1, 5))
+    if damage := found.get("crash_damage"):
+        yield format_crash_damage(damage)
     yield ""
     if found["handled"] or found["never_handled"]:
         yield f"handlers reached: {_format_reached(found['handled'], found['never_handled'])}"

@@ -10,7 +10,7 @@ from typing import Any
 
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import is_repetition, join_first, pluralize
-from splitbrain.report.campaign import format_seeds, not_tried_lines
+from splitbrain.report.campaign import format_crash_damage, format_seeds, not_tried_lines
 from splitbrain.report.explanation.brief import counterexample_lines, first_few, wrapped
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import note_lines, warning_lines
@@ -79,6 +79,8 @@ def _activity(summary: Summary) -> Iterator[str]:
         for family, count in (+families).most_common()
     ]
     yield from _row("faults", f"{', '.join(faults) or 'none'} took effect")
+    if damage := coverage.get("crash_damage"):
+        yield from _row("damage", format_crash_damage(damage))
     reached, never = len(coverage["handled"]), len(coverage["never_handled"])
     handlers = f"{reached} of {reached + never} handlers; " if reached + never else ""
     states = pluralize(coverage["states"]["distinct"], "abstract state")

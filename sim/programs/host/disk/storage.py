@@ -17,9 +17,9 @@ from __future__ import annotations
 from collections import deque
 from functools import partial
 
-from splitbrain.sim.cluster.disk import Disk
+from splitbrain.sim.cluster.disk import CrashDamage, Disk
 from splitbrain.sim.programs.host.disk.inodes import Inode, Write
-from splitbrain.sim.programs.host.disk.volume import Change, Relink, Sync, Volume
+from splitbrain.sim.programs.host.disk.volume import Change, Loss, Relink, Sync, Volume
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.machine import Machine
 from splitbrain.sim.programs.output import DirectoryChange, FileSync, FileTruncate, FileWrite
@@ -168,9 +168,26 @@ class Storage:
             disk.sync(len(disk.unsynced))
         self._mark_changes_complete()
         self._deferred.clear()
-        rng, discards = self._machine.rng, self._machine.discards_unsynced
-        for loss in self.volume.crash(rng, power_loss=power_loss, discards=discards):
-            self._machine.add_crash_note(escape_surrogates(loss))
+        crash_volume(self._machine, self.volume, power_loss=power_loss)
+
+
+def crash_volume(
+    machine: Machine, volume: Volume, *, power_loss: bool, tears: bool = False
+) -> list[Loss]:
+    """Draw what survives a machine's crash, and record the losses for the trace and campaigns."""
+    node, discards = machine.node, machine.discards_unsynced
+    # Only a `crash` fault has the key.
+    tears = tears or (getattr(node.crash_fault, "torn", False) and not discards)
+    losses = volume.crash(machine.rng, power_loss=power_loss, tears=tears, discards=discards)
+    for loss in losses:
+        machine.add_crash_note(escape_surrogates(loss.description))
+    if node.crash_fault is not None:  # not an exit
+        kinds = {loss.kind for loss in losses}
+        if not (node.disk and node.disk.lying):  # it is as if the crash had come earlier
+            kinds.discard("undone")
+        damage = node.cluster.get_or_create_shared_state(CrashDamage)
+        damage.record(is_lost=bool(kinds), is_torn="torn" in kinds)
+    return losses
 
 
 def change_to_observation(change: Change) -> object:

@@ -19,7 +19,7 @@ from collections.abc import Iterator
 from copy import deepcopy
 from math import inf
 from random import Random
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from splitbrain.sim.programs.host.disk.inodes import Directory, Entry, File, Inode, Write
 from splitbrain.sim.programs.host.disk.sparse import PAGE_BYTES
@@ -63,6 +63,13 @@ class Sync(NamedTuple):
 
 
 Change = Write | Relink | Sync
+
+
+class Loss(NamedTuple):
+    """What a crash did to some changes. Those that are ``undone`` were still in the journal."""
+
+    kind: Literal["undone", "lost", "torn"]
+    description: str
 
 
 class Volume:
@@ -151,7 +158,7 @@ class Volume:
 
     def crash(
         self, rng: Random, *, power_loss: bool, tears: bool = False, discards: bool = False
-    ) -> list[str]:
+    ) -> list[Loss]:
         """Draw the state after a crash, and describe the losses.
 
         With ``tears``, a power loss tears one unsynced write of each file. With ``discards``, it
@@ -163,9 +170,10 @@ class Volume:
             self.mark_changes_complete(self.changes - undone)
             self._journal.clear()
             if undone:
-                losses.append(f"the crash preceded the last {undone} file operation(s)")
+                text = f"the crash preceded the last {undone} file operation(s)"
+                losses.append(Loss("undone", text))
         if power_loss:
-            losses += self._lose_unsynced_entries(rng, discards)
+            losses += (Loss("lost", text) for text in self._lose_unsynced_entries(rng, discards))
         self._rebuild_directories()
         for inode in self._walk_inodes():
             if isinstance(inode, File):
@@ -174,7 +182,7 @@ class Volume:
                     and inode.unsynced_writes
                     and (loss := _lose_unsynced_writes(inode, rng, tears, discards))
                 ):
-                    losses.append(f"power loss: {inode.label}: {loss}")
+                    losses.append(loss)
                 inode.invalidate_cached_data()
         return losses
 
@@ -248,23 +256,24 @@ def _clip(write: Write, start: int, end: int) -> Iterator[Write]:
         yield write._replace(offset=start, data=data[start - write.offset : end - write.offset])
 
 
-def _lose_unsynced_writes(file: File, rng: Random, tears: bool, discards: bool) -> str | None:
+def _lose_unsynced_writes(file: File, rng: Random, tears: bool, discards: bool) -> Loss | None:
     """Draw which unsynced writes survive a power loss, and describe the loss, if there is one."""
     count = len(file.unsynced_writes)
     outcomes = ("lost", "lost", "prefix", "torn", "reordered", "kept")
     outcome = "torn" if tears else "lost" if discards else rng.choice(outcomes)
+    prefix = f"power loss: {file.label}: lost"
     loss = None
     if outcome == "kept":
         _persist_unsynced_writes(file)
     elif outcome == "reordered":
         if sectors := _lose_sectors(file, rng):
-            loss = f"lost {sectors} sector(s) of {count} unsynced write(s)"
+            loss = Loss("lost", f"{prefix} {sectors} sector(s) of {count} unsynced write(s)")
     else:
         lost = count if outcome == "lost" else 1 + rng.randrange(count)
         _persist_unsynced_writes(file, keep=lost)
-        loss = f"lost the last {lost} of {count} unsynced write(s)"
+        loss = Loss("lost", f"{prefix} the last {lost} of {count} unsynced write(s)")
         if outcome == "torn" and (kept := _tear_write(file.unsynced_writes[0], rng)):
-            loss += f", except for {kept} byte(s) of a torn write"
+            loss = Loss("torn", f"{loss.description}, except for {kept} byte(s) of a torn write")
     file.unsynced_writes.clear()
     return loss
 

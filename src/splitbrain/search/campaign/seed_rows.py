@@ -21,6 +21,8 @@ A row is one line of ``seeds.jsonl``, with these keys::
     metrics                  values by dotted path; times in µs
     faults                   for each kind of fault: how many were planned, how many took effect,
                              and how many effects they had
+    crash_damage             if a node with a disk crashed: the number of such crashes, and of
+                             those that lost unsynced data and that tore a write
     handled, roles           handlers called, enum values reached
     states, new_states       abstract states reached; those that no lower seed reached
     delivered                messages handled
@@ -40,6 +42,7 @@ from splitbrain.scenarios.checks.violation_kinds import HUNG, error_kind
 from splitbrain.search.campaign.coverage import Probe, faults_of
 from splitbrain.search.campaign.tally import evidence_fields
 from splitbrain.sim.campaign.result_store import Row
+from splitbrain.sim.cluster.disk import CrashDamage
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -53,11 +56,14 @@ NOT_RERUN = (HUNG, WORKER_DIED, "error: ProgramError (spin)", "error: ProgramErr
 def result_fields(run: RunResult) -> Row:
     """Build the result fields of a run that finished."""
     warn_of_client_queues(run)
+    damage = run.cluster.get_or_create_shared_state(CrashDamage)
+    counts = {"crashes": damage.crashes, "lost": damage.lost, "torn": damage.torn}
     return {
         **evidence_fields(run),
         "metrics": run.metrics,
         **({"situations": run.situations} if run.situations else {}),
         "faults": faults_of(run.usage),
+        **({"crash_damage": counts} if damage.crashes else {}),
         "delivered": (run.probe or run.cluster).delivered_count,  # without an extension
     }
 

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import shlex
 from array import array
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
@@ -78,6 +79,7 @@ class _Totals:
         self.failures: dict[str, dict[str, Any]] = {}
         self.metrics: dict[str, array[float]] = {}
         self.faults: dict[str, list[int]] = {}
+        self.crash_damage: Counter[str] = Counter()
         self.situations: dict[str, list[tuple[int, int]]] = {}
         self.handled: dict[str, int] = {}
         self.roles: dict[str, int] = {}
@@ -99,6 +101,7 @@ class _Totals:
             known = self.faults.setdefault(kind, [0, 0, 0, 0, 0])
             added = (*counts, 1, counts[1] > 0)
             known[:] = [a + b for a, b in zip(known, added, strict=True)]
+        self.crash_damage.update(row.get("crash_damage", {}))
         for seed_counts, names in ((self.handled, row["handled"]), (self.roles, row["roles"])):
             for name in names:
                 seed_counts[name] = seed_counts.get(name, 0) + 1
@@ -202,6 +205,7 @@ def _coverage(declared: Mapping[str, Sequence[str]], found: _Totals) -> dict[str
     return {
         "delivered": found.delivered,
         "faults": faults,
+        **({"crash_damage": dict(found.crash_damage)} if found.crash_damage else {}),
         "faults_never_bit": [kind for kind, count in faults.items() if not count["bit"]],
         "faults_never_drawn": [kind for kind in declared["faults"] if kind not in faults],
         "handled": _seed_counts(declared["handled"], found.handled),

@@ -11,6 +11,7 @@ from typing import Any
 
 from splitbrain.protocols.values import MS, SECOND, NodeId
 from splitbrain.sim.faults.faults import (
+    Crash,
     Disk,
     Fault,
     Link,
@@ -108,6 +109,10 @@ def with_fewer_effects(fault: Fault) -> Iterator[Fault]:
             yield replace(fault, parameters=fault.parameters.delete(name))
     if isinstance(fault, Pause) and fault.timers_first:
         yield replace(fault, timers_first=False)
+    if isinstance(fault, Crash) and fault.torn:
+        yield replace(fault, torn=False)
+    if isinstance(fault, Crash) and fault.power_loss:
+        yield replace(fault, power_loss=False, torn=False)
     if isinstance(fault, Twin):
         peers = dict.fromkeys((*fault.talks_to, *fault.both_talk_to))
         for peer in peers if len(peers) > 1 else ():

@@ -123,6 +123,13 @@ def test_torn_fault_never_keeps_a_whole_unsynced_write(traced):
     assert survivors(traced, ["append"], "power", **fields) == {"append": {"f=old", "f=old1"}}
 
 
+def test_crash_with_both_keys_cuts_the_power_and_never_keeps_a_whole_write(traced):
+    crash = {"for": "10ms", "crash": "n1", "power_loss": True, "torn": True}
+    faults = [{"at": f"{1500 + 1000 * number}ms", **crash} for number in range(6)]
+    found = survivors(traced, ["append"], "any", faults, duration="6600ms")
+    assert found == {"append": {"f=old", "f=old1"}}
+
+
 def test_fsync_blocks_only_its_thread_and_for_the_latency_of_the_disk(traced):
     source = """
         import _thread
