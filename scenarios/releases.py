@@ -137,6 +137,11 @@ class Release(NamedTuple):
         """Whether ``converged`` is inconclusive soon after the last update or fault."""
         return self >= (0, 7)
 
+    @property
+    def tears_aimed_writes(self) -> bool:
+        """Whether ``nemesis: auto`` cuts the power at a write, and adds a last restart."""
+        return self >= (0, 7)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

@@ -84,9 +84,9 @@ class AutoSettings:
         if scenario.release.draws_late_duplicates:
             own_rng = Random(f"late duplicates {copy(rng).getrandbits(64)}")
             faults += planner.plan_late_duplicates(replace(draw, rng=own_rng))
-        clocks, host_faults = HostFaults(scenario, model, pilot).plan(line, draw)
+        clocks, faults = HostFaults(scenario, model, pilot).plan(line, draw, faults)
         if seed is not None and is_fault_free(seed):
-            faults, clocks, host_faults = [], {}, []
+            faults, clocks = [], {}
         raw = {key: value for key, value in scenario.raw.items() if key not in ("nemesis", "draw")}
         if model.assumptions.fifo and not (link := link_mapping(raw.get("link"))).get("reorder"):
             raw["link"] = {**link, "fifo": True}
@@ -95,7 +95,7 @@ class AutoSettings:
             **load.to_value(),
             **({"clocks": clocks} if clocks else {}),
             "time_scale": format_duration(scale_us),
-            "faults": serialize_plan(Plan((*scenario.faults, *faults, *host_faults))),
+            "faults": serialize_plan(Plan((*scenario.faults, *faults))),
             "duration": format_duration(line.duration_us),
         }
 

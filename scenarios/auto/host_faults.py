@@ -7,7 +7,7 @@ get disk faults.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from random import Random
 from typing import Any
@@ -21,6 +21,7 @@ from splitbrain.scenarios.auto.sampling import Sampler
 from splitbrain.scenarios.auto.timeline import Timeline
 from splitbrain.scenarios.model import Scenario
 from splitbrain.sim.faults import faults as f
+from splitbrain.sim.faults.downtime import peak_nodes_down
 from splitbrain.sim.faults.nemesis_kinds import AUTO_KINDS, Condition
 from splitbrain.sim.faults.targets import TRIGGER
 from splitbrain.sim.programs.lifecycle import AsyncioNode
@@ -30,6 +31,12 @@ from splitbrain.sim.units import format_duration
 _SHARE_CLOCKS, _SHARE_SLOW_THREADS = 0.6, 0.5
 _DISK_SHARES = 0.4, 0.5  # of the seeds with a slow disk, and with aimed crashes
 _LONE_WRITER_SHARES = 0.7, 0.9  # without replicas, network faults can lose no data
+# Of the aimed crashes. The rest leave some kills, whose unsynced data a later power loss can take.
+_SHARE_POWER_LOSS = 0.8
+_SHARE_TORN = 0.5  # of those power losses
+# Of the seeds with aimed crashes. A restart also frees a node that the faults have left stuck.
+_SHARE_LAST_RESTART = 0.5
+_SHARE_DISK_ONLY = 0.5  # of the seeds with a last restart, if there is only one writer
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,6 +71,11 @@ class HostFaults:
     def _crash_targets(self) -> list[NodeId]:
         return [node for node in self._writers(files=True) if self.model.crashes[node] == "recover"]
 
+    def _crash_modes(self) -> set[str]:
+        """Return the values that the parameter ``crash`` has at the targets of aimed crashes."""
+        make = self.scenario.maker()
+        return {make(node).crash for node in self._crash_targets}
+
     @property
     def _threaded(self) -> list[NodeId]:
         """The servers of each kind that had a thread preempted in the pilot."""
@@ -88,6 +100,10 @@ class HostFaults:
             "files": model.assumptions.max_failures != 0 and self._crash_targets,
             "threads": scenario.release.slows_threads and model.is_asynchronous and self._threaded,
         }
+        is_aimed = holds["files"] and model.assumptions.max_fsync
+        holds["aimed crashes"] = is_aimed and scenario.release.tears_aimed_writes
+        holds["power losses"] = holds["aimed crashes"] and self._crash_modes() - {"kill"}
+        holds["lone writer"] = holds["aimed crashes"] and len(self._crash_targets) == 1
         return {name: one.enabled_by for name, one in AUTO_KINDS.items() if holds.get(one.needs)}
 
     def not_tried(self) -> dict[str, list[str]]:
@@ -103,15 +119,19 @@ class HostFaults:
         off = self.not_tried()
         return [kind for kind in self._applicable() if kind not in off]
 
-    def plan(self, line: Timeline, draw: Sampler) -> tuple[dict[str, Any], list[f.Fault]]:
-        """Draw the scenario's section ``clocks``, which holds from the first boot, and faults."""
+    def plan(
+        self, line: Timeline, draw: Sampler, others: Sequence[f.Fault]
+    ) -> tuple[dict[str, Any], list[f.Fault]]:
+        """Draw the scenario's section ``clocks``, which holds from the first boot, and faults.
+
+        The result begins with ``others``, the seed's other generated faults, or with those of them
+        that it keeps.
+        """
         kinds, clocks, faults = self.kinds(), dict[str, Any](), list[f.Fault]()
         if not kinds or line.start_us >= line.heal_us:
-            return clocks, faults
+            return clocks, [*others]
         # With separate streams, switching off one of the four leaves the others as they were.
-        clock, disk, crash, threads = (
-            replace(draw, rng=Random(draw.rng.getrandbits(64))) for _ in range(4)
-        )
+        clock, disk, crash, threads = _split(draw, 4)
         # A seed has only one kind of clock fault, or their errors would add up.
         weighted = [kind for kind in kinds for _ in range(AUTO_KINDS[kind].weight)]
         match clock.choice(weighted) if weighted and clock.chance(_SHARE_CLOCKS) else None:
@@ -127,12 +147,22 @@ class HostFaults:
             faults.append(self._slow_disk(line, disk))
         if "crash-in-write" in kinds and crash.chance(crash_share):
             count = crash.choice((2, 3, 4, 6))
-            faults += self._crashes(line, crash, count, ("FileWrite", *FILE_OPERATION_NAMES))
+            aimed = [*self._crashes(line, crash, count, ("FileWrite", *FILE_OPERATION_NAMES))]
             if self.scenario.release.aims_at_fsync_window:
-                faults += self._crashes(line, crash, count, (UnsyncedSend.__name__,))
+                aimed += self._crashes(line, crash, count, (UnsyncedSend.__name__,))
+            power, last, only = _split(crash, 3)
+            if "power-loss" in kinds:
+                aimed += self._early_crashes_at_writes(line, power)
+                aimed = [*self._with_power_losses(aimed, power)]
+            faults += aimed
+            if "last-restart" in kinds and last.chance(_SHARE_LAST_RESTART):
+                # Other faults stall a lone writer's clients, so that few aimed crashes see a write.
+                if "disk-only" in kinds and only.chance(_SHARE_DISK_ONLY):
+                    others = [fault for fault in others if fault.until_us is None]
+                faults += self._last_restart(line, last, others)
         if "slow-threads" in kinds and threads.chance(_SHARE_SLOW_THREADS):
             faults.append(self._slow_threads(line, threads))
-        return clocks, [replace(fault, optional=True) for fault in faults]
+        return clocks, [*others, *(replace(fault, optional=True) for fault in faults)]
 
     def _slow_threads(self, line: Timeline, draw: Sampler) -> f.Fault:
         """Widen races, which need a request to arrive while another thread is preempted."""
@@ -198,7 +228,7 @@ class HostFaults:
 
     def _crashes(
         self, line: Timeline, draw: Sampler, count: int, events: tuple[str, ...]
-    ) -> Iterator[f.Fault]:
+    ) -> Iterator[f.Crash]:
         """Crash nodes right after one of ``events``, which a crash at a random time seldom hits.
 
         Each crash waits until the faults end, so that it also catches a rare operation.
@@ -217,6 +247,52 @@ class HostFaults:
                 yield f.Crash(
                     at_us=at_us, until_us=line.heal_us, targets=(TRIGGER,), escape=0, after=after
                 )
+
+    def _early_crashes_at_writes(self, line: Timeline, draw: Sampler) -> Iterator[f.Crash]:
+        """Aim two more crashes at writes, since other file operations seldom leave any to tear.
+
+        They wait from the first quarter of the faults on. Clients need a timeout to notice a power
+        loss, and must then have time to write to the damaged file.
+        """
+        quarter = replace(line, heal_us=line.start_us + (line.heal_us - line.start_us) // 4)
+        for crash in self._crashes(quarter, draw, 2, ("FileWrite",)):
+            yield replace(crash, until_us=line.heal_us)
+
+    def _with_power_losses(self, crashes: Sequence[f.Crash], draw: Sampler) -> Iterator[f.Crash]:
+        """Make most crashes cut the power, because a kill loses nothing that was written."""
+        may_tear = bool(self._crash_modes() & {"any", "power"})
+        for crash in crashes:
+            power_loss, torn = draw.chance(_SHARE_POWER_LOSS), draw.chance(_SHARE_TORN)
+            yield replace(crash, power_loss=power_loss, torn=power_loss and torn and may_tear)
+
+    def _last_restart(
+        self, line: Timeline, draw: Sampler, others: Sequence[f.Fault]
+    ) -> Iterator[f.Crash]:
+        """Restart the writers as the faults end, so that they read what they have since written.
+
+        Under ``max_failures``, only as many restart as that allows. They do not take turns, because
+        a node may need its peers for some time after it has restarted.
+        """
+        limit, writers = self.model.assumptions.max_failures, self._crash_targets
+        planned = (*self.scenario.faults, *others)
+        restart = f.Crash(at_us=line.heal_us - draw.grain_us, until_us=line.heal_us, targets=())
+        first = draw.choice(range(len(writers))) if limit else 0
+        for node in writers[first:] + writers[:first]:
+            wider = replace(restart, targets=restart.targets + f.node_targets([node]))
+            if limit is None or peak_nodes_down(wider, planned, self._possible_nodes) <= limit:
+                restart = wider
+        if restart.targets and restart.at_us > line.start_us:
+            yield restart
+
+    def _possible_nodes(self, targets: f.Targets) -> list[NodeId]:
+        """Return the nodes that ``targets`` name, or all if they select nodes in another way."""
+        is_named = all(target.kind == "node" for target in targets)
+        return [target.name for target in targets] if is_named else list(self.scenario.nodes)
+
+
+def _split(draw: Sampler, count: int) -> list[Sampler]:
+    """Derive samplers with streams of their own."""
+    return [replace(draw, rng=Random(draw.rng.getrandbits(64))) for _ in range(count)]
 
 
 def _up_to(bound_us: int, draw: Sampler) -> int:

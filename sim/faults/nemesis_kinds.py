@@ -56,6 +56,9 @@ Condition = Literal[
     "wall clock",  # the same, and some node reads its clock
     "disks",  # some node stores something, and may be slowed down
     "files",  # some node writes files, and may crash and restart
+    "aimed crashes",  # the same, and crashes are aimed at those files
+    "power losses",  # the same, and such a crash need not be a kill
+    "lone writer",  # crashes are aimed at the files of only one node
     "threads",  # some node's threads are preempted, and may be slowed down
 ]
 
@@ -465,7 +468,10 @@ _ALL_KINDS = (
         auto=[Auto(1, "crash", "recovery", weight=2)],
         strategy=Strategy(1, Crash)),
     Kind("crash:escape", _draw_mid_step_crash, down=True,
-        auto=[Auto(16, "crash-in-write", "files", enabled_by=_FSYNC, label="crash:in-write")],
+        auto=[Auto(16, "crash-in-write", "files", enabled_by=_FSYNC, label="crash:in-write"),
+              Auto(18, "power-loss", "power losses", label=""),
+              Auto(19, "last-restart", "aimed crashes", label=""),
+              Auto(20, "disk-only", "lone writer", label="")],
         strategy=Strategy(2, Crash, "mid-step")),
     Kind("recover", partial(_draw_start_and_end_faults, Crash, Recover), lines=2, down=True,
         harm=_OPEN_ENDED),

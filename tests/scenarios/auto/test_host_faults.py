@@ -119,7 +119,7 @@ def test_threads_are_slowed_only_if_they_are_preempted_and_may_be_slow():
 
 def test_clock_faults_are_off_unless_declared_and_the_report_says_so():
     chosen = auto_settings(sb.load(PROGRAM)).to_json()
-    assert chosen["faults"][-2:] == ["slow-disk", "crash-in-write"]
+    assert chosen["faults"][-4:] == ["slow-disk", "crash-in-write", "last-restart", "disk-only"]
     assert [*chosen["not_tried"]] == ["clock-skew", "clock-step", "clock-drift"]
     (line,) = not_tried_lines({"auto_nemesis": chosen, "failures": []})
     assert "max_clock_skew, clock_steps, max_drift" in line
