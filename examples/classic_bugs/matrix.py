@@ -13,6 +13,7 @@ FORMS = {
     "traced": "traced command",
 }
 IN_PROCESS = ("class", "asyncio", "threads")
+PROGRAMS = ("asyncio", "threads", "traced")
 
 
 class Bug(NamedTuple):
@@ -25,6 +26,7 @@ class Bug(NamedTuple):
 
 BUGS = (
     Bug("early-ack", "acknowledges a write before its fsync", "store", "linearizable", (*FORMS,)),
+    Bug("torn-tail", "does not truncate its log's torn tail", "store", "linearizable", PROGRAMS),
     Bug("forgets-vote", "forgets its vote in a crash", "election", "always", IN_PROCESS),
     Bug("forgets-term", "forgets its term in a crash", "election", "always", IN_PROCESS),
     Bug("refuses", "refuses all requests after a crash", "store", "recovers", (*FORMS,)),

@@ -11,7 +11,7 @@ class Files:
     def __init__(self, bug):
         self.data = {}
         self.log = open(LOG, "a+b", buffering=0)  # noqa: SIM115
-        self.replay()
+        self.replay(bug)
         # After a kill, the log may end with a record that was never synced. Reads will return it.
         self.sync()
         directory = os.open("/data", os.O_RDONLY)
@@ -20,7 +20,7 @@ class Files:
         if self.is_locked() and bug not in ("refuses", "hangs", "read-only"):
             os.remove(LOCK)  # its owner has crashed
 
-    def replay(self):
+    def replay(self, bug):
         """Load the log, and cut off a torn record at its end."""
         self.log.seek(0)
         length = 0
@@ -31,7 +31,8 @@ class Files:
             key, value = record.decode().split()
             self.data[key] = value
             length += len(line)
-        self.log.truncate(length)
+        if bug != "torn-tail":  # or new records would follow one at which the next replay stops
+            self.log.truncate(length)
 
     def put(self, key, value):
         record = f"{key} {value}\n".encode()
