@@ -119,6 +119,26 @@ class Release(NamedTuple):
         return self >= (0, 7)
 
     @property
+    def interleaves_backlog(self) -> bool:
+        """Whether generated pauses and slowdowns have ``interleave: true``."""
+        return self >= (0, 7)
+
+    @property
+    def triggers_interrupt_backlog(self) -> bool:
+        """Whether a triggered fault starts between two steps of a backlog, and not after it."""
+        return self >= (0, 7)
+
+    @property
+    def deposes_successors(self) -> bool:
+        """Whether ``nemesis: auto`` deposes the next leader while the last one is still cut off."""
+        return self >= (0, 7)
+
+    @property
+    def shortens_load(self) -> bool:
+        """Whether ``nemesis: auto`` ends the load of ``protocol: client`` soon after the faults."""
+        return self >= (0, 7)
+
+    @property
     def shapes_need_target(self) -> bool:
         """Whether ``{minority: leader}`` cuts nothing without a leader, and not random nodes."""
         return self >= (0, 7)

@@ -50,7 +50,7 @@ from splitbrain.sim.cluster.clocks import NodeClock
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.cluster.recorder import Recorder
 from splitbrain.sim.faults.describe import describe_for_trace
-from splitbrain.sim.faults.faults import Fault, Pause
+from splitbrain.sim.faults.faults import Fault, Pause, Slow
 from splitbrain.sim.faults.inject import Injector
 from splitbrain.sim.faults.nemesis import ENDINGS, draw_future_faults, draw_plan
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
@@ -91,7 +91,7 @@ def full_plan(scenario: Scenario, cluster: Cluster) -> Plan:
 
 
 def with_drawn_pause_order(scenario: Scenario, faults: Iterable[Fault], rng: Random) -> list[Fault]:
-    """Draw for each generated pause whether overdue timers run before queued messages.
+    """Choose the order in which the nodes of generated pauses and slowdowns handle their backlog.
 
     Call this after all other draws from ``rng``, so that they do not depend on it. A program's own
     event loop decides its order.
@@ -100,6 +100,16 @@ def with_drawn_pause_order(scenario: Scenario, faults: Iterable[Fault], rng: Ran
         return list(faults)
     return [
         replace(fault, timers_first=rng.randrange(2) == 1) if isinstance(fault, Pause) else fault
+        for fault in with_interleaving(scenario, faults)
+    ]
+
+
+def with_interleaving(scenario: Scenario, faults: Iterable[Fault]) -> list[Fault]:
+    """Give generated pauses and slowdowns of protocol classes the option ``interleave``."""
+    if scenario.kinds.has_programs or not scenario.release.interleaves_backlog:
+        return list(faults)
+    return [
+        replace(fault, interleave=True) if isinstance(fault, Pause | Slow) else fault
         for fault in faults
     ]
 
@@ -269,6 +279,7 @@ def begin(
         clients=scenario.kinds.callers,
         target_rules=target_rules(scenario, partial(_latest_coordinator, observations)),
     )
+    injector.triggers.interrupts_backlog = scenario.release.triggers_interrupt_backlog
     start_admin_commands(cluster, scenario)
     attached = attach(cluster, scenario)
     if scenario.sometimes:

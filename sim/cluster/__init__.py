@@ -83,6 +83,7 @@ class Cluster:
         self.nodes: dict[NodeId, Node] = {}
         self.kinds: Mapping[str, Sequence[NodeId]] = {}  # the nodes of each kind that has a name
         self.departed: dict[NodeId, None] = {}
+        self.due_triggers = 0  # triggered faults that start as soon as the current step has ended
         self.topology = topology
         self.recorder = recorder
         self.network = Network(self, topology)

@@ -14,7 +14,7 @@ from typing import Any
 from splitbrain._runtime.error_attribution import RunError as RunError
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.step import Receive, Start, durable_state, recovered
-from splitbrain.sim.cluster import step, timers
+from splitbrain.sim.cluster import backlog, step, timers
 from splitbrain.sim.cluster.clocks import NodeClock
 from splitbrain.sim.cluster.disk import CrashDamage, Disk
 from splitbrain.sim.cluster.network_rules import Envelope
@@ -88,7 +88,8 @@ class Node(NodeState):
                 gone = Envelope(event.src, self.id, event.message, cause, index)
                 self.cluster.network.drop(gone, "crashed before handling it")
         # A pause does not carry over to the next incarnation.
-        self.paused, self.timers_first = 0, False
+        self.paused, self.timers_first, self.interleaves_on_resume = 0, False, False
+        self.left_in_round = 0
         self.work = None
         if self.disk is not None:
             self.held = durable_state(self.process)
@@ -174,10 +175,13 @@ class Node(NodeState):
     def resume(self) -> None:
         """End one of the node's possibly overlapping pauses.
 
-        If no pause remains, handle the queued events in order, or with `timers_first` the overdue
-        timers before all others.
+        If no pause remains, handle the queued events: in their order, unless a fault interleaves
+        them, and with `timers_first` the overdue timers before all others.
         """
         self.paused = max(0, self.paused - 1)
+        if (self.interleaves_on_resume or self.interleaving_slowdowns) and not self.paused:
+            self.interleaves_on_resume = False
+            backlog.begin_round(self)
         if self.timers_first and not self.paused:
             self.timers_first = False
             # The sort is stable, so a FIFO link stays FIFO.

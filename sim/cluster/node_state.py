@@ -59,6 +59,9 @@ class NodeState:
     up: bool = False
     paused: int = 0
     timers_first: bool = field(default=False, init=False)  # applies when the current pause ends
+    interleaves_on_resume: bool = field(default=False, init=False)  # these three: see `backlog`
+    interleaving_slowdowns: int = field(default=0, init=False)
+    left_in_round: int = field(default=0, init=False)
     service: Callable[[], int] | None = None  # draws the duration of a step, in µs
     slowdown: int = 1
     thread_slowdown: int = field(default=1, init=False)  # see the fault `Slow`

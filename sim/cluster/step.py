@@ -31,6 +31,7 @@ from splitbrain.protocols.step import (
     dispatch,
 )
 from splitbrain.protocols.values import NodeId
+from splitbrain.sim.cluster.backlog import take_next
 from splitbrain.sim.cluster.inbox_limit import INBOX_FULL
 from splitbrain.sim.cluster.network_rules import Envelope
 from splitbrain.sim.cluster.node_state import Kernel, NodeState, PendingStep, TimerState
@@ -176,11 +177,14 @@ def _end_service_time(scheduled: tuple[NodeState, PendingStep]) -> None:
 
 
 def drain_inbox(node: NodeState) -> None:
-    """Begin the queued steps in order, until the node is busy or paused."""
+    """Begin the queued steps, until the node is busy or paused."""
     while node.inbox and not node.paused and not node.work:
-        _begin_step(node, *node.inbox.popleft())
+        if node.cluster.due_triggers:  # the fault goes first, and may crash or pause this node
+            node.cluster.engine.call_later(0, drain_inbox, node)
+            break
+        _begin_step(node, *take_next(node))
     if not node.inbox:
-        node.inbox = None
+        node.inbox, node.left_in_round = None, 0
     node.refresh_fast_path_flags()
 
 

@@ -40,6 +40,7 @@ from splitbrain.sim.faults.triggers import is_mid_step_crash
 from splitbrain.sim.units import format_duration, format_seconds
 
 _ALL = (Target("all"),)
+_INTERLEAVED = "senders served in any order"
 
 
 @dataclass(frozen=True, slots=True)
@@ -229,7 +230,9 @@ def _describe_restart(fault: Restart, style: _Style) -> str:
 
 def _describe_pause(fault: Pause, style: _Style) -> str:
     text = _make_start_end_formatter("pause", "resume")(fault, style)
-    return f"{text} (overdue timers run first)" if fault.timers_first else text
+    orders = ["overdue timers run first"] if fault.timers_first else []
+    orders += [_INTERLEAVED] if fault.interleave else []
+    return f"{text} ({'; '.join(orders)})" if orders else text
 
 
 def _format_parameter(value: object) -> str:
@@ -268,7 +271,8 @@ def _describe_slowdown(fault: Slow, style: _Style) -> str:
         whose = _format_targets(fault.targets)
         return style.timed(fault, f"the threads of {whose} are preempted {how}")
     takes = _format_targets_with_verb(fault.targets, "take")
-    return style.timed(fault, f"{takes} {fault.factor} times as long for every step")
+    text = style.timed(fault, f"{takes} {fault.factor} times as long for every step")
+    return f"{text} ({_INTERLEAVED})" if fault.interleave else text
 
 
 # -- clocks and disks -----------------------------------------------------------------------------

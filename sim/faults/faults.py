@@ -173,18 +173,26 @@ class Restart(Fault):
 class Pause(Fault):
     """The node pauses, as in a GC pause or SIGSTOP. It keeps its state and events queue up.
 
-    On resuming, the node handles them in the order in which they came. With ``timers_first: true``,
-    its overdue timers run before the queued messages, as when a timer thread wakes before the one
-    that reads the sockets. Generated pauses of protocol classes draw either order. The key has no
-    effect on Python programs, on servers or over gRPC, where the process's own event loop decides.
+    On resuming, the node handles them in the order in which they came. A real process reads its
+    connections in any order, so prefer ``interleave: true``. The node then serves its senders, its
+    timers and its operations one after another, in an order that the seed draws, and each sender's
+    messages keep their order. That is how a deposed leader answers a read before it learns of the
+    new term. With ``timers_first: true``, the overdue timers always come first, as when a timer
+    thread wakes before the one that reads the sockets.
+
+    Generated pauses of protocol classes have ``interleave``, and half of them ``timers_first``.
+    Neither key has an effect on Python programs, on servers or over gRPC, where the process's own
+    event loop decides.
 
     Examples:
         {at: 5s, for: 3s, pause: n1}
+        {at: 5s, for: 3s, pause: n1, interleave: true}
         {at: 5s, for: 3s, pause: n1, timers_first: true}
     """
 
     targets: Targets
     timers_first: bool = field(default=False, repr=False)  # see `Fault.after`
+    interleave: bool = field(default=False, repr=False)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -224,18 +232,25 @@ class Slow(Fault):
     no time, so the fault makes each one take ``factor`` milliseconds. A step that is already in
     progress continues at the new speed.
 
+    The node handles its backlog in the order of arrival. Prefer ``interleave: true``, which
+    generated slowdowns have, and which draws the order as for a ``pause``: a timeout can then
+    overtake the reply that would have cancelled it. The node works in rounds, and what arrives
+    during one round waits for the next, so no sender starves.
+
     With ``threads: true``, steps keep their speed. Instead, as on a busy machine, the threads of an
     untraced Python program are preempted for ``factor`` times as long, and that many times as
     often, up to a probability of 0.1.
 
     Examples:
         {at: 5s, for: 5s, slow: n2, factor: 20}
+        {at: 5s, for: 5s, slow: n2, factor: 300, interleave: true}
         {at: 5s, for: 5s, slow: n2, factor: 6, threads: true}
     """
 
     targets: Targets
     factor: int
     threads: bool = field(default=False, repr=False)  # see `Fault.after`
+    interleave: bool = field(default=False, repr=False)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -497,7 +512,8 @@ NAMES: dict[type[Fault], str] = {cls: name for name, cls in FAULTS.items()}
 def _unpickle(fault: Fault, state: list[Any]) -> None:
     """Restore a fault. Earlier releases pickled it without the fields that came later."""
     names = [one.name for one in fields(fault)]
-    for added in ("torn", "power_loss", "threads", "timers_first", "optional"):  # the newest first
+    newest_first = ("interleave", "torn", "power_loss", "threads", "timers_first", "optional")
+    for added in newest_first:
         if added in names and len(state) < len(names):
             names.remove(added)
             object.__setattr__(fault, added, False)

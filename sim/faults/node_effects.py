@@ -219,6 +219,7 @@ class NodeEffects:
                 self._paused[node] = [usage]
                 self.cluster.pause(node, cause=cause)
             self.cluster.nodes[node].timers_first |= usage.fault.timers_first
+            self.cluster.nodes[node].interleaves_on_resume |= usage.fault.interleave
         _record_affected_nodes(usage, hit)
 
         def resume(end: int) -> None:
@@ -251,6 +252,7 @@ class NodeEffects:
                 node.thread_slowdown *= fault.factor
             else:
                 node.slow_down(fault.factor)
+                node.interleaving_slowdowns += fault.interleave
         before_boot = self.cluster.now == 0
         exposed = (node for node in slowed if not fault.threads or _is_preemptible(node.process))
         running = sum(node.up or before_boot for node in exposed)
@@ -262,6 +264,7 @@ class NodeEffects:
                     node.thread_slowdown //= fault.factor
                 else:
                     node.end_slowdown(fault.factor)
+                    node.interleaving_slowdowns -= fault.interleave
 
         return stop
 

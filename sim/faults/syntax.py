@@ -289,6 +289,7 @@ _PARAMETERS = Option(
     _SOME_PARAMETERS,
 )
 _FACTOR = _integer_option("factor", 1, "a whole number, at least 1", needed=True)
+_INTERLEAVE = _flag_option("interleave")
 _ESCAPE = _integer_option("escape", 0, "a whole number of messages, at least 0")
 # At -1,000,000 ppm the clock would stop and its timers would never fire.
 _PPM = _integer_option(
@@ -321,10 +322,10 @@ FAULT_SYNTAX: Mapping[str, FaultSyntax] = {
     "recover": _make_fault_syntax("recover", lasting=False),
     "crash_loop": _make_fault_syntax("crash_loop", *_UP_DOWN),
     "restart": _make_fault_syntax("restart", _PARAMETERS, _flag_option("graceful")),
-    "pause": _make_fault_syntax("pause", _flag_option("timers_first")),
+    "pause": _make_fault_syntax("pause", _flag_option("timers_first"), _INTERLEAVE),
     "resume": _make_fault_syntax("resume", lasting=False),
     "fire": _make_fault_syntax("fire", *_FIRE_OPTIONS, lasting=False),
-    "slow": _make_fault_syntax("slow", _FACTOR, _flag_option("threads")),
+    "slow": _make_fault_syntax("slow", _FACTOR, _flag_option("threads"), _INTERLEAVE),
     "clock_offset": _make_fault_syntax("clock_offset", _signed_duration_option("by", "by_us")),
     "clock_drift": _make_fault_syntax("clock_drift", _PPM),
     "clock_step": _make_fault_syntax(

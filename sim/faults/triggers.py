@@ -39,12 +39,17 @@ class TriggerMonitor:
     """Watches a run for the protocol events that pending faults are waiting for.
 
     The function ``resolve`` maps fault targets, such as a role, to the nodes they currently select.
+
+    Attributes:
+        interrupts_backlog: Whether a fault starts between two steps of a node's backlog. Runs of
+            release 0.6 and earlier handle the whole backlog first.
     """
 
     def __init__(self, cluster: Cluster, resolve: Callable[[Targets], list[NodeId]]) -> None:
         self._cluster, self._resolve = cluster, resolve
         self._armed: list[_Armed] = []
         self._rank = _FIRST_RANK
+        self.interrupts_backlog = True
 
     def arm(self, fault: Fault, start: Callable[[Fault], bool]) -> None:
         """Start waiting for the protocol event that triggers a fault.
@@ -82,11 +87,17 @@ class TriggerMonitor:
                 node.when_durable(partial(self._schedule_firing, armed, node.id))
 
     def _schedule_firing(self, armed: _Armed, node: NodeId) -> None:
-        engine = self._cluster.engine
+        engine, delay_us = self._cluster.engine, armed.trigger.delay_us
         self._rank += 1
-        engine.call_at_with_priority(
-            engine.now + armed.trigger.delay_us, self._rank, self._fire, (armed, node)
-        )
+        fire = self._fire
+        if self.interrupts_backlog and not delay_us:
+            self._cluster.due_triggers += 1
+            fire = self._fire_due
+        engine.call_at_with_priority(engine.now + delay_us, self._rank, fire, (armed, node))
+
+    def _fire_due(self, match: tuple[_Armed, NodeId]) -> None:
+        self._cluster.due_triggers -= 1
+        self._fire(match)
 
     def _fire(self, match: tuple[_Armed, NodeId]) -> None:
         armed, node = match

@@ -18,6 +18,7 @@ from splitbrain.sim.faults.faults import (
     Partition,
     Pause,
     Restart,
+    Slow,
     Target,
     Targets,
     Twin,
@@ -95,9 +96,9 @@ def _is_one_node(targets: Targets) -> bool:
 def with_fewer_effects(fault: Fault) -> Iterator[Fault]:
     """Yield simpler variants of a fault, each with one detail removed.
 
-    The detail is a link effect such as loss, a parameter that a restart changes, the order after a
-    pause, or a peer that a Byzantine node's second copy talks to. For a fault that is triggered by
-    an event, further variants remove the trigger's delay or fire on an earlier occurrence of it.
+    The detail is a link effect such as loss, a parameter that a restart changes, the order of a
+    backlog, or a peer that a Byzantine node's second copy talks to. For a fault that is triggered
+    by an event, further variants remove the trigger's delay or fire on an earlier occurrence of it.
     """
     if fault.after is not None and fault.after.delay_us:
         yield replace(fault, after=replace(fault.after, delay_us=0))
@@ -113,6 +114,8 @@ def with_fewer_effects(fault: Fault) -> Iterator[Fault]:
         yield replace(fault, torn=False)
     if isinstance(fault, Crash) and fault.power_loss:
         yield replace(fault, power_loss=False, torn=False)
+    if isinstance(fault, Pause | Slow) and fault.interleave:
+        yield replace(fault, interleave=False)
     if isinstance(fault, Twin):
         peers = dict.fromkeys((*fault.talks_to, *fault.both_talk_to))
         for peer in peers if len(peers) > 1 else ():
