@@ -35,6 +35,8 @@ from splitbrain.sim.faults.targets import ALL
 
 _SHARE_NOISY = 0.3
 _SHARE_LATE_DUPLICATES = 0.25
+_SHARE_SUCCESSIONS = 0.25
+_SHARE_PAUSED = 0.4  # of the seeds with successions
 _MAX_RESTARTS = 16  # during late duplicates
 _MIN_FAULTS = 4
 _FOREVER = 2**63
@@ -55,6 +57,11 @@ def possible_kinds(model: FaultModel, has_clients: bool) -> list[str]:
     }
     fitting = (kind for kind in AUTO_KINDS.values() if kind.nodes <= len(model.crashes))
     return [kind.name for kind in fitting if holds.get(kind.needs)]
+
+
+def can_depose_successors(model: FaultModel, pilot: Pilot) -> bool:
+    """Return whether the system has a leader, and may have it cut off from a majority."""
+    return bool(pilot.leader_role) and "split" in possible_kinds(model, has_clients=False)
 
 
 @dataclass(slots=True)
@@ -95,6 +102,46 @@ class FaultPlanner:
             self._add_timed_faults(self.draw.subset(timed, self.draw.choice((1, 2, 2, 3, 4))))
         if self.model.is_asynchronous and len(self._nodes) > 1 and self.draw.chance(_SHARE_NOISY):
             self._add_noise()
+        return self._planned()
+
+    def plan_successions(self, draw: Sampler) -> list[Fault]:
+        """Draw for some seeds, after `plan`, changes of leader that replace its faults.
+
+        Random faults seldom stay out of each other's way for long enough to bring these about.
+        Return no faults if the seed keeps those of `plan`.
+        """
+        if not (can_depose_successors(self.model, self.pilot) and draw.chance(_SHARE_SUCCESSIONS)):
+            return []
+        permanent = [fault for fault in self._faults if fault.until_us is None]
+        own = replace(self, draw=draw, _faults=list(permanent), _leader_share=1)
+        own._faults += own._paused_leaders() if draw.chance(_SHARE_PAUSED) else own._cut_leaders()
+        if own._faults == permanent:  # the period is too short for an election
+            return []
+        self._faults = own._faults
+        return self._planned()
+
+    def _cut_leaders(self) -> Iterator[Fault]:
+        """Cut the leader off, and depose its successor before the partition heals.
+
+        The first leader then returns to a third, which does not know where their histories diverge.
+        """
+        restarts = self._can_crash_leader and self.draw.chance(0.7)
+        depose = self._restart if restarts else self._isolate
+        cut_us = self.line.start_us + self._scaled(1, 2.5)
+        while (deposed_us := cut_us + self._scaled(2, 4)) < self.line.heal_us:
+            healed_us = min(deposed_us + self._scaled(0.3, 2), self.line.heal_us)
+            yield from self._split(cut_us, healed_us)
+            yield from depose(deposed_us, healed_us)
+            cut_us = healed_us + self._scaled(1, 3)
+
+    def _paused_leaders(self) -> Iterator[Fault]:
+        """Pause each leader until its successor has done some work, and then that successor."""
+        at_us = self.line.start_us + self._scaled(1, 2.5)
+        while (until_us := at_us + self._scaled(2.5, 4)) < self.line.heal_us:
+            yield from self._pause(at_us, until_us)
+            at_us = until_us + self._scaled(0.3, 1)
+
+    def _planned(self) -> list[Fault]:
         faults = sorted(self._faults, key=lambda fault: fault.at_us)
         return [replace(fault, optional=True) for fault in faults]
 
@@ -173,6 +220,13 @@ class FaultPlanner:
     def _leader(self) -> Targets:
         return (Target("role", self.pilot.leader_role),)
 
+    @property
+    def _can_crash_leader(self) -> bool:
+        # A role may select any nodes, and so can respect neither a limit nor an exemption.
+        may_lead = {*(self.pilot.leader_candidates or self._nodes)}
+        is_limited = self.model.assumptions.max_failures is not None
+        return not is_limited and may_lead <= {*self.model.nodes_that("recover")}
+
     def _ends(self) -> tuple[Targets, Targets]:
         """Draw the senders and the receivers of some links."""
         if self.draw.chance(0.25):
@@ -211,9 +265,7 @@ class FaultPlanner:
         size = draw.choice((1, 1, 1, 1, 1, 2, len(candidates)))
         if limit is not None:
             size = min(size, limit - len(down))
-        # A role may select any nodes, and so can respect neither a limit nor an exemption.
-        may_lead = self.pilot.leader_candidates or self._nodes
-        if size == 1 and limit is None and {*may_crash} >= {*may_lead} and self._aims_at_leader():
+        if size == 1 and self._can_crash_leader and self._aims_at_leader():
             targets = self._leader
         else:
             targets = node_targets(draw.subset(candidates, max(0, size)))

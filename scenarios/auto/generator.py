@@ -10,18 +10,19 @@ from typing import Any
 
 from splitbrain.scenarios.auto.easy_cases import is_fault_free, with_quiet_stretch
 from splitbrain.scenarios.auto.fault_model import FaultModel, fault_model
-from splitbrain.scenarios.auto.faults import FaultPlanner, possible_kinds
+from splitbrain.scenarios.auto.faults import FaultPlanner, can_depose_successors, possible_kinds
 from splitbrain.scenarios.auto.host_faults import HostFaults
 from splitbrain.scenarios.auto.load import Load
 from splitbrain.scenarios.auto.needs import Needs
 from splitbrain.scenarios.auto.pilot import SCALES_PER_RUN, Pilot, run_pilot
 from splitbrain.scenarios.auto.sampling import Sampler
-from splitbrain.scenarios.auto.timeline import draw_timeline
+from splitbrain.scenarios.auto.timeline import draw_timeline, may_shorten_load, shorten_load
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.reading.drawn_configurations import keep_replaced, read_with_draw
-from splitbrain.scenarios.runner import with_drawn_pause_order
+from splitbrain.scenarios.runner import with_drawn_pause_order, with_interleaving
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
+from splitbrain.sim.faults.faults import Pause
 from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.links.links import link_mapping
 from splitbrain.sim.rng import Streams
@@ -79,14 +80,21 @@ class AutoSettings:
         )
         faults = planner.plan(permanent_crash=needs.permanent_crash)
         # These come last, so that a seed's other faults and its load do not depend on them.
-        # The pause order and the late duplicates draw from copies, so they are independent too.
+        # They draw from copies of the stream, so they are independent of each other too.
         faults = with_drawn_pause_order(scenario, faults, copy(rng))
+        if scenario.release.deposes_successors:
+            successions = planner.plan_successions(draw.fork("successions"))
+            if any(isinstance(fault, Pause) for fault in successions):
+                load.aim_at_paused_leader(line.pace_us)
+            faults = with_interleaving(scenario, successions) or faults
         if scenario.release.draws_late_duplicates:
-            own_rng = Random(f"late duplicates {copy(rng).getrandbits(64)}")
-            faults += planner.plan_late_duplicates(replace(draw, rng=own_rng))
+            faults += planner.plan_late_duplicates(draw.fork("late duplicates"))
+        short_load = draw.fork("short load")
         clocks, faults = HostFaults(scenario, model, pilot).plan(line, draw, faults)
         if seed is not None and is_fault_free(seed):
             faults, clocks = [], {}
+        elif vary_load and may_shorten_load(load):
+            shorten_load(load, line, pilot, scale_us, short_load)
         raw = {key: value for key, value in scenario.raw.items() if key not in ("nemesis", "draw")}
         if model.assumptions.fifo and not (link := link_mapping(raw.get("link"))).get("reorder"):
             raw["link"] = {**link, "fifo": True}
@@ -113,9 +121,23 @@ class AutoSettings:
             },
             "assumptions": model.to_value(),
             "faults": [*possible_kinds(model, self._has_fallible_clients), *host.kinds()],
+            "variations": self._variations(),
             "not_tried": host.not_tried(),
             **({"no_permanent_crash": True} if lacks_permanent_crash(self.scenario, model) else {}),
         }
+
+    def _variations(self) -> list[str]:
+        """Name what seeds draw besides single faults, as far as it applies to this scenario."""
+        scenario, model, release = self.scenario, self.model, self.scenario.release
+        has_pauses = "pause" in possible_kinds(model, False) and not scenario.kinds.has_programs
+        load = Load(scenario, Needs.of(scenario.checks), Sampler(Random(0), 1))
+        applies = {
+            "interleaved backlogs": release.interleaves_backlog and has_pauses,
+            "leader successions": release.deposes_successors
+            and can_depose_successors(model, self.pilot),
+            "short load": may_shorten_load(load),
+        }
+        return [name for name, is_drawn in applies.items() if is_drawn]
 
     def lines(self) -> list[str]:
         """Describe the settings, and name the keys that override them."""
@@ -131,6 +153,8 @@ class AutoSettings:
             f"  assumptions: {self.model}",
             f"  faults:      {', '.join(self.to_json()['faults']) or 'none fit the assumptions'}",
         ]
+        if variations := self._variations():
+            lines.append(f"  variations:  {', '.join(variations)}")
         return lines + [f"  note: {note}" for note in self._notes()]
 
     def _notes(self) -> Iterator[str]:

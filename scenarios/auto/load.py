@@ -20,7 +20,7 @@ from splitbrain.scenarios.runs.failed_admin_operations import is_administrative_
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.scenarios.traffic.spec import Traffic, WorkItem
-from splitbrain.sim.units import format_duration
+from splitbrain.sim.units import format_duration, parse_duration
 
 _MAX_CLIENTS = 6
 _MAX_REPEATS = 3  # the workload grows to at most this many times the scenario's calls
@@ -159,6 +159,27 @@ class Load:
         for key, value in varied.items():
             if not self._is_drawn(f"traffic.{key}"):
                 self.traffic_changes[key] = value
+
+    def aim_at_paused_leader(self, pace_us: int) -> None:
+        """Choose, among the settings that `vary_clients` has varied, many slow clients on one key.
+
+        A client that has timed out leaves a paused leader. Only one that has been idle throughout
+        the failover sends it a new request, after its successor has changed the answer. So the
+        clients think for about as long as a pause lasts, and time out after a part of it.
+        """
+        traffic, changes = self.scenario.traffic, self.traffic_changes
+        if type(traffic) is not Traffic or "think" not in changes:
+            return
+        if "client" in changes:
+            timeout_us = min(self.draw.time(pace_us), traffic.options.timeout_us)
+            if timeout_us > parse_duration(changes["client"]["timeout"]):
+                changes["client"]["timeout"] = format_duration(timeout_us)
+        if "keys" in changes:
+            changes["keys"] = 1
+        if "clients" in changes:
+            changes["clients"] = max(_MAX_CLIENTS, self.clients)
+        think_us = self.draw.time(self.clients * pace_us * 0.6)
+        changes["think"] = f"1us..{format_duration(think_us)}"
 
     def _client_nodes(self, traffic: NodeTraffic) -> dict[str, Any]:
         """Vary the settings of ``protocol: client`` that the scenario does not give."""

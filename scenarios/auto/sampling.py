@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from copy import copy
 from dataclasses import dataclass
 from random import Random
 from typing import TypeVar
@@ -16,6 +17,10 @@ class Sampler:
 
     rng: Random
     grain_us: int
+
+    def fork(self, name: str) -> Sampler:
+        """Return a sampler with a stream of its own, and leave this one's stream unchanged."""
+        return Sampler(Random(f"{name} {copy(self.rng).getrandbits(64)}"), self.grain_us)
 
     def chance(self, probability: float = 0.5) -> bool:
         """Return True with the given probability."""

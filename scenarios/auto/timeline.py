@@ -18,11 +18,14 @@ from dataclasses import dataclass
 from splitbrain.scenarios.auto.load import Load, must_stop_traffic
 from splitbrain.scenarios.auto.pilot import Pilot
 from splitbrain.scenarios.auto.sampling import Sampler
+from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
+from splitbrain.sim.faults.plan import Plan
 
 _SHARE_UNCHANGED = 0.2
 _SHARE_FAST = 0.25
 _SHARE_SLOW = 0.1
+_SHARE_SHORT_LOAD = 0.7
 _OPERATIONS_AFTER_FAULTS = 10
 _FINAL_READ_TIMEOUTS = 6  # a client must first give up the connections that the faults broke
 
@@ -79,6 +82,32 @@ def draw_timeline(load: Load, pilot: Pilot, scale_us: int, *, vary_load: bool) -
         load.stop_traffic(until_us)
         end_us = until_us + quiet_us
     return Timeline(pace_us, start_us, heal_us, end_us)
+
+
+def may_shorten_load(load: Load) -> bool:
+    """Return whether the load is that of ``protocol: client``, and nothing depends on its end."""
+    scenario, traffic, needs = load.scenario, load.scenario.traffic, load.needs
+    if not (scenario.release.shortens_load and isinstance(traffic, NodeTraffic)):
+        return False
+    is_scripted = traffic.calls or traffic.also or scenario.workload or scenario.faults
+    has_own_end = load.last_us is not None or traffic.operations is not None or traffic.idle
+    is_needed = needs.same_times or needs.late_operations or needs.idle_end
+    return not (is_scripted or has_own_end or is_needed)
+
+
+def shorten_load(load: Load, line: Timeline, pilot: Pilot, scale_us: int, draw: Sampler) -> None:
+    """End the load soon after the faults, in most seeds.
+
+    The healed phase leaves several client timeouts for the final reads, and a load that fills it
+    can cost more than the faults. The other seeds keep that load, because only they find a system
+    that recovers and then fails again.
+    """
+    traffic = load.scenario.traffic
+    assert isinstance(traffic, NodeTraffic)
+    usual_us, _ = traffic.phases(Plan(), line.duration_us)
+    until_us = max(line.heal_us, load.first_us) + _tail(load, pilot, scale_us)
+    if until_us < usual_us and draw.chance(_SHARE_SHORT_LOAD):
+        load.stop_traffic(until_us)
 
 
 def _quiet_period(load: Load, pilot: Pilot, scale_us: int) -> int:

@@ -94,6 +94,8 @@ def _head(summary: Mapping[str, Any]) -> Iterator[str]:
         yield f"failing: {percent(share)}, 95 % confidence interval {between}"
     if auto := summary.get("auto_nemesis"):
         scale, kinds = format_duration(auto["time_scale_us"]), ", ".join(auto["faults"])
+        if variations := auto.get("variations"):
+            kinds += f"; also {', '.join(variations)}"
         yield f"nemesis: auto, time_scale {scale}: {kinds or 'no fault fits the assumptions'}"
 
 
