@@ -33,6 +33,8 @@ BUGS = (
     Bug("hangs", "answers no request after a crash", "store", "recovers", (*FORMS,)),
     Bug("read-only", "refuses all writes after a crash", "store", "recovers", (*FORMS,)),
     Bug("local-reads", "serves reads from a deposed leader", "replicas", "linearizable"),
+    Bug("unchecked-lease", "serves a stale read after a pause", "lease", "linearizable"),
+    Bug("no-consistency-check", "lets a follower skip the consistency check", "log", "always"),
     Bug("no-deduplication", "applies a retry twice", "store", "linearizable"),
     Bug("never-suspects", "never suspects a crashed node", "detector", "eventually-perfect"),
 )

@@ -71,6 +71,12 @@ COVERED_ELSEWHERE = {
             ("election-threads.yaml", "threads"),
         ]
     },
+    **{
+        (f"examples/classic_bugs/{file}", "committed_entries_agree"): (
+            f"{MATRIX}[log-class-no-consistency-check]"
+        )
+        for file in ("log_class.py", "log-class.yaml")
+    },
     ("examples/programs/aioraft_election/aioraft_node.py", "one_leader_per_term"): AIORAFT,
     ("examples/programs/aioraft_election/election.yaml", "one_leader_per_term"): AIORAFT,
     (f"{SITE_STARTER}/protocol.txt", "keeps_proposals"): f"{SITE}[volatile]",
