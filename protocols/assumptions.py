@@ -36,6 +36,7 @@ class Assumptions:
         max_drift: The largest difference between the rates of two clocks, in ppm.
         max_fsync: The longest that a slow disk delays an fsync, in µs. With 0, there are no slow
             disks, and no crash is aimed at a file operation.
+        resets: Whether the TCP connections of programs may be reset while both ends keep running.
     """
 
     crashes: Crashes = "recover"
@@ -48,11 +49,12 @@ class Assumptions:
     clock_steps: bool = False
     max_drift: int = 0
     max_fsync: int = 0
+    resets: bool = False
 
     def __post_init__(self) -> None:
         if self.crashes not in CRASH_MODELS:
             raise TypeError(f"crashes: expected one of {CRASH_MODELS}, got {self.crashes!r}")
-        for name in ("fifo", "duplicates", "loss", "clock_steps"):
+        for name in ("fifo", "duplicates", "loss", "clock_steps", "resets"):
             if not isinstance(given := getattr(self, name), bool):
                 raise TypeError(f"{name}: expected True or False, got {given!r}")
         for name, unit in _UNITS.items():
@@ -74,6 +76,7 @@ class Assumptions:
             clock_steps=self.clock_steps and other.clock_steps,
             max_drift=min(self.max_drift, other.max_drift),
             max_fsync=min(self.max_fsync, other.max_fsync),
+            resets=self.resets and other.resets,
         )
 
 
@@ -94,7 +97,8 @@ def assumes(**assumptions: Any) -> Callable[[C], C]:
     Args:
         **assumptions: Any of ``crashes`` (``"none"``, ``"stop"`` or ``"recover"``), ``fifo``,
             ``duplicates``, ``loss``, ``max_delay`` (µs), ``max_failures``, ``max_clock_skew`` (µs),
-            ``clock_steps``, ``max_drift`` (ppm) and ``max_fsync`` (µs); see docs/fuzzing.md.
+            ``clock_steps``, ``max_drift`` (ppm), ``max_fsync`` (µs) and ``resets``; see
+            docs/fuzzing.md.
             If a value depends on the protocol's parameters, pass a function that takes the process
             and returns the value.
 

@@ -78,6 +78,7 @@ class FaultModel:
             "clock_steps": common.clock_steps,
             "max_drift": common.max_drift,
             "max_fsync": format_duration(common.max_fsync),
+            "resets": common.resets,
         }
 
     def __str__(self) -> str:

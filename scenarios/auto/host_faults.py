@@ -23,12 +23,13 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.downtime import peak_nodes_down
 from splitbrain.sim.faults.nemesis_kinds import AUTO_KINDS, Condition
-from splitbrain.sim.faults.targets import TRIGGER
+from splitbrain.sim.faults.targets import ALL, TRIGGER
+from splitbrain.sim.programs.host.net.packets import Tcp
 from splitbrain.sim.programs.lifecycle import AsyncioNode
 from splitbrain.sim.programs.output import FILE_OPERATION_NAMES, UnsyncedSend
 from splitbrain.sim.units import format_duration
 
-_SHARE_CLOCKS, _SHARE_SLOW_THREADS = 0.6, 0.5
+_SHARE_CLOCKS, _SHARE_SLOW_THREADS, _SHARE_RESETS = 0.6, 0.5, 0.6
 _DISK_SHARES = 0.4, 0.5  # of the seeds with a slow disk, and with aimed crashes
 _LONE_WRITER_SHARES = 0.7, 0.9  # without replicas, network faults can lose no data
 # Of the aimed crashes. The rest leave some kills, whose unsynced data a later power loss can take.
@@ -100,6 +101,7 @@ class HostFaults:
             "files": model.assumptions.max_failures != 0 and self._crash_targets,
             "threads": scenario.release.slows_threads and model.is_asynchronous and self._threaded,
         }
+        holds["connections"] = self.pilot.has_connections
         is_aimed = holds["files"] and model.assumptions.max_fsync
         holds["aimed crashes"] = is_aimed and scenario.release.tears_aimed_writes
         holds["power losses"] = holds["aimed crashes"] and self._crash_modes() - {"kill"}
@@ -130,8 +132,8 @@ class HostFaults:
         kinds, clocks, faults = self.kinds(), dict[str, Any](), list[f.Fault]()
         if not kinds or line.start_us >= line.heal_us:
             return clocks, [*others]
-        # With separate streams, switching off one of the four leaves the others as they were.
-        clock, disk, crash, threads = _split(draw, 4)
+        # With separate streams, switching off one of these leaves the others as they were.
+        clock, disk, crash, threads, resets = _split(draw, 5)
         # A seed has only one kind of clock fault, or their errors would add up.
         weighted = [kind for kind in kinds for _ in range(AUTO_KINDS[kind].weight)]
         match clock.choice(weighted) if weighted and clock.chance(_SHARE_CLOCKS) else None:
@@ -162,7 +164,25 @@ class HostFaults:
                 faults += self._last_restart(line, last, others)
         if "slow-threads" in kinds and threads.chance(_SHARE_SLOW_THREADS):
             faults.append(self._slow_threads(line, threads))
+        if "reset" in kinds and resets.chance(_SHARE_RESETS):
+            faults += self._resets(line, resets)
         return clocks, [*others, *(replace(fault, optional=True) for fault in faults)]
+
+    def _resets(self, line: Timeline, draw: Sampler) -> Iterator[f.Reset]:
+        """Reset connections, mostly while data is in flight: an idle one loses nothing."""
+        clients = (kind for kind in self.scenario.kinds if kind.name in self.pilot.client_kinds)
+        excluded = {node for kind in clients for node in kind.nodes}
+        servers = [node for node in self.scenario.nodes if node not in excluded]
+        for _ in range(draw.choice((2, 4, 8))):
+            at_us = draw.time(draw.between(line.start_us, line.heal_us))
+            server = f.node_targets([draw.choice(servers)])
+            reset = f.Reset(at_us=at_us, src=server, dst=(ALL,))
+            if at_us < line.heal_us and draw.chance(0.75):
+                skip, within_us = draw.choice((0, 0, 1, 2)), line.heal_us - at_us
+                after = f.Trigger("sends", Tcp.__name__, server, skip, within_us=within_us)
+                yield replace(reset, after=after)
+            elif at_us < line.heal_us:
+                yield reset
 
     def _slow_threads(self, line: Timeline, draw: Sampler) -> f.Fault:
         """Widen races, which need a request to arrive while another thread is preempted."""

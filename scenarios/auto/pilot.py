@@ -30,6 +30,7 @@ from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.cluster.roles import role_of
 from splitbrain.sim.faults.faults import Crash, Fault, Partition, Target
 from splitbrain.sim.faults.plan import Plan
+from splitbrain.sim.programs.host.net.packets import Tcp
 from splitbrain.sim.programs.lifecycle import AppUsage
 from splitbrain.sim.programs.output import FILE_OPERATION_NAMES
 
@@ -68,6 +69,7 @@ class Pilot:
         is_assumed: Whether the time scale is a default, because nothing could be measured.
         file_kinds: The kinds of program that changed a file.
         preempted: The nodes on which a thread was preempted.
+        has_connections: Whether a program sent data over TCP.
     """
 
     time_scale_us: int
@@ -85,6 +87,7 @@ class Pilot:
     is_assumed: bool = False
     file_kinds: frozenset[str] = frozenset()
     preempted: frozenset[NodeId] = frozenset()
+    has_connections: bool = False
 
 
 def run_pilot(scenario: Scenario) -> Pilot:
@@ -128,6 +131,7 @@ def run_pilot(scenario: Scenario) -> Pilot:
         is_assumed=is_assumed,
         file_kinds=_file_kinds(scenario, events),
         preempted=frozenset(cluster.get_or_create_shared_state(AppUsage).preempted),
+        has_connections=scenario.kinds.has_asyncio and _has_tcp_data(events),
     )
 
 
@@ -284,6 +288,11 @@ def _client_kinds(scenario: Scenario, cluster: Cluster) -> frozenset[str]:
     kinds, callers = scenario.kinds, {operation.node for operation in cluster.history}
     calling = frozenset(kind.name for kind in kinds if callers.intersection(kind.nodes))
     return calling if kinds.has_asyncio and len(calling) < len(kinds.each) else frozenset()
+
+
+def _has_tcp_data(events: Iterable[Event]) -> bool:
+    sent = (effect for event in events for effect in event.get("effects", ()) if "send" in effect)
+    return any(_type_name(effect.get("value")) == Tcp.__name__ for effect in sent)
 
 
 def _file_kinds(scenario: Scenario, events: Iterable[Event]) -> frozenset[str]:

@@ -404,5 +404,8 @@ def _fault_end(fault: f.Fault, plan: Sequence[f.Fault]) -> int | None:
     return min(ends, default=None)
 
 
-_INSTANT_FAULTS = (f.Crash, f.Recover, f.Restart, f.Resume, f.Fire, f.Release, f.ClockStep, f.Twin)
+_INSTANT_FAULTS = (
+    *(f.Crash, f.Recover, f.Restart, f.Resume, f.Fire),
+    *(f.Release, f.Reset, f.ClockStep, f.Twin),
+)
 _INSTANT_DISK_FAULTS = ("wipe", "corrupt")

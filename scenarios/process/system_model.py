@@ -27,6 +27,8 @@ def describe_network(model: Assumptions) -> str:
         parts.append("no loss")
     if not model.duplicates:
         parts.append("no duplicates")
+    if model.resets:
+        parts.append("connection resets")
     return ", ".join(parts)
 
 

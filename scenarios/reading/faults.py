@@ -17,7 +17,7 @@ from splitbrain.scenarios.process.value_classes import value_class_names
 from splitbrain.scenarios.runs.fault_targets import inferred_roles
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.scenarios.traffic.spec import Traffic
-from splitbrain.sim.faults.faults import Fault, Fire, OneMessage, Restart, Trigger
+from splitbrain.sim.faults.faults import Disk, Fault, Fire, OneMessage, Reset, Restart, Trigger
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec, parse_nemesis
 from splitbrain.sim.faults.plan import Plan, parse_plan
 from splitbrain.sim.faults.targets import PlanScope
@@ -152,6 +152,13 @@ class FaultContext:
         if isinstance(fault, Restart) and fault.graceful and self._lacks_commands():
             hint = "only a traced command can get SIGTERM, and no node runs a command"
             raise FieldError(True, "false", path=("graceful",), hint=hint)
+        has_no_programs = self.kinds is not None and not self.kinds.has_asyncio
+        if isinstance(fault, Disk) and fault.enospc and has_no_programs:
+            hint = "only a program or a command can see that error, and no node runs one"
+            raise FieldError(True, "false", path=("enospc",), hint=hint)
+        if isinstance(fault, Reset) and has_no_programs:
+            hint = "no node runs a program with sockets; to lose messages, use `message` or `link`"
+            raise FieldError("reset", "a fault without connections", path=("reset",), hint=hint)
         if isinstance(fault, Restart) and fault.parameters is not None and self.make is not None:
             named = [target.name for target in fault.targets if target.kind == "node"]
             try:

@@ -44,10 +44,17 @@ class Disk:
     acknowledged: list[Changes] = field(default_factory=list)
     lying: int = 0
     torn: int = 0
-    full: int = 0
+    full: int = 0  # a write crashes the node
+    out_of_space: int = 0  # a program's write fails
     damaged: dict[int, str] = field(default_factory=dict)
     usages: list[tuple[str, Any]] = field(default_factory=list)
     """The active disk faults, as (kind, usage counter) pairs."""
+
+    def record_enospc(self) -> None:
+        """Count that a program has been refused space, for the active faults that fill the disk."""
+        for fault, usage in self.usages:
+            if fault == "full":
+                usage.touched, usage.has_failed_write = usage.touched + 1, True
 
     def increment_fault_hit_counts(self, kind: str, count: int = 1) -> None:
         """Add ``count`` to the hit counter of each active disk fault of this ``kind``.

@@ -28,6 +28,7 @@ from splitbrain.sim.faults.faults import (
     Pause,
     Recover,
     Release,
+    Reset,
     Restart,
     Resume,
     Slow,
@@ -40,6 +41,7 @@ from splitbrain.sim.faults.triggers import is_mid_step_crash
 from splitbrain.sim.units import format_duration, format_seconds
 
 _ALL = (Target("all"),)
+FULL_DISK_CRASH = ": storing something crashes the node"
 _INTERLEAVED = "senders served in any order"
 
 
@@ -302,10 +304,13 @@ def _describe_disk_fault(fault: Disk, style: _Style) -> str:
         noticed = "recovery finds it" if fault.detected else "nobody notices"
         until = "" if fault.until_us is None else f" until {style.duration(fault.until_us)}"
         return style.instant(fault, f"{disk} damages one stored field and {noticed}{until}")
+    if fault.enospc:
+        return style.timed(fault, f"{disk} is full: writes fail with ENOSPC")
     does = {
         "lose-unsynced": "acknowledges syncs that it doesn't do",
         "torn": "leaves the last write half done at a crash",
-        "full": "is full: storing something crashes the node",
+        # Only the run shows what follows, because a traced command gets ENOSPC without the option.
+        "full": f"is full{FULL_DISK_CRASH}" if style.for_trace else "is full",
         "slow": f"takes {style.duration(fault.delay_us)} more for each sync",
     }
     return style.timed(fault, f"{disk} {does[fault.kind]}")
@@ -402,6 +407,14 @@ def _describe_message_hold(fault: Hold, style: _Style) -> str:
     return style.timed(fault, f"{_format_link_endpoints(fault, style)} are held back")
 
 
+def _describe_reset(fault: Reset, style: _Style) -> str:
+    src, dst = _format_targets(fault.src), _format_targets(fault.dst)
+    if fault.src == fault.dst == _ALL:
+        return style.instant(fault, "all connections are reset")
+    ends = f"of {src}" if fault.dst == _ALL else f"between {src} and {dst}"
+    return style.instant(fault, f"the connections {ends} are reset")
+
+
 def _describe_message_fault(fault: OneMessage, style: _Style) -> str:
     kind = f" {fault.type}" if fault.type else ""
     many = fault.times != 1
@@ -443,4 +456,5 @@ _FORMATTERS: Mapping[type[Fault], Callable[[Any, _Style], str]] = {
     OneMessage: _describe_message_fault,
     Disk: _describe_disk_fault,
     Twin: _describe_twin,
+    Reset: _describe_reset,
 }

@@ -383,6 +383,26 @@ class Hold(Fault):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Reset(Fault):
+    """The TCP connections between programs or servers are reset, as by a proxy or a firewall.
+
+    Both ends get ``ECONNRESET`` at once, and data in flight is lost in both directions. The nodes
+    keep running, and may connect again.
+
+    The third example lets a request take effect, and loses its reply. If the client then retries,
+    a server without deduplication applies the request twice.
+
+    Examples:
+        {at: 5s, reset: n1}
+        {at: 5s, reset: {from: n1, to: n2}}
+        {at: 5s, after: {sends: Tcp, node: n1}, reset: trigger}
+    """
+
+    src: Targets
+    dst: Targets
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Release(Fault):
     """Every hold ends, and the messages that were held back are delivered in order.
 
@@ -461,7 +481,9 @@ class Disk(Fault):
     * ``corrupt``: a random durable field is damaged. The node notices when it tries to recover from
       a crash, and cannot recover until the fault ends. With ``detected: false``, the field is
       silently and permanently reset to its default instead.
-    * ``full``: a step that writes to the disk crashes the node.
+    * ``full``: a step that writes to the disk crashes the node. With ``enospc: true``, a Python
+      program instead gets the error ``ENOSPC`` if it creates or extends a file, as a traced command
+      always does.
     * ``slow``: each fsync takes longer by the time ``delay_us``. If the node runs a program and
       crashes during an fsync on its event loop, that step's file operations may be undone. Set
       ``undo: false`` to prevent that.
@@ -471,6 +493,7 @@ class Disk(Fault):
         {at: 5s, for: 10s, disk: n1, fault: lose-unsynced}
         {at: 5s, for: 10s, disk: n1, fault: torn}
         {at: 5s, for: 10s, disk: n1, fault: full}
+        {at: 5s, for: 10s, disk: n1, fault: full, enospc: true}
         {at: 5s, for: 10s, disk: n1, fault: slow, delay: 20ms}
         {at: 5s, for: 10s, disk: n1, fault: corrupt}
         {at: 5s, disk: n1, fault: corrupt, detected: false}
@@ -482,6 +505,7 @@ class Disk(Fault):
     delay_us: int = 0
     detected: bool = True
     undo: bool = True
+    enospc: bool = field(default=False, repr=False)  # see `Fault.after`
 
 
 FAULTS: dict[str, type[Fault]] = {
@@ -503,6 +527,7 @@ FAULTS: dict[str, type[Fault]] = {
     "message": OneMessage,
     "disk": Disk,
     "twin": Twin,
+    "reset": Reset,
 }
 """Fault classes by their keyword in scenario files."""
 
@@ -512,8 +537,8 @@ NAMES: dict[type[Fault], str] = {cls: name for name, cls in FAULTS.items()}
 def _unpickle(fault: Fault, state: list[Any]) -> None:
     """Restore a fault. Earlier releases pickled it without the fields that came later."""
     names = [one.name for one in fields(fault)]
-    newest_first = ("interleave", "torn", "power_loss", "threads", "timers_first", "optional")
-    for added in newest_first:
+    since_0_7 = ("enospc", "interleave", "torn", "power_loss")
+    for added in (*since_0_7, "threads", "timers_first", "optional"):  # the newest first
         if added in names and len(state) < len(names):
             names.remove(added)
             object.__setattr__(fault, added, False)

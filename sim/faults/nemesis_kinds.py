@@ -28,6 +28,7 @@ from splitbrain.sim.faults.faults import (
     Pause,
     Recover,
     Release,
+    Reset,
     Resume,
     Shape,
     Slow,
@@ -59,6 +60,7 @@ Condition = Literal[
     "aimed crashes",  # the same, and crashes are aimed at those files
     "power losses",  # the same, and such a crash need not be a kill
     "lone writer",  # crashes are aimed at the files of only one node
+    "connections",  # some program sends data over TCP
     "threads",  # some node's threads are preempted, and may be slowed down
 ]
 
@@ -403,6 +405,12 @@ def _draw_message_hold(sampler: FaultSampler) -> tuple[Fault, ...]:
     return (Hold(**sampler.draw_timing_fields(), **_draw_link_endpoints(sampler)),)
 
 
+def _draw_reset(sampler: FaultSampler) -> tuple[Fault, ...]:
+    at_us, _ = sampler.draw_time_window()
+    ends = _draw_link_endpoints(sampler)
+    return (Reset(at_us=at_us, src=ends["src"], dst=ends["dst"]),)
+
+
 def _draw_hold_and_release(sampler: FaultSampler) -> tuple[Fault, ...]:
     at_us, until_us = sampler.draw_time_window()
     return Hold(at_us=at_us, **_draw_link_endpoints(sampler)), Release(at_us=until_us)
@@ -545,6 +553,8 @@ _ALL_KINDS = (
         auto=[Auto(2, "restart", "recovery", weight=2)]),
     Kind(_LATE_DUPLICATE, _draw_late_duplicate, nodes=2, asked=True, base="link:duplicate"),
     Kind("partition:one", _draw_single_isolation, nodes=2, asked=True, base="partition:isolate"),
+    Kind("reset", _draw_reset, nodes=2, asked=True, without=_NO_DURATION,
+        auto=[Auto(21, "reset", "connections", enabled_by=("resets",))]),
 )  # fmt: skip
 
 KINDS: Mapping[str, Kind] = {kind.name: kind for kind in _ALL_KINDS}

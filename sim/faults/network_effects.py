@@ -19,6 +19,7 @@ from splitbrain.sim.faults.network_faults import (
     PartitionRule,
 )
 from splitbrain.sim.faults.target_resolver import TargetResolver
+from splitbrain.sim.faults.targets import TRIGGER
 from splitbrain.sim.faults.usage import StartHandler, Undo, Usage, lacks_target, sort_groups
 
 _SIZED_SHAPES = ("minority", "majority", "halves", "bridge", "ring")
@@ -48,6 +49,7 @@ class NetworkEffects:
             f.Release: self._release_all_holds,
             f.OneMessage: self._start_message_fault,
             f.Twin: self._start_twin,
+            f.Reset: self._reset_connections,
         }
 
     def _install_rule(
@@ -139,6 +141,17 @@ class NetworkEffects:
             usage.touched += len(rule.held)
             self.cluster.network.rules.remove(rule)
             self._release_held_messages(rule)
+
+    def _reset_connections(self, usage: Usage, cause: int) -> None:
+        links = self._affected_links(usage)
+        planned, fired = usage.fault, usage.fault_with_actual_times
+        ends = zip((*planned.src, *planned.dst), (*fired.src, *fired.dst), strict=True)
+        # A stored run has no other record of the node that triggered the fault.
+        usage.targets += tuple(bound.name for given, bound in ends if given == TRIGGER)
+        for name, node in self.cluster.nodes.items():
+            if reset := getattr(node.guest, "reset_connections", None):
+                peers = {b if a == name else a for a, b in links if name in (a, b)}
+                usage.touched += reset(peers, cause)
 
     def _affected_links(self, usage: Usage) -> frozenset[tuple[NodeId, NodeId]]:
         """Resolve a fault's links, and record the ends that a role or a random draw selected."""

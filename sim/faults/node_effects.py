@@ -8,7 +8,7 @@ from typing import Any
 
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.cluster import Cluster
-from splitbrain.sim.cluster.disk import Disk
+from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.target_resolver import TargetResolver
 from splitbrain.sim.faults.usage import StartHandler, Undo, Usage, prolongs_downtime
@@ -300,14 +300,13 @@ class NodeEffects:
         hit = self._resolve(usage)
         usage.targets = tuple(hit)
         for node in hit:
-            disk = self.cluster.nodes[node].ensure_disk()
             self.cluster.trace_event(node, "disk", cause, why=fault.kind)
-            self._set_disk_fault_active(disk, usage, on=True)
+            self._set_disk_fault_active(self.cluster.nodes[node], usage, on=True)
 
         def stop(end: int) -> None:
             for node in (n for n in hit if n in self.cluster.nodes):
                 self.cluster.trace_event(node, "disk", end, why=f"{fault.kind} ends")
-                self._set_disk_fault_active(self.cluster.nodes[node].ensure_disk(), usage, on=False)
+                self._set_disk_fault_active(self.cluster.nodes[node], usage, on=False)
                 self.cluster.instrument_node(node).shorten_current_fsync()
                 if node in self._stuck and not self._down.get(node):
                     del self._stuck[node]
@@ -315,8 +314,8 @@ class NodeEffects:
 
         return stop
 
-    def _set_disk_fault_active(self, disk: Disk, usage: Usage, *, on: bool) -> None:
-        fault = usage.fault_with_actual_times
+    def _set_disk_fault_active(self, node: Node, usage: Usage, *, on: bool) -> None:
+        fault, disk = usage.fault_with_actual_times, node.ensure_disk()
         by = 1 if on else -1
         if fault.kind == "lose-unsynced":
             disk.lying += by
@@ -324,6 +323,8 @@ class NodeEffects:
                 disk.persist_falsely_synced_writes()
         elif fault.kind == "torn":
             disk.torn += by
+        elif fault.enospc and hasattr(type(node.process), "__guest__"):  # a class sees no errors
+            disk.out_of_space += by
         elif fault.kind == "full":
             disk.full += by
         elif fault.kind == "slow":

@@ -29,13 +29,16 @@ def check_link_options(fields: Fields) -> None:
             fields.errors.append(error)
 
 
+_DISK_KIND_OF_KEY = {"delay": "slow", "undo": "slow", "detected": "corrupt", "enospc": "full"}
+
+
 def check_disk_options(fields: Fields) -> None:
     """Reject options and end times that do not apply to the kind of disk fault."""
     given, kind = fields.value, fields.value.get("fault")
     if kind == "slow" and "delay" not in given:
         allowed = 'a duration such as "20ms", added to each fsync'
         fields.errors.append(FieldError(None, allowed, path=("delay",), hint="add this key"))
-    for key, only in (("delay", "slow"), ("undo", "slow"), ("detected", "corrupt")):
+    for key, only in _DISK_KIND_OF_KEY.items():
         if key in given and kind != only:
             error = FieldError(given[key], f"{key} only with fault: {only}", path=(key,))
             fields.errors.append(error)
@@ -107,9 +110,7 @@ _ENDLESS: dict[str, Any] = {"properties": {"until": False, "for": False}}
 DISK_RULES: dict[str, Any] = {
     "allOf": [
         {"if": {"properties": {"fault": {"const": "slow"}}}, "then": {"required": ["delay"]}},
-        _make_key_restriction_schema("delay", "slow"),
-        _make_key_restriction_schema("undo", "slow"),
-        _make_key_restriction_schema("detected", "corrupt"),
+        *(_make_key_restriction_schema(key, kind) for key, kind in _DISK_KIND_OF_KEY.items()),
         {"if": {"properties": {"fault": {"const": "wipe"}}}, "then": _ENDLESS},
         {
             "if": {"properties": {"detected": {"const": False}}, "required": ["detected"]},

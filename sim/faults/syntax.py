@@ -275,6 +275,7 @@ _DISK_OPTIONS = (
     _duration_option("delay", "delay_us", shown=_is_slow_disk),
     _flag_option("detected"),
     _flag_option("undo"),
+    _flag_option("enospc"),
 )
 _UP_DOWN = (
     _duration_option("up", "up_us", least=1, needed=True),
@@ -352,5 +353,6 @@ FAULT_SYNTAX: Mapping[str, FaultSyntax] = {
         check=check_twin_options,
         rules=TWIN_RULES,
     ),
+    "reset": _make_fault_syntax("reset", subject=ENDS, lasting=False),
 }
 """The syntax of each fault keyword in :data:`splitbrain.sim.faults.faults.FAULTS`."""

@@ -18,6 +18,7 @@ from splitbrain.sim.faults.faults import (
     Link,
     OneMessage,
     Partition,
+    Reset,
     Target,
     Targets,
     node_targets,
@@ -365,7 +366,7 @@ def parse_link_endpoints(value: object, setting: PlanScope) -> Parts:
     return {"src": src, "dst": dst}
 
 
-def serialize_link_endpoints(fault: Link | Hold | OneMessage) -> object:
-    """Serialize the endpoints of a link, hold or message fault."""
+def serialize_link_endpoints(fault: Link | Hold | OneMessage | Reset) -> object:
+    """Serialize the endpoints of a link, hold, message or reset fault."""
     src = serialize_targets(fault.src)
     return src if fault.dst == (ALL,) else {"from": src, "to": serialize_targets(fault.dst)}

@@ -26,6 +26,7 @@ class Usage:
     ``groups`` are the sides of a partition that splits the nodes, smallest first.
     ``blocked`` pairs senders with the nodes that they cannot reach, for any other partition.
     ``is_injected`` marks a fault that a SimPy process has added during the run.
+    ``has_failed_write`` marks a full disk that has given a program the error ``ENOSPC``.
     """
 
     index: int
@@ -38,6 +39,7 @@ class Usage:
     is_injected: bool = False
     groups: NodeGroups = ()
     blocked: Sequence[tuple[Sequence[NodeId], Sequence[NodeId]]] = ()
+    has_failed_write: bool = False
 
     def postpone(self, offset_us: int) -> None:
         """Count the fault's times from ``offset_us``."""

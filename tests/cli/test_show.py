@@ -51,6 +51,7 @@ def test_json_has_the_assumptions(splitbrain: Splitbrain) -> None:
         "max_delay_us": 49_999,  # a round trip takes less than the answer timeout of 100 ms
         "max_failures": None,
         **{"max_clock_skew_us": 0, "clock_steps": False, "max_drift": 0, "max_fsync_us": 0},
+        "resets": False,
     }
 
 

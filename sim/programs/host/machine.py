@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from functools import partial
 from typing import TypeVar, cast
 
@@ -133,6 +133,20 @@ class Machine:
 
         engine.call_later(0, deliver, None)
         self.on_crash.append(report_end)
+
+    def reset_connections(self, peers: Collection[str], cause: int) -> int:
+        """Reset this end of the connections to ``peers``, and return how many the program had open.
+
+        That takes a step, which the kernel runs if the process is paused.
+        """
+        connections = self.host.net.connections.values() if self.host is not None else ()
+        hit = [one for one in connections if one.established and one.peer in peers]
+        still_open = sum(not one.orphan for one in hit)
+        for connection in hit:
+            connection.reset_in_next_step()
+        if hit:
+            self.node.deliver_or_queue(Fire(Wake()), cause)
+        return still_open
 
     def prepare_kill(self) -> None:
         """Make the crash that ends a graceful restart a kill, if the command is running."""

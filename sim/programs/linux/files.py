@@ -115,9 +115,9 @@ class NodeStorage(Storage):
             self._host.crash_mid_step()
 
     def is_full(self) -> bool:
-        if (disk := self._node.disk) is None or not disk.full:
+        if (disk := self._node.disk) is None or not (disk.full or disk.out_of_space):
             return False
-        disk.increment_fault_hit_counts("full")
+        disk.record_enospc()
         return True
 
     def draw_latency_ns(self, *, is_sync: bool) -> tuple[int, int]:

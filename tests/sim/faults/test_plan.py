@@ -33,6 +33,7 @@ from splitbrain.sim.faults.faults import (
     Pause,
     Recover,
     Release,
+    Reset,
     Restart,
     Resume,
     Slow,
@@ -156,6 +157,10 @@ FORMS: list[tuple[str, Fault]] = [
     ("{at: 5s, link: n1, delay: 1ms}", Link(at_us=5 * S, src=N1, dst=ALL, delay_us=MS)),
     ("{at: 5s, for: 10s, hold: {from: n1, to: n2}}", Hold(**WINDOW, src=N1, dst=N2)),
     ("{at: 8s, release: all}", Release(at_us=8 * S)),
+    (
+        "{at: 5s, reset: {from: n1, to: n2}}",
+        Reset(at_us=5_000_000, src=(Target("node", "n1"),), dst=(Target("node", "n2"),)),
+    ),
     (
         "{at: 5s, message: {from: n1, to: n2}, does: drop}",
         OneMessage(at_us=5 * S, src=N1, dst=N2, does="drop"),

@@ -14,6 +14,7 @@ A second durable field, ``has_files``, is a marker that goes missing if a fault 
 
 from __future__ import annotations
 
+import errno
 from collections import deque
 from functools import partial
 
@@ -22,6 +23,7 @@ from splitbrain.sim.programs.host.disk.inodes import Inode, Write
 from splitbrain.sim.programs.host.disk.volume import Change, Loss, Relink, Sync, Volume
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.machine import Machine
+from splitbrain.sim.programs.host.running import os_error
 from splitbrain.sim.programs.output import DirectoryChange, FileSync, FileTruncate, FileWrite
 
 HALT_PROBABILITY = 1 / 3
@@ -121,6 +123,17 @@ class Storage:
         host.observe(change_to_observation(change))
         if host.is_crash_pending and not was_pending:  # this change triggered the crash
             host.crash_mid_step()
+
+    @property
+    def is_out_of_space(self) -> bool:
+        """Whether a fault with ``enospc`` is in force."""
+        return (disk := self._machine.node.disk) is not None and disk.out_of_space > 0
+
+    def require_space(self) -> None:
+        """Raise ``ENOSPC`` if the disk is out of space. Call this before taking any."""
+        if (disk := self._machine.node.disk) is not None and disk.out_of_space:
+            disk.record_enospc()
+            raise os_error(errno.ENOSPC)
 
     def sync(self, host: Host, inode: Inode | None) -> None:
         """Let other threads run, and then sync the changes that were made before the call."""

@@ -41,6 +41,11 @@ class Timers(dict[str, tuple[int, str, Callable[[], None]]]):
         if due_us < self.queued_us:
             self._deadlines.unqueued.append(self)
 
+    def start_expired(self, name: str, callback: Callable[[], None]) -> None:
+        """Start a timer that is due already, and so runs before all others."""
+        self[name] = 0, name, callback
+        self._deadlines.unqueued.append(self)
+
 
 class Deadlines:
     """Finds the first timer among those of a network stack's connections.

@@ -189,6 +189,10 @@ class Connection:
                 self._send_segment("rst")
             self._terminate(errno.ECONNRESET)
 
+    def reset_in_next_step(self) -> None:
+        """End as if a reset had arrived. A fault calls this between steps, for both endpoints."""
+        self._timers.start_expired("reset", partial(self._terminate, errno.ECONNRESET))
+
     def abandon(self, unsent: Collection[int], *, reset: bool) -> None:
         """Schedule the close that follows a kill.
 

@@ -70,6 +70,8 @@ class Descriptors:
                 "configure smaller files, because they are kept in memory",
                 is_traceable=False,
             )
+        if data and offset + len(data) > len(file.data):  # a truncation makes only a hole
+            self.storage.require_space()
         file.mtime_ns = self.host.clock.wall_us() * 1000
         if data or (data is None and offset != len(file.data)):  # otherwise, nothing changes
             self.storage.apply_change(self.host, Write(file, offset, data))
@@ -155,7 +157,10 @@ class Descriptors:
         self.write_or_truncate(file.inode, length, None)
 
     def posix_fallocate(self, fd: int, offset: int, length: int) -> None:
-        self.ftruncate(fd, max(offset + length, self.get(fd).inode.size()))
+        size = self.get(fd).inode.size()
+        if offset + length > size:
+            self.storage.require_space()
+        self.ftruncate(fd, max(offset + length, size))
 
     def fsync(self, fd: Any) -> None:
         self.storage.sync(self.host, self.get(fd).inode)

@@ -49,7 +49,8 @@ class FaultIndex:
         kind, number = event["kind"], event["id"]
         earlier = [fault for fault in self.began if fault["id"] < number]
         found: list[Event] = []
-        if kind in NODE and (cause := [one for one in earlier if one["id"] == event["cause"]]):
+        is_direct = kind in NODE or kind == "timer"  # a program meets a reset in a timer's step
+        if is_direct and (cause := [one for one in earlier if one["id"] == event["cause"]]):
             found = cause
         elif kind == "drop" and (index := decode_drop_reason(event["reason"]).fault) is not None:
             found = [fault for fault in earlier if fault["fault"] == index][-1:]

@@ -22,7 +22,8 @@ from splitbrain.report.run_timeline.facts import (
     with_verb,
 )
 from splitbrain.sim.faults import faults as f
-from splitbrain.sim.faults.describe import describe
+from splitbrain.sim.faults.describe import FULL_DISK_CRASH, describe
+from splitbrain.sim.faults.targets import TRIGGER
 
 if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
@@ -44,7 +45,7 @@ _NOUNS: dict[type[f.Fault], str] = {
     f.Partition: "partition",
     f.Disk: "disk fault",
     f.Slow: "slowdown",
-    **dict.fromkeys((f.Link, f.Hold, f.OneMessage), "network fault"),
+    **dict.fromkeys((f.Link, f.Hold, f.OneMessage, f.Reset), "network fault"),
     **dict.fromkeys((f.ClockOffset, f.ClockDrift, f.ClockStep), "clock fault"),
 }
 
@@ -196,7 +197,15 @@ def _describe_fault(usage: Usage, name: Callable[[Sequence[str]], str]) -> str:
         receivers = [node for node in usage.blocked[0][1] if [node] != senders]
         return f"nothing gets from {name(senders)} to {name(receivers)}"
     chosen = ""
-    if usage.targets and hasattr(fault, "targets"):
+    if usage.has_failed_write:  # a traced command needs no option for that
+        fault = replace(fault, enospc=True)
+    elif isinstance(fault, f.Disk) and fault.kind == "full" and usage.touched:
+        fault, chosen = replace(fault, enospc=False), FULL_DISK_CRASH
+    if isinstance(fault, f.Reset) and usage.targets and TRIGGER in usage.fault.src:
+        fault = replace(fault, src=f.node_targets(usage.targets[-1:]))
+    elif isinstance(fault, f.Reset) and usage.targets and TRIGGER in usage.fault.dst:
+        fault = replace(fault, dst=f.node_targets(usage.targets[-1:]))
+    elif usage.targets and hasattr(fault, "targets"):
         fault = replace(fault, targets=f.node_targets(usage.targets))
     elif usage.targets and not isinstance(fault, f.Partition):
         chosen = f" (here {format_nodes(usage.targets)})"

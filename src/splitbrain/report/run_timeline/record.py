@@ -56,6 +56,7 @@ class Untraced(msgspec.Struct, omit_defaults=True):
             has a disk, or the result does not tell.
         operations: The operations that waited for a stopped node or a disk, which the trace omits
             or misdates, as (id, node, call, invoked, completed, outcome, value).
+        failed_writes: The indexes of the full disks that gave a program the error ``ENOSPC``.
     """
 
     startup_us: int = 0
@@ -66,6 +67,7 @@ class Untraced(msgspec.Struct, omit_defaults=True):
     needs_began: bool = True
     lost_steps: list[int] | None = None
     operations: list[tuple[int, str, Any, int, int | None, Any, Any]] = []
+    failed_writes: list[int] = []
 
 
 class _FaultEffect(msgspec.Struct):
@@ -182,6 +184,7 @@ def untraced_of(run: RunResult) -> Untraced:
         found.commands = dict(cluster.admin_nodes)
     if monitor := run.attached.get(ROLE_MONITOR):
         found.leaders = list(monitor.events)
+    found.failed_writes = [usage.index for usage in run.usage if usage.has_failed_write]
     if cluster.recorder is None:
         return found
     stopped = {name for name, node in cluster.nodes.items() if node.disk is not None}
@@ -297,6 +300,7 @@ def _read_events(record: RunRecord, header: Mapping[str, Any], result: Mapping[s
                 cause.targets += (node,)
         elif kind == "fault" and (one := _read_usage(header, event, effects)):
             usage[one.index] = one
+            one.has_failed_write = one.index in record.untraced.failed_writes
             if not effects:
                 unreported[number] = one
         elif kind == "heal" and (one := usage.get(event["fault"])) and one.fired:
