@@ -123,7 +123,7 @@ def _run(case: str) -> None:
         Path("test_raft.py").write_text(README_TEST, encoding="utf-8")
         sys.exit(import_module("pytest").main(["--hypothesis-seed=0"]))
     if case not in LOOPS:
-        script = str(Path(os.environ["BENCH_BASE"], "examples/scripts/commit.yaml"))
+        script = str(Path(os.environ["BENCH_BASE"], "examples/scripts/members.yaml"))
         words = COMMANDS.get(case, ("fuzz", script, "--trust", "--num-seeds=2", "--workers=1"))
         sys.argv[:] = "splitbrain", *words  # exit as the installed command does
         import_module("runpy").run_module("splitbrain", run_name="__main__")
