@@ -16,7 +16,7 @@ from splitbrain._runtime.watchdog import progress
 from splitbrain.protocols.api import Context
 from splitbrain.sim.programs.host.clock import Clock
 from splitbrain.sim.programs.host.generator_hooks import HOOKS
-from splitbrain.sim.programs.host.inspection.acting_lines import ActingLines
+from splitbrain.sim.programs.host.inspection.acting_lines import ActingLines, instrument_suspended
 from splitbrain.sim.programs.host.inspection.app_snapshots import ADDRESS, AppSnapshots
 from splitbrain.sim.programs.host.isolation import HostGlobals
 from splitbrain.sim.programs.host.loop import Loop, is_programming_error
@@ -159,6 +159,7 @@ class Host:
         try:
             if is_traced:
                 with self._acting.tracing(step, self.process, lambda: self.app):
+                    instrument_suspended(self.threads.fibers)
                     due_us = self.call_in_context(self._drain_loop, event, args)
             elif not may_be_idle or (self._has_probe and self.app is not None):
                 due_us = self.call_in_context(self._drain_loop, event, args)

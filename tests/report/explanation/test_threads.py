@@ -1,10 +1,12 @@
 """The stacks of threads in an explanation."""
 
 import queue
+import socket
 import threading
 import time
 
 import splitbrain as sb
+from splitbrain.report.explanation import explain
 
 
 def waits_in_every_way(node):
@@ -29,3 +31,17 @@ def test_only_the_long_form_shows_idle_threads_and_names_their_waits():
     assert short.count("waiting for a lock") == long.count("waiting for a lock") == 1
     for wait in "Event.wait()", "Queue.get()", "time.sleep()":
         assert wait in long and wait not in short
+
+
+def times_out(node):
+    with socket.socket(type=socket.SOCK_DGRAM) as sock:
+        sock.bind(("", 7000))
+        sock.settimeout(0.1)
+        sock.recv(1)
+
+
+def test_a_thread_may_raise_in_the_step_that_resumes_it():
+    """On Python 3.15, this crashes unless the suspended thread's code is instrumented."""
+    run = sb.run({"protocol": times_out, "nodes": 1, "duration": "1s"}, raises=False)
+    assert isinstance(run.error.__cause__, TimeoutError)
+    assert explain(run).steps

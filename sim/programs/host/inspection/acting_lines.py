@@ -6,8 +6,9 @@ The run is repeated for this, and only the steps in question run under ``sys.set
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import contextmanager
+from itertools import chain
 from types import FrameType
 from typing import Any
 
@@ -17,6 +18,7 @@ from splitbrain.sim.cluster.instrumented_step import InstrumentedContext
 from splitbrain.sim.programs.host.inspection.app_snapshots import AppSnapshots
 from splitbrain.sim.programs.host.inspection.thread_reports import ThreadReports
 from splitbrain.sim.programs.host.net.packets import TcpControl
+from splitbrain.sim.programs.host.threads.fiber import Fiber
 from splitbrain.sim.programs.output import Output
 
 _EFFECTS = {
@@ -86,6 +88,19 @@ class ActingLines:
         finally:
             sys.settrace(previous)
             use_assignment()
+
+
+def instrument_suspended(fibers: Iterable[Fiber]) -> None:
+    """Make it safe to resume threads that were suspended when tracing began.
+
+    ``sys.settrace`` instruments only the running stack, and Python 3.15 crashes if an exception
+    reaches code that was never instrumented. Asking a frame for opcode events instruments its code.
+    """
+    if sys.version_info >= (3, 15):
+        for frame, _ in chain.from_iterable(fiber.frames() for fiber in fibers):
+            if frame.f_trace is None:
+                frame.f_trace, frame.f_trace_opcodes = lambda *event: None, True
+                frame.f_trace_opcodes, frame.f_trace = False, None
 
 
 class _FirstAssignment:
