@@ -14,7 +14,6 @@ import time
 import warnings
 from collections.abc import Callable, Sequence
 from concurrent.futures import BrokenExecutor, Future, ProcessPoolExecutor
-from contextlib import nullcontext
 from glob import glob
 from multiprocessing.process import BaseProcess
 from typing import Any, Protocol, TypeAlias
@@ -141,10 +140,14 @@ class ProcessPool:
         return self._submit(job, keys)
 
     def _submit(self, job: Job, keys: Sequence[int]) -> ChunkFuture:
-        # An executor forks in its first call. A worker inherits the deferral, which protects it
-        # from Ctrl-C until it ignores that.
-        with deferred_interrupt() if self._executor is None else nullcontext():
-            return self._ensure_executor().submit(run_chunk, job, keys)
+        executor = self._ensure_executor()
+        # This may start workers. They inherit the signal mask, so Ctrl-C cannot kill them early.
+        with deferred_interrupt():
+            _block_interrupts(True)
+            try:
+                return executor.submit(run_chunk, job, keys)
+            finally:
+                _block_interrupts(False)
 
     def lost(self, error: BaseException) -> bool:
         """Return whether ``error`` means that a worker process died.
@@ -215,9 +218,16 @@ def terminate_children_except(others: Sequence[BaseProcess]) -> None:
             time.sleep(0.001)
 
 
+def _block_interrupts(is_blocked: bool) -> None:
+    if sys.platform != "win32":
+        how = signal.SIG_BLOCK if is_blocked else signal.SIG_UNBLOCK
+        signal.pthread_sigmask(how, [signal.SIGINT])
+
+
 def _init_worker() -> None:
     """Set up a worker to ignore Ctrl-C and to exit when its parent does."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
+    _block_interrupts(False)
     signal.signal(signal.SIGTERM, signal.SIG_DFL)  # a forked worker has its parent's handler
     # The parent has validated the same parameters, and has already shown their warnings.
     warnings.filterwarnings("ignore", category=UserWarning, append=True)

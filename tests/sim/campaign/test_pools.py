@@ -125,3 +125,17 @@ def _alive(pid: int) -> bool:
 def test_zero_workers_is_rejected() -> None:
     with pytest.raises(ValueError, match="at least 1"):
         ProcessPool(0)
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="it has no signal mask")
+def test_a_worker_ignores_ctrl_c_while_it_starts() -> None:
+    others = multiprocessing.active_children()
+    pool = ProcessPool(1)
+    try:
+        future = pool.submit(squared, [3])
+        [worker] = [one for one in multiprocessing.active_children() if one not in others]
+        assert worker.pid is not None
+        os.kill(worker.pid, signal.SIGINT)
+        assert future.result()[0] == [squared(3)]
+    finally:
+        pool.close(kill=True)
