@@ -24,6 +24,7 @@ class Outcome:
         times: The figures in microseconds. One that the run could not measure is 0.
         timeline: The kinds of the timeline's entries.
         warnings: The warnings about the scenario's settings.
+        messages: The number of messages that were delivered.
     """
 
     seed: int
@@ -34,6 +35,7 @@ class Outcome:
     times: dict[str, float]
     timeline: frozenset[str] = field(repr=False)
     warnings: tuple[str, ...]
+    messages: int
 
 
 def outcome_of(scenario, seed):
@@ -58,6 +60,7 @@ def _run(text, seed):
         timeline=frozenset(entry.kind for entry in run.timeline.entries),
         # The remark that no operation succeeded after a fault is about the faults, not a setting.
         warnings=tuple(warnings),
+        messages=run.cluster.delivered_count,
     )
 
 
