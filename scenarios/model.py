@@ -198,7 +198,7 @@ class Scenario:
             self.parameters,
             self.topology,
             machine,
-            derives_timing=self.release.derives_timing,
+            release=self.release,
         )
         for node, changed in self.node_parameters.items():
             make.give(node, changed)

@@ -162,6 +162,11 @@ class Release(NamedTuple):
         """Whether ``nemesis: auto`` cuts the power at a write, and adds a last restart."""
         return self >= (0, 7)
 
+    @property
+    def corrects_initial_terms(self) -> bool:
+        """Whether Raft's default terms and votes rule out a second leader of a term in ``logs``."""
+        return self >= (0, 7)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

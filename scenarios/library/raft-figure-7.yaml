@@ -6,7 +6,8 @@ text: |
   entries from two terms that it never replicated. (a), (c) and (d), which could also win, are
   paused for a second so that n1 is elected in term 8. Every log then converges to the leader's: a
   conflicting entry is deleted with all that follow it. With --set parameters.fast_backup=false the
-  leader backtracks one entry at a time.
+  leader backtracks one entry at a time. To see who else can be elected, replace the faults with
+  [{at: 0s, crash: n1}, {at: 1ms, fire: n2, type: ElectionTimeout}].
 protocol: raft
 parameters:
   logs:

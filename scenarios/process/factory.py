@@ -20,6 +20,7 @@ from splitbrain.protocols.spec import _MISSING, Spec, spec_of
 from splitbrain.protocols.step import durable_state
 from splitbrain.protocols.values import Map, NodeId
 from splitbrain.scenarios.process.class_loading import Protocol, hints_of
+from splitbrain.scenarios.process.initial_terms import InitialTerms
 from splitbrain.scenarios.process.machines import reconcile
 from splitbrain.scenarios.process.node_kinds import Kind, Kinds
 from splitbrain.scenarios.process.parameter_types import check_nodes
@@ -33,6 +34,7 @@ from splitbrain.scenarios.process.parameters import (
     spellings,
     start_parameters,
 )
+from splitbrain.scenarios.releases import CURRENT, Release
 from splitbrain.sim.topology.topology import GraphTopology, Topology
 from splitbrain.sim.validation import FieldError
 
@@ -47,6 +49,7 @@ class ProcessFactory:
         topology: The network, which determines each node's neighbours.
         machine: The traffic's initial state machine, for a class with an ``initial`` parameter.
         kinds: The nodes of each kind, for a class with a parameter named after a kind.
+        release: The release whose defaults apply.
 
     Raises:
         FieldErrors: If any parameter is invalid.
@@ -60,6 +63,7 @@ class ProcessFactory:
         topology: Topology,
         machine: Machine | None = None,
         kinds: Mapping[str, tuple[NodeId, ...]] | None = None,
+        release: Release = CURRENT,
     ) -> None:
         self._protocol, self._cls, self._raw = protocol, protocol.cls, parameters
         self._machine, self._kinds = machine, kinds or {}
@@ -69,10 +73,15 @@ class ProcessFactory:
             **_automatic_parameters(spec_of(self._cls), nodes, topology),
             **_kind_parameters(self._cls, self._kinds),
         }
-        self._start = _initial_durable_fields(self._cls, parameters, nodes)
+        start = _read_start_parameters(self._cls, parameters)
+        self._start = _initial_durable_fields(self._cls, parameters, nodes, start)
         self._own: dict[NodeId, tuple[Mapping[str, Any], dict[str, Any]]] = {}
         check_nodes(self._cls, self._given, self._nodes)
-        self._create_checked(nodes[0], self._given, parameters, first=True)
+        first = self._create_checked(nodes[0], self._given, parameters, first=True)
+        self.initial_terms = InitialTerms.of(first, start)
+        if self.initial_terms is not None and release.corrects_initial_terms:
+            for node, fields in self.initial_terms.corrections().items():
+                self._start[node] = {**self._start.get(node, {}), **fields}
 
     def __call__(self, me: NodeId) -> Any:
         """Create the process for a node's first start."""
@@ -174,8 +183,7 @@ class ProcessFactories:
 
     A node kind is a named group of nodes that run the same protocol. In the scenario, a parameter
     nested under a kind's name applies only to that kind. A top-level parameter applies to every
-    kind whose process class declares it. Without ``derives_timing``, default durations are fixed,
-    as they were up to release 0.5.
+    kind whose process class declares it. Defaults are those of ``release``.
     """
 
     def __init__(
@@ -185,12 +193,14 @@ class ProcessFactories:
         topology: Topology,
         machine: Machine | None = None,
         *,
-        derives_timing: bool = True,
+        release: Release = CURRENT,
     ) -> None:
-        self._derives_timing = derives_timing
+        self._derives_timing = release.derives_timing
 
         def of(kind: Kind, raw: object) -> dict[NodeId, ProcessFactory]:
-            make = ProcessFactory(kind.protocol, raw, kind.nodes, topology, machine, kinds.named)
+            make = ProcessFactory(
+                kind.protocol, raw, kind.nodes, topology, machine, kinds.named, release
+            )
             return dict.fromkeys(kind.nodes, make)
 
         self._of = {k: v for made in by_kind(kinds, parameters, of) for k, v in made.items()}
@@ -203,6 +213,11 @@ class ProcessFactories:
     def give(self, me: NodeId, changed: Mapping[str, Any]) -> None:
         """Override some parameters for one node."""
         self._of[me].give(me, changed)
+
+    def warnings(self) -> list[str]:
+        """Return a line for each kind whose initial state cannot arise."""
+        starts = (make.initial_terms for make in dict.fromkeys(self._of.values()))
+        return [text for start in starts if start is not None and (text := start.warning())]
 
     def restarted(self, me: NodeId, changed: Mapping[str, Any]) -> Any:
         """Create the process for a node that restarts with changed parameters."""
@@ -226,9 +241,15 @@ def _with_initial_machine(
     return {**given, "initial": machine}
 
 
+def _read_start_parameters(cls: type, parameters: object) -> dict[str, Any]:
+    raw = parameters if isinstance(parameters, Mapping) else {}
+    known = start_parameters(cls)
+    return {n: read_parameter(cls, n, hint, raw[n]) for n, hint in known.items() if n in raw}
+
+
 def _initial_durable_fields(
-    cls: type, parameters: object, nodes: tuple[NodeId, ...]
-) -> Mapping[NodeId, Mapping[str, Any]]:
+    cls: type, parameters: object, nodes: tuple[NodeId, ...], given: Mapping[str, Any]
+) -> dict[NodeId, Mapping[str, Any]]:
     """Return the state that each node has on disk when the run starts, such as a prefilled log.
 
     The protocol's optional ``scenario_start`` function computes this state.
@@ -236,20 +257,17 @@ def _initial_durable_fields(
     hook = hook_of(cls, "scenario_start")
     if hook is None:
         return {}
-    known = start_parameters(cls)
-    raw = parameters if isinstance(parameters, Mapping) else {}
-    given = {n: read_parameter(cls, n, hint, raw[n]) for n, hint in known.items() if n in raw}
     try:
         fields_of: Mapping[NodeId, Mapping[str, Any]] = hook(parameters, nodes, **given)
     except FieldError:
         raise
     except Exception as error:  # a user's code may fail in any way
-        raise parameter_error(error, known, parameters) from error
+        raise parameter_error(error, start_parameters(cls), parameters) from error
     durable = spec_of(cls).durable
     for name in dict.fromkeys(name for fields in fields_of.values() for name in fields):
         if name not in durable:
             raise FieldError(name, f"a durable field of {cls.__name__}: {', '.join(durable)}")
-    return fields_of
+    return dict(fields_of)
 
 
 def _kind_parameters(

@@ -83,6 +83,7 @@ class RunResult:
         is_recovery_probed: Internal. Whether ``recovers`` has extended this run or a copy of it.
         is_snapshot: Internal. Whether ``cluster`` and ``attached`` have run on past ``end_us``.
         recovery_notes: Internal. What the check ``recovers`` adds to ``notes``.
+        setup_warnings: Internal. The warnings on the scenario's settings that the report shows.
         on: The runtime that was used: ``"simulator"`` or ``"grpc"``.
     """
 
@@ -110,6 +111,7 @@ class RunResult:
     is_recovery_probed: bool = field(default=False, kw_only=True, repr=False)
     is_snapshot: bool = field(default=False, kw_only=True, repr=False)
     recovery_notes: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
+    setup_warnings: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
 
     on: ClassVar[str] = "simulator"
 
@@ -285,7 +287,7 @@ class RunResult:
         """Return the result as a JSON-serializable dict with schema ``splitbrain.run/1``."""
         network = self.cluster.network
         findings = [finding.to_json() for finding in self.nondeterminism]
-        messages = (*self.override_guesses, *self.cluster.warnings)
+        messages = (*self.override_guesses, *self.setup_warnings, *self.cluster.warnings)
         warned = [{"message": message} for message in messages if message]
         return {
             "schema": SCHEMA,

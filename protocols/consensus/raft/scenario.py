@@ -4,7 +4,9 @@ In a scenario file::
 
     parameters:
       logs: {n1: [1, 1, 4], n2: [1, 1]}  # the terms of no-op entries
-      terms: {n1: 7}                     # current terms; default: that of the last entry
+      terms: {n1: 7}                     # current terms
+
+The scenario's loader then corrects the default terms; see ``scenarios/process/initial_terms.py``.
 """
 
 from __future__ import annotations
@@ -30,7 +32,8 @@ def scenario_start(
         parameters: The scenario's parameters.
         nodes: The servers.
         logs: Each server's initial log, as the terms of its no-op entries: ``{n1: [1, 1, 4]}``.
-        terms: Each server's initial term: ``{n1: 7}``. Default: the term of its last entry.
+        terms: Each server's initial term: ``{n1: 7}``. Default: the term of its last entry, or
+            the highest term in any log if no majority would otherwise have reached that.
 
     Raises:
         ValueError: For an unknown node or a state that Raft cannot reach.

@@ -19,6 +19,7 @@ from splitbrain.scenarios.recovery_notes import recovery_notes
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import check_writable, default_folder, runs_folder
 from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
+from splitbrain.scenarios.setup_warnings import setup_warnings
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.programs.lifecycle import CannotRun
 
@@ -126,6 +127,7 @@ def _simulate(scenario: Scenario, seed: int, raises: bool, **options: Any) -> Ru
     """Run in the simulator, and confirm a program's failure."""
     result = runner.run_scenario(scenario, seed, raises=False, **options)
     warn_of_client_queues(result)
+    result.setup_warnings = setup_warnings(result)
     result.recovery_notes = recovery_notes(result)
     if scenario.kinds.has_asyncio:
         from splitbrain.search.confirmation import confirm_failure

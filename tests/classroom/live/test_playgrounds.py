@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.classroom.live.export import SessionStore
 from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.classroom.live.session import Session
@@ -87,6 +88,18 @@ def test_another_start_drops_the_actions_and_survives_a_restart(tmp_path):
     raw = resumed.branch.scenario.raw
     assert raw["parameters"]["logs"] == load("raft-figure-7").raw["parameters"]["logs"]
     assert [fault["crash"] for fault in raw["faults"] if "crash" in fault] == ["n7"]
+
+
+@pytest.mark.parametrize(("candidate", "wins"), [("n2", True), ("n4", True), ("n6", False)])
+def test_figure_7_shows_who_can_be_elected_in_term_8(candidate, wins):
+    room = room_of("raft")
+    room.do({"do": "start", "label": "Start from figure 7"})
+    act(room, {"crash": "n1"}, 1000)
+    act(room, {"fire": candidate, "type": "ElectionTimeout"}, 2000)
+    run = sb.run(room.session.branch.scenario, duration="100ms", trace=False)
+    server = run.cluster.nodes[candidate].process
+    assert (server.current_term, server.leader == candidate) == (8, wins)
+    assert run.verdict.rule != "faults-take-effect"
 
 
 def test_scenario_named_like_a_playground_keeps_its_meaning(capsys):

@@ -103,7 +103,8 @@ _FIGURE_7 = Start(
         "parameters.terms": {"n1": 7},
         "parameters.fast_backup": False,  # one entry for each rejection, as in §5.3
         "parameters.sticky_leader": False,  # the paper's servers answer every candidate
-        "faults": [{"at": "50ms", "fire": "n1", "type": "ElectionTimeout"}],
+        # Optional, because the user may crash n1 first to see who else can be elected.
+        "faults": [{"at": "50ms", "fire": "n1", "type": "ElectionTimeout", "optional": True}],
     },
 )
 
