@@ -282,3 +282,20 @@ def test_memberlist_probes_slow_down_without_a_third_member(members, expected):
     """The suspicion ends at 5 s. Of two members, each probes at 0, at 1 or 2, and at 3 to 5 s."""
     deployments = (Deployment(recorded(outages(lost)), members) for lost in (2, 3, 4, 5))
     assert [predict(one, "consul", {}).expected_count for one in deployments] == expected
+
+
+@pytest.mark.parametrize("system", ["cassandra", "etcd", "kubernetes"])
+def test_hourly_probes_ask_for_a_new_recording_without_a_replay(system):
+    replayed = []
+    deployment = Deployment(recorded([20 * MS] * 12, interval_us=3600 * SECOND))
+    tuning = tune(deployment, system, Goal(), replayed.append)
+    assert (tuning.action, tuning.verdict, replayed) == ("record-again", "unmet", [])
+    assert advice(tuning).startswith("RECORD AGAIN: the probes are too far apart to test any")
+    assert all(one["false_positives"] is None for one in tuning_json(tuning)["settings"])
+
+
+def test_coarse_recording_still_shows_long_outages_and_a_short_pause():
+    rtts = ([500] * 8 + [LOST] * 3) * 4 + [500]
+    assert tuned("consul", rtts, interval_us=60 * SECOND).action == "fix-network"
+    paused = tuned("consul", [500] * 10, interval_us=60 * SECOND, pause_us=6 * SECOND)
+    assert paused.action == "change"

@@ -35,7 +35,8 @@ def _advice_without_setting(tuning: Tuning) -> str:
     if tuning.mostly_down:
         return "FIX THE NETWORK: the link was down, or too slow for the probes, for too long."
     if tuning.action == "record-again":
-        return "RECORD AGAIN: the probes are too far apart to test a setting that is fast enough."
+        which = "any setting" if tuning.is_too_coarse else "a setting that is fast enough"
+        return f"RECORD AGAIN: the probes are too far apart to test {which}."
     if tuning.action == "relax-goal":
         return f"RELAX THE GOAL: {_conflict(tuning)}."
     if not tuning.eligible:

@@ -14,7 +14,8 @@ outage during which the recorder restarted has an unknown length, so it counts a
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from array import array
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from math import fsum, inf
@@ -23,7 +24,7 @@ from typing import Literal, NamedTuple
 from splitbrain.protocols.values import SECOND
 from splitbrain.sim.check.stats import poisson_rate_interval
 from splitbrain.sim.recordings import timeline
-from splitbrain.sim.recordings.recording import MAX_PROBES, Recording
+from splitbrain.sim.recordings.recording import MAX_PROBES, Recording, Segment
 from splitbrain.sim.validation import FieldError
 from splitbrain.tuning.replay import Outage, find_outages
 from splitbrain.tuning.systems import SYSTEMS, Deployment, Setting
@@ -32,6 +33,7 @@ DAY = 86_400 * SECOND
 _MAX_DAYS = 60
 _HELD_OUT = 1 / 3
 _SLOW_FACTOR, _SLOW_US = 3, 10 * SECOND
+_STEADY_PROBES = 2000  # enough for the adaptive detectors to forget their first estimate
 Verdict = Literal["confirmed", "inconclusive", "refuted", "unmet"]
 Action = Literal["keep", "change", "fix-network", "relax-goal", "record-again"]
 Shortcoming = Literal["false-positives", "round-trip", "pause", "detection"]
@@ -137,6 +139,11 @@ class Tuning:
         """The setting in use, or else the default; splitbrain's own detectors have no default."""
         return _find_baseline(self.candidates)
 
+    @property
+    def is_too_coarse(self) -> bool:
+        """Whether the probes are too far apart to test any setting."""
+        return not any(one.resolved for one in self.candidates)
+
     @cached_property
     def shortcomings(self) -> tuple[Shortcoming, ...]:
         """The ways in which the baseline is shown to miss the goal."""
@@ -183,6 +190,8 @@ class Tuning:
             return "keep" if self.recommended is self.baseline else "change"
         if self.mostly_down or all(one.setting.unsuited for one in self.candidates):
             return "fix-network"
+        if self.is_too_coarse and not self.shortcomings:
+            return "record-again"
         if not self.eligible:
             return "relax-goal"
         return "fix-network" if any(map(self._is_testable, self.eligible)) else "record-again"
@@ -238,7 +247,7 @@ class Tuning:
         if self.mostly_down:
             return None
         if baseline and not self.shortcomings:
-            return baseline
+            return None if self.is_too_coarse else baseline
         fit = [
             one for one in self.eligible if self._is_testable(one) and rate(one).per_day <= limit
         ]
@@ -266,13 +275,39 @@ def tune(
     progress: Callable[[Setting], None] | None = None,
 ) -> Tuning:
     """Evaluate a system's settings. Raise FieldError if the recording is too long."""
-    recording, candidates = deployment.recording, []
+    recording = deployment.recording
     days = max(recording.duration_us, recording.probes * recording.interval_us) / DAY
     if days > _MAX_DAYS or recording.duration_us <= 0:
         allowed = f"a recording of up to {_MAX_DAYS} days"
         raise FieldError(f"{days:.0f} days", allowed, hint="check the unit of its times")
-    split = Split.of(recording)
-    for setting in SYSTEMS[system].settings(deployment):
+    # Replaying weeks of heartbeats takes minutes, however few probes there are. A steady link gives
+    # the detection times at once, and those show whether the probes can test anything. Our own
+    # detectors need no such shortcut, because they send one heartbeat for each probe.
+    if recording.interval_us > SECOND and SYSTEMS[system].defaults:
+        steady = SYSTEMS[system].settings(replace(deployment, recording=_steady_link(recording)))
+        quick = _assess(recording, system, goal, steady, None)
+        has_evidence = "false-positives" in quick.shortcomings
+        if quick.is_too_coarse and quick.recommended is None and not has_evidence:
+            return quick
+    return _assess(recording, system, goal, SYSTEMS[system].settings(deployment), progress)
+
+
+def _steady_link(recording: Recording) -> Recording:
+    """Return a short recording in which every probe takes the median round trip."""
+    sent_us = array("q", range(0, _STEADY_PROBES * SECOND, SECOND))
+    rtt_us = array("q", [recording.median_rtt_us]) * _STEADY_PROBES
+    return Recording((Segment(sent_us, rtt_us),), SECOND)
+
+
+def _assess(
+    recording: Recording,
+    system: str,
+    goal: Goal,
+    settings: Iterable[Setting],
+    progress: Callable[[Setting], None] | None,
+) -> Tuning:
+    split, candidates = Split.of(recording), []
+    for setting in settings:
         candidates.append(_evaluate(setting, recording.interval_us, split))
         if progress:
             progress(setting)
