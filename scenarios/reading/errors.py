@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 
 from splitbrain.sim.validation import FieldError, format_field_path, format_value_for_error
+
+UNUSUAL_SPACE = re.compile(r"[^\S \t\r\n]")
+UNUSUAL_SPACE_HINT = "the line contains unusual whitespace, such as a no-break space; retype it"
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,9 +37,14 @@ class Problem:
     @classmethod
     def of(cls, error: FieldError, file: str, place: tuple[int, int] = (0, 0)) -> Problem:
         """Create a problem from a FieldError at position ``place`` (line, column) in ``file``."""
-        return cls(
-            file, *place, format_field_path(error.path), error.given, error.allowed, error.hint
-        )
+        hint, given = error.hint, error.given
+        if (
+            isinstance(given, str)
+            and UNUSUAL_SPACE.search(given)
+            and UNUSUAL_SPACE_HINT not in hint
+        ):
+            hint = "; ".join(filter(None, (UNUSUAL_SPACE_HINT, hint)))
+        return cls(file, *place, format_field_path(error.path), given, error.allowed, hint)
 
     def __str__(self) -> str:
         place = f"{self.file}:{self.line}:{self.column}" if self.line else self.file

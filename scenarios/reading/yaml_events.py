@@ -11,6 +11,7 @@ from ruamel.yaml.error import MarkedYAMLError
 from ruamel.yaml.reader import ReaderError
 from ruamel.yaml.scanner import Scanner
 
+from splitbrain.scenarios.reading.errors import UNUSUAL_SPACE, UNUSUAL_SPACE_HINT
 from splitbrain.sim.validation import FieldError
 
 SourcePosition = tuple[int, int]
@@ -106,6 +107,7 @@ def _syntax(error: MarkedYAMLError, text: str) -> UnreadableError:
     mark = (error.context_mark if unfinished else None) or error.problem_mark or error.context_mark
     line, column = (mark.line, mark.column) if mark is not None else (0, 0)
     lines = [*text.splitlines(), ""]
+    line, column = _unusual_space_before(lines, line) or (line, column)
     whole = lines[line] if line < len(lines) else ""
     given = whole[column:].strip()[:40]
     what = " ".join(str(error.problem or error.context).split())
@@ -114,12 +116,23 @@ def _syntax(error: MarkedYAMLError, text: str) -> UnreadableError:
     return unreadable(given or "the end", "YAML 1.2", (line + 1, column + 1), hint)
 
 
+def _unusual_space_before(lines: list[str], line: int) -> tuple[int, int] | None:
+    """Find unusual whitespace at the key before ``line``, which the parser took for a string."""
+    for number in reversed(range(min(line, len(lines)))):
+        content = lines[number].partition("#")[0]
+        if content.strip():
+            key, _, value = content.partition(":")
+            found = UNUSUAL_SPACE.search(f"{key}:{value[:1]}")
+            return (number, found.start()) if found else None
+    return None
+
+
 def _advice(problem: str, line: str, opened: int) -> str:
     """Suggest a fix for a YAML syntax error; ``opened`` is the line where the construct began."""
     if line.lstrip().startswith("```"):
         return "remove the ``` lines"
-    if any(character.isspace() and character not in " \t" for character in line):
-        return "the line contains unusual whitespace, such as a no-break space; retype it"
+    if UNUSUAL_SPACE.search(line):
+        return UNUSUAL_SPACE_HINT
     if "\\t" in problem:
         return "indent with spaces, not with tabs"
     if "mapping values are not allowed" in problem:

@@ -176,3 +176,21 @@ def test_plain_data_round_trips_through_yaml(data: dict[str, Any]) -> None:
     found = read_yaml(yaml_text(data).encode())
     assert repr(found.value) == repr(data)
     assert list(found.value) == list(data)
+
+
+def test_no_break_space_is_named_with_its_line_wherever_it_breaks_a_scenario() -> None:
+    text = (
+        "protocol: heartbeat\n# three nodes\nnodes: 3\nparameters:\n  interval: 1s\n"
+        "  detectors: {fixed: {timeout: 3s}}\nfaults:\n  - at: 2s\n    crash: n3\nduration: 10s\n"
+    )
+    for at in (at for at, character in enumerate(text) if character == " "):
+        line = text.count("\n", 0, at) + 1
+        if line != 2:  # the comment
+            with pytest.raises(ScenarioError) as caught:
+                from_bytes(f"{text[:at]}\u00a0{text[at + 1 :]}".encode())
+            assert line in [one.line for one in caught.value.problems if "no-break" in one.hint]
+
+
+def test_no_break_space_in_a_value_is_not_blamed_for_the_next_line() -> None:
+    with pytest.raises(UnreadableError, match="check the indentation"):
+        read_yaml("title: 5\u00a0nodes\n  nodes: 5".encode())
