@@ -20,6 +20,9 @@ workload:
   - {at: 28s, node: web, invoke: Read, with: {page: "p{i}"}, every: 50ms, times: 200}
   - {at: 40s, node: web, invoke: Use, with: {caches: 6, way: ring}}
   - {at: 40s, node: web, invoke: Read, with: {page: "p{i}"}, every: 20ms, times: 200}
+# The check needs every read to fill its cache for good, and the web server neither retries a read
+# nor stores its settings. For crashes and losses, see hunt-caches.
+assumptions: {crashes: none, loss: false}
 checks:
   - finally: {that: splitbrain.protocols.replication.web_caches:all_in_place}
 metrics: [operations]

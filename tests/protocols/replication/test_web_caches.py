@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.protocols.replication.web_caches import (
     Answer,
     Ask,
@@ -74,3 +75,8 @@ def test_a_page_that_the_database_never_sent_is_named() -> None:
     cache = next(name for name, one in state.items() if isinstance(one, WebCache))
     step(state[cache], Receive("db", Deliver("p9999", 1)))
     assert none_made_up(state) == f"{cache} keeps p9999, and the database never delivered it"
+
+
+@pytest.mark.parametrize("seed", [2, 28])  # without its assumptions: a crash, and a lost read
+def test_bundled_scenario_tolerates_the_automatic_nemesis(seed):
+    assert sb.run("web-cache-joins", nemesis="auto", seed=seed, trace=False).passed
