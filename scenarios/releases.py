@@ -167,6 +167,16 @@ class Release(NamedTuple):
         """Whether Raft's default terms and votes rule out a second leader of a term in ``logs``."""
         return self >= (0, 7)
 
+    @property
+    def monitors_senders(self) -> bool:
+        """Whether, on a directed topology, a heartbeat node monitors those that can send to it."""
+        return self >= (0, 7)
+
+    @property
+    def informs_coordinator(self) -> bool:
+        """Whether Paxos Commit's acceptors report every ballot to the coordinator too."""
+        return self >= (0, 7)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

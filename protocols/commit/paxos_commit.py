@@ -4,7 +4,7 @@ Algorithm
   1. Each participant's vote is the value of one instance of Paxos. The participant proposes it to
      the acceptors in ballot 0 (`send_vote`).
   2. An acceptor that has accepted every participant's vote forces them to its log and reports them
-     to the leader (`receive_2a`).
+     to the ballot's leader and the coordinator (`receive_2a`).
   3. When a majority has reported in one ballot, the votes are chosen. The transaction commits if
      all of them are yes (`decide_from_chosen_votes`).
   4. A node that times out runs both phases of Paxos in a higher ballot (`start_ballot`). For each
@@ -54,7 +54,7 @@ How to run it
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
-from typing import Final, Literal
+from typing import ClassVar, Final, Literal
 
 from splitbrain.protocols.api import (
     Context,
@@ -82,6 +82,7 @@ from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.protocols.commit.two_phase import check_parameters as check_two_phase
 from splitbrain.protocols.commit.two_phase import shared_parameters as shared_by_two_phase
 from splitbrain.protocols.contract import MayBlock, contract
+from splitbrain.protocols.round_trips import RoundTrips
 
 __all__ = ["PaxosCommit", "check_parameters", "shared_parameters"]
 
@@ -175,6 +176,10 @@ class PaxosCommit(TwoPhaseCommit):
     presume: Literal["abort"] = "abort"
     acceptors: tuple[NodeId, ...] = ()
     faster: bool = False
+    _informs_coordinator: bool = True  # False in the stored runs of release 0.6 and earlier
+    __round_trips__: ClassVar = {
+        "inquire_us": RoundTrips(2, "majority", lambda self: MAX_BACKOFF * self.inquire_us)
+    }
 
     accepted: Map[Tx, Accepted] = volatile(Map())  # acceptor state, logged before it is sent
     number: int = volatile(0)  # the highest ballot number seen
@@ -236,8 +241,12 @@ class PaxosCommit(TwoPhaseCommit):
             response = Phase2b(
                 m.tx, m.ballot, Map({node: vote for node, (_, vote) in votes.items()})
             )
-            leader = m.ballot[1] or m.tx[0]
-            for node in dict.fromkeys((leader, *(m.participants if self.faster else ()))):
+            learners = [m.ballot[1] or m.tx[0], *(m.participants if self.faster else ())]
+            # The coordinator needs the chosen votes to answer its client. If a participant leads,
+            # it would otherwise learn them only from a ballot of its own, after its backoff.
+            if self._informs_coordinator:
+                learners.append(m.tx[0])
+            for node in dict.fromkeys(learners):
                 self.send_or_handle_locally(ctx, node, response)
 
     def force_acceptor_state(self, ctx: Context, state: Accepted) -> None:

@@ -128,7 +128,8 @@ class PushHeartbeat:
 
     Attributes:
         monitors: The nodes that this node monitors, not those that monitor it. None means its
-            peers. A node never monitors itself.
+            peers, or on a directed topology the nodes that can send to it. A node never monitors
+            itself.
         interval_us: The heartbeat interval. Heartbeats keep a fixed schedule, without drift.
         detectors: The estimators by name, which all see the same heartbeats. In Python, pairs of a
             name and a fresh estimator. Default: one fixed timeout, named "heartbeat".

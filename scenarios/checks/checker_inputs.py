@@ -197,9 +197,10 @@ def _configured_targets(host: Any) -> Any:
     for field in ("monitors", "peers", "neighbours", "members", "nodes"):
         with suppress(Exception):  # such a property may not be defined before the first boot
             nodes = None if field in spec.fields else field_of(stateless, field)
-            if isinstance(nodes, _COLLECTIONS) and (
-                nodes or (field == "peers" and field in spec.params)
-            ):
+            may_be_empty = (field == "peers" and field in spec.params) or (
+                field == "monitors" and hasattr(type(host), "monitored_peers")
+            )
+            if isinstance(nodes, _COLLECTIONS) and (nodes or may_be_empty):
                 return nodes
     return None
 

@@ -73,6 +73,9 @@ class ProcessFactory:
             **_automatic_parameters(spec_of(self._cls), nodes, topology),
             **_kind_parameters(self._cls, self._kinds),
         }
+        if "_informs_coordinator" in spec_of(self._cls).params:
+            self._automatic["_informs_coordinator"] = lambda me: release.informs_coordinator
+        self._senders = _senders_to_monitor(self._cls, nodes, topology, release)
         start = _read_start_parameters(self._cls, parameters)
         self._start = _initial_durable_fields(self._cls, parameters, nodes, start)
         self._own: dict[NodeId, tuple[Mapping[str, Any], dict[str, Any]]] = {}
@@ -158,6 +161,8 @@ class ProcessFactory:
         return _with_initial_machine(self._cls, given, self._machine)
 
     def _process(self, me: NodeId, given: Mapping[str, Any]) -> Any:
+        if self._senders is not None and given.get("monitors") is None:
+            given = {**given, "monitors": self._senders(me)}
         return self._cls(
             **given, **{name: provide(me) for name, provide in self._automatic.items()}
         )
@@ -295,6 +300,25 @@ def _kind_parameters(
 
 def _constant(value: Any, me: NodeId) -> Any:
     return value
+
+
+def _senders_to_monitor(
+    cls: type, nodes: tuple[NodeId, ...], topology: Topology, release: Release
+) -> Callable[[NodeId], tuple[NodeId, ...]] | None:
+    """Return a function for the default of ``monitors``, or None if the class's own default fits.
+
+    On a directed topology, the peers that a node sends to are not those that it hears from.
+    """
+    spec = spec_of(cls)
+    # Gossip derives its own default, because it also hears of nodes through others.
+    if spec.params.get("monitors", _MISSING) is not None or "monitors" in dict(spec.derived_from):
+        return None
+    from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
+
+    is_directed = isinstance(topology, GraphTopology) and topology.is_directed
+    if not (is_directed and release.monitors_senders and issubclass(cls, PushHeartbeat)):
+        return None
+    return lambda me: tuple(node for node in nodes if node != me and topology.path(node, me))
 
 
 def _automatic_parameters(

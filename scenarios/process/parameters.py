@@ -43,7 +43,7 @@ from splitbrain.sim.units import parse_positive_duration
 from splitbrain.sim.validation import FieldError, FieldErrors, unknown_name_error
 
 T = TypeVar("T")
-AUTOMATIC = ("me", "peers", "members", "nodes", "neighbours", "_kinds")
+AUTOMATIC = ("me", "peers", "members", "nodes", "neighbours", "_kinds", "_informs_coordinator")
 """Process parameters supplied by the cluster, which a scenario cannot set."""
 _POSITIVE = ("interval_us", "period_us")
 """Timer periods, which must be positive or simulated time would never advance."""

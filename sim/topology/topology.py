@@ -13,6 +13,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from fractions import Fraction
+from functools import cached_property
 from itertools import pairwise
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Literal
@@ -316,6 +317,11 @@ class GraphTopology(Topology):
     def neighbours(self, node: str) -> tuple[str, ...]:
         self._index_of(node)
         return tuple(self._links[node])
+
+    @cached_property
+    def is_directed(self) -> bool:
+        """Whether some link has none in the opposite direction."""
+        return any(src not in self._links[dst] for src, out in self._links.items() for dst in out)
 
     def path(self, src: str, dst: str) -> tuple[str, ...] | None:
         if self.mode == "links":

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.protocols.api import Map
 from splitbrain.protocols.commit.log import FIRST
 from splitbrain.protocols.commit.messages import Decide, Prepare, StillInDoubt, Vote
@@ -185,3 +186,21 @@ def test_backoff_is_capped() -> None:
             sent(made, acceptor, Phase1b(TX, (6, "n3", 1), Map()))
         effects = step(made, Fire(StillInDoubt(TX)))
     assert SetTimer(StillInDoubt(TX), (4 * made.inquire_us, 8 * made.inquire_us)) in effects
+
+
+@pytest.mark.parametrize("faster", [False, True])
+def test_coordinator_learns_the_outcome_from_a_participants_ballot(faster):
+    parameters = {"shards": ["n2", "n3"], "acceptors": ["n1", "n2", "n3"], "inquire": "100ms"}
+    write = {"write": {"n2/x": 1, "n3/y": 1}}
+    scenario = {
+        "protocol": "paxos-commit",
+        "parameters": {**parameters, "faster": faster},
+        "nodes": 4,
+        "workload": [{"at": "10ms", "node": "n4", "invoke": "Transact", "with": write}],
+        "faults": [{"at": "0s", "crash": "n1"}],
+        "checks": [{"atomic-commit": {"bound": "400ms"}}],  # less than the coordinator's timeout
+        "duration": "1s",
+    }
+    run = sb.run(scenario, trace=False)
+    assert run.passed and run.history[0].outcome.kind == "ok"
+    assert sb.run(scenario, release="0.6", trace=False).verdict.verdict == "violated"

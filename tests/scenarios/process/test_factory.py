@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.classroom.live.user_actions import ActionContext, apply_action
 from splitbrain.protocols.values import MS, SECOND
 from splitbrain.scenarios.loader import ScenarioError, from_value
@@ -137,3 +138,33 @@ def test_cluster_wide_parameters_cannot_be_set_per_node(name: str) -> None:
     ):
         with pytest.raises(ScenarioError, match=f"all nodes need the same {name}"):
             from_value({**raw, **more})
+
+
+ONE_WAY = [["n1", "n2"], ["n2", "n3"], ["n3", "n4"]]
+
+
+def one_way(edges, mode="links", **changes):
+    topology = {"edges": edges, "directed": True, "mode": mode}
+    raw = {"protocol": "heartbeat", "nodes": 4, "topology": topology, "duration": "10s"}
+    return sb.load({**raw, **changes})
+
+
+@pytest.mark.parametrize(
+    ("changes", "expected"),
+    [
+        ({}, ("n2",)),
+        ({"mode": "hops"}, ("n1", "n2")),
+        ({"release": "0.6"}, ("n4",)),
+        ({"parameters": {"monitors": ["n1"]}}, ("n1",)),
+        ({"protocol": "gossip-heartbeat"}, ("n1", "n2", "n4")),
+    ],
+)
+def test_detector_on_a_directed_topology_monitors_those_that_reach_it(changes, expected):
+    assert one_way(ONE_WAY, **changes).maker()("n3").monitored_peers == expected
+
+
+@pytest.mark.parametrize("edges", [ONE_WAY, [*ONE_WAY, ["n4", "n1"]]], ids=["line", "ring"])
+def test_one_way_heartbeats_detect_a_crash_without_a_mistake(edges):
+    checks = ["strong-accuracy", {"eventually-perfect": {"bound": "5s"}}]
+    scenario = one_way(edges, faults=[{"at": "2s", "crash": "n2"}], checks=checks)
+    assert sb.run(scenario, trace=False).passed
