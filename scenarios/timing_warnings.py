@@ -2,7 +2,8 @@
 
 Such a run elects nobody or aborts everything, although it has no fault, and nothing in its events
 points to the setting. It is not refused, because a lesson may want exactly that. The parameters are
-recognized by name, so a user's own Raft or two-phase commit gets the warnings too.
+recognized by name, so a user's own Raft or two-phase commit gets the warnings too. Other
+protocols declare their timeouts; see `RoundTrips`.
 """
 
 from __future__ import annotations
@@ -17,9 +18,11 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.protocols.derived_defaults import is_default
+from splitbrain.protocols.round_trips import RoundTrips
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.process.parameter_types import written_name
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.cluster.network import NO_LINK
@@ -43,22 +46,90 @@ _MAX_GOSSIP_INTERVALS = 1000  # a heartbeat never reaches all members of a disco
 def timing_warnings(run: RunResult) -> list[str]:
     """Return one line for each setting of the run's scenario that cannot work."""
     nodes, topology = run.cluster.nodes, run.scenario.topology
-    processes = {
-        node: nodes[node].process for node in run.scenario.nodes[:_MAX_NODES] if node in nodes
-    }
+    processes = _processes(run)
     found: list[str] = []
     if any("detectors" in node.spec.declared for node in nodes.values()):  # else skip their imports
         found = [*_gossip_warnings(run)] or [*_detector_warnings(processes, topology)]
     found += _missing_link_warnings(run)
-    # A search for bugs may choose hostile timing on purpose. That is fine as long as it gets
-    # some work done.
-    is_search = run.scenario.has_optional_faults or "drawn" in run.scenario.raw
-    has_success = any(one.outcome and one.outcome.kind == "ok" for one in run.history)
-    if not (is_search and has_success):
+    if not _is_productive_search(run):
         found += (*_election_warnings(processes, topology), *_vote_warnings(run, processes))
-    if processes and run.history and not has_success:
+    if processes and run.history and not _has_success(run):
         found += _client_warnings(run.scenario, [*processes])
     return list(dict.fromkeys(found))
+
+
+def short_timeout_warnings(run: RunResult) -> Iterator[str]:
+    """Yield a line for each timeout below the heartbeat interval or its declared round trips."""
+    processes = _processes(run)
+    if any("detectors" in spec_of(type(one)).params for one in processes.values()):
+        for monitor in processes.values():
+            yield from _interval_warnings(monitor, processes)
+    if not _is_productive_search(run):
+        yield from _round_trip_warnings(run, processes)
+
+
+def _processes(run: RunResult) -> dict[NodeId, Any]:
+    nodes = run.cluster.nodes
+    return {node: nodes[node].process for node in run.scenario.nodes[:_MAX_NODES] if node in nodes}
+
+
+def _has_success(run: RunResult) -> bool:
+    return any(one.outcome and one.outcome.kind == "ok" for one in run.history)
+
+
+def _is_productive_search(run: RunResult) -> bool:
+    """Return whether a search for bugs, whose timing may be hostile on purpose, got work done."""
+    is_search = run.scenario.has_optional_faults or "drawn" in run.scenario.raw
+    return is_search and _has_success(run)
+
+
+def _round_trip_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Iterator[str]:
+    warned: set[str] = set()
+    for node, process in processes.items():
+        declared: Mapping[str, RoundTrips] = getattr(type(process), "__round_trips__", {})
+        for name, needs in declared.items():
+            value_us = getattr(process, name)
+            allowed_us = needs.allowed_us(process) if needs.allowed_us else value_us
+            if not allowed_us or name in warned:
+                continue
+            peers = _participants(run, node) if needs.to == "participants" else processes
+            asked = [one for one in processes if one in peers]
+            trips = _round_trips(node, asked, run.scenario.topology, _TYPICAL)
+            if needs.to == "majority":  # which includes the node itself
+                trips = trips[: len(asked) // 2]
+            if (needed_us := needs.number * max(trips, default=0)) <= allowed_us:
+                continue
+            warned.add(name)
+            key = written_name(spec_of(type(process)).documented_parameter_name(name))
+            wait = "a round trip takes" if needs.number == 1 else f"{needs.number} round trips take"
+            cure_us = _two_digits(3 * needed_us * value_us // allowed_us)
+            yield (
+                f"{wait} {format_duration(needed_us)}, and {key} allows only "
+                f"{format_duration(allowed_us)}, so {node} times out without a fault; "
+                f"set {key}: {format_duration(cure_us)}"
+            )
+
+
+def _interval_warnings(monitor: Any, processes: Mapping[NodeId, Any]) -> Iterator[str]:
+    """Compare the timeouts that do not adapt with the longest interval of a monitored node."""
+    from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
+    from splitbrain.protocols.detectors.timeouts import Deadline, FixedTimeout
+
+    if not isinstance(monitor, PushHeartbeat):
+        return
+    senders = (processes[node] for node in processes if node in monitor.monitored_peers)
+    interval_us = max((_parameter(one, "interval_us") or 0 for one in senders), default=0)
+    for name, fresh in monitor.detectors:
+        if not isinstance(fresh, FixedTimeout | Deadline):
+            continue
+        key = "timeout" if isinstance(fresh, FixedTimeout) else "acceptable_pause"
+        if (timeout_us := fresh.heartbeat(1, 0).deadline_us() or 0) < interval_us:
+            yield (
+                f"the timeout of the detector {name} ({format_duration(timeout_us)}) is below the "
+                f"heartbeat interval ({format_duration(interval_us)}), so it suspects live nodes "
+                f"between heartbeats; under `detectors`, set {key}: "
+                f"{format_duration(3 * interval_us)}"
+            )
 
 
 def _parameter(process: Any, name: str) -> Any:
@@ -115,10 +186,7 @@ def _vote_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Iterator[
         timeout_us = _parameter(process, "vote_timeout_us")
         if not isinstance(timeout_us, int):
             continue
-        begun = (
-            seen for _, by, seen, _ in run.observations if by == node and kind_of(seen) == "Began"
-        )
-        asked = dict.fromkeys(one for seen in begun for one in field_of(seen, "participants") or ())
+        asked = _participants(run, node)
         # One late vote aborts a transaction, so the slow round trips to the farthest node count.
         participants = [one for one in processes if one in asked]
         trip_us = max(_round_trips(node, participants, run.scenario.topology, _SLOW), default=0)
@@ -129,6 +197,12 @@ def _vote_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Iterator[
                 f"set vote_timeout: {format_duration(3 * trip_us)}"
             )
             return
+
+
+def _participants(run: RunResult, node: NodeId) -> set[NodeId]:
+    """Return the participants of the transactions that ``node`` has coordinated."""
+    begun = (seen for _, by, seen, _ in run.observations if by == node and kind_of(seen) == "Began")
+    return {one for seen in begun for one in field_of(seen, "participants") or ()}
 
 
 def _client_warnings(scenario: Scenario, nodes: Sequence[NodeId]) -> Iterator[str]:
@@ -190,7 +264,8 @@ def _detector_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> I
             if not is_default(monitor.initial_grace_us) or fresh.deadline_us() is not None:
                 continue
             grace_us, first_us = default_grace_us(monitor, name), interval_us + latency_us
-            if first_us > grace_us:
+            # A longer grace does not help a detector whose timeout is below the interval.
+            if first_us > grace_us and not any(_interval_warnings(monitor, processes)):
                 yield (
                     f"the first heartbeat can take {format_duration(first_us)} to arrive, so live "
                     "nodes are suspected after a boot; set initial_grace: "

@@ -15,6 +15,7 @@ SIGTERM = "the command gets SIGTERM"
 START_DELAY = "the node is down until its start_delay"
 
 _DROP = re.compile(r"(.*?)(?: \((?:fault \()?(\d+)\)+)?", re.DOTALL)
+_DEAD_RELAY = re.compile(r"relay (.+) down")
 _MESSAGES_OUT = re.compile(r"(\d+) messages out")
 _PATH = re.compile(r"/.*?(?=: | to /|$)")
 
@@ -32,6 +33,12 @@ def decode_drop_reason(reason: str) -> DropReason:
     found = _DROP.fullmatch(reason)
     assert found is not None
     return DropReason(found[1], None if found[2] is None else int(found[2]))
+
+
+def decode_dead_relay(reason: str) -> str | None:
+    """Return the node in the drop reason ``relay n3 down``, or None for another reason."""
+    found = _DEAD_RELAY.fullmatch(reason)
+    return found[1] if found else None
 
 
 def decode_messages_out(why: str) -> int:

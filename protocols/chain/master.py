@@ -26,7 +26,7 @@ How to run it
 
 from __future__ import annotations
 
-from typing import Final
+from typing import ClassVar, Final
 
 from splitbrain.protocols.api import (
     MINUTE,
@@ -43,6 +43,7 @@ from splitbrain.protocols.api import (
     timer,
     volatile,
 )
+from splitbrain.protocols.round_trips import RoundTrips
 from splitbrain.protocols.spec import check_parameter_minimums
 
 __all__ = ["Chain", "Master", "Member", "NewChain", "Ping", "Pong", "TickDue", "check_parameters"]
@@ -112,6 +113,9 @@ class Master:
     ping_interval_us: int = 100 * MS
     dead_pings: int = 5
     lease_pings: int | None = 4  # lease length in ping intervals; None: unlimited
+    __round_trips__: ClassVar = {
+        "ping_interval_us": RoundTrips(allowed_us=lambda self: self.lease_us())
+    }
 
     chain: Chain = durable(Chain())
     missed: Map[NodeId, int] = volatile(Map())

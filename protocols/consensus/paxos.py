@@ -47,6 +47,7 @@ from splitbrain.protocols.api import (
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.contract import contract
 from splitbrain.protocols.replication.register import Get, GetOk, Put, PutOk
+from splitbrain.protocols.round_trips import RoundTrips
 
 __all__ = [
     "Accept",
@@ -169,6 +170,14 @@ class PaxosServer:
     retry_most_us: int | None = None
     backoff_us: int | None = None
     __aliases__: ClassVar = {"retry_min_us": "retry_least_us", "retry_max_us": "retry_most_us"}
+    __round_trips__: ClassVar = {
+        "retry_least_us": RoundTrips(
+            2, "majority", lambda self: None if self.retry_most_us else self.retry_least_us
+        ),
+        "retry_most_us": RoundTrips(
+            2, "majority", lambda self: self.retry_least_us and self.retry_most_us
+        ),
+    }
 
     # Acceptor (§2.2): what was promised and accepted, on stable storage.
     ballot: Ballot = durable(NO_BALLOT)

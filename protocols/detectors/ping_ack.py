@@ -28,6 +28,7 @@ from __future__ import annotations
 
 import warnings
 from dataclasses import dataclass, replace
+from typing import ClassVar
 
 from splitbrain.protocols.api import (
     MS,
@@ -46,6 +47,7 @@ from splitbrain.protocols.api import (
 )
 from splitbrain.protocols.detectors.jacobson import RoundTrip
 from splitbrain.protocols.detectors.observations import Suspect, Trust
+from splitbrain.protocols.round_trips import RoundTrips
 
 __all__ = ["Ack", "AnswerDue", "Ping", "PingAck", "PingDue", "Probe"]
 
@@ -115,6 +117,7 @@ class PingAck:
     timeout_min_us: int = 10 * MS
     first_ping_us: Delay | None = None
     detector: str = "ping-ack"
+    __round_trips__: ClassVar = {"timeout_us": RoundTrips()}
 
     generation: int = durable(0)
     probes: Map[NodeId, Probe] = volatile(Map())

@@ -41,6 +41,7 @@ from splitbrain.protocols.api import (
 )
 from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.election.leading import Electing, Role
+from splitbrain.protocols.round_trips import RoundTrips
 
 __all__ = ["Answer", "AnswersDue", "AreYouThere", "Bully", "Coordinator", "Election", "IAmHere"]
 
@@ -115,6 +116,10 @@ class Bully(Electing):
     victor_timeout_us: int = SECOND
     check_us: int | None = 500 * MS
     __aliases__: ClassVar = {"coordinator_timeout_us": "victor_timeout_us"}
+    __round_trips__: ClassVar = {
+        "answer_timeout_us": RoundTrips(),
+        "victor_timeout_us": RoundTrips(),
+    }
 
     def on_start(self, ctx: Context) -> None:
         """Start an election at boot and on recovery, since this node may rank highest."""

@@ -41,6 +41,7 @@ from splitbrain.protocols.api import (
     volatile,
 )
 from splitbrain.protocols.replication.register import Asker, RegisterServer, reply_to_client
+from splitbrain.protocols.round_trips import RoundTrips
 
 __all__ = [
     "AbdServer",
@@ -124,6 +125,7 @@ class AbdServer(RegisterServer):
     peers: tuple[NodeId, ...]
     give_up_us: int | None = 1 * SECOND
     __aliases__: ClassVar = {"request_timeout_us": "give_up_us"}
+    __round_trips__: ClassVar = {"give_up_us": RoundTrips(2, "majority")}
 
     copies: Map[str, Copy] = durable(Map())
     boots: int = durable(0)

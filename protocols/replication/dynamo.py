@@ -60,6 +60,7 @@ from splitbrain.protocols.replication.dynamo_messages import (
 )
 from splitbrain.protocols.replication.register import Asker, RegisterServer, reply_to_client
 from splitbrain.protocols.replication.versions import Versions
+from splitbrain.protocols.round_trips import RoundTrips
 from splitbrain.protocols.spec import check_parameter_minimums
 
 __all__ = ["Dynamo", "Operation"]
@@ -115,6 +116,12 @@ class Dynamo(RegisterServer, DynamoCopies):
     __aliases__: ClassVar = {
         "fallback_timeout_us": "silence_us",
         "request_timeout_us": "give_up_us",
+    }
+    __round_trips__: ClassVar = {
+        "give_up_us": RoundTrips(1, "majority"),
+        "silence_us": RoundTrips(
+            1, "majority", lambda self: self.silence_us if self.quorum == "sloppy" else None
+        ),
     }
 
     boots: int = durable(0)

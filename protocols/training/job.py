@@ -18,6 +18,8 @@ How to run it
 
 from __future__ import annotations
 
+from typing import ClassVar
+
 from splitbrain.protocols.api import (
     SECOND,
     Context,
@@ -32,6 +34,7 @@ from splitbrain.protocols.api import (
     volatile,
 )
 from splitbrain.protocols.assumptions import assumes
+from splitbrain.protocols.round_trips import RoundTrips
 from splitbrain.protocols.training.all_reduce import Computed, RingAllReduce
 from splitbrain.protocols.training.parameters import require_parameter_minimums
 from splitbrain.protocols.training.phases import Checkpointed, Detection, JobPhase
@@ -174,6 +177,7 @@ class TrainingScheduler:
     heartbeat_timeout_us: int = 3 * SECOND
     collective_timeout_us: int = 30 * SECOND
     restart_us: int = 5 * SECOND
+    __round_trips__: ClassVar = {"collective_timeout_us": RoundTrips()}
 
     attempt: int = durable(0)
     checkpoint: int = durable(0)

@@ -89,7 +89,8 @@ TOPOLOGY_OPTIONS = {
     "link": "Overrides the scenario's `link`.",
     "zones": "Groups of nodes that faults can target: `{z1: [n1, n2], z2: [n3]}`.",
     "racks": "Further such groups.",
-    "mode": "With `links`, only neighbours communicate. With `hops`, messages are routed.",
+    "mode": "With `links`, only neighbours communicate. With `hops`, messages follow fixed "
+    "shortest routes, and are lost while a relay on theirs is down.",
     "weight": "With `mode: hops`, `weight: latency` routes each message along the fastest path.",
     "directed": "If true, each edge goes only from its first node to its second.",
     "labels": "The nodes' original labels, if `edges` came from a graph.",
@@ -162,7 +163,9 @@ NEMESIS = {
     "kinds": "Names of faults, or of variants such as `partition:ring`, `link:loss` and "
     "`disk:slow`. Default: all that the mode allows, except `twin` and a few special variants.",
     "start": "The earliest time at which a fault starts. Default: 0.",
-    "stop": "The time before which all faults start. Default: the end of the run.",
+    "stop": "The time before which all faults start. Without `heal_at`, it also cuts short any "
+    "fault that has an end, even one with a `for`. Default: `heal_at`, or else the end of the run, "
+    "or its middle in liveness mode.",
     "heal_at": "In liveness mode, the time by which all faults have ended. Default: `stop`.",
     "interval": "Switches each type of fault on and off repeatedly, as Jepsen does, in phases of "
     "this mean length. `budget` then does not apply.",

@@ -20,7 +20,7 @@ from typing import Any, TypeVar
 from splitbrain.protocols.values import MS
 from splitbrain.sim.faults.downtime import ENDINGS as ENDINGS
 from splitbrain.sim.faults.downtime import Downtimes, pair_with_ending_fault
-from splitbrain.sim.faults.faults import Fault
+from splitbrain.sim.faults.faults import NAMES, Fault
 from splitbrain.sim.faults.nemesis_kinds import PERMANENT_CRASH, Kind
 from splitbrain.sim.faults.nemesis_rng import Domains, FaultSampler, weighted_choice
 from splitbrain.sim.faults.nemesis_spec import FAULT_KEYWORDS, NemesisSpec, find_kinds_by_name
@@ -101,6 +101,23 @@ def _draw_alternating_faults(
             kind = replace(kind, options=replace(kind.options, for_us=(for_us, for_us)))
             yield kind.draw_plan_entries(replace(sampler, start_us=at_us, stop_us=at_us + 1))
             at_us += for_us + sampler.draw_duration(phase)
+
+
+def faults_cut_by_stop(
+    spec: NemesisSpec, faults: Sequence[Fault]
+) -> Iterator[tuple[str, int, int]]:
+    """Yield the keyword, length and shortest ``for`` of each fault that ``stop`` made shorter."""
+    asked: dict[str, list[int]] = {}
+    for name, options in spec.kind_names_and_options if spec.heal_at_us is None else ():
+        asked.setdefault(name.partition(":")[0], []).append(min(options.for_us or (0,)))
+    for fault in faults:
+        # A fault does not record its entry in `kinds`, so it must be too short for all that fit.
+        keyword = NAMES[type(fault)]
+        shortest_us = min(asked.get(keyword, [0]))
+        length_us = spec.stop_us - fault.at_us
+        is_triggered_until_stop = fault.after is not None and fault.after.for_us == length_us
+        if (fault.until_us == spec.stop_us or is_triggered_until_stop) and length_us < shortest_us:
+            yield keyword, length_us, shortest_us
 
 
 def draw_future_faults(

@@ -37,7 +37,7 @@ How to run it
 
 from __future__ import annotations
 
-from typing import TypeVar
+from typing import ClassVar, TypeVar
 
 from splitbrain.protocols.api import (
     MS,
@@ -96,6 +96,7 @@ from splitbrain.protocols.election.leading import Role
 from splitbrain.protocols.election.observations import BecameLeader, SteppedDown
 from splitbrain.protocols.machines.kv import KeyValueStore
 from splitbrain.protocols.machines.machine import Machine
+from splitbrain.protocols.round_trips import RoundTrips
 from splitbrain.protocols.spec import check_parameter_minimums
 
 __all__ = ["Pbft", "check_parameters", "shared_parameters"]
@@ -135,6 +136,7 @@ class Pbft:
     checkpoint_every: int = 16
     view_timeout_us: int = 500 * MS
     status_us: int = 100 * MS
+    __round_trips__: ClassVar = {"view_timeout_us": RoundTrips(1, "majority")}
 
     # The view, and the NEW-VIEW and VIEW-CHANGE messages that justify it.
     view: int = durable(0)
