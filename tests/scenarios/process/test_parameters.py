@@ -115,7 +115,7 @@ def test_servers_start_with_the_given_durable_state() -> None:
     cluster = build(scenario(parameters=START), 1)
     found = {n: (p.process.current_term, p.process.log) for n, p in cluster.nodes.items()}
     log = Log([Entry(1, NOOP), Entry(1, NOOP), Entry(3, NOOP)])
-    assert found == {"n1": (5, log), "n2": (0, Log()), "n3": (2, Log())}
+    assert found == {"n1": (5, log), "n2": (3, Log()), "n3": (2, Log())}
     disk: Disk = cluster.nodes["n1"].ensure_disk()
     assert (disk.stored["log"], disk.stored["current_term"]) == (log, 5)
 
