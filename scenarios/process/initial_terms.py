@@ -38,7 +38,7 @@ class InitialTerms(NamedTuple):
     @property
     def last_leader(self) -> NodeId:
         """A server with the most up-to-date log, which stands for the leader of `last_term`."""
-        return max(sorted(self.logs), key=lambda node: (self.logs[node][-1], len(self.logs[node])))
+        return max(sorted(self.logs), key=self.log_rank)
 
     @property
     def last_term(self) -> int:
@@ -48,6 +48,10 @@ class InitialTerms(NamedTuple):
     def log_term(self, node: NodeId) -> int:
         """Return the term of a server's last entry, or 0 if it has none."""
         return self.logs.get(node, (0,))[-1]
+
+    def log_rank(self, node: NodeId) -> tuple[int, int]:
+        """Return a key that is higher for a more up-to-date log."""
+        return self.log_term(node), len(self.logs.get(node, ()))
 
     def rules_out_leader(self, behind: Sequence[NodeId]) -> bool:
         """Return whether the voters that are not ``behind`` are too few to have elected anyone."""
@@ -59,8 +63,12 @@ class InitialTerms(NamedTuple):
         terms = {node: self.explicit.get(node, self.log_term(node)) for node in self.voters}
         fields: dict[NodeId, dict[str, Any]] = {node: {} for node in self.voters}
         if self.rules_out_leader([node for node in self.voters if terms[node] < last]):
-            for node in self.voters:
-                if node not in self.explicit:
+            # Raise only the majority with the most up-to-date logs. It includes all who can win the
+            # next election, and the others cannot use up that term with a hopeless candidacy.
+            able = [node for node in self.voters if self.explicit.get(node, last) >= last]
+            ranks = sorted(map(self.log_rank, able), reverse=True)[: len(self.voters) // 2 + 1]
+            for node in able:
+                if node not in self.explicit and self.log_rank(node) >= ranks[-1]:
                     terms[node] = fields[node]["current_term"] = last
         # A server that is still behind can stand in the last term. Those with an entry of that
         # term refuse it for its log. The others in that term must remember their vote.

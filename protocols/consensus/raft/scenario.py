@@ -32,8 +32,9 @@ def scenario_start(
         parameters: The scenario's parameters.
         nodes: The servers.
         logs: Each server's initial log, as the terms of its no-op entries: ``{n1: [1, 1, 4]}``.
-        terms: Each server's initial term: ``{n1: 7}``. Default: the term of its last entry, or
-            the highest term in any log if no majority would otherwise have reached that.
+        terms: Each server's initial term: ``{n1: 7}``. Default: the term of its last entry. If
+            no majority would then have reached the highest term in any log, the majority with the
+            most up-to-date logs starts in that term.
 
     Raises:
         ValueError: For an unknown node or a state that Raft cannot reach.

@@ -102,6 +102,15 @@ def test_figure_7_shows_who_can_be_elected_in_term_8(candidate, wins):
     assert run.verdict.rule != "faults-take-effect"
 
 
+def test_saved_session_resumes_after_its_scenario_has_gained_assumptions(tmp_path):
+    room = room_of("heartbeat")
+    act(room, {"crash": "n2"}, 10_000)
+    SessionStore(tmp_path).write(room.session)
+    resumed = Session(PLAYGROUNDS["heartbeat"].scenario({"assumptions": {"loss": False}}))
+    assert SessionStore(tmp_path).take_up(resumed)
+    assert len(resumed.branch.acts) == 1
+
+
 def test_scenario_named_like_a_playground_keeps_its_meaning(capsys):
     assert _playground("2pc") is PLAYGROUNDS["two-phase-commit"]
     assert _playground("two-phase-commit") is None

@@ -109,6 +109,13 @@ def test_only_a_c_and_d_can_be_elected_in_figure_7(candidate):
     assert leaders_of(run) == ([(candidate, 8)] if candidate in ("n2", "n4", "n5") else [])
 
 
+@pytest.mark.parametrize("pre_vote", [False, True])
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_bundled_figure_7_elects_n1_in_term_8(seed, pre_vote):
+    changes = {"parameters.pre_vote": pre_vote, "traffic": None, "checks": [], "duration": "1s"}
+    assert leaders_of(sb.run("raft-figure-7", seed=seed, trace=False, **changes)) == [("n1", 8)]
+
+
 def test_only_voters_count_towards_the_majority():
     logs = {"n1": [1, 2], "n2": [1], "n3": [1], "n4": [1, 2], "n5": [1, 2]}
     servers = servers_of(scenario(5, {"logs": logs, "learners": ["n4", "n5"]}))

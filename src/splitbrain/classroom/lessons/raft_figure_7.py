@@ -66,7 +66,9 @@ def rows(quick: bool) -> Iterator[Row]:
 
     source = "Ongaro, Ousterhout 2014 (extended), figure 7"
     voting = Source(f"{source} and section 5.4.1, counted: (a), (b), (e), (f)")
-    granted = sum(votes(play(LESSON)).values())
+    # Nobody is paused here, because a follower that resumes may first vote for itself.
+    all_asked = play(LESSON, ("faults=[{at: 1ms, fire: n1, type: ElectionTimeout}]",))
+    granted = sum(votes(all_asked).values())
     yield voting.row("followers of six that vote for the leader at the top", 4, granted)
     slow = refusals(play(LESSON, ("parameters.fast_backup=false",)))
     going_back = Source(

@@ -50,7 +50,8 @@ def to_data(session: Session) -> dict[str, Any]:
 def matching_origin(session: Session, data: Any, release: Release) -> Scenario | None:
     """Return the session's first scenario under ``release``, if ``data`` has the same."""
     origin, saved = session.origin_under(release), data["scenario"]
-    if without_description(saved) | {KEY: None} != without_description(origin.raw) | {KEY: None}:
+    ignored = dict.fromkeys((KEY, "assumptions"))  # the faults that they affect are already drawn
+    if without_description(saved) | ignored != without_description(origin.raw) | ignored:
         return None
     # The saved order of the keys keeps the branches' files the same.
     return from_value({**saved, **origin.raw, KEY: saved.get(KEY)}, origin.source)

@@ -100,7 +100,8 @@ _FIGURE_7 = Start(
             "n6": [1, 1, 1, 4, 4, 4, 4],
             "n7": [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3],
         },
-        "parameters.terms": {"n1": 7},
+        # With equal terms, only its log can cost a candidate a vote.
+        "parameters.terms": {f"n{number}": 7 for number in range(1, 8)},
         "parameters.fast_backup": False,  # one entry for each rejection, as in §5.3
         "parameters.sticky_leader": False,  # the paper's servers answer every candidate
         # Optional, because the user may crash n1 first to see who else can be elected.
