@@ -65,8 +65,7 @@ draw:
         parameters.suspicion: 15
         parameters.exchange: 1s
         workload: []
-        faults: [{at: 3s, for: 2500ms, pause: {random: 1}, interleave: true},
-                 {at: 9s, for: 2500ms, pause: {random: 1}, interleave: true}]
+        faults: [{at: 3s, for: 2500ms, pause: {random: 1}}, {at: 9s, for: 2500ms, pause: {random: 1}}]
         checks.0: strong-accuracy
         duration: 45s
       - nemesis: null
