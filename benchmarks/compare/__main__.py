@@ -30,7 +30,7 @@ Cases:
   raft-chaos-safety, hunt-elections, two-phase-commit, hunt-swim
                     a few seeds of a campaign, with BASE's scenario file
   script-campaign   splitbrain fuzz, two seeds of a script (BASE 0.6 or later)
-  readme-test       pytest, the README's Hypothesis test (likewise)
+  readme-test       pytest, 20 examples of the README's test (likewise)
 
 \b
 Examples:

@@ -91,9 +91,10 @@ COMMANDS = {
 SESSIONS = ("script-campaign", "readme-test")
 """Whole processes too, but with a random hash seed, as users have. They need release 0.6."""
 README_TEST = """
-from hypothesis import given
+from hypothesis import given, settings
 from splitbrain.testing import check, scenarios
 
+@settings(max_examples=20)
 @given(scenarios("fuzz-raft"))
 def test_raft(scenario):
     check(scenario)
