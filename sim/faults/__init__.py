@@ -3,6 +3,7 @@
 * `faults` defines one dataclass per fault type.
 * `plan` parses and serializes fault plans, using `syntax` and `targets`. `schema` generates their
   JSON Schema, and `describe` their English descriptions.
+* `repetition` reads the keys that make an entry repeat.
 * `inject` schedules a plan on a cluster. `target_resolver` selects each fault's nodes,
   `node_effects` and `network_effects` apply it, and `usage` records what it affected.
 * `network_faults` has the network rules, and `in_flight` the operations on in-flight messages.

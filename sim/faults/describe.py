@@ -13,6 +13,7 @@ from typing import Any
 from splitbrain._runtime.text import join_with_and
 from splitbrain.protocols.values import Map
 from splitbrain.sim.faults.faults import (
+    ALL_MESSAGES,
     ClockDrift,
     ClockOffset,
     ClockStep,
@@ -105,6 +106,8 @@ def _describe(fault: Fault, style: _Style) -> str:
         return _FORMATTERS[type(fault)](fault, style)
     action = _describe(fault, replace(style, times=False))
     text = f"{_format_trigger(fault, fault.after, style)}, {action}"
+    if (count := fault.after.repeat) != 1:
+        text += ", every time" if count is None else f", {count} times"
     if fault.after.for_us is not None:
         limit = "" if fault.until_us is None else "up to "
         return f"{text}, for {limit}{style.duration(fault.after.for_us)}"
@@ -420,6 +423,8 @@ def _describe_message_fault(fault: OneMessage, style: _Style) -> str:
     many = fault.times != 1
     order = "first" if fault.in_flight else "next"
     first = f"the {order}{f' {fault.times}' if many else ''}{kind} message{'s' if many else ''}"
+    if fault.times == ALL_MESSAGES:
+        first = f"all{kind} messages"
     does = {
         "drop": f"{'are' if many else 'is'} lost",
         "delay": f"{'are' if many else 'is'} {style.duration(fault.by_us)} late",

@@ -56,6 +56,7 @@ class Trigger:
         for_us: The duration of the fault, which its ``until_us`` may cut short.
         max_down: Events are ignored if the fault, together with the rest of the plan, could take
             more than this many nodes down at once.
+        repeat: How often the fault starts, or None for as long as there are events.
     """
 
     event: TriggerEvent
@@ -66,6 +67,7 @@ class Trigger:
     within_us: int | None = None
     for_us: int | None = None
     max_down: int | None = None
+    repeat: int | None = 1
 
     def coverage_label(self, keyword: str) -> str:
         """Name a triggered fault in coverage reports: ``crash after sends Vote``."""
@@ -77,7 +79,7 @@ class Fault:
     """Base class of faults: starts at ``at_us`` and ends at ``until_us`` (None means never).
 
     If the field ``after`` specifies a protocol event, the fault does not start at ``at_us``.
-    Instead, it waits from then on for that event, and starts at most once.
+    Instead, it waits from then on for that event, and by default starts once.
 
     A fault that is ``optional`` may turn out to have no effect without making the run inconclusive.
     """
@@ -411,13 +413,17 @@ class Release(Fault):
     """
 
 
+ALL_MESSAGES = 2**32 - 2
+"""The count that ``times: all`` stands for. No run reaches it, and it fits gRPC's wire rules."""
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OneMessage(Fault):
     """Individual messages are dropped, delayed, duplicated or delivered, as ``does`` says.
 
     ``type`` selects the messages' class. The fault lets the first ``skip`` matching messages pass,
-    affects the next ``times`` (by default 1), and then ends. ``by_us`` is the delay of the message
-    or of its duplicate.
+    affects the next ``times`` (a number or ``all``; by default 1), and then ends. ``by_us`` is the
+    delay of the message or of its duplicate.
 
     With ``in_flight: true``, the fault matches messages that have already been sent instead of
     future ones. For ``skip`` and ``times``, the messages in transit come first, in the order in
@@ -546,5 +552,11 @@ def _unpickle(fault: Fault, state: list[Any]) -> None:
         object.__setattr__(fault, name, value)
 
 
+def _unpickle_trigger(trigger: Trigger, state: list[Any]) -> None:
+    """Restore a trigger. Fields that an earlier release lacked get their defaults."""
+    Trigger.__init__(trigger, *state)
+
+
+Trigger.__setstate__ = _unpickle_trigger  # type: ignore[attr-defined]
 for _cls in FAULTS.values():
     _cls.__setstate__ = _unpickle  # type: ignore[attr-defined]

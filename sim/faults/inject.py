@@ -165,15 +165,16 @@ class Injector:
             self._start_fault(usage)
         else:
             fault = postponed(usage.fault, usage.offset_us)
-            self.triggers.arm(fault, partial(self._start_triggered_fault, usage))
+            self.triggers.arm(fault, partial(self._start_triggered_fault, [usage]))
 
-    def _start_triggered_fault(self, usage: Usage, fault: f.Fault) -> bool:
+    def _start_triggered_fault(self, series: list[Usage], fault: f.Fault) -> bool:
         """Start a fault whose triggering event has occurred.
 
-        Return False, without starting it, if more than ``max_down`` nodes could then be down at
-        once.
+        ``series`` has the usages of its repetitions so far. Return False, without starting it, if
+        more than ``max_down`` nodes could then be down at once.
         """
-        if (limit := usage.fault.after.max_down) is not None:
+        trigger = series[0].fault.after
+        if (limit := trigger.max_down) is not None:
             fault = _with_resolved_targets(
                 fault, self._targets.resolve(getattr(fault, "targets", ()), fault)
             )
@@ -182,11 +183,28 @@ class Injector:
                 for one in self.usage
                 if one.fault_with_actual_times
             ]
-            if peak_nodes_down(fault, others, self.resolve_targets) > limit:
+            if peak_nodes_down(fault, others, self._resolve_without_clients) > limit:
                 return False
+        if series[-1].fired is not None:
+            series.append(self._add_repetition(series[0]))
+        usage = series[-1]
         usage.fired = fault
+        # A repetition that is still owed has had no effect, like any fault that is never triggered.
+        if len(series) < (trigger.repeat or 0):
+            series.append(self._add_repetition(series[0]))
         self._start_fault(usage)
         return True
+
+    def _add_repetition(self, first: Usage) -> Usage:
+        fault = replace(first.fault, after=replace(first.fault.after, repeat=1, skip=0))
+        usage = Usage(len(self.usage), fault, is_injected=True, is_repetition=True)
+        usage.postpone(first.offset_us)
+        self.usage.append(usage)
+        self.texts.append(describe_for_trace(fault))
+        return usage
+
+    def _resolve_without_clients(self, targets: f.Targets) -> list[NodeId]:
+        return [node for node in self.resolve_targets(targets) if node in self.targetable_nodes]
 
     def _start_fault(self, usage: Usage) -> None:
         # A partition is recorded later, once its groups have been resolved.

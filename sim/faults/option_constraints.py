@@ -106,7 +106,10 @@ LINK_RULES: dict[str, Any] = {
         for key, others in _REQUIRES.items()
     },
 }
-_ENDLESS: dict[str, Any] = {"properties": {"until": False, "for": False}}
+_ENDLESS: dict[str, Any] = {
+    "properties": {"for": False},
+    "dependentRequired": {"until": ["every"]},
+}
 DISK_RULES: dict[str, Any] = {
     "allOf": [
         {"if": {"properties": {"fault": {"const": "slow"}}}, "then": {"required": ["delay"]}},

@@ -19,6 +19,11 @@ from typing import Any, cast
 
 from splitbrain.sim.faults.describe import describe
 from splitbrain.sim.faults.faults import NAMES, Fault
+from splitbrain.sim.faults.repetition import (
+    MAX_REPETITIONS_IN_PLAN,
+    parse_repetitions,
+    repetition_keys,
+)
 from splitbrain.sim.faults.schema import plan_entry_schema
 from splitbrain.sim.faults.syntax import FAULT_SYNTAX, FaultSyntax, Option, field_default
 from splitbrain.sim.faults.targets import BARE_SHAPES, KEYED_SHAPES, Parts, PlanScope
@@ -123,8 +128,11 @@ def _planned_end_us(fault: Fault) -> int:
     """
     if fault.until_us is not None:
         return fault.until_us
-    after = fault.after
-    return fault.at_us + ((after.within_us or after.delay_us) + (after.for_us or 0) if after else 0)
+    if (after := fault.after) is None:
+        return fault.at_us
+    if after.within_us:
+        return fault.at_us + after.within_us + (after.for_us or 0)
+    return fault.at_us + (after.repeat or 1) * (after.delay_us + (after.for_us or 0))
 
 
 # -- writing --------------------------------------------------------------------------------------
@@ -149,6 +157,8 @@ def _serialize_fault(fault: Fault) -> dict[str, object]:
         value["after"] = serialize_trigger(fault.after)
         if fault.after.for_us is not None:
             value["for"] = format_duration(fault.after.for_us)
+        if fault.after.repeat != 1:
+            value["repeat"] = fault.after.repeat or "all"
     if fault.optional:
         value["optional"] = True
     return value
@@ -191,10 +201,12 @@ def parse_plan(
     """Parse a fault plan from a list with one mapping per fault. None gives an empty plan.
 
     ``nodes``, ``racks``, ``zones`` and ``regions`` are the valid target names, in the order that
-    error messages list them. ``clients`` are valid only as message endpoints and in partition
-    groups. ``kinds`` maps the name of a node group to its nodes. If ``roles`` is None, any word
+    error messages list them. ``clients`` are valid only in network faults and
+    pauses. ``kinds`` maps the name of a node group to its nodes. If ``roles`` is None, any word
     that does not look like a node id is accepted as a role. ``check`` may reject a fault by raising
     FieldError.
+
+    Timed repetitions follow the first faults of all entries, so that entry i is always fault i.
 
     Raises:
         FieldErrors: With every validation error and its path, such as (2, "until").
@@ -213,18 +225,35 @@ def parse_plan(
         hint = "put - before each fault" if isinstance(values, Mapping) else ""
         raise FieldErrors([FieldError(values, "a list of faults, one per line", hint=hint)])
 
-    def parse_and_check_fault(value: object) -> Fault:
-        fault = parse_fault(value, setting)
-        check(fault)
-        return fault
+    repetitions: list[Fault] = []
 
-    return Plan(parse_each(values or (), parse_and_check_fault))
+    def parse_and_check_entry(value: object) -> Fault:
+        first, *later = _parse_entry(value, setting)
+        check(first)
+        if len(repetitions) + len(later) > MAX_REPETITIONS_IN_PLAN:
+            allowed = f"at most {MAX_REPETITIONS_IN_PLAN:,} repetitions in all entries together"
+            raise FieldError(len(repetitions) + len(later), allowed, hint="repeat fewer faults")
+        repetitions.extend(later)
+        return first
+
+    firsts = parse_each(values or (), parse_and_check_entry)
+    return Plan((*firsts, *repetitions))
 
 
 def parse_fault(value: object, setting: PlanScope) -> Fault:
-    """Parse one entry of a plan, or raise FieldError."""
+    """Parse the first fault of a plan's entry, or raise FieldError."""
+    return _parse_entry(value, setting)[0]
+
+
+def _parse_entry(value: object, setting: PlanScope) -> tuple[Fault, ...]:
     if not isinstance(value, Mapping):
         raise FieldError(value, "a mapping such as {at: 5s, crash: n1}")
+    # With `every`, `until` ends the series and not its first fault.
+    once = {key: one for key, one in value.items() if key != "until" or "every" not in value}
+    return parse_repetitions(value, _parse_first_fault(once, setting), setting.duration_us)
+
+
+def _parse_first_fault(value: Mapping[object, object], setting: PlanScope) -> Fault:
     words = [word for word in FAULT_SYNTAX if word in value]
     if len(words) != 1:
         return _raise_fault_type_errors(value, words, setting)
@@ -249,6 +278,7 @@ def _make_fault_field_reader(
     ends = {key: value[key] for key in ("until", "for") if key in value and not form.lasting}
     window = _WINDOW if form.lasting else ("at", "after")
     keys = (*window, word, *(option.key for option in form.options), "optional")
+    keys += repetition_keys(word)
     fields = Fields({key: one for key, one in value.items() if key not in ends}, keys, word)
     allowed = f"no end time, because {word} is instantaneous"
     fields.errors += [FieldError(given, allowed, path=(key,)) for key, given in ends.items()]
@@ -341,7 +371,7 @@ def _raise_fault_type_errors(
 
 def _missing_fault_type_errors(value: Mapping[object, object]) -> list[FieldError]:
     owners = _fault_types_by_option()
-    others = [key for key in value if key not in (*_WINDOW, "optional")]
+    others = [key for key in value if key not in (*_WINDOW, "optional", "every", "repeat")]
     unknown = [key for key in others if key not in owners]
     if unknown:
         return [_unknown_fault_error(key, value[key]) for key in unknown]

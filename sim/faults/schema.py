@@ -12,6 +12,7 @@ from inspect import getdoc
 from typing import Any
 
 from splitbrain.protocols.durations import NUMBER, PATTERN
+from splitbrain.sim.faults.repetition import MAX_REPETITIONS, repetition_keys
 from splitbrain.sim.faults.syntax import FAULT_SYNTAX, FaultSyntax
 from splitbrain.sim.faults.targets import BARE_SHAPES, KEYED_SHAPES
 from splitbrain.sim.faults.trigger_syntax import EVENTS
@@ -73,11 +74,13 @@ def plan_entry_schema() -> Schema:
 def _fault_schema(word: str, form: FaultSyntax) -> Schema:
     ends = ("until", "for") if form.lasting else ()
     properties: Schema = {"at": _schema_ref("duration"), "after": _schema_ref("trigger")}
-    properties |= {"until": _schema_ref("positive_duration")} if ends else {}
+    properties["until"] = _schema_ref("positive_duration")
     properties |= {"for": _schema_ref("positive_duration")} if ends else {}
     properties[word] = form.subject.schema
     properties |= {option.key: option.schema for option in form.options}
     properties["optional"] = {"type": "boolean"}
+    properties |= dict.fromkeys(repetition_keys(word), _schema_ref("repetitions"))
+    properties["every"] = _schema_ref("positive_duration")
     needed = [option.key for option in form.options if option.needed]
     branch: Schema = {
         "title": word,
@@ -87,7 +90,9 @@ def _fault_schema(word: str, form: FaultSyntax) -> Schema:
         "additionalProperties": False,
     }
     if ends:
-        branch["not"] = {"required": list(ends), "properties": {"after": False}}
+        branch["not"] = {"required": list(ends), "properties": {"after": False, "every": False}}
+    else:
+        branch["dependentRequired"] = {"until": ["every"]}
     return branch | (form.rules or {})
 
 
@@ -119,6 +124,12 @@ def _shared_schema_definitions() -> Schema:
         "positive_duration": positive,
         "signed_duration": signed,
         "probability": {"anyOf": [{"type": "number", "minimum": 0, "maximum": 1}, share]},
+        "repetitions": {
+            "anyOf": [
+                {"type": "integer", "minimum": 1, "maximum": MAX_REPETITIONS},
+                {"const": "all"},
+            ]
+        },
         "trigger": _trigger_schema(
             skip=_COUNT,
             delay=_schema_ref("duration"),

@@ -12,7 +12,15 @@ from functools import partial
 from typing import Any, cast, get_args
 
 from splitbrain.protocols.values import Map
-from splitbrain.sim.faults.faults import FAULTS, Disk, DiskKind, Fault, Link, OneMessage
+from splitbrain.sim.faults.faults import (
+    ALL_MESSAGES,
+    FAULTS,
+    Disk,
+    DiskKind,
+    Fault,
+    Link,
+    OneMessage,
+)
 from splitbrain.sim.faults.option_constraints import (
     DISK_RULES,
     IMMEDIATE_ACTIONS,
@@ -236,6 +244,19 @@ def _parse_named_nodes(value: object, setting: PlanScope) -> Parts:
     return {"targets": targets}
 
 
+def _parse_nodes_or_clients(value: object, setting: PlanScope) -> Parts:
+    # A mapping names no client, and the limit of `random` must not count them.
+    scope = setting if isinstance(value, Mapping) else setting.with_clients_allowed()
+    return {"targets": parse_targets(value, scope)}
+
+
+def _parse_message_count(value: object) -> int:
+    try:
+        return ALL_MESSAGES if value == "all" else parse_integer(value, minimum=1)
+    except FieldError as error:
+        raise FieldError(value, f"{error.allowed}, or all", hint=error.hint) from None
+
+
 def _peers_option(key: str) -> Option:
     def parse(value: object, setting: PlanScope) -> object:
         return parse_targets(value, replace(setting.with_clients_allowed(), triggered=False))
@@ -254,6 +275,7 @@ TARGETS = Subject(
     lambda fault: serialize_targets(fault.targets),
     _schema_ref("targets"),
 )
+PAUSABLE = replace(TARGETS, parse=_parse_nodes_or_clients)
 PARTITION = Subject(parse_partition, serialize_partition, _schema_ref("partition"))
 ENDS = Subject(parse_link_endpoints, serialize_link_endpoints, _schema_ref("ends"))
 EVERYTHING = Subject(_parse_release_target, lambda fault: "all", {"const": "all"})
@@ -303,7 +325,12 @@ _MESSAGE_OPTIONS = (
     _identifier_option("type", "a message class name such as RequestVote"),
     _duration_option("by", "by_us", shown=_action_takes_delay),
     _integer_option("skip", 0, "a whole number of messages, at least 0"),
-    _integer_option("times", 1, "a whole number of messages, at least 1"),
+    Option(
+        *("times", "times", _parse_message_count),
+        lambda times: "all" if times == ALL_MESSAGES else times,
+        {"anyOf": [{"type": "integer", "minimum": 1}, {"const": "all"}]},
+        "a whole number of messages, at least 1, or all",
+    ),
     _flag_option("in_flight"),
 )
 _FIRE_OPTIONS = (
@@ -323,8 +350,10 @@ FAULT_SYNTAX: Mapping[str, FaultSyntax] = {
     "recover": _make_fault_syntax("recover", lasting=False),
     "crash_loop": _make_fault_syntax("crash_loop", *_UP_DOWN),
     "restart": _make_fault_syntax("restart", _PARAMETERS, _flag_option("graceful")),
-    "pause": _make_fault_syntax("pause", _flag_option("timers_first"), _INTERLEAVE),
-    "resume": _make_fault_syntax("resume", lasting=False),
+    "pause": _make_fault_syntax(
+        "pause", _flag_option("timers_first"), _INTERLEAVE, subject=PAUSABLE
+    ),
+    "resume": _make_fault_syntax("resume", subject=PAUSABLE, lasting=False),
     "fire": _make_fault_syntax("fire", *_FIRE_OPTIONS, lasting=False),
     "slow": _make_fault_syntax("slow", _FACTOR, _flag_option("threads"), _INTERLEAVE),
     "clock_offset": _make_fault_syntax("clock_offset", _signed_duration_option("by", "by_us")),

@@ -48,7 +48,7 @@ class PlanScope:
     """The nodes, roles, failure domains and run duration that a plan is validated against.
 
     If ``roles`` is None, any word that does not look like a node id is a role. If ``duration_us``
-    is None, faults may start at any time. ``clients`` are valid only as message endpoints.
+    is None, faults may start at any time. ``clients`` are valid only in network faults and pauses.
     ``kinds`` maps the name of a node group to its nodes. ``triggered`` allows ``trigger``.
     """
 
@@ -65,7 +65,7 @@ class PlanScope:
     def with_clients_allowed(self) -> PlanScope:
         """Return a copy of this scope that accepts client names as well as node names.
 
-        It is used to parse the senders and receivers in network faults.
+        It is used to parse the senders and receivers in network faults, and the targets of pauses.
         """
         return replace(self, nodes=(*self.nodes, *self.clients), clients=())
 

@@ -7,7 +7,7 @@ unchanged.
 from __future__ import annotations
 
 from collections.abc import Callable, Container, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
@@ -16,7 +16,9 @@ from splitbrain.protocols.values import NodeId, Signed
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.faults.faults import Crash, Fault, Target, Targets, Trigger
+from splitbrain.sim.faults.repetition import MAX_REPETITIONS
 from splitbrain.sim.faults.targets import TRIGGER
+from splitbrain.sim.units import format_seconds
 
 _FIRST_RANK = 1 << 29  # after the timed faults of the same instant, before any step
 
@@ -27,6 +29,8 @@ class _Armed:
     trigger: Trigger
     start: Callable[[Fault], bool]
     seen: int = 0
+    started: int = 0
+    busy_until_us: dict[NodeId | None, int] = field(default_factory=dict)
 
     def has_expired(self, now_us: int) -> bool:
         within_us, until_us = self.trigger.within_us, self.fault.until_us
@@ -55,7 +59,7 @@ class TriggerMonitor:
         """Start waiting for the protocol event that triggers a fault.
 
         At each matching event, the callback ``start`` receives the fault with concrete start and
-        end times. Waiting ends once the callback returns True.
+        end times. Waiting ends once the callback has returned True as often as the fault repeats.
         """
         assert fault.after is not None
         self._armed.append(_Armed(fault, fault.after, start))
@@ -104,11 +108,29 @@ class TriggerMonitor:
         if armed not in self._armed:
             return
         now_us = self._cluster.now
-        if armed.has_expired(now_us) or armed.start(
-            _bind_fault_times_and_targets(armed, node, now_us)
-        ):
+        is_expired = armed.has_expired(now_us)
+        # Repetitions may overlap only if they hit different nodes, such as successive leaders.
+        subject = node if _follows_events(armed.fault) else None
+        if not is_expired and now_us >= armed.busy_until_us.get(subject, 0):
+            fault = _bind_fault_times_and_targets(armed, node, now_us)
+            if armed.start(fault):
+                armed.started += 1
+                armed.busy_until_us[subject] = fault.until_us or now_us + 1
+        if is_expired or armed.started == (armed.trigger.repeat or MAX_REPETITIONS):
             self._armed.remove(armed)
             self._update_listeners()
+        if armed.started == MAX_REPETITIONS and armed.trigger.repeat is None:
+            self._cluster.inconclusive["repetitions"] = (
+                f"a fault with `repeat: all` stopped at {format_seconds(now_us)}, at the limit of "
+                f"{MAX_REPETITIONS:,} repetitions; give it a count or a longer `for`"
+            )
+
+
+def _follows_events(fault: Fault) -> bool:
+    """Return whether the node at which an event occurs may decide which nodes a fault hits."""
+    lists = [getattr(fault, name, ()) for name in ("targets", "src", "dst")]
+    lists += getattr(fault, "groups", ())
+    return any(one.kind in ("trigger", "role") for targets in lists for one in targets)
 
 
 def is_mid_step_crash(fault: Fault) -> bool:

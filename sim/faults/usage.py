@@ -25,8 +25,9 @@ class Usage:
     start and end times. So it is for a timed fault that start-up has postponed by ``offset_us``.
     ``groups`` are the sides of a partition that splits the nodes, smallest first.
     ``blocked`` pairs senders with the nodes that they cannot reach, for any other partition.
-    ``is_injected`` marks a fault that a SimPy process has added during the run.
     ``has_failed_write`` marks a full disk that has given a program the error ``ENOSPC``.
+    ``is_injected`` marks a fault that was added during the run: by a SimPy process, or by a
+    trigger that fires again, in which case it also ``is_repetition``.
     """
 
     index: int
@@ -40,6 +41,7 @@ class Usage:
     groups: NodeGroups = ()
     blocked: Sequence[tuple[Sequence[NodeId], Sequence[NodeId]]] = ()
     has_failed_write: bool = False
+    is_repetition: bool = False
 
     def postpone(self, offset_us: int) -> None:
         """Count the fault's times from ``offset_us``."""

@@ -5,10 +5,10 @@ never from a protocol's name. A line that needs the trace is left out of an untr
 repairs divide the run into periods, and the similar facts of one period share a line.
 
 A timeline has at most 12 lines, and ends at the first violation. If more happens than fits, similar
-events are counted instead of listed, and neighbouring faults share a line. What is notable follows
-the protocol's time scale, never the duration: a doubt of more than three round trips, and an outage
-of more than ten times the usual latency. Operations are listed only if there are at most eight.
-Undocumented observations appear with their class names and scalar fields.
+events are counted instead of listed, and repeated or neighbouring faults share a line. What is
+notable follows the protocol's time scale, never the duration: a doubt of more than three round
+trips, and an outage of more than ten times the usual latency. Operations are listed only if there
+are at most eight. Undocumented observations appear with their class names and scalar fields.
 """
 
 from __future__ import annotations
@@ -32,6 +32,7 @@ from splitbrain.report.run_timeline.faults import (
 from splitbrain.report.run_timeline.model import MAX_LINES, Entry, Timeline
 from splitbrain.report.run_timeline.observations import observation_facts
 from splitbrain.report.run_timeline.record import RunRecord, read_part, record_run
+from splitbrain.report.run_timeline.repetitions import fold_repetitions
 from splitbrain.report.run_timeline.transactions import Transactions
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.sim.check.stream import NodeEvent
@@ -74,11 +75,18 @@ def stored_timeline(record: RunRecord, result: Mapping[str, Any] | None) -> Time
 def _timeline(record: RunRecord, violation: Entry | None, max_lines: int) -> Timeline:
     last = [violation] if violation else []
     facts = read_facts(record, until_us=violation.from_us if violation else None)
+    max_lines -= len(last)
+    if len(summarize(facts, len(facts))) > max_lines:
+        facts = fold_repetitions(facts, record.usage)
     entries = [
-        Entry(one[0].at_us, one[-1].at_us, one[0].kind, one[0].describe(one), nodes_of(one))
-        for one in summarize(facts, max_lines - len(last))
+        Entry(one[0].at_us, _last_us(one), one[0].kind, one[0].describe(one), nodes_of(one))
+        for one in summarize(facts, max_lines)
     ]
     return Timeline((*entries, *last))
+
+
+def _last_us(facts: Sequence[Fact]) -> int:
+    return max(max(fact.at_us, fact.last_us) for fact in facts)
 
 
 def _describe_violation(run: RunResult, kind: str, found: Violated) -> str:

@@ -32,6 +32,7 @@ class Fact:
         ending: Words that follow ``text`` once the fact has ended.
         is_period: Whether ``describe`` says how long it lasted.
         is_ongoing: Whether its end is not known yet, on a page that shows an earlier time.
+        last_us: When it last happened, if it stands for the repetitions of a fault.
     """
 
     at_us: int
@@ -47,6 +48,7 @@ class Fact:
     ending: str = ""
     is_period: bool = False
     is_ongoing: bool = False
+    last_us: int = 0
 
 
 def group_by(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:

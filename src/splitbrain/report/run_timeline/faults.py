@@ -184,6 +184,14 @@ def fault_facts(
             yield from with_repair(fact, f"the {noun}{which} {ending}")
 
 
+def is_fact_of(fact: Fact, usage: Usage) -> bool:
+    """Return whether a fact of `fault_facts` tells of a fault that began at the same time."""
+    if not isinstance(usage.fault, (f.Crash, f.Restart, f.Pause)):
+        return fact.key == usage.index
+    labels = ("pause",) if isinstance(usage.fault, f.Pause) else ("crash", "clean stop")
+    return fact.label in labels and {*fact.nodes} == {*usage.targets}
+
+
 def _describe_fault(usage: Usage, name: Callable[[Sequence[str]], str]) -> str:
     """Describe a fault without its times, naming the nodes that a role or a draw selected."""
     fault = usage.fault_with_actual_times

@@ -24,6 +24,7 @@ from splitbrain.sim.faults.faults import (
     Twin,
     node_targets,
 )
+from splitbrain.sim.faults.repetition import MAX_REPETITIONS
 
 GRAINS = (SECOND, 100 * MS, 10 * MS, MS)
 _LINK_EFFECTS = ("loss", "delay_us", "jitter_us", "duplicate", "corrupt", "reorder")
@@ -129,6 +130,19 @@ def with_fewer_effects(fault: Fault) -> Iterator[Fault]:
     noisy = [name for name in _LINK_EFFECTS if getattr(fault, name)]
     for name in noisy if len(noisy) > 1 else ():
         yield replace(fault, **{name: 0})  # type: ignore[arg-type]
+
+
+def with_fewer_repetitions(fault: Fault) -> Iterator[Fault]:
+    """Yield variants of a triggered fault that fire less often, the least often first.
+
+    Timed repetitions are separate faults of the plan, which delta debugging removes.
+    """
+    if fault.after is None:
+        return
+    count = fault.after.repeat or MAX_REPETITIONS + 1
+    steps = [2**power for power in range(count.bit_length())]
+    for fewer in sorted({*steps, *(count - step for step in steps)} - {0, count}):
+        yield replace(fault, after=replace(fault.after, repeat=fewer))
 
 
 def with_rounded_times(fault: Fault) -> Iterator[Fault]:

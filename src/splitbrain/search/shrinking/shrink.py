@@ -14,7 +14,7 @@ property of the same check. With a seeded bug, the correct protocol must also pa
 * Remove nodes, and merge faults of one kind.
 * Remove ``random_ties``, service times, disk and clock settings, loss and jitter.
 * Replace random loss with faults that drop particular messages, and roles with named nodes.
-* Make faults shorter, and replace times with round numbers.
+* Make faults shorter and triggers fire less often, and replace times with round numbers.
 """
 
 from __future__ import annotations
@@ -144,7 +144,8 @@ class Shrinker:
     def replace_simpy_processes(self) -> None:
         """Replace the SimPy processes by their faults and operations, which can then shrink."""
         if self.best.raw.get("simpy") and (run := self.tries.run_of(self.best)) is not None:
-            plan = Plan(tuple(_ending_by(one, run.scenario.duration_us) for one in run.plan))
+            faults = (one.fault for one in run.usage if not one.is_repetition)
+            plan = Plan(tuple(_ending_by(one, run.scenario.duration_us) for one in faults))
             changes = {"simpy": None, "faults": serialize_plan(plan.sorted())}
             if not self.try_changes(False, **changes):
                 self._script_traffic(**changes)
@@ -334,8 +335,9 @@ class Shrinker:
                 self.best = before
 
     def simplify_faults(self) -> None:
-        """Reduce each fault to fewer, explicitly named targets and fewer effects."""
+        """Reduce each fault to fewer repetitions, fewer and named targets, and fewer effects."""
         for index in range(len(self.faults)):
+            self._simplify(index, fault_changes.with_fewer_repetitions)
             self._simplify(index, partial(self._targets, index))
             self._simplify(index, fault_changes.with_fewer_effects)
 

@@ -1,0 +1,73 @@
+"""Folds the repetitions of a fault into one fact.
+
+A stored plan lists repetitions one by one, so they are recognized by being alike.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import pairwise
+
+from splitbrain._runtime.text import pluralize
+from splitbrain.report.run_timeline.facts import (
+    Fact,
+    first_fitting,
+    format_lengths,
+    format_nodes,
+    format_range,
+    group_by,
+    joined,
+    nodes_of,
+)
+from splitbrain.report.run_timeline.faults import is_fact_of
+from splitbrain.sim.faults.faults import Fault
+from splitbrain.sim.faults.usage import Usage
+
+_MIN_REPETITIONS = 3
+
+
+def fold_repetitions(facts: list[Fact], usage: Sequence[Usage]) -> list[Fact]:
+    """Replace the facts of each repeating fault, and their repairs, by one fact."""
+    faults = (fact for fact in facts if fact.kind == "fault")
+    by_time = group_by(faults, lambda fact: fact.at_us)
+    folded: dict[object, Fact | None] = {}
+    for series in _find_series(usage):
+        own = dict.fromkeys(
+            fact
+            for one in series
+            for fact in by_time.get(one.start_time_us, ())
+            if fact not in folded and is_fact_of(fact, one)
+        )
+        if len(own) == len({fact.at_us for fact in own}) >= _MIN_REPETITIONS:
+            folded |= dict.fromkeys(own)
+            folded[next(iter(own))] = _fold([*own])
+    kept = (fact for fact in facts if fact.kind != "repair" or fact.key not in folded)
+    return [new for fact in kept if (new := folded.get(fact, fact)) is not None]
+
+
+def _find_series(usage: Sequence[Usage]) -> Iterator[list[Usage]]:
+    """Yield the faults that differ only in time, and share a trigger or are evenly spaced."""
+    effective = sorted((one for one in usage if one.touched), key=lambda one: one.start_time_us)
+    for series in group_by(effective, lambda one: _without_times(one.fault)).values():
+        gaps = {later.fault.at_us - one.fault.at_us for one, later in pairwise(series)}
+        if len(gaps) == 1:  # the repetitions of a triggered fault all wait from the same time
+            yield series
+
+
+def _without_times(fault: Fault) -> Fault:
+    after = fault.after and replace(fault.after, repeat=1, skip=0)
+    return replace(fault, at_us=0, until_us=None, after=after)
+
+
+def _fold(facts: Sequence[Fact]) -> Fact:
+    first, nodes = facts[0], nodes_of(facts)
+    gaps = [later.at_us - one.at_us for one, later in pairwise(facts)]
+    has_ends = any(fact.until_us is not None for fact in facts)
+    rhythm = f"{format_lengths(facts) if has_ends else ''}, every {format_range(gaps)}"
+    counted = pluralize(len(facts), first.label, "crashes" if first.label == "crash" else "")
+    where = f" of {format_nodes(nodes)}" if first.data else ""  # the fact of a stop
+    text = f"{counted}{where}{rhythm}"
+    if len({fact.text for fact in facts}) == 1:
+        text = first_fitting(f"{first.text}{rhythm} ({len(facts):,} times)", text)
+    return Fact(first.at_us, "fault", joined, nodes, text, text, last_us=facts[-1].at_us)
