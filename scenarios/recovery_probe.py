@@ -293,7 +293,7 @@ def _bare(scenario: Scenario) -> Scenario:
 def without_faults(run: RunResult) -> tuple[Scenario, Plan]:
     """Return a run's scenario without checks, and only the faults that are part of the network."""
     bare = _bare(run.scenario)
-    if any(usage.is_injected for usage in run.usage):
+    if any(usage.is_injected and not usage.is_repetition for usage in run.usage):
         bare = replace(bare, simpy=())
     return bare, Plan(tuple(filter(is_part_of_network, run.initial_plan)))
 

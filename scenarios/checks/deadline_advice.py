@@ -92,6 +92,18 @@ def settings_to_reach(run: RunResult, due_us: int, bound_us: int | None) -> dict
             settings["traffic.until"] = format_duration(due_us - run.startup_us)
     if due_us >= run.end_us and not scenario.from_auto_nemesis:  # which draws its own duration
         settings["duration"] = format_duration(round_up(due_us - run.startup_us, digits=2))
+        for index, entry in enumerate(scenario.raw.get("faults") or ()):
+            # Otherwise the fault would go on repeating, and move the deadline again.
+            count = entry.get("repeat", "all" if "every" in entry else 1)
+            count = count if "message" in entry else entry.get("times", count)
+            if count == "all" and "after" in entry:
+                key = "repeat" if "repeat" in entry else "times"
+                first = scenario.faults.faults[index]
+                again = replace(first, after=first.after and replace(first.after, repeat=1, skip=0))
+                fired = sum(one.is_repetition and one.fault == again for one in run.usage)
+                settings[f"faults.{index}.{key}"] = str(1 + fired)
+            elif count == "all" and "until" not in entry:
+                settings[f"faults.{index}.until"] = format_duration(scenario.duration_us)
         traffic, needs_quiet = scenario.traffic, any(one.id in _QUIET for one in scenario.checks)
         if needs_quiet and isinstance(traffic, NodeTraffic) and traffic.until_us is None:
             until_us, _ = traffic.phases(run.plan, scenario.duration_us)  # a share of the duration

@@ -20,6 +20,8 @@ def check(scenario: Scenario, plan: Plan) -> None:
     """Raise FieldErrors listing every scenario feature that a real cluster does not support."""
     errors = [*_setting_errors(scenario)]
     for index, fault in enumerate(plan.faults):
+        if len(scenario.raw.get("faults") or ()) <= index < len(scenario.faults) and errors:
+            continue  # a repetition has the errors of its entry
         found = (*_fault_errors(fault), *_client_target_errors(fault, scenario))
         errors += [error.with_path_prefix(index).with_path_prefix("faults") for error in found]
     if errors:
@@ -83,9 +85,10 @@ def _fault_errors(fault: f.Fault) -> Iterator[FieldError]:
 def _client_target_errors(fault: f.Fault, scenario: Scenario) -> Iterator[FieldError]:
     clients = () if scenario.traffic is None else scenario.traffic.names
     ends = (getattr(fault, "src", ()), getattr(fault, "dst", ()), *getattr(fault, "groups", ()))
+    ends += (getattr(fault, "targets", ()),)
     for name in dict.fromkeys(t.name for targets in ends for t in targets if t.kind == "node"):
         if name in clients:
-            allowed = "a node: on a real cluster, faults cannot target client links"
+            allowed = "a node: on a real cluster, faults cannot target client links or clients"
             yield FieldError(name, allowed)
 
 

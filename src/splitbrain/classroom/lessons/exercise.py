@@ -26,6 +26,7 @@ from splitbrain.scenarios.reading.yaml_events import UnreadableError
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.check.result import Result, Violated
 from splitbrain.sim.faults.plan import describe
+from splitbrain.sim.faults.repetition import repetition_keys
 from splitbrain.sim.faults.syntax import FAULT_SYNTAX
 from splitbrain.sim.validation import FieldError
 
@@ -165,6 +166,10 @@ def _fault_limit_errors(exercise: Exercise, faults: object) -> list[FieldError]:
         errors.append(FieldError(f"{len(faults)} faults", allowed, path=("faults",)))
     for place, fault in enumerate(faults):
         words = [word for word in FAULT_SYNTAX if isinstance(fault, Mapping) and word in fault]
+        for key in repetition_keys(words[0]) if words else ():
+            if key in fault:  # it would get around the limit on faults
+                allowed = "no repetition in an exercise; list each fault"
+                errors.append(FieldError(fault[key], allowed, path=("faults", place, key)))
         if exercise.faults and words and words[0] not in exercise.faults:
             allowed = f"one of these fault kinds: {', '.join(exercise.faults)}"
             errors.append(FieldError(words[0], allowed, path=("faults", place)))
