@@ -178,11 +178,12 @@ class Pause(Fault):
     On resuming, the node handles them in the order in which they came. A real process reads its
     connections in any order, so prefer ``interleave: true``. The node then serves its senders, its
     timers and its operations one after another, in an order that the seed draws, and each sender's
-    messages keep their order. That is how a deposed leader answers a read before it learns of the
-    new term. With ``timers_first: true``, the overdue timers always come first, as when a timer
-    thread wakes before the one that reads the sockets.
+    messages keep their order. A deposed leader may then answer a read before it learns of the new
+    term, if a client that has missed the failover sends it one, as in ``raft-paused-leader``.
+    With ``timers_first: true``, the overdue timers always come first, as when a timer thread wakes
+    before the one that reads the sockets.
 
-    Generated pauses of protocol classes have ``interleave``, and half of them ``timers_first``.
+    Generated pauses of protocol classes have ``interleave``, and some also ``timers_first``.
     Neither key has an effect on Python programs, on servers or over gRPC, where the process's own
     event loop decides.
 

@@ -73,7 +73,7 @@ def run_seeds(
             )
         ended = True
     except KeyboardInterrupt as error:
-        resume = "use --resume" if advises else "repeat the command"
+        resume = "use --resume with the same options" if advises else "repeat the command"
         count = len(folder) - len(folder.deferred)
         done = pluralize(count, "seed is", "seeds are")
         note(f"\ninterrupted; {done} complete and stored; {resume} to continue")

@@ -65,7 +65,7 @@ def not_tried_lines(summary: Mapping[str, Any]) -> Iterator[str]:
     if lacking and not summary["failures"]:
         names = [_NOT_TRIED.get(kind, kind) for kind in lacking]
         if "clock-skew" in lacking and "clock-drift" in lacking:
-            names = ["clock", *(name for name in names if name == "disk")]
+            names = ["clock", *(name for name in names if name in ("disk", "reset"))]
         keys = dict.fromkeys(key for some in lacking.values() for key in some)
         what = join_with_and([*dict.fromkeys(names)])
         yield f"not tried: {what} faults; add assumptions {', '.join(keys)}"
