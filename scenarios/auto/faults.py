@@ -127,12 +127,19 @@ class FaultPlanner:
         """
         restarts = self._can_crash_leader and self.draw.chance(0.7)
         depose = self._restart if restarts else self._isolate
+        if restarts and self.draw.chance():
+            depose = self._restart_all
         cut_us = self.line.start_us + self._scaled(1, 2.5)
         while (deposed_us := cut_us + self._scaled(2, 4)) < self.line.heal_us:
             healed_us = min(deposed_us + self._scaled(0.3, 2), self.line.heal_us)
             yield from self._split(cut_us, healed_us)
             yield from depose(deposed_us, healed_us)
             cut_us = healed_us + self._scaled(1, 3)
+
+    def _restart_all(self, at_us: int, until_us: int) -> Iterator[Fault]:
+        """Restart the voters too. The first leader then stands in the term of its successor."""
+        nodes = node_targets(self.model.nodes_that("recover"))
+        yield Crash(at_us=at_us, until_us=at_us + 1, targets=nodes)
 
     def _paused_leaders(self) -> Iterator[Fault]:
         """Pause each leader until its successor has done some work, and then that successor."""
