@@ -20,8 +20,9 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, redirect_stdout
 from copy import copy as shallow_copy
 from dataclasses import replace
-from typing import TYPE_CHECKING, Literal, Protocol
+from typing import TYPE_CHECKING, Any, Literal, Protocol
 
+from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.checker_inputs import is_part_of_network
 from splitbrain.scenarios.checks.registry import evaluate_checks
@@ -129,9 +130,7 @@ class RecoveryProbe:
         self._extended = replace(first, checks=[*first.checks], known={}, stall="", probe=self)
         first.is_snapshot, first.observations = True, [*first.observations]
         first.usage = [*map(shallow_copy, first.usage)]
-        first.cluster = cluster = shallow_copy(first.cluster)
-        cluster.history = [one if one.outcome else replace(one) for one in cluster.history]
-        cluster.inconclusive, cluster.warnings = {**cluster.inconclusive}, [*cluster.warnings]
+        first.cluster = _snapshot_of(first.cluster)
         with silence():
             self.extend(run, self._extended)
 
@@ -284,6 +283,25 @@ class RecoveryProbe:
             if name in before and one.verdict not in ("unknown", before[name].verdict)
         }
         result.checks = [(name, changed.get(name, one)) for name, one in result.checks]
+
+
+def _snapshot_of(live: Cluster) -> Cluster:
+    """Copy a cluster's time, history and node states. It shares the rest, such as its network."""
+    cluster = shallow_copy(live)
+    cluster.engine = shallow_copy(live.engine)
+    cluster.history = [one if one.outcome else replace(one) for one in live.history]
+    cluster.inconclusive, cluster.warnings = {**live.inconclusive}, [*live.warnings]
+    cluster.nodes = {name: shallow_copy(node) for name, node in live.nodes.items()}
+    for node in cluster.nodes.values():
+        node.process, node.timers = _copy_of_process(node.process), {**node.timers}
+    return cluster
+
+
+def _copy_of_process(live: Any) -> Any:
+    process = shallow_copy(live)  # the values of its fields are immutable
+    for part in spec_of(type(live)).inner:
+        setattr(process, part, _copy_of_process(getattr(live, part)))
+    return process
 
 
 def _bare(scenario: Scenario) -> Scenario:

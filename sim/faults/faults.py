@@ -238,7 +238,8 @@ class Slow(Fault):
     The node handles its backlog in the order of arrival. Prefer ``interleave: true``, which
     generated slowdowns have, and which draws the order as for a ``pause``: a timeout can then
     overtake the reply that would have cancelled it. The node works in rounds, and what arrives
-    during one round waits for the next, so no sender starves.
+    during one round waits for the next, so no sender starves. An ``inbox`` with ``shed: oldest``
+    drops the message that is next in that order.
 
     With ``threads: true``, steps keep their speed. Instead, as on a busy machine, the threads of an
     untraced Python program are preempted for ``factor`` times as long, and that many times as

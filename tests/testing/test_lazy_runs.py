@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from splitbrain.protocols.process_state import snapshot
 from splitbrain.scenarios import runner
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.testing import check, run
@@ -72,9 +73,11 @@ def test_a_test_that_reads_or_keeps_a_run_gets_the_next_one_complete(
     assert simulations == []
 
 
-def test_a_final_state_that_cannot_be_repeated_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_final_state_survives_a_change_of_the_code(monkeypatch: pytest.MonkeyPatch) -> None:
+    expected = run(RAW, 2)
     checked(1)
     found, build = checked(2), runner.build
     monkeypatch.setattr(runner, "build", lambda scenario, seed: build(scenario, seed + 1))
-    with pytest.raises(RuntimeError, match="seed 2 was simulated again for its final state"):
-        _ = found.cluster
+    assert found.cluster.now == 1_000_000
+    for name, node in expected.cluster.nodes.items():
+        assert snapshot(found.cluster.nodes[name].process) == snapshot(node.process)

@@ -1,8 +1,9 @@
 """The runs that `check` returns, whose final state costs a simulation only if the test reads it.
 
-The check ``recovers`` extends most runs, but a test must see the state at the scenario's end. That
-state can be simulated again on demand, provided that the code is the same, and a test may have
-undone a patch by then. So this is left to tests that have neither read nor kept an earlier run.
+The check ``recovers`` extends most runs, but a test must see the state at the scenario's end. A
+snapshot has the history and the nodes' states, and the rest, such as the network, is simulated
+again on demand. If the test has undone a patch by then, that gives another run, and only the
+snapshot is right. So this is left to tests that have neither read nor kept an earlier run.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ import weakref
 from dataclasses import dataclass, fields
 from typing import Any, Self
 
+from splitbrain.protocols.process_state import snapshot
 from splitbrain.scenarios.recovery_probe import Probing, silence
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
@@ -60,16 +62,13 @@ class LazyRun(RunResult):
 
 
 def _repeat_to_end(run: RunResult) -> RunResult:
+    """Return the whole run up to the scenario's end, or the snapshot if the code has changed."""
     with silence():
         again = run_scenario(run.scenario, run.seed, trace=False, raises=False, probing="never")
-    if _timing(again) != _timing(run):
-        raise RuntimeError(
-            f"seed {run.seed} was simulated again for its final state, but had other events; "
-            "read the state before you undo a patch, or look for unseeded randomness"
-        )
-    return again
+    return again if _fingerprint(again) == _fingerprint(run) else run
 
 
-def _timing(run: RunResult) -> object:
+def _fingerprint(run: RunResult) -> object:
     operations = [(one.invoked_us, one.completed_us) for one in run.history]
-    return operations, [(at_us, node) for at_us, node, *_ in run.observations]
+    states = [snapshot(node.process) for node in run.cluster.nodes.values()]
+    return operations, states, [(at_us, node) for at_us, node, *_ in run.observations]
