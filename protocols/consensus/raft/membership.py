@@ -41,7 +41,7 @@ class ChangeMembership:
     """Change the cluster's membership. Completes once the new configuration is committed.
 
     Attributes:
-        changes: AddVoter, AddLearner and Remove values.
+        changes: AddVoter, AddLearner and Remove values; in a scenario, as in ``[{add: n5}]``.
         joint: Whether to use joint consensus (§4.3). None uses it for more than one change.
         auto_leave: Whether to leave the joint configuration as soon as it is committed. Otherwise
             submit empty ``changes`` to leave it.
