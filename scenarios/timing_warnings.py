@@ -103,8 +103,9 @@ def _round_trip_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Ite
             key = written_name(spec_of(type(process)).documented_parameter_name(name))
             wait = "a round trip takes" if needs.number == 1 else f"{needs.number} round trips take"
             cure_us = _two_digits(3 * needed_us * value_us // allowed_us)
+            given = key if allowed_us == value_us else f"{key} ({format_duration(value_us)})"
             yield (
-                f"{wait} {format_duration(needed_us)}, and {key} allows only "
+                f"{wait} {format_duration(needed_us)}, and {given} allows only "
                 f"{format_duration(allowed_us)}, so {node} times out without a fault; "
                 f"set {key}: {format_duration(cure_us)}"
             )

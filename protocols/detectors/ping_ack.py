@@ -117,7 +117,9 @@ class PingAck:
     timeout_min_us: int = 10 * MS
     first_ping_us: Delay | None = None
     detector: str = "ping-ack"
-    __round_trips__: ClassVar = {"timeout_us": RoundTrips()}
+    __round_trips__: ClassVar = {  # a late ack still counts during the retries
+        "timeout_us": RoundTrips(allowed_us=lambda self: (self.retries + 1) * self.timeout_us)
+    }
 
     generation: int = durable(0)
     probes: Map[NodeId, Probe] = volatile(Map())

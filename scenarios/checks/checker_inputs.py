@@ -363,11 +363,25 @@ def fault_ends(run: RunResult) -> Iterator[tuple[int, f.Fault, int | None]]:
     for at, fault in enumerate(timed):
         if fault.after is None and at in ends:
             yield at, fault, ends[at] + getattr(fault, "by_us", 0)
+        elif fault.after is None and _is_never_resumed(run, at, fault):
+            yield at, fault, None
         elif fault.after is None:
             is_lasting = (
                 is_part_of_network(fault) and run.plan.faults[at] in run.scenario.faults.faults
             )
             yield at, fault, fault.at_us if is_lasting else _fault_end(fault, plan)
+
+
+def _is_never_resumed(run: RunResult, index: int, fault: f.Fault) -> bool:
+    """Return whether each ``resume`` has missed a node of a pause, as ``all`` misses a client."""
+    if not isinstance(fault, f.Pause) or fault.until_us is not None:
+        return False
+    resumes = [one.fault_with_actual_times for one in run.usage if isinstance(one.fault, f.Resume)]
+    if any(one and one.at_us >= run.end_us for one in resumes):  # it is still to come
+        return False
+    paused = [node for usage in run.usage if usage.index == index for node in usage.targets]
+    spans = (span for node, some in pause_times(run).items() if node in paused for span in some)
+    return any(start_us <= fault.at_us and end_us > run.end_us for start_us, end_us in spans)
 
 
 def is_part_of_network(fault: f.Fault) -> bool:

@@ -30,6 +30,7 @@ from splitbrain.scenarios.checks.user_functions import load_metric
 from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.sim.check.agreement import LEARNED
 from splitbrain.sim.check.availability import (
+    discount_client_pauses,
     find_outages,
     summarize_operations,
     to_client_operations,
@@ -201,7 +202,8 @@ def _operations(run: RunResult) -> dict[str, Any]:
     here. The default threshold depends on the run's latencies, so set it if you compare runs.
     """
     lifecycle = run.cluster.lifecycle
-    served = to_client_operations(operations_of(run), lifecycle)
+    counted = discount_client_pauses(operations_of(run), lifecycle, {*run.scenario.nodes})
+    served = to_client_operations(counted, lifecycle)
     gaps = find_outages(served, run.end_us, run.scenario.unavailable_after_us).to_json()
     return {
         **summarize_operations(to_client_operations(run.history, lifecycle)),

@@ -15,6 +15,7 @@ from splitbrain.scenarios.checks.checker_inputs import down_times, stable_from
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.traffic.spec import Traffic
+from splitbrain.sim.check.availability import discount_client_pauses
 from splitbrain.sim.check.liveness import check_bounded_progress
 from splitbrain.sim.check.result import Result, Unknown
 from splitbrain.sim.cluster import OperationRecord
@@ -23,7 +24,7 @@ from splitbrain.sim.units import format_duration
 
 def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
     """Check that operations succeed within the bound after the last fault, or after ``from``."""
-    records = operations_of(run)
+    records = discount_client_pauses(operations_of(run), run.cluster.lifecycle, run.scenario.nodes)
     # A workload also calls nodes that have crashed for good, and no protocol can answer there.
     downs = down_times(run).items()
     gone = {node: start for node, spans in downs for start, end in spans if end > run.end_us}

@@ -26,6 +26,9 @@ from splitbrain.sim.programs.command.watch import GUIDE, ROLES_EXAMPLE
 from splitbrain.sim.topology.topology import Topology
 from splitbrain.sim.validation import FieldError, FieldErrors, thaw_data, unknown_name_error
 
+_WITHOUT_CONNECTIONS = "a fault that needs no connection"
+_NO_SOCKETS = "no node runs a program with sockets; to lose messages, use `message` or `link`"
+
 
 def _reject_admin_commands(process: object, fault: Restart) -> None:
     """Raise FieldError for commands that would never run: a run schedules them when it begins."""
@@ -114,6 +117,8 @@ class FaultContext:
         groups = {} if self.kinds is None else self.kinds.named
         scope = PlanScope(self.nodes, self._role_names, racks, zones, regions, kinds=groups)
         spec = parse_nemesis(value, duration_us=self.duration_us, scope=scope)
+        if "reset" in (spec.kinds or ()) and self.kinds is not None and not self.kinds.has_asyncio:
+            raise FieldError("reset", _WITHOUT_CONNECTIONS, path=("kinds",), hint=_NO_SOCKETS)
         for index, options in enumerate(spec.options):
             for trigger in options.after:
                 self._check_trigger(trigger, ("kinds", index, "after"))
@@ -157,8 +162,7 @@ class FaultContext:
             hint = "only a program or a command can see that error, and no node runs one"
             raise FieldError(True, "false", path=("enospc",), hint=hint)
         if isinstance(fault, Reset) and has_no_programs:
-            hint = "no node runs a program with sockets; to lose messages, use `message` or `link`"
-            raise FieldError("reset", "a fault without connections", path=("reset",), hint=hint)
+            raise FieldError("reset", _WITHOUT_CONNECTIONS, path=("reset",), hint=_NO_SOCKETS)
         if isinstance(fault, Restart) and fault.parameters is not None and self.make is not None:
             named = [target.name for target in fault.targets if target.kind == "node"]
             try:

@@ -17,10 +17,12 @@ All times are in µs.
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable, Sequence
+from collections.abc import Container, Iterable, Sequence
+from copy import copy
 from dataclasses import dataclass
 from itertools import pairwise
-from typing import Any, Literal, NamedTuple, Protocol
+from math import inf
+from typing import Any, Literal, NamedTuple, Protocol, TypeVar
 
 from splitbrain.protocols.client import Outcome
 from splitbrain.sim.check.stats import percentile, percentiles
@@ -109,6 +111,35 @@ class _Record(Protocol):
     invoked_us: int
     completed_us: int | None
     outcome: Outcome | None
+
+
+R = TypeVar("R", bound=_Record)
+
+
+def discount_client_pauses(
+    records: Iterable[R], lifecycle: Iterable[tuple[int, str, str]], servers: Container[str]
+) -> list[R]:
+    """Count each operation from the end of its client's pause, which is no fault of the service.
+
+    The operations that a client holds in a pause without an end are left out.
+    """
+    pauses: dict[str, list[tuple[int, float]]] = {}
+    for at, node, what in lifecycle:
+        if what == "pause" and node not in servers:
+            pauses.setdefault(node, []).append((at, inf))
+        elif what == "resume" and node in pauses:
+            pauses[node][-1] = pauses[node][-1][0], at
+    counted = []
+    for record in records:
+        own, end_us = pauses.get(record.node, ()), record.completed_us
+        begun = len(own) if end_us is None else bisect_left(own, (end_us,))
+        resumed_us = own[begun - 1][1] if begun else 0
+        if resumed_us <= record.invoked_us:
+            counted.append(record)
+        elif resumed_us != inf:
+            counted.append(later := copy(record))
+            later.invoked_us = int(resumed_us)
+    return counted
 
 
 def to_client_operations(

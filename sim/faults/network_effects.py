@@ -151,7 +151,7 @@ class NetworkEffects:
         for name, node in self.cluster.nodes.items():
             if reset := getattr(node.guest, "reset_connections", None):
                 peers = {b if a == name else a for a, b in links if name in (a, b)}
-                usage.touched += reset(peers, cause)
+                usage.touched += reset(peers)
 
     def _affected_links(self, usage: Usage) -> frozenset[tuple[NodeId, NodeId]]:
         """Resolve a fault's links, and record the ends that a role or a random draw selected."""

@@ -6,7 +6,7 @@ unchanged.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Iterator
+from collections.abc import Callable, Container, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
@@ -110,12 +110,12 @@ class TriggerMonitor:
         now_us = self._cluster.now
         is_expired = armed.has_expired(now_us)
         # Repetitions may overlap only if they hit different nodes, such as successive leaders.
-        subject = node if _follows_events(armed.fault) else None
-        if not is_expired and now_us >= armed.busy_until_us.get(subject, 0):
+        subjects = self._subjects(armed, node)
+        if not is_expired and any(now_us >= armed.busy_until_us.get(one, 0) for one in subjects):
             fault = _bind_fault_times_and_targets(armed, node, now_us)
             if armed.start(fault):
                 armed.started += 1
-                armed.busy_until_us[subject] = fault.until_us or now_us + 1
+                armed.busy_until_us |= dict.fromkeys(subjects, fault.until_us or now_us + 1)
         if is_expired or armed.started == (armed.trigger.repeat or MAX_REPETITIONS):
             self._armed.remove(armed)
             self._update_listeners()
@@ -125,12 +125,14 @@ class TriggerMonitor:
                 f"{MAX_REPETITIONS:,} repetitions; give it a count or a longer `for`"
             )
 
-
-def _follows_events(fault: Fault) -> bool:
-    """Return whether the node at which an event occurs may decide which nodes a fault hits."""
-    lists = [getattr(fault, name, ()) for name in ("targets", "src", "dst")]
-    lists += getattr(fault, "groups", ())
-    return any(one.kind in ("trigger", "role") for targets in lists for one in targets)
+    def _subjects(self, armed: _Armed, node: NodeId) -> Sequence[NodeId | None]:
+        """Return whom ``trigger`` and roles select now, or [None] if that does not matter."""
+        lists = [getattr(armed.fault, name, ()) for name in ("targets", "src", "dst")]
+        targets = [one for some in (*lists, *getattr(armed.fault, "groups", ())) for one in some]
+        roles = tuple(one for one in targets if one.kind == "role")
+        if armed.trigger.repeat == 1 or not (roles or TRIGGER in targets):
+            return [None]
+        return [*self._resolve(roles), *([node] if TRIGGER in targets else [])]
 
 
 def is_mid_step_crash(fault: Fault) -> bool:

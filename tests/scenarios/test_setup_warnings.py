@@ -45,7 +45,7 @@ def test_one_slow_sender_gets_advice_on_the_timeout_and_not_on_the_grace():
     ("scenario", "parameters", "key"),
     [
         ({"protocol": "bully"}, {"answer_timeout": "50ms"}, "answer_timeout"),
-        ({"protocol": "ping-ack"}, {"timeout": "50ms"}, "timeout"),
+        ({"protocol": "ping-ack"}, {"timeout": "20ms"}, "timeout"),
         ({"protocol": "swim"}, {"timeout": "50ms"}, "timeout"),
         ({"protocol": "lifeguard"}, {"timeout": "50ms"}, "timeout"),
         ({"protocol": "paxos", **PROPOSE}, {"retry_min": "100ms"}, "retry_min"),

@@ -134,7 +134,7 @@ class Machine:
         engine.call_later(0, deliver, None)
         self.on_crash.append(report_end)
 
-    def reset_connections(self, peers: Collection[str], cause: int) -> int:
+    def reset_connections(self, peers: Collection[str]) -> int:
         """Reset this end of the connections to ``peers``, and return how many the program had open.
 
         That takes a step, which the kernel runs if the process is paused.
@@ -145,7 +145,7 @@ class Machine:
         for connection in hit:
             connection.reset_in_next_step()
         if hit:
-            self.node.deliver_or_queue(Fire(Wake()), cause)
+            self.node.deliver_or_queue(Fire(Wake()), -1)
         return still_open
 
     def prepare_kill(self) -> None:

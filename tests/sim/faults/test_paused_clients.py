@@ -84,3 +84,28 @@ def test_paused_holder_loses_an_increment_unless_it_is_fenced(seed):
     saves = [one for one in fenced.history if type(one.call).__name__ == "Save" and one.outcome]
     assert [one.node for one in saves if one.outcome.value is None] == ["c1"]
     assert fenced.passed
+
+
+def test_pause_of_a_client_is_neither_an_outage_nor_a_lack_of_progress():
+    def run_pausing(node):
+        return sb.run(
+            {
+                "protocol": "raft",
+                "nodes": 1,
+                "duration": "4s",
+                "traffic": {"clients": 1, "think": "50ms", "from": "500ms"},
+                "checks": [{"progress": {"bound": "1s", "from": "500ms"}}],
+                "metrics": ["operations"],
+                "faults": [{"at": "1s", "for": "2s", "pause": node}],
+            }
+        )
+
+    client, server = run_pausing("c1"), run_pausing("n1")
+    assert client.passed and not client.metrics["operations"]["unavailable"]["windows"]
+    assert "no request succeeds" not in str(client.timeline)
+    assert server.verdict == "violated" and server.metrics["operations"]["unavailable"]["windows"]
+
+
+def test_client_that_resume_all_misses_is_not_blamed_on_the_service():
+    run = run_with({"at": "1s", "pause": ["c1", "n1"]}, {"at": "2s", "resume": "all"}, clients=1)
+    assert run.verdict == "unknown"

@@ -259,3 +259,13 @@ def test_shrinking_reduces_the_count(fault, counts):
     run = sb.run({**raw, "checks": [f"{__name__}:crashes_fewer_than_three_times"]})
     plan = from_value(dict(sb.shrink(run).raw)).faults
     assert [one.after.repeat if one.after else 1 for one in plan] == counts
+
+
+@pytest.mark.parametrize("kind", ["pause", "crash"])
+def test_repetitions_that_aim_at_a_role_do_not_coincide(kind):
+    """Each follower receives the same broadcast, and the leader is the same for all of them."""
+    after = {"receives": "AppendEntries"}
+    fault = {"at": "1s", "after": after, "repeat": 2, "for": "1s", kind: "leader"}
+    run = sb.run({"protocol": "raft", "nodes": 3, "duration": "4s", "faults": [fault]}, trace=False)
+    first, second = run.usage
+    assert first.touched and second.touched and first.targets != second.targets

@@ -49,17 +49,21 @@ class FaultIndex:
         kind, number = event["kind"], event["id"]
         earlier = [fault for fault in self.began if fault["id"] < number]
         found: list[Event] = []
-        is_direct = kind in NODE or kind == "timer"  # a program meets a reset in a timer's step
-        if is_direct and (cause := [one for one in earlier if one["id"] == event["cause"]]):
+        if kind in NODE and (cause := [one for one in earlier if one["id"] == event["cause"]]):
             found = cause
         elif kind == "drop" and (index := decode_drop_reason(event["reason"]).fault) is not None:
             found = [fault for fault in earlier if fault["fault"] == index][-1:]
+        elif kind == "timer" and event["cause"] is None and (resets := self._resets_at(event)):
+            found = resets  # a program meets a reset in the step of a timer that nobody has set
         elif event.get("kernel") or (kind == "drop" and event["reason"] == "destination down"):
             outage = self.outage_before(event)
             return outage and self.behind(outage)
         elif kind in _PLAN_KEYS:
             found = [fault for fault in earlier if self._may_cause(fault, event)]
         return found[0] if len(found) == 1 else None
+
+    def _resets_at(self, event: Event) -> list[Event]:
+        return [one for one in self.began if one["t"] == event["t"] and "reset" in self._entry(one)]
 
     def slowdowns(self, event: Event, sent_us: int) -> list[Event]:
         """Return the ``fault`` events that kept a node from handling a message sooner."""

@@ -23,6 +23,7 @@ from splitbrain.sim.check.availability import (
     OUTAGE_LATENCY_FACTOR,
     ClientOperation,
     Gap,
+    discount_client_pauses,
     find_outages,
     to_client_operations,
 )
@@ -168,6 +169,7 @@ def outage_facts(
     requests = [one for one in record.history if not _is_administrative(one)]
     if is_detailed and len(requests) <= _MAX_DETAILED_OPERATIONS:
         return  # each has its own line
+    requests = discount_client_pauses(requests, record.lifecycle, {*record.nodes})
     end_us, operations = record.end_us, to_client_operations(requests, record.lifecycle)
     threshold_us = find_outages(operations, end_us, record.unavailable_after_us).threshold_us
     successes = sorted(one.completed_us or 0 for one in operations if one.kind == "ok")

@@ -1,8 +1,12 @@
 """The fault `reset` ends the connections of programs and of traced commands."""
 
+import json
+
 import pytest
+from click.testing import CliRunner
 
 import splitbrain as sb
+from splitbrain.cli import main
 from splitbrain.scenarios.auto.generator import auto_settings
 from splitbrain.sim.faults.faults import Reset
 from tests.report.test_narration import assert_stored_like_live
@@ -67,6 +71,19 @@ def test_reset_ends_only_the_connections_that_it_names(traced, ends, expected):
     assert run.usage[0].touched == 2 * len(expected)
 
 
+def test_stored_run_replays_and_its_explanation_names_the_reset(traced, tmp_path):
+    silent = "def no_reset(state):\n    return not getattr(state['n2'].app, 'failed', None)\n"
+    keys = scenario(traced, faults=[LOST_REPLY], checks=[{"always": {"that": "quiet:no_reset"}}])
+    traced.write({"quiet.py": silent, "main.py": PROGRAM.replace("time.sleep(0.01)", "failed = 1")})
+    run = sb.run(keys)
+    (fault,) = sb.explain(run).faults
+    assert "are reset" in fault
+    (file := traced.folder / "reset.yaml").write_text(json.dumps(keys))
+    CliRunner().invoke(main, ["run", str(file), "--out", str(tmp_path / "run")])
+    done = CliRunner().invoke(main, ["replay", str(tmp_path / "run")])
+    assert done.exit_code == 0 and "IDENTICAL" in done.output, done.output
+
+
 def test_paused_program_finds_its_connection_reset(traced):
     faults = [{"at": "450ms", "for": "200ms", "pause": "n2"}, {"at": "500ms", "reset": "n1"}]
     run = sb.run(scenario(traced, faults=faults))
@@ -83,6 +100,8 @@ def test_reset_without_a_connection_has_no_effect(traced, fault):
 def test_reset_is_refused_for_a_protocol_class():
     with pytest.raises(sb.ScenarioError, match="no node runs a program with sockets"):
         sb.load("raft-split-brain", faults=[{"at": "1s", "reset": "n1"}])
+    with pytest.raises(sb.ScenarioError, match="no node runs a program with sockets"):
+        sb.load("raft-split-brain", nemesis={"kinds": ["reset"]})
 
 
 @pytest.mark.slow
