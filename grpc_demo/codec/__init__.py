@@ -104,7 +104,7 @@ class Codec:
         names = [f.name for f in dataclasses.fields(cls) if f.init]  # type: ignore[arg-type]
         self._plain[cls] = self._plain_instance(number, names)
         self._build[number] = self._build_instance(cls, names)
-        if count := FORMER_FIELD_COUNTS.get(full_name(cls)):
+        for count in FORMER_FIELD_COUNTS.get(full_name(cls), ()):
             former = self._number_of(signature(cls, count))
             self._build[former] = self._build_instance(cls, names[:count])
 

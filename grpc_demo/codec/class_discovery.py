@@ -39,12 +39,12 @@ MOVED = {
 The codec hashes the old name, so that encoded data stays compatible.
 """
 FORMER_FIELD_COUNTS = {
-    "protocols.assumptions.Assumptions": 6,
-    "sim.programs.command.keys.Launch": 7,
+    "protocols.assumptions.Assumptions": (6, 10),
+    "sim.programs.command.keys.Launch": (7,),
 }
 """How many fields each class had before fields with defaults were appended to it.
 
-The codec also decodes the former layout.
+The codec also decodes these former layouts.
 """
 
 

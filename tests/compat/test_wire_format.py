@@ -30,7 +30,8 @@ ADDED_DURABLE = {"ChainServer": ("set_back_us",)}
 def test_value_classes_keep_their_numbers(release: str) -> None:
     for path, (number, signature) in recorded(release, "classes")["values"].items():
         assert Codec([resolve_name(path)]).names.get(number) == signature, path
-        assert len(Codec([resolve_name(path)]).names) == 1 + (resolve_name(path) is Assumptions)
+        layouts = 3 if resolve_name(path) is Assumptions else 1
+        assert len(Codec([resolve_name(path)]).names) == layouts
 
 
 def test_assumptions_of_release_0_4_decode_with_exact_clocks() -> None:
@@ -39,6 +40,14 @@ def test_assumptions_of_release_0_4_decode_with_exact_clocks() -> None:
     data = bytes([VERSION]) + msgpack.encode([number, "stop", True, True, False, 5, None])
     expected = Assumptions(crashes="stop", fifo=True, loss=False, max_delay=5)
     assert Codec([Assumptions]).decode(data) == expected
+
+
+def test_assumptions_of_release_0_6_decode_without_resets() -> None:
+    path = "splitbrain.protocols.assumptions:Assumptions"
+    number, _ = recorded("6e3e0986", "classes")["values"][path]
+    fields = ["stop", False, True, True, None, None, 0, False, 0, 7]
+    data = bytes([VERSION]) + msgpack.encode([number, *fields])
+    assert Codec([Assumptions]).decode(data) == Assumptions(crashes="stop", max_fsync=7)
 
 
 @since("4b29ed2")

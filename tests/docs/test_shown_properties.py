@@ -79,7 +79,7 @@ COVERED_ELSEWHERE = {
     },
     ("examples/fencing/paused-holder.yaml", "no_lost_increment"): (
         "tests/sim/faults/test_paused_clients.py"
-        "::test_paused_holder_loses_an_increment_unless_it_is_fenced[1]"
+        "::test_paused_holder_loses_an_increment_unless_it_is_fenced"
     ),
     ("examples/programs/aioraft_election/aioraft_node.py", "one_leader_per_term"): AIORAFT,
     ("examples/programs/aioraft_election/election.yaml", "one_leader_per_term"): AIORAFT,

@@ -44,6 +44,7 @@ def test_chaos_breaks_nothing(name: str, seed: int) -> None:
 def test_nemesis_draws_every_fault_kind_that_raft_tolerates() -> None:
     opt_in = {"crash:permanent", "crash:instant", "link:late-duplicate"}  # in hunt-snapshots
     opt_in.add("partition:one")  # Maelstrom's special case of partition:isolate
+    opt_in.add("reset")  # only programs have connections
     assert kinds_of("raft-chaos-safety") == set(KINDS) - OUTSIDE - opt_in
     heal = kinds_of("raft-chaos-liveness")
     assert {kind for kind in heal if kind not in EXCLUDED_FROM_LIVENESS} >= (
