@@ -13,27 +13,29 @@ from collections import deque
 from splitbrain.protocols.step import Event, Receive, Start
 from splitbrain.sim.cluster.node_state import NodeState, PendingStep
 
-_SHARE_REVERSED = 0.5
+_SHARE_REVERSED, _SHARE_UNCHANGED = 0.4, 0.4
 
 
 def begin_round(node: NodeState) -> None:
-    """Group the waiting events by their source, and draw the order of the sources."""
+    """Draw the order of the waiting events: as they came, or one source after another."""
     # A program has an event loop of its own, and its steps do not stand for single messages.
     if not node.inbox or hasattr(type(node.process), "__guest__"):
+        return
+    node.left_in_round = len(node.inbox)
+    rng = node.cluster.streams[f"backlog/{node.id}"]
+    # Among many sources, a shuffle seldom gives either extreme, and each has its bugs. In the order
+    # of arrival, a deposed leader appends stale entries. In reverse, it serves late reads.
+    if (choice := rng.random()) > 1 - _SHARE_UNCHANGED:
         return
     queues: dict[object, list[PendingStep]] = {}
     for work in node.inbox:
         queues.setdefault(_source(work[0]), []).append(work)
     boot = queues.pop(Start, [])
-    rng = node.cluster.streams[f"backlog/{node.id}"]
-    # The reverse order is the farthest from that of arrival, and among many sources a shuffle would
-    # seldom let the latest overtake all others.
-    if rng.random() < _SHARE_REVERSED:
+    if choice < _SHARE_REVERSED:
         ordered = [*reversed(queues.values())]
     else:
         ordered = sorted(queues.values(), key=lambda _: rng.random())
     node.inbox = deque(work for queue in (boot, *ordered) for work in queue)
-    node.left_in_round = len(node.inbox)
 
 
 def take_next(node: NodeState) -> PendingStep:

@@ -176,8 +176,8 @@ class Pause(Fault):
     """The node pauses, as in a GC pause or SIGSTOP. It keeps its state and events queue up.
 
     On resuming, the node handles them in the order in which they came. A real process reads its
-    connections in any order, so prefer ``interleave: true``. The node then serves its senders, its
-    timers and its operations one after another, in an order that the seed draws, and each sender's
+    connections in any order, so prefer ``interleave: true``. The seed then draws the order in which
+    the node serves its senders, its timers and its operations, and only each sender's
     messages keep their order. A deposed leader may then answer a read before it learns of the new
     term, if a client that has missed the failover sends it one, as in ``raft-paused-leader``.
     With ``timers_first: true``, the overdue timers always come first, as when a timer thread wakes
