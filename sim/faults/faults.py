@@ -179,7 +179,7 @@ class Pause(Fault):
     connections in any order, so prefer ``interleave: true``. The seed then draws the order in which
     the node serves its senders, its timers and its operations, and only each sender's
     messages keep their order. A deposed leader may then answer a read before it learns of the new
-    term, if a client that has missed the failover sends it one, as in ``raft-paused-leader``.
+    term, if a client that has missed the failover sends it one, as in ``paused-leader``.
     With ``timers_first: true``, the overdue timers always come first, as when a timer thread wakes
     before the one that reads the sockets.
 

@@ -104,7 +104,7 @@ def test_raft_scenarios_run_on_multi_paxos(name: str) -> None:
 
 @pytest.mark.parametrize(
     ("name", "seed"),
-    [("misplaces-chosen", 11), ("learns-old-votes", 7), ("keeps-only-its-own-votes", 18)],
+    [("misplaces-chosen", 1), ("learns-old-votes", 7), ("keeps-only-its-own-votes", 18)],
 )
 def test_fuzzing_catches_each_seeded_bug(name: str, seed: int) -> None:
     right = load("hunt-multi-paxos")

@@ -229,7 +229,7 @@ def test_functions_of_earlier_releases_render_the_explanation():
             "hunt-pbft",
             "forgets-prepared",
             1,
-            {"checks": ["replicated-log"]},
+            {"checks": ["replicated-log"], "release": "0.6"},
             [r"n3 .* sends ViewChange.*prepared=\[\]", r"n4 +chosen\[2\]"],
         ),
         ("hunt-bank-snapshots", "polls-balances", 1, {"draw": None}, [r"Recorded\(.*balance=89"]),

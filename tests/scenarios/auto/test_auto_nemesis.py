@@ -546,7 +546,8 @@ def test_seeded_bug_is_found(bug):
 @pytest.mark.slow
 def test_late_duplicates_are_added_to_the_faults_of_release_0_5(assumptions):
     value, added = {**RAFT, "assumptions": assumptions}, []
-    for old, new in zip(drawn({**value, "release": "0.5"}), drawn(value), strict=True):
+    before, after = (drawn({**value, "release": release}) for release in ("0.5", "0.6"))
+    for old, new in zip(before, after, strict=True):
         assert not departures(new)
         for fault in new.faults.faults[len(old.faults) :]:
             late_us = fault.reorder_us if isinstance(fault, Link) else 0

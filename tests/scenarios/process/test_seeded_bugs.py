@@ -32,7 +32,7 @@ SEEDS = {  # of Raft: where seed 1 does not catch it, the first that does
     ("votes-twice", "hunt-elections"): 2,
     ("votes-for-others-too", "hunt-elections"): 2,
     ("no-consistency-check", "hunt-bare-raft"): 14,
-    ("commits-past-verified", "hunt-bare-raft"): 10,
+    ("commits-past-verified", "hunt-bare-raft"): 20,
     ("keeps-truncated-configuration", "hunt-members"): 4,
     ("only-voters-stand", "hunt-leaderless"): 4,
     ("snapshot-overwrites-newer", "hunt-snapshots"): 15,

@@ -174,7 +174,7 @@ def test_backlog_continues_after_a_fault_that_is_triggered_elsewhere():
 
 def test_paused_raft_leader_serves_a_stale_read_only_with_the_bug_and_the_option():
     def verdicts(**changes):
-        loaded = sb.load("raft-paused-leader", **changes)
+        loaded = sb.load("paused-leader", **changes)
         return {sb.run(loaded, seed, trace=False).verdict.verdict for seed in (1, 2, 3)}
 
     assert verdicts() == {"ok"}

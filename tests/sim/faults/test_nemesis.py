@@ -304,8 +304,9 @@ def words_of(spec: NemesisSpec) -> list[set[str]]:
 def test_300_seeds_cover_every_fault_but_no_single_plan_does() -> None:
     words = words_of(SAFETY)
     # Which of a protocol's messages, timers and parameters matter, only its author knows.
-    # Few protocols tolerate Byzantine nodes, so twins are drawn only on request.
-    drawable = set(FAULTS) - {"message", "fire", "restart", "twin"}
+    # Few protocols tolerate Byzantine nodes, so twins are drawn only on request. So are resets,
+    # which need programs.
+    drawable = set(FAULTS) - {"message", "fire", "restart", "twin", "reset"}
     assert set().union(*words) == drawable
     # A word is enabled in half of all plans, so every word is missing in at least about half.
     lacking = {word: sum(word not in plan for plan in words) for word in drawable}
@@ -338,7 +339,7 @@ def _effect(fault: Link) -> str:
 
 
 def test_300_liveness_seeds_cover_every_fault_without_permanent_effects() -> None:
-    left_out = {*EXCLUDED_FROM_LIVENESS, "twin"}  # the latter unless it is asked for
+    left_out = {*EXCLUDED_FROM_LIVENESS, "twin", "reset"}  # the last two unless asked for
     healing = {kind.keyword for name, kind in KINDS.items() if name not in left_out}
     assert set().union(*words_of(LIVENESS)) == healing
     assert healing == {

@@ -1,4 +1,4 @@
-name: raft-paused-leader
+name: paused-leader
 title: A Raft leader resumes from a pause with a read among its backlog
 text: |
   The leader is paused, and its successor commits x = new. c1 still takes the first node for the
