@@ -175,7 +175,7 @@ def test_late_duplicates_arrive_seconds_late_but_before_healing() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", KINDS)
+@pytest.mark.parametrize("name", [name for name in KINDS if name != "reset"])  # needs programs
 def test_every_kind_honours_the_options_that_it_accepts(name: str) -> None:
     options = {"targets": "n2", "for": "3ms", "after": ELECTED}
     options = {key: value for key, value in options.items() if KINDS[name].accepts_option(key)}

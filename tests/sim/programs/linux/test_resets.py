@@ -115,3 +115,9 @@ def test_auto_draws_resets_only_if_the_assumptions_ask_and_keeps_the_other_fault
         assert others == [*plain.for_seed(seed).faults]
     runs = (sb.run(asked, seed, trace=False) for seed in range(1, 9))
     assert any(isinstance(one.fault, Reset) and one.touched for run in runs for one in run.usage)
+
+
+def test_nemesis_draws_resets_at_the_given_targets(traced):
+    nemesis = {"kinds": [{"kind": "reset", "targets": "n2"}], "start": "300ms", "stop": "900ms"}
+    run = sb.run(scenario(traced, nodes=3, nemesis=nemesis))
+    assert {node for node in ("n2", "n3") if RESET in traced.output(run, node=node)} == {"n2"}
