@@ -127,7 +127,7 @@ class AutoSettings:
         }
 
     def _variations(self) -> list[str]:
-        """Name what seeds draw besides single faults, as far as it applies to this scenario."""
+        """Name the variations, such as leader successions, that this scenario's seeds may draw."""
         scenario, model, release = self.scenario, self.model, self.scenario.release
         has_pauses = "pause" in possible_kinds(model, False) and not scenario.kinds.has_programs
         load = Load(scenario, Needs.of(scenario.checks), Sampler(Random(0), 1))

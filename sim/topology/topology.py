@@ -320,7 +320,7 @@ class GraphTopology(Topology):
 
     @cached_property
     def is_directed(self) -> bool:
-        """Whether some link has none in the opposite direction."""
+        """Whether some link exists in only one direction."""
         return any(src not in self._links[dst] for src, out in self._links.items() for dst in out)
 
     def path(self, src: str, dst: str) -> tuple[str, ...] | None:
