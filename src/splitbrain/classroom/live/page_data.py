@@ -7,11 +7,12 @@ from typing import Any, NamedTuple
 
 from splitbrain.classroom.live.branch_simulation import BranchRun
 from splitbrain.classroom.live.session import Branch, Session
-from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.record import record_run
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.views.viewer.growing_page import GrowingPage
 from splitbrain.views.viewer.guide import Finding, Guide
 from splitbrain.views.viewer.page_data import PageData, page_data
+from splitbrain.views.viewer.page_versions import PageVersion
 from splitbrain.views.viewer.run_loading import Source, explained_result
 
 GuideFactory = Callable[[Branch, RunResult], tuple[Guide, Finding]]
@@ -26,7 +27,7 @@ class LivePayload(NamedTuple):
 
     version: int
     run: int
-    page: PageData
+    page: PageData | PageVersion
     guide: Guide | None
     finding: Finding | None
 
@@ -42,23 +43,28 @@ class RunSnapshot(NamedTuple):
     narration: Sequence[Mapping[str, Any]] | None = None
 
     @classmethod
-    def of(cls, session: Session) -> RunSnapshot:
+    def of(cls, session: Session, growing: GrowingPage) -> RunSnapshot:
         """Take a snapshot of the session's current run."""
         course = session.course
         lines = (next(iter(course.recorder.lines())), *course.lines())
         whole = course.over and not course.error
         narration = None  # a completed run is narrated from its trace and result
         if not whole:
-            narration = narrate(record_run(course.result(checked=False)), is_over=False)
+            narration = growing.narrate(lines, record_run(course.result(checked=False)))
         return cls(session.branch, course, lines, course.until_us, whole, narration)
 
-    def payload(self, version: int, run: int, guiding: GuideFactory | None) -> LivePayload:
+    def payload(
+        self, version: int, run: int, guiding: GuideFactory | None, growing: GrowingPage
+    ) -> LivePayload:
         """Build the viewer data. Only a completed run gets verdicts and a lesson guide."""
+        page: PageData | PageVersion
         if not self.whole:
-            end = b'{"end":{"t":%d}}\n' % max(0, self.until_us - 1)
-            quick = not self.course.error
-            source = Source(b"".join((*self.lines, end)), narration=self.narration)
-            page = page_data(source, quick=quick)
+            end_us = max(0, self.until_us - 1)
+            if self.course.error:  # the run ends here, so check its history
+                trace = b"".join((*self.lines, b'{"end":{"t":%d}}\n' % end_us))
+                page = page_data(Source(trace, narration=self.narration))
+            else:
+                page = growing.update(self.lines, end_us, self.narration)
             return LivePayload(version, run, page, None, None)
         result = self.course.result(checked=True)
         guide, finding = (None, None) if guiding is None else guiding(self.branch, result)

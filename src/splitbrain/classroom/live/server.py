@@ -5,6 +5,7 @@ r"""The classroom's HTTP server: the viewer page, JSON commands and server-sent 
 | ``GET /TOKEN`` | any | the viewer page |
 | ``GET /events?token=…`` | any | a stream of updates |
 | ``GET /run?token=…`` | any | the current run, for `sb.load` |
+| ``GET /run?known=…`` | any | its changes since the answer that had this ``checksum`` |
 | ``GET /scenario?token=…`` | any | the current branch as scenario YAML |
 | ``POST /do`` | teacher | the result of `Room.do` |
 | ``POST /answer`` | any | empty; `Room.answer` tallies the quiz answers for the teacher |
@@ -252,7 +253,8 @@ class Handler(BaseHTTPRequestHandler):
         if shown.guide is not None and shown.finding is not None:
             guide = shown.guide.to_json() if self.acts else shown.guide.without_solutions()
             about |= {"guide": guide, "finding": shown.finding.to_json()}
-        self._json(HTTPStatus.OK, {**about, **shown.page.to_json()})
+        known = self.query.get("known", [""])[0]
+        self._json(HTTPStatus.OK, {**about, **shown.page.to_json(known)})
 
     def _scenario(self) -> None:
         text = self.server.room.text()

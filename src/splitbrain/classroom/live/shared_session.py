@@ -24,6 +24,7 @@ from splitbrain.scenarios.process.parameter_types import written_name
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import FieldError, Fields, unknown_name_error
+from splitbrain.views.viewer.growing_page import GrowingPage
 from splitbrain.views.viewer.guide import MAX_CHAPTERS
 
 __all__ = ["Room", "StaleRunError"]
@@ -88,6 +89,7 @@ class Room:
         self._disclosures = Disclosures()
         self._packing = threading.Lock()
         self._packed: LivePayload | None = None
+        self._growing = GrowingPage()
         self._working = 0  # number of slow commands in progress
         self._run_ahead(0)
         self._worker = threading.Thread(target=self._work, name="run on", daemon=True)
@@ -245,8 +247,8 @@ class Room:
                 version, run = self._version, self._run
                 if self._packed is not None and self._packed.version == version:
                     return self._packed
-                snapshot = RunSnapshot.of(self.session)
-            self._packed = snapshot.payload(version, run, self._guiding)
+                snapshot = RunSnapshot.of(self.session, self._growing)
+            self._packed = snapshot.payload(version, run, self._guiding, self._growing)
             if self._packed.guide is not None:
                 with self._lock:
                     self._disclosures.use(self._packed.guide)

@@ -58,8 +58,9 @@ class TabRoom(Room):
 
     def ask(self, path: str, command: object) -> tuple[int, Any]:
         """Handle a request as `splitbrain serve` would, returning the HTTP status and body."""
+        path, _, known = path.partition("?known=")
         routes: Mapping[str, Callable[[], Any]] = {
-            "/run": self._run_payload,
+            "/run": lambda: self._run_payload(known),
             "/scenario": self.text,
             "/do": lambda: self.do(command),
         }
@@ -68,10 +69,10 @@ class TabRoom(Room):
         except (FieldError, ScenarioError) as error:
             return 409 if isinstance(error, StaleRunError) else 400, error_body(error)
 
-    def _run_payload(self) -> dict[str, Any]:
+    def _run_payload(self, known: str) -> dict[str, Any]:
         shown = self.data()
         guide = {} if shown.guide is None else {"guide": shown.guide.to_json()}
-        return {**_about(shown), **guide, **shown.page.to_json()}
+        return {**_about(shown), **guide, **shown.page.to_json(known)}
 
 
 def _about(shown: LivePayload) -> dict[str, Any]:

@@ -8,8 +8,7 @@ from __future__ import annotations
 import re
 import sys
 from array import array
-from collections.abc import Iterable, Sequence
-from typing import Any
+from collections.abc import Iterable
 
 import msgspec
 
@@ -20,6 +19,7 @@ CHANGES, REPLIES, OBSERVES, TIMERS = 1, 2, 4, 8
 """Per-event flags: changed state, completed an operation, emitted an observation, used a timer."""
 _EFFECT_FLAGS = {b"reply": REPLIES, b"observe": OBSERVES, b"set": TIMERS, b"cancel": TIMERS}
 _EFFECT = re.compile(rb'\{"(reply|observe|set|cancel)":')
+_COLUMNS = ("t", "node", "src", "kind", "type", "cause", "marks")
 
 
 class LeaderDelta(msgspec.Struct, gc=False):
@@ -98,23 +98,32 @@ class Columns:
         self.marks.append(marks)
         return marks
 
-    def packed(self) -> tuple[list[tuple[str, str]], bytes]:
-        """Serialize the event index for the viewer, as (layout, data).
+    @property
+    def sizes(self) -> tuple[int, ...]:
+        """What `truncate` needs to undo later additions."""
+        return len(self.t), self._last, len(self.nodes), len(self.kinds), len(self.types)
 
-        The layout lists each column's name and element type. The data holds the columns one after
-        another, as little-endian bytes.
-        """
-        names = ("t", "node", "src", "kind", "type", "cause", "marks")
-        columns: Sequence[array[Any]] = [getattr(self, name) for name in names]
+    def truncate(self, sizes: tuple[int, ...]) -> None:
+        """Remove the events and names that were added since the index had these `sizes`."""
+        count, self._last, *names = sizes
+        for name in _COLUMNS:
+            del getattr(self, name)[count:]
+        for table, size in zip((self.nodes, self.kinds, self.types), names, strict=True):
+            while len(table) > size:
+                table.popitem()
+
+    @property
+    def layout(self) -> list[tuple[str, str]]:
+        """Each column's name and element type."""
+        return [(name, "f8" if getattr(self, name).typecode == "d" else "i4") for name in _COLUMNS]
+
+    def packed(self, first: int, count: int) -> list[bytes]:
+        """Return each column of at most ``count`` events from ``first``, in little-endian order."""
+        columns = [getattr(self, name)[first : first + count] for name in _COLUMNS]
         if sys.byteorder == "big":
-            columns = [array(c.typecode, c) for c in columns]
             for column in columns:
                 column.byteswap()
-        kinds = [
-            (name, "f8" if c.typecode == "d" else "i4")
-            for name, c in zip(names, columns, strict=True)
-        ]
-        return kinds, b"".join(column.tobytes() for column in columns)
+        return [column.tobytes() for column in columns]
 
 
 def event_flags(event: Line, line: bytes) -> int:

@@ -21,6 +21,7 @@ from splitbrain.scenarios.runs.manifest import write_file
 from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.views.viewer.guide import Guide
 from splitbrain.views.viewer.page_data import PageData, page_data
+from splitbrain.views.viewer.page_versions import PageVersion
 from splitbrain.views.viewer.run_comparison import comparison_data
 from splitbrain.views.viewer.run_loading import AnyRun
 
@@ -100,7 +101,7 @@ def _build_page(
 
 
 def html(
-    data: PageData,
+    data: PageData | PageVersion,
     *,
     guide: Guide | None = None,
     live: Any = None,

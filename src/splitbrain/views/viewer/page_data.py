@@ -59,8 +59,11 @@ class PageData:
         """The size of the data after base64 encoding."""
         return (len(self.index) + len(self.trace)) * 4 // 3
 
-    def to_json(self) -> dict[str, str]:
-        """Return the index and trace in base64, as the viewer's ``sb.load`` expects them."""
+    def to_json(self, known: str = "") -> dict[str, str]:
+        """Return the index and trace in base64, as the viewer's ``sb.load`` expects them.
+
+        Unlike a `PageVersion`, they are complete whichever version is ``known`` to the page.
+        """
         parts = {"index": self.index, "trace": self.trace}
         return {name: base64.b64encode(part).decode() for name, part in parts.items()}
 
@@ -123,11 +126,11 @@ def _build_page_data(
     at: Mapping[str, int] | None,
 ) -> PageData:
     _check_in_run(end_of(source.trace), window, at or {})
-    reading = _TraceScan(source, window, at)
+    reading = TraceScan(source, window, at)
     level = 1 if quick else _LEVEL
     about = reading.about(check_history=not quick)
-    kinds, packed = reading.columns.packed()
-    about["columns"] = kinds
+    about["columns"] = reading.columns.layout
+    packed = b"".join(reading.columns.packed(0, about["count"]))
     line = encode_json(about)
     trace = source.packed if about["whole"] else None
     return PageData(
@@ -149,7 +152,7 @@ def _check_in_run(
         raise FieldError(at["event"], f"an event id from 0 to {end['events'] - 1}", path=("at",))
 
 
-class _TraceScan:
+class TraceScan:
     """Collects all viewer data in one pass over a trace, up to the end of the selected window."""
 
     def __init__(

@@ -3,7 +3,7 @@
 const TYPES = { f8: Float64Array, i4: Int32Array };
 const decoder = new TextDecoder();
 
-/** Replaces the run by packed data (`PageData.to_json()`); the time of the cursor is kept. */
+/** Replaces the run by packed data (`to_json()` of `PageData` or `PageVersion`); the time of the cursor is kept. */
 sb.load = async (data) => sb.show(await sb.read(data));
 
 /** Shows a run that has been read. */
@@ -15,10 +15,41 @@ sb.show = ({ run, columns, raw, parse, event, packed }) => {
 
 /** Packed data made readable: {run, columns: {t, node, …}, event(i), packed}. */
 sb.read = async (data) => {
-  const [index, trace] = await Promise.all([unpacked(data.index), unpacked(data.trace)]);
+  const { checksum, patch } = data;
+  const part = async (name) => (patch ? patched(sb.packed.bytes[name], patch[name], await unpacked(data[name])) : unpacked(data[name]));
+  const [index, trace] = await Promise.all([part('index'), part('trace')]);
   const end = index.indexOf(10);
   const run = JSON.parse(decoder.decode(index.subarray(0, end)));
-  return { run, columns: columnsOf(run, index, end + 1), ...reader(trace, lineStarts(trace, run.count)), packed: data };
+  const start = lineStarts(trace, run.count);
+  run.unchanged = patch ? countUnchanged(run, start, patch.trace) : 0;
+  const packed = checksum ? { checksum, bytes: { index, trace } } : data; // a live run's next version is a patch to these bytes
+  return { run, columns: columnsOf(run, index, end + 1), ...reader(trace, start), packed };
+};
+
+/** Joins ranges of the known bytes, and of the added ones where the offset is -1. */
+const patched = (known, ranges, added) => {
+  const bytes = new Uint8Array(ranges.reduce((sum, [, size]) => sum + size, 0));
+  let [at, used] = [0, 0];
+  for (const [offset, size] of ranges) {
+    bytes.set(offset < 0 ? added.subarray(used, (used += size)) : known.subarray(offset, offset + size), at);
+    at += size;
+  }
+  return bytes;
+};
+
+/** Counts the first events that a patch keeps, in a run whose nodes begin as those of the shown one. */
+const countUnchanged = (run, start, ranges) => {
+  const origin = ({ nodes, beginnings }) => JSON.stringify([nodes, beginnings]);
+  if (origin(run) !== origin(sb.run)) return 0;
+  const shift = sb.packed.bytes.trace.indexOf(10) + 1 - start(0); // the header may have another length
+  let at = 0;
+  for (const [offset, size] of ranges) {
+    if (at + size > start(0) && (offset < 0 || offset !== at + shift)) break;
+    at += size;
+  }
+  let count = 0;
+  while (count < run.count && start(count + 1) <= at) count += 1;
+  return count;
 };
 
 /** The bytes of a text in base64. */
@@ -94,4 +125,8 @@ const exact = (json) =>
   /\d{16}/.test(json) ? json.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, (part) => (/^-?\d{16,}$/.test(part) ? `"${part}"` : part)) : json;
 
 /** The trace as a file, to be replayed. */
-sb.traceFile = () => new Blob([sb.bytes(sb.packed.trace)], { type: 'application/gzip' });
+sb.traceFile = async () => {
+  const { bytes, trace } = sb.packed;
+  const gzip = bytes ? await new Response(new Blob([bytes.trace]).stream().pipeThrough(new CompressionStream('gzip'))).blob() : sb.bytes(trace);
+  return new Blob([gzip], { type: 'application/gzip' });
+};

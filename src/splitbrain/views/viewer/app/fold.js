@@ -3,12 +3,13 @@
 const EVERY = 256; // events of a node between two moments that are kept
 const CONTENT = 1 | 8; // marks of events that change fields or timers
 const parts = [];
-let kept = new Map(); // by node: the values after each EVERY of its events
+let kept = new Map(); // by node: {event, values} after each EVERY of its events
 let recent = new Map(); // by node: {last, values} of the events that were asked for last
 const MOST = 4; // of them
 
+// A live run's next version begins with the same events, so their moments stay.
 sb.on('load', () => {
-  kept = new Map();
+  kept = new Map([...kept].map(([node, moments]) => [node, moments.filter(({ event }) => event < sb.run.unchanged)]));
   recent = new Map();
 });
 
@@ -35,13 +36,13 @@ const walk = (node, i) => {
   if (known?.last === last) return known.values;
   const block = Math.min(Math.floor((last + 1) / EVERY), moments.length);
   const near = known && known.last >= block * EVERY;
-  const values = near ? copied(known.values) : block ? copied(moments[block - 1]) : parts.map(({ first }) => first(node));
+  const values = near ? copied(known.values) : block ? copied(moments[block - 1].values) : parts.map(({ first }) => first(node));
   for (let at = near ? known.last + 1 : block * EVERY; at <= last; at += 1) {
     if (at === last) remember(node, at - 1, copied(values)); // what a step changed is asked next
     const number = events[at];
     const event = sb.marks[number] & CONTENT || ALWAYS.has(sb.kinds[sb.kind[number]]) ? sb.parse(number) : null;
     for (let place = 0; place < parts.length; place += 1) values[place] = parts[place].next(node, values[place], number, event);
-    if ((at + 1) % EVERY === 0) moments[(at + 1) / EVERY - 1] = copied(values);
+    if ((at + 1) % EVERY === 0) moments[(at + 1) / EVERY - 1] = { event: number, values: copied(values) };
   }
   remember(node, last, values);
   return values;

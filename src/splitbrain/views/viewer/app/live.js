@@ -119,7 +119,7 @@ sb.catchUp = catchUp;
 const load = async () => {
   try {
     while (loaded < sb.live.state.version) {
-      const answer = await fetch('/run', { headers: { Authorization: `Bearer ${given().token}` } });
+      const answer = await fetch(`/run?known=${sb.packed.checksum ?? ''}`, { headers: { Authorization: `Bearer ${given().token}` } });
       if (!answer.ok) throw new Error((await answer.json()).error);
       const data = await answer.json();
       if (data.run !== run) seen = -1;

@@ -98,8 +98,8 @@ const share = async () => {
 page('Copy a link to this view', 's', share, { icon: 'link', hidden: false, when: () => window === window.parent });
 addEventListener('hashchange', () => sb.run && sb.readLink());
 
-const save = () => {
-  const link = sb.el('a', { href: URL.createObjectURL(sb.traceFile()), download: 'trace.jsonl.gz' });
+const save = async () => {
+  const link = sb.el('a', { href: URL.createObjectURL(await sb.traceFile()), download: 'trace.jsonl.gz' });
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 10000);
 };
