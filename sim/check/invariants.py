@@ -180,6 +180,7 @@ class _PredicateCheck:
         self._unstarted = dict(nodes) if self._from_boot else {}  # before their first step
         self._steps_after_boot = 0
         self._has_read = self._is_stopped = False
+        self._was_excused = False  # whether the last evaluation's answer was ignored
         self._restarting: set[NodeId] = set()  # commands that the predicate has not read again
         self._apps = cluster.get_or_create_shared_state(AppUsage)
         self._half_updates = HalfUpdates(self._apps)
@@ -243,7 +244,7 @@ class _PredicateCheck:
     def evaluate_predicate(self) -> str | None:
         """Evaluate the predicate now; return a failure message, or None if it holds."""
         state = self.present
-        state._missed = state._received = False
+        state._missed = state._received = self._was_excused = False
         apps = self._apps
         if not (apps.booted or apps.commands or apps.preempted):  # no programs, so no precautions
             probed = self._probed.function
@@ -256,11 +257,13 @@ class _PredicateCheck:
             except Exception as error:
                 if not self._half_updates.excuses(describe_error(error), self.cluster.now):
                     raise
+                self._was_excused = True
                 return None
             if self._half_updates.excuses(why, self.cluster.now):
+                self._was_excused = True
                 return None
         if self._real_clock.problem:  # the answer means nothing, and `_evidence` says so
-            why = None
+            why, self._was_excused = None, True
         self._has_read |= state._received or state._missed
         if state._received or not state._missed:
             self._evaluations.append(self.cluster.engine.now)
@@ -450,6 +453,8 @@ class EventuallyAlways(_PredicateCheck):
 
     def _after_change(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
         why, now = self.evaluate_predicate(), self.cluster.engine.now
+        if self._was_excused:  # no evidence either way, so it neither starts nor ends a period
+            return
         lasting = bool(self.breaches) and self.breaches[-1].until_us is None
         if why is None and lasting:
             self.breaches[-1].until_us = now
