@@ -32,6 +32,7 @@ from splitbrain.sim.check.agreement import LEARNED
 from splitbrain.sim.check.availability import (
     discount_client_pauses,
     find_outages,
+    first_fault_us,
     summarize_operations,
     to_client_operations,
 )
@@ -199,12 +200,15 @@ def _operations(run: RunResult) -> dict[str, Any]:
     Percentiles hide outages, because a blocked client sends no further requests. So the metric also
     reports when the service was unavailable: operations were pending, and none succeeded for longer
     than the scenario's ``unavailable_after``. Administrative operations do not count as successes
-    here. The default threshold depends on the run's latencies, so set it if you compare runs.
+    here. The default threshold is ten times the median latency of the slowest type of operation
+    before the first fault. If too few operations succeeded by then, it comes from the whole run,
+    and a long fault can raise it; so set it if you compare such runs.
     """
     lifecycle = run.cluster.lifecycle
     counted = discount_client_pauses(operations_of(run), lifecycle, {*run.scenario.nodes})
     served = to_client_operations(counted, lifecycle)
-    gaps = find_outages(served, run.end_us, run.scenario.unavailable_after_us).to_json()
+    threshold_us, fault_us = run.scenario.unavailable_after_us, first_fault_us(run.usage)
+    gaps = find_outages(served, run.end_us, threshold_us, first_fault_us=fault_us).to_json()
     return {
         **summarize_operations(to_client_operations(run.history, lifecycle)),
         "unavailable": gaps,

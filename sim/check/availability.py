@@ -3,9 +3,9 @@
 A *gap* is a period in which clients had operations pending and none succeeded. It starts at the
 last success (or at the next invocation, if nothing was pending then) and ends at the next success
 or when the last operation ends. A gap counts as *unavailability* if it is longer than
-:data:`OUTAGE_LATENCY_FACTOR` times the typical latency (the median of the slowest operation type).
-Gaps that start after the last invocation do not count: there, one lost message would look like an
-outage.
+:data:`OUTAGE_LATENCY_FACTOR` times the typical latency: the median of the slowest operation type,
+before the first fault if there are enough samples. Gaps that start after the last invocation do not
+count: there, one lost message would look like an outage.
 
 Latencies cover successful operations only. A closed-loop client sends nothing while it waits, so
 its percentiles hide an outage that only a few operations waited for (Schroeder, Wierman and
@@ -113,6 +113,13 @@ class _Record(Protocol):
     outcome: Outcome | None
 
 
+class _Usage(Protocol):
+    @property
+    def start_time_us(self) -> int: ...
+    @property
+    def fault_with_actual_times(self) -> object: ...
+
+
 R = TypeVar("R", bound=_Record)
 
 
@@ -207,15 +214,27 @@ def latency_percentiles(operations: Iterable[ClientOperation]) -> dict[str, floa
 # -- gaps ---------------------------------------------------------------------------------------
 
 
+def first_fault_us(usage: Iterable[_Usage]) -> int | None:
+    """Return when the first of a run's faults began, or None if none did."""
+    return min((one.start_time_us for one in usage if one.fault_with_actual_times), default=None)
+
+
 def find_outages(
-    operations: Sequence[ClientOperation], end_us: int, threshold_us: int | None = None
+    operations: Sequence[ClientOperation],
+    end_us: int,
+    threshold_us: int | None = None,
+    *,
+    first_fault_us: int | None = None,
 ) -> Unavailability:
     """Find the periods in which operations were pending but none succeeded for too long.
 
-    Without ``threshold_us``, the limit is derived from this run's latencies.
+    Without ``threshold_us``, the limit is derived from this run's latencies, and if possible from
+    those before ``first_fault_us``.
     """
     every = gaps_between_successes(operations, end_us)
-    threshold = _outage_threshold_us(operations) if threshold_us is None else threshold_us
+    threshold = threshold_us
+    if threshold is None:
+        threshold = _outage_threshold_us(operations, first_fault_us)
     last_call = max((one.invoked_us for one in operations), default=0)
     windows = tuple(g for g in every if g.length_us > threshold and g.from_us <= last_call)
     first = min((one.invoked_us for one in operations), default=0)
@@ -224,18 +243,43 @@ def find_outages(
     return Unavailability(windows, threshold, longest, last - first)
 
 
-def _outage_threshold_us(operations: Sequence[ClientOperation]) -> int:
+def _outage_threshold_us(operations: Sequence[ClientOperation], fault_us: int | None) -> int:
     """Return how long a period without a successful operation must be to count as an outage.
 
+    A long fault raises the median of the whole run, and would hide the outage that it causes. So
+    the baseline is the time from the first success, which ends start-up, to the first fault.
     Return 0 if no operation succeeded.
     """
-    kinds: dict[str, list[int]] = {}
-    for one in operations:
-        if one.kind == "ok" and one.latency_us is not None:
-            kinds.setdefault(one.name, []).append(one.latency_us)
-    well_sampled = [values for values in kinds.values() if len(values) >= MIN_LATENCY_SAMPLES]
-    medians = [percentile(values, 50) or 0.0 for values in well_sampled or kinds.values()]
-    return round(OUTAGE_LATENCY_FACTOR * max(medians, default=0.0))
+    served = [one for one in operations if one.kind == "ok" and one.completed_us is not None]
+    ready_us = min((one.end_us(0) for one in served), default=0)
+    every = _latencies_by_type(served)
+    baseline = _latencies_by_type(
+        one for one in served if ready_us <= one.invoked_us and one.end_us(0) < (fault_us or 0)
+    )
+    has_baseline = any(len(values) >= MIN_LATENCY_SAMPLES for values in baseline.values())
+
+    def typical_us(name: str) -> float:
+        before = baseline.get(name, [])
+        if len(before) >= MIN_LATENCY_SAMPLES:
+            return _median(before)
+        # A few samples may understate a latency, but then a well-sampled type sets the threshold.
+        if before and has_baseline:
+            return min(_median(before), _median(every[name]))
+        return _median(every[name])
+
+    well_sampled = [name for name, values in every.items() if len(values) >= MIN_LATENCY_SAMPLES]
+    return round(OUTAGE_LATENCY_FACTOR * max(map(typical_us, well_sampled or every), default=0.0))
+
+
+def _latencies_by_type(served: Iterable[ClientOperation]) -> dict[str, list[int]]:
+    latencies: dict[str, list[int]] = {}
+    for one in served:
+        latencies.setdefault(one.name, []).append(one.latency_us or 0)
+    return latencies
+
+
+def _median(values: Sequence[int]) -> float:
+    return percentile(values, 50) or 0.0
 
 
 def gaps_between_successes(operations: Sequence[ClientOperation], end_us: int) -> list[Gap]:

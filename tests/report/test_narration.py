@@ -110,6 +110,24 @@ def no_vote_before_a_crash(rng):
     return 2000, scenario | {"workload": workload, "faults": faults}
 
 
+def slow_server(rng):
+    traffic = {"clients": 3, "loop": "open", "rate": "20/s", "mix": {"put": "100%"}}
+    faults = [{"at": "800ms", "for": "1500ms", "slow": "n1", "factor": rng.choice([50, 100])}]
+    scenario = {"protocol": "single-copy", "nodes": 1, "link": "1ms", "service": "2ms"}
+    return 3000, scenario | {"traffic": traffic, "faults": faults}
+
+
+def clients_cut_off(rng):
+    traffic = {"clients": 6, "think": "100ms", "mix": {"put": "100%"}}
+    traffic["client"] = {"timeout": "80ms", "deadline": "80ms"}
+    faults = [
+        {"at": f"{rng.randrange(500, 900)}ms", "for": "500ms", "partition": [[f"c{n}"]]}
+        for n in range(1, rng.choice([2, 3, 5]))
+    ]
+    scenario = {"protocol": "single-copy", "nodes": 1, "link": "1ms"}
+    return 2000, scenario | {"traffic": traffic, "faults": faults}
+
+
 def random_run(family, seed):
     rng = random.Random(seed)
     end_ms, scenario = family(rng)
@@ -170,6 +188,7 @@ def assert_stored_like_live(run):
 
 SEEDS = {raft: 11, detectors: 8, gossiped_heartbeats: 3, gossip: 10, commit: 40}
 SEEDS |= {unequal_stale_logs: 2, three_nodes_cut_off: 1}  # for sentences that are rare at random
+SEEDS |= {slow_server: 2, clients_cut_off: 6}
 SEEDS |= {old_entry_on_a_majority: 1, no_vote_before_a_crash: 1}
 
 

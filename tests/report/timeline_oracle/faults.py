@@ -68,3 +68,13 @@ def counted_faults(run, line, counts):
 def further_faults(run, line, count):
     kinds = ("heal", "recover", "resume") if line.text.endswith("end") else ("fault",)
     assert int(count) <= sum(len(run.of_kind(kind, line)) for kind in kinds)
+
+
+@sentence(r"NODES takes? (\d+) times as long for every step")
+def slowdown(run, line, names, factor):
+    assert any(f"{names} takes {factor} times" in one["text"] for one in run.of_kind("fault", line))
+
+
+@sentence(r"the slowdown ends")
+def end_of_slowdown(run, line):
+    assert any("times as long" in one["text"] for one in run.of_kind("heal", line))

@@ -31,31 +31,70 @@ def answering_server(run, invocation):
     )
 
 
+def silences(line, own):
+    """Return each period without a success that may be the one of a line, as (start, end).
+
+    A line stands at the fault, if that came in the first tenth of the period.
+    """
+    successes = [one["end"] for one in own if one.get("outcome") == "ok"]
+    ends = {one["end"] for one in own} | {inf}
+    return [
+        (start, end)
+        for start in {*successes, *(one["t"] for one in own)}
+        if start <= line.to_us
+        for limit in [min((at for at in successes if at > start), default=inf)]
+        for end in ends
+        if start < end <= limit and line.from_us - start <= (end - start) / 10
+    ]
+
+
+def requests(run, name, names):
+    own = [one for one in run.replies() if name in ("request", one["value"]["$"])]
+    return [one for one in own if not names or one["node"] in nodes(names)]
+
+
+def assert_lengths(lasting, periods):
+    for length in re.findall(TIME, lasting):
+        assert any(is_span(length, [end - start]) for start, end in periods)
+    if "until the end" in lasting or not lasting:
+        assert any(end == inf for _, end in periods)
+
+
 @sentence(r"no (\w+)(?: at NODES)? succeedsLASTING(?: \((\d+) times\))?")
 def outage(run, line, name, names, lasting, times):
-    own = [one for one in run.replies() if name in ("request", one["value"]["$"])]
-    own = [one for one in own if not names or one["node"] in nodes(names)]
-    successes = sorted(one["end"] for one in own if one.get("outcome") == "ok")
-    starts = {line.from_us, line.to_us, *successes, *(one["t"] for one in own)}
-    starts |= {event["t"] for event in run.of_kind("fault")}
-    silences = [
-        min((at for at in successes if at > start), default=inf) - start
-        for start in starts
-        if line.from_us <= start <= line.to_us
-    ]
-    for length in re.findall(TIME, lasting):
-        assert any(is_span(length, [silence]) for silence in silences)
-    if "until the end" in lasting or not lasting:
-        assert inf in silences
-    assert int(times or 1) <= len(silences)
+    periods = silences(line, requests(run, name, names))
+    assert_lengths(lasting, periods)
+    assert int(times or 1) <= len({start for start, _ in periods})
 
 
-@sentence(r"(\d+) outages(?: at NODES)?LASTING")
-def counted_outages(run, line, count, names, lasting):
-    waiting = [
-        one for one in run.replies() if one["t"] <= line.to_us and one["end"] >= line.from_us
+@sentence(r"(\d+) outagesLASTING")
+def counted_outages(run, line, count, lasting):
+    periods = silences(line, run.replies())
+    assert_lengths(lasting, periods)
+    assert int(count) <= len({start for start, _ in periods})
+
+
+@sentence(r"(\d+) requests in a row at NODES do not succeed, within SPAN")
+def failures_in_a_row(run, line, count, names, span):
+    own = requests(run, "request", names)
+    counts = [
+        sum(one.get("outcome") != "ok" and start <= one["t"] <= one["end"] <= end for one in own)
+        for start, end in silences(line, own)
+        if is_span(span, [end - start])
     ]
-    assert waiting and nodes(names or "") <= who(run.replies())
+    assert int(count) in counts
+
+
+@sentence(r"some requests(?: at (?:NODES|(\d+) clients))? do not succeed, while others do")
+def some_requests_fail(run, line, names, count):
+    served = [one for one in run.replies() if one.get("outcome") == "ok"]
+    overtaken = who(
+        one
+        for one in run.replies()
+        if one.get("outcome") != "ok" and one["end"] >= line.from_us
+        if any(other["t"] > one["t"] or other["end"] > line.from_us for other in served)
+    )
+    assert nodes(names or "") <= overtaken and int(count or 1) <= len(overtaken)
 
 
 @sentence(r"(\d+) operations: ([^;]*)")

@@ -20,7 +20,7 @@ from functools import partial
 from itertools import chain, pairwise
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.report.run_timeline import leaders, logs, operations, progress, suspicions
+from splitbrain.report.run_timeline import leaders, logs, operations, outages, progress, suspicions
 from splitbrain.report.run_timeline.facts import Fact, group_by, nodes_of
 from splitbrain.report.run_timeline.faults import (
     RoleAt,
@@ -34,6 +34,7 @@ from splitbrain.report.run_timeline.observations import observation_facts
 from splitbrain.report.run_timeline.record import RunRecord, read_part, record_run
 from splitbrain.report.run_timeline.repetitions import fold_repetitions
 from splitbrain.report.run_timeline.transactions import Transactions
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.sim.check.stream import NodeEvent
 
@@ -93,7 +94,7 @@ def _describe_violation(run: RunResult, kind: str, found: Violated) -> str:
     if found.obligation is None or not (found.obligation.anomaly and found.obligation.kind):
         return f"{kind} is violated"
     check = next(name for name, result in run.checks if result is found)
-    return f"{check.partition('[')[0]} is violated: {found.obligation.kind}"
+    return f"{CheckName.parse(check).id} is violated: {found.obligation.kind}"
 
 
 def read_facts(
@@ -132,7 +133,7 @@ def read_facts(
         *observation_facts(record.honest, bool(transactions.found)),
     ]
     if not 0 < len(transactions.found) < MAX_LINES:  # else each outcome has its own line
-        facts += operations.outage_facts(record, starts, bool(transactions.found), is_detailed)
+        facts += outages.outage_facts(record, starts, bool(transactions.found), is_detailed)
     late = {  # crashes that interrupt a step, and so follow what the step did
         (at, node)
         for before, (at, node, seen, _) in pairwise(record.stream)

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from math import log10
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.sim.check.availability import ClientOperation, Unavailability, find_outages
+from splitbrain.sim.check.availability import ClientOperation, Unavailability
 from splitbrain.sim.units import format_duration
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.single_run_results import RunView, Span
@@ -46,7 +46,7 @@ def operations_figure(run: RunView) -> Figure:
     """
     if not run.operations:
         raise PlotError("this run has no client operations to plot; add traffic to the scenario")
-    out = find_outages(run.operations, run.end_us, run.unavailable_after_us)
+    out = run.outages
     panels = (
         (1.9, lambda axes: draw_latencies(axes, run, out, letters=True)),
         (1.2, lambda axes: _draw_rates(axes, run)),

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
-from splitbrain.sim.check.availability import find_outages
 from splitbrain.sim.check.elections import BECAME, STEPPED, Leadership, summarize_elections
 from splitbrain.views.plots.canvas import ink
 from splitbrain.views.plots.client_operations import draw_latencies, outcome_lanes
@@ -61,7 +60,7 @@ def roles_figure(run: RunView) -> Figure:
         )
     led = _clip_leaderships(leaderships, run.span)
     nodes = _select_nodes(run, led)
-    out = find_outages(run.operations, run.end_us, run.unavailable_after_us)
+    out = run.outages
     panels: list[Panel] = [
         (lanes_height(len(nodes)) + 0.1, lambda axes: _draw_leaders(axes, run, nodes, led)),
         *fault_panel(run),

@@ -15,7 +15,12 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from splitbrain.report.run_timeline.record import record_run, record_trace
 from splitbrain.scenarios.process.class_loading import protocols_named
 from splitbrain.scenarios.runs.run_directory import read_result
-from splitbrain.sim.check.availability import ClientOperation, to_client_operations
+from splitbrain.sim.check.availability import (
+    ClientOperation,
+    Unavailability,
+    find_outages,
+    to_client_operations,
+)
 from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.sim.faults.faults import NAMES, Crash, Disk, Fault, Pause, Restart
 from splitbrain.sim.faults.recorded import recorded_fault
@@ -110,6 +115,15 @@ class RunView:
     def span(self) -> Span:
         """The plotted time window in µs."""
         return self.begin_us, self.end_us
+
+    @property
+    def outages(self) -> Unavailability:
+        """The outages of the whole run, which a window does not change."""
+        given_us = self.unavailable_after_us
+        found = self.story.outages
+        if found is None or given_us not in (None, found.threshold_us):  # a caller's own view
+            return find_outages(self.operations, self.end_us, given_us)
+        return found
 
     def within(self, window: Span) -> RunView:
         """Return a copy that plots only ``window``.

@@ -9,9 +9,11 @@ from itertools import chain
 from splitbrain.report.run_timeline import fault_words
 from splitbrain.report.run_timeline.facts import group_by
 from splitbrain.report.run_timeline.leaders import tenures_by_group
+from splitbrain.report.run_timeline.outages import read_outages
 from splitbrain.report.run_timeline.record import RunRecord
 from splitbrain.report.run_timeline.states import read_log_terms
 from splitbrain.report.run_timeline.transactions import Transactions
+from splitbrain.sim.check.availability import Unavailability
 from splitbrain.sim.check.elections import Leadership
 
 LogTerms = Mapping[int, int]
@@ -46,6 +48,7 @@ class Story:
         candidacies: The (node, start in µs, end in µs) of each candidacy.
         divergence: The first conflict between logs, if there is one.
         transactions: The names of the transactions that a coordinator began at a time.
+        outages: The outages, as the metric ``operations`` measures them.
     """
 
     fault_words: Mapping[int, str] = field(default_factory=dict)
@@ -53,6 +56,7 @@ class Story:
     candidacies: Sequence[tuple[str, int, int]] = ()
     divergence: Divergence | None = None
     transactions: Mapping[tuple[str, int], Sequence[str]] = field(default_factory=dict)
+    outages: Unavailability | None = None
 
 
 def read_story(record: RunRecord) -> Story:
@@ -69,7 +73,8 @@ def read_story(record: RunRecord) -> Story:
     for tx, begun in transactions.found.items():
         names.setdefault((begun.coordinator, begun.began_us), []).append(transactions.names[tx])
     divergence = _find_divergence(record, leaderships)
-    return Story(fault_words(record), leaderships, candidacies, divergence, names)
+    outages = read_outages(record)
+    return Story(fault_words(record), leaderships, candidacies, divergence, names, outages)
 
 
 def _find_divergence(record: RunRecord, leaderships: Sequence[Leadership]) -> Divergence | None:
