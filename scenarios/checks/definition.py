@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import KW_ONLY, dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.sim.check.result import Obligation, Result
 
 if TYPE_CHECKING:
@@ -66,7 +67,7 @@ class Check:
 
 def display_name(check: str, parameters: Parameters) -> str:
     """Return a check's display name: its id, plus the function for a custom invariant."""
-    return f"{check}[{parameters['that']}]" if "that" in parameters else check
+    return str(CheckName(check, parameters.get("that")))
 
 
 def monitor_key(check: str, parameters: Parameters) -> str:

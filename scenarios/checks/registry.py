@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.bandwidth import BANDWIDTH, BandwidthMeter
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.contracts import evaluate_under
 from splitbrain.scenarios.checks.deadline_advice import with_deadline_advice
@@ -135,7 +136,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
                     raise
                 outcome = spec.parameters[DEFERRAL].record()
         if isinstance(outcome, dict):
-            named = [(f"{spec.id}[{about}]", result) for about, result in outcome.items()]
+            named = [(str(CheckName(spec.id, about)), found) for about, found in outcome.items()]
         else:
             named = [(display_name(spec.id, spec.parameters), outcome)]
         results += [(name, _withdraw_if_unread(check, result, unread)) for name, result in named]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Violated
 
@@ -26,9 +27,10 @@ def failure_kind(check: str, result: Violated) -> str:
     ``linearizable``, ``always: one_holder`` or ``replicated-log: election safety (§5.2)``. For a
     user's check function the form is ``bank:audit (overdraft)``.
     """
-    name, _, about = check.partition("[")
+    parts = CheckName.parse(check)
+    name = parts.id
     if name in ("always", "eventually-always", "finally"):  # custom: distinguished by function
-        return f"{name}: {about.rstrip(']').partition(':')[2]}"
+        return f"{name}: {parts.function}"
     if result.obligation is None or not (kind := result.obligation.kind):
         return name
     return f"{name}: {kind}" if _is_built_in(name) else f"{name} ({kind})"

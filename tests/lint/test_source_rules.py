@@ -405,3 +405,15 @@ def test_no_example_is_a_symbolic_link() -> None:
 )
 def test_machine_paths_are_recognised(line: str, found: bool) -> None:
     assert bool(MACHINE_PATH.search(line.format("/"))) == found
+
+
+@each_file_of("scenarios/checks", *(f"src/splitbrain/{one}" for one in ("report", "search", "cli")))
+def test_only_check_name_splits_a_checks_name(path: Path) -> None:
+    splits = [
+        node.lineno
+        for node in ast.walk(parse(path))
+        if isinstance(node, ast.Call)
+        and getattr(node.func, "attr", "") in TEXT_METHODS
+        and [getattr(one, "value", None) for one in node.args[:1]] == ["["]
+    ]
+    assert len(splits) == (path.name == "check_names.py"), "use CheckName.parse"

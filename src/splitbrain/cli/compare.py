@@ -131,8 +131,7 @@ def _lines(found: Comparison, seeds: int, runs: int) -> Iterator[str]:
 
 def _format_sample(row: Row, sample: Sample) -> str:
     """Format a mean and its confidence interval, as in ``24.7ms (23.9ms to 25.5ms)``."""
-    times = row.name not in ("elections", "operations ok")
-    show: Callable[[float], str] = duration if times else lambda value: f"{value:,.4g}"
+    show: Callable[[float], str] = duration if row.is_time else lambda value: f"{value:,.4g}"
     low, high = sample.ends
     between = "" if low == high else f" ({show(low)} to {show(high)})"
     return f"{show(sample.mean)}{between}"

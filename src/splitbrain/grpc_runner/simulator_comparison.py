@@ -44,12 +44,14 @@ def _metric_at(*path: str) -> Callable[[Mapping[str, Any]], float | None]:
     return read
 
 
+_ELECTIONS = _metric_at("elections", "elected")
+_SUCCESSES = _metric_at("operations", "ok")
 COMPARED_METRICS: Mapping[str, Callable[[Mapping[str, Any]], float | None]] = {
-    "elections": _metric_at("elections", "elected"),
+    "elections": _ELECTIONS,
     "no leader, in all": _metric_at("elections", "leaderless", "total_us"),
     "several leaders": _metric_at("elections", "several_leaders", "total_us"),
     "unavailable": _metric_at("operations", "unavailable", "total_us"),
-    "operations ok": _metric_at("operations", "ok"),
+    "operations ok": _SUCCESSES,
     "latency, median": _metric_at("operations", "latency_us", "p50"),
     "latency, 90%": _metric_at("operations", "latency_us", "p90"),
     "latency, 99%": _metric_at("operations", "latency_us", "p99"),
@@ -102,6 +104,11 @@ class Row:
     real: Sample
     because: str | None = ""
     then: Sample | None = None
+
+    @property
+    def is_time(self) -> bool:
+        """Whether the values are durations in µs, and not counts."""
+        return COMPARED_METRICS.get(self.name) not in (_ELECTIONS, _SUCCESSES)
 
     @property
     def explained(self) -> float:

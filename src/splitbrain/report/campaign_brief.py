@@ -16,6 +16,7 @@ from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import note_lines, warning_lines
 from splitbrain.report.run_summary import without_module
 from splitbrain.report.table import coloured
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.registry import CHECKS
 
 Summary = Mapping[str, Any]
@@ -99,7 +100,7 @@ def _activity(summary: Summary) -> Iterator[str]:
 
 def _unit(check: str, rule: str) -> str:
     """Return the plural noun for a rule's instances. A summary has only the rule's id."""
-    name = check.partition("[")[0]
+    name = CheckName.parse(check).id
     known = CHECKS[name].obligations if name in CHECKS else ()
     units = (one.unit for one in known if one.id == rule and one.unit)
     return next(units, f"instances of {without_module(rule)}")

@@ -15,6 +15,7 @@ from splitbrain.report.metrics_brief import brief_metric_lines, describe_transac
 from splitbrain.report.run_timeline import timeline
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.commit import in_doubt
 from splitbrain.scenarios.checks.contracts import is_measurable
@@ -72,7 +73,8 @@ def _verdict(run: RunResult) -> Iterator[str]:
     if first is not None:
         yield from labelled("violated", f"{first.check}: {first.property}")
         yield from first.brief_lines(faults=False)
-        others = [wrapped(f"also violated: {_named(*one)}") for one in failures(run)[1:]]
+        later = [_named(kind, found, is_kind=True) for kind, found in failures(run)[1:]]
+        others = [wrapped(f"also violated: {text}") for text in later]
         yield from first_few(others, _MAX_LISTED, "violations")
     elif verdict.verdict == "ok":
         names = [_with_main_count(name, found) for name, found in run.checks]
@@ -92,22 +94,22 @@ def _verdict(run: RunResult) -> Iterator[str]:
         yield from wrapped(f"ok: {join_first(held, 2 * _MAX_LISTED)}")
 
 
-def _named(name: str, found: Result) -> str:
+def _named(name: str, found: Result, *, is_kind: bool = False) -> str:
     """Put a check's name, or a kind of failure, before a reason, without naming a rule twice."""
     rule = None if isinstance(found, Ok) else found.obligation
-    if rule is not None and (rule.id == name.partition("[")[0] or f": {rule.title}" in name):
+    if rule is not None and (rule.id == CheckName.parse(name).id or (is_kind and rule.kind)):
         return f"{name}: {without_title(rule, found.why)}"
     return f"{name}: {found.why}"
 
 
 def _with_main_count(name: str, found: Result) -> str:
-    check, _, about = name.partition("[")
-    if ":" in about:  # a user's predicate, for which only its evaluations are counted
-        return run_summary.without_module(name)
+    parts = CheckName.parse(name)
+    if parts.function:  # a user's predicate, for which only its evaluations are counted
+        return parts.without_module()
     main = next((one for one in found.evaluated if one.obligation.required and one.instances), None)
     if scope := _fact(found, "scope"):
         name = f"{name} {scope}"
-    return f"{name} ({main})" if main and check in CHECKS else name
+    return f"{name} ({main})" if main and parts.id in CHECKS else name
 
 
 def _fact(found: Result, name: str) -> Any:

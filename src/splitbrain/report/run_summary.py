@@ -20,6 +20,7 @@ from splitbrain.report.many_runs import note_lines
 from splitbrain.report.metrics import metric_lines
 from splitbrain.report.number_format import count, format_timestamp
 from splitbrain.report.table import coloured, table
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
@@ -107,8 +108,7 @@ def scenario_heading(scenario: Scenario) -> str:
 
 def without_module(check: str) -> str:
     """Shorten a name such as ``always[package.module:invariant]`` to ``always[invariant]``."""
-    name, _, about = check.partition("[")
-    return f"{name}[{about.rpartition(':')[2]}" if ":" in about else check
+    return CheckName.parse(check).without_module()
 
 
 def _title(run: RunResult) -> Iterator[str]:
@@ -180,7 +180,7 @@ def _evaluated(run: RunResult) -> Iterator[str]:
     counted = [
         (name, found)
         for name, found in run.checks
-        if found.evaluated and (name.partition("[")[0] in CHECKS or found.counts.keys() != {name})
+        if found.evaluated and (CheckName.parse(name).id in CHECKS or found.counts.keys() != {name})
     ]
     if counted:
         yield from ("", "evaluated")

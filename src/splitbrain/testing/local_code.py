@@ -16,6 +16,7 @@ from typing import Any
 from splitbrain._api import loading
 from splitbrain._api.errors import ArgumentError
 from splitbrain._api.importable_names import reference
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import MAX_DEPTH
 from splitbrain.scenarios.runs.code_digest import modules_named
@@ -57,10 +58,11 @@ def stable_labels(labels: Iterable[str]) -> dict[str, str]:
     stable = {label: label for label in labels}
     unused: dict[object, Iterator[str]] = {}
     for label in stable:
-        if (path := label.partition("[")[2].removesuffix("]")) in _CODE:
+        check, path = CheckName.parse(label)
+        if path in _CODE:
             definition = _definition(_CODE[path])
             siblings = unused.setdefault(definition, cycle(_SIBLINGS[definition]))
-            stable[label] = label.replace(path, next(siblings))
+            stable[label] = str(CheckName(check, next(siblings)))
     return stable
 
 

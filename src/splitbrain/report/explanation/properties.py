@@ -12,6 +12,7 @@ from typing import Any
 from splitbrain._runtime.introspection.code_names import names_read
 from splitbrain.protocols.step import field_names
 from splitbrain.scenarios.checks.bundled import CUSTOM_INVARIANT, RAFT_CLAUSE
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import HUNG
 from splitbrain.scenarios.process.class_loading import without_user_imports
@@ -33,7 +34,8 @@ _ERROR_PROPERTIES = {
 
 def describe_property(name: str, monitor: Any = None) -> str:
     """Return what the check ``name`` verifies, without importing a user's code."""
-    check, _, about = name.partition("[")
+    parts = CheckName.parse(name)
+    check = parts.id
     if found := [text for kind, text in _ERROR_PROPERTIES.items() if name.startswith(kind)]:
         return found[0]
     if name == HUNG:
@@ -47,7 +49,7 @@ def describe_property(name: str, monitor: Any = None) -> str:
     predicate = getattr(monitor, "predicate", None)
     docstring = inspect.getdoc(predicate) or "" if inspect.isfunction(predicate) else ""
     sentence = re.split(r"[.;] |[.]$", " ".join(docstring.partition("\n\n")[0].split()))[0]
-    function = about.rstrip("]").rpartition(":")[2]
+    function = parts.function
     if inspect.isfunction(predicate) and predicate.__name__ == "<lambda>":
         code = predicate.__code__
         function = f"the lambda at {PurePath(code.co_filename).name}:{code.co_firstlineno}"

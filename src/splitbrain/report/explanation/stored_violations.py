@@ -11,6 +11,7 @@ from msgspec import Struct
 from splitbrain.protocols.values import Map
 from splitbrain.report.explanation.operations import narrow
 from splitbrain.report.trace_index import LazyEvents
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.commit import TRANSACTIONS
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.traffic.maelstrom.spec import SETS
@@ -45,7 +46,7 @@ class StoredCheck(Struct):
 
 def recover_violation(stored: StoredCheck, events: LazyEvents) -> tuple[Violated, list[Operation]]:
     """Rebuild a stored violation, and return it with the client history if it concerns one."""
-    at, check = stored.counterexample, stored.check.partition("[")[0]
+    at, check = stored.counterexample, CheckName.parse(stored.check).id
     assert at is not None
     known = tuple(n for n in at.event_ids if 0 <= n < len(events))
     shown = Counterexample(at.nodes, at.time_us, known, at.explanation)

@@ -32,6 +32,7 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime.hash_seed import pin_hash_seed
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.violation_kinds import current_kind
 from splitbrain.search.campaign.campaign_directory import IDENTITY, SEEDS, SUMMARY
 from splitbrain.search.campaign.errors import CampaignError
@@ -103,7 +104,7 @@ class KnownFailure:
         if not self.check:
             return True
         # Campaigns of earlier releases did not store which of several invariants failed.
-        names = [n for n in row.get("evaluated", ()) if self.check in (n, n.partition("[")[0])]
+        names = [n for n in row.get("evaluated", ()) if self.check in (n, CheckName.parse(n).id)]
         untested = [one["rule"] for one in row.get("untested", ()) if one["check"] in names]
         if any(self.rule in ("", rule) for rule in untested):
             return False

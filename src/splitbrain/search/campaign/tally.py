@@ -28,6 +28,7 @@ from splitbrain.scenarios.checks.after_faults import (
     reads_across_crash,
     spans_crash,
 )
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.failed_admin_operations import optional_successes
 from splitbrain.scenarios.runs.result import FAULTS_TAKE_EFFECT, SERVICE_RESUMES
@@ -163,8 +164,8 @@ def tolerated_vacuous_runs(runs: int) -> int:
 
 def check_label(run: RunResult, name: str) -> str:
     """Return a check's name without its rumor or detector, of which a run can have many."""
-    check, bracket, _ = name.partition("[")
-    if bracket and any(s.id == check and "that" in s.parameters for s in run.scenario.checks):
+    check, subject = CheckName.parse(name)
+    if subject and any(s.id == check and "that" in s.parameters for s in run.scenario.checks):
         return name
     return check
 

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime.text import pluralize
+from splitbrain.scenarios.checks.check_names import CheckName
 
 PATH = Path(__file__).with_name("found.json")
 TOOLS: Mapping[str, str] = {"campaign": "seed", "hypothesis": "example", "explorer": "state"}
@@ -68,7 +69,7 @@ def caught_by(mistakes: Iterable[str]) -> dict[str, list[str]]:
     for name in mistakes:
         records = stored_results(name).values()
         kinds = [kind for r in records for kind in (r.get("kind") or "", *r.get("kinds", ()))]
-        checks = dict.fromkeys(kind.partition(":")[0].partition("[")[0] for kind in kinds)
+        checks = dict.fromkeys(CheckName.parse(kind.partition(":")[0]).id for kind in kinds)
         for check in checks:
             if check in caught:
                 caught[check].append(name)
