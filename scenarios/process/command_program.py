@@ -20,6 +20,7 @@ from splitbrain.sim.programs.command.keys import (
     Launch,
     check_directory,
     check_trust,
+    fixed_addresses,
     launch_of,
 )
 from splitbrain.sim.programs.command.patterns import check_patterns
@@ -104,6 +105,10 @@ class Command(CommandKeys, Program):
         super().check_parameters()
         check_patterns(self)
         self._check_command()
+        self._fixed_addresses()
+        if self.command_one_shot and self.restart == "always":
+            hint = "a one-shot client runs once; with `on-failure`, it tries until it succeeds"
+            raise FieldError(self.restart, "never or on-failure", path=("restart",), hint=hint)
         if self.command_bootstrap and not self._startup_timeout_us():
             hint = "`bootstrap` runs when the servers are ready, so give these nodes `ready` too"
             raise FieldError(None, "a pattern", path=("ready",), hint=hint)
@@ -157,6 +162,9 @@ class Command(CommandKeys, Program):
             **{key: getattr(self, key) for key in inherited},
         )
 
+    def _fixed_addresses(self) -> tuple[str | None, tuple[str, ...]]:
+        return fixed_addresses(self)
+
     def _create_supervisor(self, node: Node) -> Supervisor:
         return Supervisor(node)
 
@@ -207,6 +215,7 @@ class Command(CommandKeys, Program):
                 if type(self).main is Command.main and not self._serves_traffic():
                     machine.app_usage.opaque.add(self.me)
             else:
+                machine.initial_folders = launch.folders
                 Interpreter(host, launch, self._find_entry(launch))
                 machine.app_usage.commands[machine.node.id] = False
         except FieldError as error:

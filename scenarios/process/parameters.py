@@ -43,6 +43,9 @@ from splitbrain.sim.units import parse_positive_duration
 from splitbrain.sim.validation import FieldError, FieldErrors, unknown_name_error
 
 T = TypeVar("T")
+# Commands gained these keys after release 0.6. At the top of `parameters`, each is meant only for
+# a user's class that has a parameter of that name, if there is one.
+_YIELDING_KEYS = ("ip", "hostnames", "folders", "one_shot")
 AUTOMATIC = ("me", "peers", "members", "nodes", "neighbours", "_kinds", "_informs_coordinator")
 """Process parameters supplied by the cluster, which a scenario cannot set."""
 _POSITIVE = ("interval_us", "period_us")
@@ -139,6 +142,10 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
         shared = {key: common[key] for key in common if key in having[kind.name]}
         if "watch" in spec_of(kind.protocol.cls).aliases and not kinds.shares_watch_with(kind):
             shared.pop("watch", None)
+        for key in _YIELDING_KEYS:
+            is_taken = any(key in spec_of(cls).params for cls in kinds.classes)
+            if is_taken and key in spec_of(kind.protocol.cls).aliases:
+                shared.pop(key, None)
         try:
             made.append(read(kind, override_parameters(kind.protocol.cls, shared, own)))
         except FieldError as error:

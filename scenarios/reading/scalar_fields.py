@@ -205,7 +205,7 @@ def _parse_node(value: object) -> NodeId:
     tried = corrected_range(str(value)) or "-".join(re.findall(r"[A-Za-z0-9_]+", str(value)))
     hint = f"try {tried if tried[0].isalpha() else f'n{tried}'}" if tried not in ("", "all") else ""
     if isinstance(value, str) and re.fullmatch(r"[\w-]+(\.[\w-]+)+", value):
-        hint = "use no dots; map hard-coded hosts to nodes in a launcher (docs/test-your-raft.md)"
+        hint = "use no dots; give a command such an address with the parameter `ip` or `hostnames`"
     raise FieldError(value, allowed, hint=hint)
 
 

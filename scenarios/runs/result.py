@@ -32,6 +32,7 @@ from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.faults.inject import Usage
 from splitbrain.sim.faults.plan import Plan, describe, serialize_plan
+from splitbrain.sim.programs.output import UntracedDetails
 from splitbrain.sim.trace.read import Trace
 
 if TYPE_CHECKING:
@@ -281,7 +282,9 @@ class RunResult:
     def notes(self) -> list[str]:
         """What limits the verdict without changing it, such as a comparison that cannot be true."""
         properties = PropertyCoverage([{"properties": probe_findings(self.attached)}])
-        return [*properties.mismatches(), *self.recovery_notes]
+        details = self.cluster.get_or_create_shared_state(UntracedDetails)
+        deaths = [*details.dead_threads.describe(), *details.failed_clients.describe()]
+        return [*deaths, *properties.mismatches(), *self.recovery_notes]
 
     def to_json(self) -> dict[str, Any]:
         """Return the result as a JSON-serializable dict with schema ``splitbrain.run/1``."""

@@ -99,6 +99,7 @@ class Cluster:
         # When each node of `bootstrap` or `run_at` joined, and its command. Its exit is no crash.
         self.admin_nodes: dict[NodeId, tuple[int, str]] = {}
         self.last_admin_exit_us = 0
+        self.finished: set[NodeId] = set()  # the one-shot clients that have ended, and stay down
         self.lifecycle_observers: list[LifecycleObserver] = []
         self.cleanup = ExitStack()  # unwound by `close`
         self.inconclusive: dict[str, str] = {}  # why the run cannot pass, by the id of a rule
@@ -257,9 +258,9 @@ class Cluster:
         return True
 
     def recover(self, node: NodeId, *, cause: int = -1) -> bool:
-        """Restart a crashed node from disk. Return False if it is up or its disk is corrupt."""
+        """Restart a crashed node from disk. Return False if it is up, finished or corrupt."""
         target = self._require_node(node)
-        if target.up:
+        if target.up or node in self.finished:
             return False
         if target.disk is not None and target.disk.damaged:
             field = next(iter(target.disk.damaged.values()))

@@ -89,6 +89,10 @@ class ProgramNode:
         """Return how long a run waits for this node to be ready, or None if it never reports it."""
         return None
 
+    def _fixed_addresses(self) -> tuple[str | None, tuple[str, ...]]:
+        """Return the IP address and the host names that the scenario gives this node, if any."""
+        return None, ()
+
 
 @assumes(max_fsync=50 * MS)
 class AsyncioNode(ProgramNode):

@@ -9,8 +9,11 @@ from __future__ import annotations
 import re
 import signal
 
+from splitbrain._runtime.text import join_first
 from splitbrain.protocols.api import observation
+from splitbrain.sim.units import format_duration
 
+_MAX_DEATHS = 3
 _COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 # A word such as "error", except in "error=0" and the like, or a name such as ValueError.
 _ERROR = re.compile(
@@ -86,6 +89,29 @@ TRACE_ONLY = frozenset({Output, *FILE_OPERATIONS})
 """Observations that an untraced run does not keep: they would fill the memory of long runs."""
 
 
+class Deaths:
+    """The exceptions that have ended a part of a program, but not the run."""
+
+    def __init__(self) -> None:
+        self._first: dict[str, tuple[int, str, list[str]]] = {}  # (time, victim, nodes) by error
+
+    def record(self, at_us: int, node: str, victim: str, error: str) -> None:
+        """Note that ``victim``, such as a thread, has died of ``error``."""
+        _, _, nodes = self._first.setdefault(error, (at_us, victim, []))
+        if node not in nodes:
+            nodes.append(node)
+
+    def describe(self) -> list[str]:
+        """Describe the first few distinct exceptions, each in full."""
+        lines = []
+        for error, (at_us, victim, (node, *others)) in self._first.items():
+            also = f" (also on {join_first(others, 4)})" if others else ""
+            lines.append(f"at {format_duration(at_us)} on {node}{also}, {victim} died of {error}")
+        if (more := len(lines) - _MAX_DEATHS) > 1:
+            lines[_MAX_DEATHS:] = [f"the logs have {more:,} more such exceptions"]
+        return lines
+
+
 class UntracedDetails:
     """Details of a run's programs that reports show.
 
@@ -101,6 +127,8 @@ class UntracedDetails:
             until its ``start_delay`` has passed.
         clean_stops: The (time, node) of each crash that is a command's exit on request.
         exits: The status of each exit that nobody requested, by (time, node).
+        dead_threads: The threads that died of anything but a network error.
+        failed_clients: The one-shot clients that died of a network error.
     """
 
     def __init__(self, _cluster: object = None) -> None:
@@ -109,6 +137,7 @@ class UntracedDetails:
         self.delayed_starts: set[tuple[int, str]] = set()
         self.clean_stops: set[tuple[int, str]] = set()
         self.exits: dict[tuple[int, str], int] = {}
+        self.dead_threads, self.failed_clients = Deaths(), Deaths()
 
     def record_exit(self, at_us: int, node: str, status: int, *, is_requested: bool) -> None:
         """Note the exit of a command, which a fault may have requested with SIGTERM."""

@@ -10,6 +10,7 @@ from splitbrain.sim.programs.command.keys import launch_of
 from splitbrain.sim.programs.host.world import World
 
 _ADDRESS_PART = re.compile(r"[A-Za-z0-9.]+")
+_HOSTNAME = re.compile(r"[\w.-]+")
 
 
 class Peers:
@@ -41,7 +42,8 @@ class Peers:
 
     def _find_host(self, entry: str) -> str | None:
         if entry not in self._found_hosts:
-            nodes = (self._hosts.get(part) for part in _ADDRESS_PART.findall(entry))
+            nodes = [self._world.hostnames.get(name) for name in _HOSTNAME.findall(entry.lower())]
+            nodes += (self._hosts.get(part) for part in _ADDRESS_PART.findall(entry))
             self._found_hosts[entry] = next(filter(None, nodes), None)
         return self._found_hosts[entry]
 

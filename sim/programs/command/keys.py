@@ -14,10 +14,12 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass, field
-from typing import Any, ClassVar, Literal, TypeVar
+from pathlib import Path
+from typing import Any, ClassVar, Literal, NoReturn, TypeVar
 
 from splitbrain.protocols.api import SECOND, Map, NodeId
 from splitbrain.protocols.spec import spec_of
+from splitbrain.sim.programs.command.node_addresses import parse_hostname, parse_node_ip
 from splitbrain.sim.programs.command.placeholders import (
     FIELDS,
     Scope,
@@ -52,6 +54,7 @@ class Launch:
         setup: The commands that run once, before the first start.
         is_traced: Whether it runs under ptrace rather than in splitbrain's interpreter.
         ready_port: The TCP port on which it listens when it is ready, if ``ready`` gives one.
+        folders: The absolute paths of the folders that it starts with.
     """
 
     words: tuple[str, ...]
@@ -62,6 +65,7 @@ class Launch:
     setup: tuple[tuple[str, ...], ...] = ()
     is_traced: bool = False
     ready_port: int | None = None
+    folders: tuple[str, ...] = ()
 
 
 class CommandKeys:
@@ -78,6 +82,13 @@ class CommandKeys:
             ``{2s: "set x 5"}``. Once it is used up, ``input()`` blocks as at a terminal where
             nobody types. ``select`` on stdin is refused.
         port: The value of ``{port}``: a number, or a placeholder such as ``"{index+5001}"``.
+        command_ip: The node's IPv4 address in the simulated network, such as
+            ``"192.168.1.{number+10}"``.
+        command_hostnames: One or more further names of the node, such as
+            ``"raft{number}.example.com"``. ``gethostname`` returns the first.
+        command_folders: One or more folders that exist on the node's simulated disk when it boots.
+        command_one_shot: Whether the command is a client that runs once. In process, it may end
+            with a network error or a timeout. No fault restarts it once it has finished.
         start_delay_us: How long the node is down at the beginning of the run. If other nodes have
             ``ready`` and this one has not, it counts from when they are ready.
         restart: ``on-failure`` or ``always`` starts the command again when it exits. After an
@@ -120,6 +131,10 @@ class CommandKeys:
     # Scenarios name these by their `__aliases__`. The fields have longer names, because a driver
     # may have a method or a field such as `setup`.
     command_runtime: Literal["auto", "python", "ptrace"] = "auto"
+    command_ip: str | None = None
+    command_hostnames: str | tuple[str, ...] = ()
+    command_folders: str | tuple[str, ...] = ()
+    command_one_shot: bool = False
     command_files: Map[str, str | Map[str, str]] = Map()
     command_setup: str | tuple[str | tuple[str | int | float, ...], ...] = ()
     command_bootstrap: str | tuple[str | int | float, ...] = ()
@@ -132,6 +147,10 @@ class CommandKeys:
     _has_logged_role = False  # whether `roles` has given the class a field `role`
     __aliases__: ClassVar[Mapping[str, str]] = {
         "runtime": "command_runtime",
+        "ip": "command_ip",
+        "hostnames": "command_hostnames",
+        "folders": "command_folders",
+        "one_shot": "command_one_shot",
         "files": "command_files",
         "setup": "command_setup",
         "bootstrap": "command_bootstrap",
@@ -227,7 +246,48 @@ def launch_of(
     }
     setup = tuple(_read(setup_words_of, command, "setup") for command in commands)
     ready_port = _read(lambda ready: _ready_port(ready, expand), keys.ready_pattern, "ready")
-    return Launch(words, directory, env, tuple(stdin), files, setup, is_traced, ready_port)
+    folders = tuple(
+        _read(lambda one: _folder_path(expand(one), directory, is_traced), path, "folders")
+        for path in _as_tuple(keys.command_folders)
+    )
+    return Launch(words, directory, env, tuple(stdin), files, setup, is_traced, ready_port, folders)
+
+
+def fixed_addresses(keys: CommandKeys) -> tuple[str | None, tuple[str, ...]]:
+    """Expand a node's ``ip`` and ``hostnames``, or raise FieldError."""
+
+    def refuse_ip(node: str) -> NoReturn:
+        raise ValueError("`ip` and `hostnames` cannot contain {ip}")
+
+    def expand(text: str) -> str:
+        return _Cluster(keys, lambda _: keys, refuse_ip, keys.me).scope.expand(text, keys.me)
+
+    ip = keys.command_ip
+    if ip is not None:
+        ip = _read(lambda one: parse_node_ip(expand(one)), ip, "ip")
+    return ip, tuple(
+        _read(lambda one: parse_hostname(expand(one)), name, "hostnames")
+        for name in _as_tuple(keys.command_hostnames)
+    )
+
+
+def _as_tuple(texts: str | tuple[str, ...]) -> tuple[str, ...]:
+    return (texts,) if isinstance(texts, str) else texts
+
+
+def _folder_path(path: str, directory: str, is_traced: bool) -> str:
+    if not path or "\0" in path:
+        raise ValueError("give a path, such as /var/lib/raft")
+    if is_traced:
+        absolute = posixpath.normpath(posixpath.join(DATA, path))
+        if not f"{absolute}/".startswith((f"{DATA}/", "/tmp/")):
+            raise ValueError(f"a traced command can write only under {DATA} and /tmp")
+        return absolute
+    # The simulated disk begins as a view of the real one, with its files and symbolic links.
+    real = Path(os.path.realpath(os.path.join(directory, path)))
+    if file := next(filter(os.path.isfile, (real, *real.parents)), None):
+        raise ValueError(f"{file} is a file")
+    return str(real)
 
 
 def _ready_port(ready: object, expand: Callable[[object], str]) -> int | None:
@@ -269,7 +329,7 @@ def _read(parse: Callable[..., T], value: object, *path: str) -> T:
     try:
         return parse(value)
     except ValueError as error:
-        allowed = "a valid file" if path[0] == "files" else f"a valid {path[0]}"
+        allowed = f"a valid {path[0].removesuffix('s')}"
         raise FieldError(value, allowed, path=path, hint=str(error)) from None
 
 

@@ -32,7 +32,7 @@ from splitbrain.sim.programs.command.keys import Launch
 from splitbrain.sim.programs.command.patterns import match_role
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.machine import Machine
-from splitbrain.sim.programs.host.net.packets import Tcp, Udp
+from splitbrain.sim.programs.host.net.packets import Tcp, TcpControl, Udp
 from splitbrain.sim.programs.host.running import Halt
 from splitbrain.sim.programs.lifecycle import CommandExit, StartupFailed
 from splitbrain.sim.programs.output import reports_error, strip_ansi_colours
@@ -41,6 +41,7 @@ from splitbrain.sim.units import format_duration
 
 _MIN_UPTIME_US = 1 * SECOND  # as in supervisord, a process that exits sooner has failed to start
 READY_TIMEOUT_US = 30 * SECOND
+ONE_SHOT_ADVICE = "If it is a client that runs once and may fail under faults, set `one_shot: true`"
 _LAST_LINES = 12
 _ERROR_LINES = 3
 _MAX_LINE_LENGTH = 1000  # a server may put an error and its remedy on one long line
@@ -66,6 +67,7 @@ class Supervisor:
 
     Attributes:
         has_sent: Whether the current incarnation has sent data.
+        network_error: The network error or timeout that is ending it, or "".
         is_idle: Whether it waits for input, and has not bound a socket.
         describe_failed_opens: Lists the files that a traced incarnation could not open.
     """
@@ -74,6 +76,8 @@ class Supervisor:
         self._node = node
         self._start_delay_us: int = node.process.start_delay_us
         self.has_sent = self.is_idle = False
+        self.network_error = ""
+        self._tried_port: int | None = None  # that of the incarnation's latest attempt to connect
         self.describe_failed_opens: Callable[[], str] = str
         self._output: deque[str] = deque(maxlen=_LAST_LINES)
         self._errors: deque[str] = deque(maxlen=_ERROR_LINES)  # those that precede `_output`
@@ -97,6 +101,8 @@ class Supervisor:
         def send_and_note(dst: str, message: object) -> None:
             if type(message) in (Tcp, Udp):  # data, unlike an attempt to connect
                 supervisor.has_sent = True
+            elif type(message) is TcpControl and message.kind == "syn":
+                supervisor._tried_port = message.port
             send(dst, message)
 
         vars(host)["send"] = send_and_note
@@ -127,7 +133,7 @@ class Supervisor:
     def record_boot(self) -> None:
         """Begin an incarnation."""
         self._booted_us, self.has_sent, self.is_idle = self._node.cluster.now, False, False
-        self._is_stopping = False
+        self._is_stopping, self.network_error, self._tried_port = False, "", None
         self._output.clear()
         self._errors.clear()
         self._panic.clear()
@@ -215,6 +221,8 @@ class Supervisor:
         host.write_trace_line("simulator", f"{reasons.EXITED}{status}")
         details, now, node = host.machine.details, self._node.cluster.now, self._node.id
         details.record_exit(now, node, status, is_requested=self._is_stopping)
+        if self.network_error and self._node.process.command_one_shot:
+            details.failed_clients.record(now, node, "the one-shot client", self.network_error)
         if (now, node) not in details.clean_stops and self.is_unexpected_exit(status):
             host.fail_run(self.exit_error(status, exit_call))
             raise Halt
@@ -224,21 +232,44 @@ class Supervisor:
         """End the incarnation. Return the delay before its restart in µs, or None."""
         assert self._booted_us is not None
         uptime_us, self._booted_us = self._node.cluster.now - self._booted_us, None
-        if self.has_sent and (status == 0 or uptime_us >= _MIN_UPTIME_US):
+        has_worked = self.has_sent and (status == 0 or uptime_us >= _MIN_UPTIME_US)
+        if has_worked or self._has_tried_as_client(status):
             self._has_started = True
         else:
-            unused = "" if self.has_sent else ", without having used the network"
             what = "never started" if status else "took no part in the run"
-            self._failed_start = self._with_last_actions(
-                f"{what}: it exited with status {status} after {format_duration(uptime_us)}{unused}"
-            )
+            what += f": it exited with status {status} after {format_duration(uptime_us)}"
+            self._failed_start = self._with_last_actions(what + self._describe_network_use())
         self._last_exit = self._with_last_actions(f"it exited with status {status}")
         self._record_unready()
         keys = self._node.process
         restarts = keys.restart == "always" or (
             keys.restart == "on-failure" and self._is_failure(status)
         )
+        if keys.command_one_shot and not restarts:
+            self._node.cluster.finished.add(self._node.id)
         return max(1, keys.restart_delay_us) if restarts else None
+
+    def _has_tried_as_client(self, status: int) -> bool:
+        """Return whether a one-shot client has done its part, even if a fault made it fail."""
+        if not self._node.process.command_one_shot or (status and not self.network_error):
+            return False
+        if self.has_sent or self._tried_port is None:
+            return self.has_sent
+        # If nothing has ever listened there, the client would fail without any fault too.
+        machine = self._node.guest
+        assert isinstance(machine, Machine)
+        return bool(machine.world.port_history.nodes_at_port(self._tried_port))
+
+    def _describe_network_use(self) -> str:
+        is_one_shot, port = self._node.process.command_one_shot, self._tried_port
+        if not self.has_sent and port is None:
+            return ", without having used the network"
+        text = "" if self.has_sent else f", without having sent data to port {port}"
+        if self.network_error and is_one_shot:
+            text += ", on which no node had listened yet. Check the port, or set `start_delay`"
+        elif self.network_error:
+            text += f". {ONE_SHOT_ADVICE}"
+        return text
 
     def _is_failure(self, status: int) -> bool:
         return status != 0 or self._node.process.ready_pattern is not None
@@ -246,6 +277,8 @@ class Supervisor:
     def is_unexpected_exit(self, status: int) -> bool:
         """Return whether an exit ends the run with `exit_error`."""
         keys = self._node.process
+        if keys.command_one_shot and self.network_error:
+            return False
         return self._is_failure(status) and keys.restart == "never" and keys.unhandled == "fail"
 
     def exit_error(self, status: int, exit_call: TracebackType | None = None) -> RunError:
@@ -264,6 +297,8 @@ class Supervisor:
         error.args = (f"{error}{self._last_output()}{opens}",)
         error.__cause__, error.output = cause, self._last_lines()
         error.add_note("If that is intended, set `restart: on-failure` or `unhandled: log`.")
+        if self.network_error:
+            error.add_note(f"{ONE_SHOT_ADVICE}.")
         return error
 
     def _describe_unready(self) -> str:

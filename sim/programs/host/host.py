@@ -23,6 +23,7 @@ from splitbrain.sim.programs.host.loop import Loop, is_programming_error
 from splitbrain.sim.programs.host.machine import Machine
 from splitbrain.sim.programs.host.machine_host import Wake
 from splitbrain.sim.programs.host.net.deadlines import NEVER
+from splitbrain.sim.programs.host.net.network_errors import is_network_error, is_unknown_address
 from splitbrain.sim.programs.host.net.packets import TcpControl
 from splitbrain.sim.programs.host.net.polling import SOCKET_FDS
 from splitbrain.sim.programs.host.net.stack import Net
@@ -347,6 +348,16 @@ class Host:
             self.fail_run(error)
         elif self.alive:
             self.write_trace_line("log", f"ERROR {thread}: unhandled {describe_exception(error)}")
+            if not is_network_error(error):
+                self._record_dead_thread(thread, error)
+
+    def _record_dead_thread(self, thread: str, error: BaseException) -> None:
+        text = ADDRESS.sub("", describe_exception(error))[:MAX_LINE]
+        if is_unknown_address(error):
+            text += f". {self.world.port_history.describe_foreign_attempt(self.name)}"
+        elif isinstance(error, FileNotFoundError) and self.node.id in self.app_usage.commands:
+            text += ". If a folder is missing, name it in the parameter `folders`"
+        self.machine.details.dead_threads.record(self.cluster.now, self.node.id, thread, text)
 
     def report_unmodelled_option(self, what: str) -> None:
         """Report, once per run, an option that the simulation ignores."""

@@ -34,6 +34,7 @@ class Machine:
 
     Attributes:
         variables: The global variables of which each incarnation gets its own copy.
+        initial_folders: The folders that a new or erased disk has, besides those of the real one.
         host: The current incarnation, or None while the node is down.
     """
 
@@ -47,6 +48,7 @@ class Machine:
         self.details = node.cluster.get_or_create_shared_state(UntracedDetails)
         self.model = node.cluster.get_or_create_shared_state(HostModel)
         self.unsynced_sends = UnsyncedSends(node)
+        self.initial_folders: tuple[str, ...] = ()
         self.host: MachineHost | None = None
         self.kernel = node.kernel = Kernel(self)
         self.on_crash: list[Callable[[bool], None]] = []  # called with `power_loss`

@@ -19,7 +19,7 @@ from splitbrain.sim.programs.host.net.port_history import PortHistory
 from splitbrain.sim.programs.host.net.ports import PortStack
 from splitbrain.sim.programs.host.net.stack import host_of_node
 from splitbrain.sim.programs.host.running import running
-from splitbrain.sim.programs.lifecycle import AppUsage, LinkUsage
+from splitbrain.sim.programs.lifecycle import AppUsage, CannotRun, LinkUsage
 
 _STEPS_PER_COLLECTION = 4000
 
@@ -27,6 +27,11 @@ _STEPS_PER_COLLECTION = 4000
 def _runs_program(node: Node) -> bool:
     """Return whether a node runs a program on a host. Only such a process handles packets."""
     return Udp in node.spec.handlers
+
+
+def _default_ip(number: int) -> str:
+    high, low = divmod(number, 250)
+    return f"10.{high >> 8}.{high & 255}.{low + 1}"
 
 
 class World:
@@ -49,6 +54,9 @@ class World:
         self.resolved_names: dict[str, str] = {}
         self._ips: dict[str, str] = {}
         self._names: dict[str, str] = {}
+        self.hostnames: dict[str, str] = {}  # the node of each name that `hostnames` gives
+        self._first_hostnames: dict[str, str] = {}  # by node
+        self._assign_addresses()
         self.work_left = _STEPS_PER_COLLECTION
         if why := why_not_redirectable():
             cluster.warnings.append(
@@ -62,13 +70,44 @@ class World:
         self.isolation.begin_run()
 
     def ip_of(self, name: str) -> str | None:
-        """Return a node's address. They count up from 10.0.0.1, in the order of the nodes."""
-        if name not in self._ips and name in self.cluster.nodes:
-            for node in self.cluster.nodes:
-                high, low = divmod(len(self._ips), 250)
-                ip = self._ips.setdefault(node, f"10.{high >> 8}.{high & 255}.{low + 1}")
-                self._names[ip] = node
-        return self._ips.get(name)
+        """Return the address of the node with this id or host name."""
+        if name not in self._ips and name in self.cluster.nodes:  # it has joined during the run
+            self._assign_addresses()
+        return self._ips.get(name) or self._ips.get(self.hostnames.get(name.lower(), ""))
+
+    def hostname_of(self, node: str) -> str:
+        """Return the name by which a node knows itself."""
+        return self._first_hostnames.get(node, node)
+
+    def _assign_addresses(self) -> None:
+        """Give new nodes their `ip`, or else count up from 10.0.0.1 in the order of the nodes."""
+        nodes = self.cluster.nodes
+        new = [name for name in nodes if name not in self._ips]
+        numbers = dict(zip(new, count(len(self._ips))))
+        for name in new:
+            if _runs_program(nodes[name]):
+                self._assign_fixed_addresses(nodes[name])
+        for name, number in numbers.items():
+            if name not in self._ips:
+                ip = next(ip for ip in map(_default_ip, count(number)) if ip not in self._names)
+                self._ips[name], self._names[ip] = ip, name
+
+    def _assign_fixed_addresses(self, node: Node) -> None:
+        def claim(owners: dict[str, str], key: str, address: str) -> None:
+            owner = address if address in self.cluster.nodes else owners.get(address, node.id)
+            if owner != node.id:
+                why = f"`{key}` gives {node.id} the address {address}, which {owner} has too; "
+                why += "make it differ with a placeholder such as {number}, or in `node_parameters`"
+                raise node.build_run_error(CannotRun, why, None, "")
+            owners[address] = node.id
+
+        ip, names = node.process._fixed_addresses()
+        if ip is not None:
+            claim(self._names, "ip", ip)
+            self._ips[node.id] = ip
+        for name in names:
+            claim(self.hostnames, "hostnames", name)
+            self._first_hostnames.setdefault(node.id, name)
 
     def program_node_at_ip(self, ip: str) -> str | None:
         """Return the node with this address, if it runs a program."""

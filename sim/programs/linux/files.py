@@ -78,7 +78,8 @@ class NodeStorage(Storage):
         is_erased = disk is not None and not {"has_files", "file_changes"} <= disk.stored.keys()
         if self._initial is None or is_erased:
             refusals = self._node.cluster.get_or_create_shared_state(Refusals)
-            self._initial = initial_storage(launch, host.name, hosts, refusals.record)
+            hostname = host.world.hostname_of(host.name)
+            self._initial = initial_storage(launch, hostname, hosts, refusals.record)
             self.disk, self.memory = self._initial.disk.copy(), self._initial.memory.copy()
             if disk is not None:
                 disk.stored.update(fields)

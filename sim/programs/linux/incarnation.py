@@ -47,10 +47,12 @@ class Incarnation:
         self._supervisor.stay_down_until_start(host)
         self._supervisor.record_boot()
         hosts = {name: ip for name in world.program_node_ids() if (ip := world.ip_of(name))}
+        hosts |= {name: hosts[node] for name, node in world.hostnames.items()}
+        hostname = world.hostname_of(host.name)
         seed = host.rng.getrandbits(64)
         with outside_simulation():
             self._container = Container(
-                self._executable, host.name, hosts, seed, self._on_line, host.process.preemption
+                self._executable, hostname, hosts, seed, self._on_line, host.process.preemption
             )
         self._supervisor.describe_failed_opens = self._container.failed_opens.describe
         try:

@@ -39,9 +39,10 @@ def initial_storage(
         Unsupported: If a `setup` command fails.
     """
     executables = [find_executable(launch, words) for words in launch.setup]
-    key = repr((launch.files, executables, hostname, hosts, [*map(_file_times, executables)]))
+    contents = launch.files, launch.folders
+    key = repr((contents, executables, hostname, hosts, [*map(_file_times, executables)]))
     if key not in _cache:
-        storage, refused = Storage.from_templates(launch.files), list[str]()
+        storage, refused = Storage.from_templates(*contents), list[str]()
         for index, executable in enumerate(executables):
             try:
                 _run_command(executable, hostname, hosts, index, storage, refused)

@@ -277,9 +277,10 @@ def _report_run_error(error: RunStopped, *, show: bool) -> int:
         echo(f"  at {place}", err=True)
     has_exited = isinstance(cause.__cause__, CommandExit) and not place  # so it has no traceback
     advice = unhandled_advice(cause.__cause__)
+    is_io_error = bool(advice) and isinstance(cause.__cause__, OSError)  # a setting may be wrong
     if getattr(cause, "is_start_race", False):
         advice = ""  # the explanation names a better remedy than to ignore the exception
-    elif place or isinstance(innermost(cause), ProtocolError):
+    elif (place and not is_io_error) or isinstance(innermost(cause), ProtocolError):
         echo("  This is a bug in the protocol or in a check.", err=True)
     elif line := _last_program_line(cause):  # asyncio reports a transport's error without it
         echo(f"  Check the call at {line}. If it is right, this is a bug in splitbrain.", err=True)

@@ -75,7 +75,7 @@ class Storage:
 
     def __init__(self, machine: Machine) -> None:
         self._machine = machine
-        self.volume = Volume()
+        self.volume = Volume(folders=machine.initial_folders)
         self._deferred: deque[tuple[int, int]] = deque()  # ranges of changes: (first, last)
         self._position = (0, 0)  # the node's `output_position` at the latest change
         self._first_since_output = 0  # the number of the first change at that position
@@ -104,7 +104,7 @@ class Storage:
         if disk is not None and not ("has_files" in disk.stored and "file_changes" in disk.stored):
             # Keep counting from the same number, so that the next change alters `file_changes`.
             changes = self.volume.changes
-            self.volume = Volume()
+            self.volume = Volume(folders=self._machine.initial_folders)
             self.volume.changes = changes
             if self._machine.model.has_fsync_window:
                 disk.stored.update(has_files=False, file_changes=0)

@@ -15,7 +15,7 @@ import os
 import stat
 import sys
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from copy import deepcopy
 from math import inf
 from random import Random
@@ -77,17 +77,35 @@ class Volume:
 
     Args:
         real: The real directory whose files it starts with, or "" to start with only ``/data``.
+        folders: The absolute paths of more folders that it starts with.
     """
 
-    def __init__(self, real: str = os.sep) -> None:
+    def __init__(self, real: str = os.sep, folders: Iterable[str] = ()) -> None:
         self.inode_numbers = itertools.count(1 << 48)  # above those of real files
         self.root = Directory(1, stat.S_IFDIR | 0o755, real=real)
         if self.root.get("data") is None:
-            data = self.root.initial["data"] = Directory(next(self.inode_numbers), self.root.mode)
-            data.links = 1
+            self._add_initial_folder(self.root, "data")
+        for path in folders:
+            self._ensure_initial_path(path)
         self.changes = 0  # how many have been made
         self._journal: deque[Change] = deque()
         self._unsynced: deque[Relink] = deque()  # unsynced writes are kept by their files
+
+    def _ensure_initial_path(self, path: str) -> None:
+        parent = self.root
+        for name in filter(None, path.split(os.sep)):
+            try:
+                found = parent.get(name)
+            except OSError:  # we may not search the real folder
+                found = None
+            if not isinstance(found, Directory):
+                found = self._add_initial_folder(parent, name)
+            parent = found
+
+    def _add_initial_folder(self, parent: Directory, name: str) -> Directory:
+        folder = parent.initial[name] = Directory(next(self.inode_numbers), self.root.mode)
+        folder.links = 1
+        return folder
 
     def copy(self) -> Volume:
         """Return an independent copy."""

@@ -8,6 +8,16 @@ from collections.abc import Iterator
 from splitbrain.sim.programs.host.net.addresses import ANY, Address
 from splitbrain.sim.programs.host.net.sockets import Socket
 
+_REMEDY = (
+    "Give the nodes the addresses that the program expects, with the parameter `ip` or "
+    "`hostnames`, or give the program the nodes' names, as with `{peers}` (docs/test-your-raft.md)"
+)
+
+
+def _format_foreign(address: Address) -> str:
+    host, port = address
+    return f"{host}:{port}" if port else host
+
 
 class PortHistory:
     """The bindings of all incarnations, including those that have crashed.
@@ -21,6 +31,7 @@ class PortHistory:
         self._bindings: dict[tuple[int, int], list[tuple[str, str]]] = {}
         self._unserved: set[tuple[str, int, Address]] = set()
         self._foreign: set[tuple[str, Address]] = set()
+        self._last_foreign: dict[str, Address] = {}
 
     def record_binding(self, sock: Socket) -> None:
         """Record that a socket can receive datagrams or connections."""
@@ -46,6 +57,7 @@ class PortHistory:
     def record_foreign(self, node: str, address: Address) -> None:
         """Record that a node has tried an address that no node has. A name lookup has port 0."""
         self._foreign.add((node, address))
+        self._last_foreign[node] = address
 
     def describe_foreign_traffic(
         self, nodes: list[str], used_links: set[tuple[str, str]]
@@ -56,12 +68,17 @@ class PortHistory:
             peers = self.nodes_at_port(port) - {node}
             group = {node, *(peers or nodes)}
             if len(group) > 1 and not any(map(group.issuperset, used_links)):
-                address = f"{host}:{port}" if port else host
+                address = _format_foreign((host, port))
                 yield (
                     f"{node} tried to reach {address}, which is no node, and exchanged no packet "
-                    "with its peers. Give the program the nodes' names, as with `{peers}`, or map "
-                    "its addresses to them in a launcher (docs/test-your-raft.md)"
+                    f"with its peers. {_REMEDY}"
                 )
+
+    def describe_foreign_attempt(self, node: str) -> str:
+        """Name the last address that a node has tried and that no node has, or return ""."""
+        if (address := self._last_foreign.get(node)) is None:
+            return ""
+        return f"{node} tried to reach {_format_foreign(address)}, which is no node. {_REMEDY}."
 
     def describe_misdirected_traffic(self, ips: dict[str, str]) -> Iterator[str]:
         """Describe the traffic that nodes sent to themselves but evidently meant for a peer."""

@@ -1,4 +1,4 @@
-"""Host names. The only ones that exist are ``localhost`` and the ids of the nodes."""
+"""Host names. The only ones that exist are ``localhost``, the nodes' ids and their `hostnames`."""
 
 from __future__ import annotations
 
@@ -41,6 +41,7 @@ class Addresses(Protocol):
     resolved_names: dict[str, str]
 
     def ip_of(self, name: str) -> str | None: ...
+    def hostname_of(self, node: str) -> str: ...
     def program_node_at_ip(self, ip: str) -> str | None: ...
     def program_node_ids(self) -> list[str]: ...
     def record_unknown_name(self, name: str) -> None: ...
@@ -103,7 +104,7 @@ def getaddrinfo(
 
 def _gethostname(host: _Host) -> str:
     # Processes on one machine agree on its name, and use it to address each other.
-    return "localhost" if host.world.shares_localhost else host.name
+    return "localhost" if host.world.shares_localhost else host.world.hostname_of(host.name)
 
 
 def _gethostbyaddr(host: _Host, name: str) -> tuple[str, list[str], list[str]]:
@@ -111,7 +112,7 @@ def _gethostbyaddr(host: _Host, name: str) -> tuple[str, list[str], list[str]]:
     found = "localhost" if is_loopback(ip) else host.world.program_node_at_ip(ip)
     if found is None:
         raise socket.herror(_HOST_NOT_FOUND, "Unknown host")
-    return found, [], [ip]
+    return host.world.hostname_of(found), [], [ip]
 
 
 def _gethostbyname_ex(host: _Host, name: str) -> tuple[str, list[str], list[str]]:

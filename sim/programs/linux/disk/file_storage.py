@@ -33,8 +33,8 @@ class Storage:
         self.disk, self.memory = disk, memory
 
     @classmethod
-    def from_templates(cls, files: Mapping[str, str]) -> Storage:
-        """Create a storage that has only these files, given as text by absolute path."""
+    def from_templates(cls, files: Mapping[str, str], folders: tuple[str, ...] = ()) -> Storage:
+        """Create a storage that has only these folders, and these files, given as text by path."""
         storage = Storage(Volume(real=""), Volume(real=""))
         for mount in WRITABLE:
             volume = storage.volume_of(mount)
@@ -42,18 +42,25 @@ class Storage:
             top = Directory(next(volume.inode_numbers), stat.S_IFDIR | mode, EPOCH_NS)
             top.links = 1
             volume.root.initial[mount[1:]] = top
+        for path in folders:
+            storage._ensure_folder(path)
         for path, text in files.items():
-            mount = next(one for one in WRITABLE if path.startswith(f"{one}/"))
-            *folders, name = PurePosixPath(path).relative_to(mount).parts
-            inode: Inode = storage.top_directory(mount)
-            for part in folders:
-                inode = storage._ensure_entry(mount, inode, part, Directory, stat.S_IFDIR | 0o755)
+            folder, _, name = path.rpartition("/")
+            mount, inode = storage._ensure_folder(folder)
             inode = storage._ensure_entry(mount, inode, name, SparseFile, stat.S_IFREG | 0o644)
             if not isinstance(inode, SparseFile):
                 raise Unsupported(f"has both the file {path} and files below it in `files`")
             storage.apply_change(mount, Write(inode, 0, text.encode()))
         storage.sync_all()
         return storage
+
+    def _ensure_folder(self, path: str) -> tuple[str, Inode]:
+        """Create a folder and its parents if they are missing. Return its mount and its inode."""
+        mount = next(one for one in WRITABLE if f"{path}/".startswith(f"{one}/"))
+        inode: Inode = self.top_directory(mount)
+        for part in PurePosixPath(path).relative_to(mount).parts:
+            inode = self._ensure_entry(mount, inode, part, Directory, stat.S_IFDIR | 0o755)
+        return mount, inode
 
     def _ensure_entry(
         self, mount: str, parent: Inode, name: str, kind: type[Inode], mode: int

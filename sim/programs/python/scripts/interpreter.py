@@ -29,9 +29,10 @@ from splitbrain._runtime.error_attribution import is_external_stop, mark_unhandl
 from splitbrain._runtime.watchdog import Overrun
 from splitbrain.sim.programs.command.keys import Launch
 from splitbrain.sim.programs.command.python_entry import Entry, install_advice
-from splitbrain.sim.programs.command.supervisor import Supervisor
+from splitbrain.sim.programs.command.supervisor import ONE_SHOT_ADVICE, Supervisor
 from splitbrain.sim.programs.host.host import Host, describe_exception, running
 from splitbrain.sim.programs.host.members import CACHED_FUNCTION
+from splitbrain.sim.programs.host.net.network_errors import is_network_error, is_unknown_address
 from splitbrain.sim.programs.host.patching import ABSENT, Patcher
 from splitbrain.sim.programs.host.running import (
     Halt,
@@ -188,6 +189,8 @@ class Interpreter:
             raise
         except SystemExit as exit:
             self._exit_call = exit.__traceback__ if exit.code else None
+            if exit.code and exit.__context__ is not None:  # it exits in an `except` block
+                self._note_network_error(exit.__context__)
             if exit.code is None or isinstance(exit.code, int):
                 return (exit.code or 0) & 0xFF
             print(exit.code, file=sys.stderr)
@@ -199,6 +202,20 @@ class Interpreter:
             return 1
         return 0
 
+    def _note_network_error(self, error: BaseException) -> bool:
+        """Return whether the program is ending with a network error, and tell the supervisor."""
+        if is_network := is_network_error(error):
+            self._supervisor.network_error = describe_exception(error)
+        return is_network
+
+    def _advise_on(self, error: Exception) -> str:
+        host = self._host
+        advice = "The main thread raised this. To continue, set `unhandled: log`. "
+        advice += "The command then exits, and `restart` applies."
+        if is_unknown_address(error):
+            return host.world.port_history.describe_foreign_attempt(host.name) or advice
+        return f"{advice} {ONE_SHOT_ADVICE}." if is_network_error(error) else advice
+
     def _report_exception(self, error: Exception) -> None:
         """Fail the run for the main thread's exception, or print it and return, as Python would.
 
@@ -206,14 +223,15 @@ class Interpreter:
         here. For any other exception, the supervisor decides what the exit means.
         """
         host = self._host
+        is_excused = self._note_network_error(error) and host.process.command_one_shot
+        is_fatal = host.process.unhandled == "fail" and not is_excused
         if isinstance(error, ModuleNotFoundError) and not self._supervisor.has_sent:
             advice = install_advice(str(error.name).partition(".")[0])
             text = f"the command cannot start: {error}. If it is the program's own module, check "
             text += f"`directory` or set PYTHONPATH in `env`; otherwise {advice}"
             host.fail_run(NotSimulatedError(text).with_traceback(error.__traceback__))
-        elif host.process.unhandled == "fail" and not self._supervisor.has_never_been_ready:
-            advice = "The main thread raised this. To continue, set `unhandled: log`."
-            mark_unhandled(error, f"{advice} The command then exits, and `restart` applies.")
+        elif is_fatal and not self._supervisor.has_never_been_ready:
+            mark_unhandled(error, self._advise_on(error))
             if isinstance(error, SyntaxError) and str(error.filename).endswith(".py"):
                 text = f"the command cannot run: {error}. Correct the file, or port it to "
                 text += f"Python {sys.version_info.major}.{sys.version_info.minor}"

@@ -11,6 +11,7 @@ A row is one line of ``seeds.jsonl``, with these keys::
     untested                 the check, rule and why of each required rule that a check which held
                              did not test, if any
     properties               for each of the user's predicates, what its probes saw
+    deaths                   what the first thread and the first one-shot client died of, if any
     deferred                 true if a check is unfinished; counted in the summary's seeds.deferred
     nemesis                  if there is a nemesis, the number of its faults that took effect
     vacuous                  true if the run was unknown only for lack of activity

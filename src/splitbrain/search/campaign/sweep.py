@@ -49,6 +49,7 @@ _ROW_FIELDS = (
         "undecided",
         "untested",
         "properties",
+        "deaths",
         "is_fault_free",
         "evaluated",
         "nemesis",

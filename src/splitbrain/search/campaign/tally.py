@@ -21,6 +21,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.property_coverage import PropertyCoverage
 from splitbrain._runtime.rule_coverage import RuleCoverage
+from splitbrain._runtime.text import pluralize
 from splitbrain.scenarios.auto.easy_cases import is_fault_free
 from splitbrain.scenarios.checks.after_faults import (
     checks_history,
@@ -35,6 +36,7 @@ from splitbrain.scenarios.runs.result import FAULTS_TAKE_EFFECT, SERVICE_RESUMES
 from splitbrain.sim.check.evidence import Evidence, untested_required_rules
 from splitbrain.sim.check.invariants import probe_findings
 from splitbrain.sim.check.result import Obligation, Result, Unknown
+from splitbrain.sim.programs.output import UntracedDetails
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -79,6 +81,13 @@ def rule_fields(run: RunResult) -> Row:
     return {"evaluated": evaluated, **{key: found for key, found in optional.items() if found}}
 
 
+def _death_fields(run: RunResult) -> Row:
+    details = run.cluster.get_or_create_shared_state(UntracedDetails)
+    deaths = {"thread": details.dead_threads, "client": details.failed_clients}
+    first = {who: lines[0] for who, one in deaths.items() if (lines := one.describe())}
+    return {"deaths": first} if first else {}
+
+
 def evidence_fields(run: RunResult) -> Row:
     """Return the fields of a run's row that a `Tally` reads."""
     verdict = run.verdict
@@ -104,6 +113,7 @@ def evidence_fields(run: RunResult) -> Row:
             for kind, result in failures(run)
         ],
         **rule_fields(run),
+        **_death_fields(run),
     }
     if undecided:
         row["undecided"] = [{"check": check, "rule": rule} for check, rule in undecided]
@@ -203,6 +213,7 @@ class Tally:
         self._optional_successes: Counter[str] = Counter()
         self._evaluated: dict[str, dict[str, int]] = {}
         self._unknown: dict[tuple[tuple[str, str], ...], _Group] = {}
+        self._deaths: dict[str, _Group] = {}  # by "thread" or "client"
         self._warnings: dict[tuple[str, ...], tuple[Row, _Group]] = {}
         for row in rows:
             self.add(row)
@@ -230,6 +241,8 @@ class Tally:
         if verdict == "unknown":
             rules = tuple((one["check"], one["rule"]) for one in row.get("undecided", ()))
             self._unknown.setdefault(rules, _Group(row)).add(row)
+        for who in row.get("deaths", ()):
+            self._deaths.setdefault(who, _Group(row)).add(row)
         for warning in row.get("warnings", ()):
             key = warning["category"], warning["message"], warning.get("module", "")
             if key in self._warnings or len(self._warnings) < _MAX_WARNINGS:
@@ -288,6 +301,9 @@ class Tally:
         verdict = self.verdict(stopped_early=stopped_early)
         unknown = sorted(self._unknown.values(), key=lambda group: -group.count)
         notes = self._properties.notes(have_passed=verdict.verdict == "ok")
+        for who, group in sorted(self._deaths.items(), reverse=True):
+            example = f"in seed {group.first['seed']}, {group.first['deaths'][who]}"
+            notes.append(f"a {who} died in {pluralize(group.count, 'run')}; {example}")
         return {
             "verdict": "error" if self.verdicts["error"] else verdict.verdict,
             "why": verdict.why,

@@ -42,7 +42,7 @@ def with_client(project, script, watch, checks, client=CLIENT, **fields):
 
 @pytest.mark.parametrize("host", ["192.0.2.7", "vm2.example.edu"])
 def test_nodes_that_only_try_a_foreign_address_are_inconclusive(project, host):
-    assert_unknown(run(project, CANDIDATE.format(host=host), ELECTION, LEADER), host, "launcher")
+    assert_unknown(run(project, CANDIDATE.format(host=host), ELECTION, LEADER), host, "`ip`")
 
 
 def test_missing_shared_localhost_withdraws_a_violation_of_liveness(project):
@@ -80,8 +80,8 @@ def test_launcher_maps_a_hard_coded_address_to_a_node(project):
     assert run(project, script, ELECTION, LEADER, {"command": "python launch.py {index}"}).passed
 
 
-def test_address_as_a_node_name_is_referred_to_a_launcher(project):
-    with pytest.raises(sb.ScenarioError, match=r"use no dots.*launcher"):
+def test_address_as_a_node_name_is_referred_to_the_parameter_ip(project):
+    with pytest.raises(sb.ScenarioError, match=r"use no dots.*`ip` or `hostnames`"):
         sb.load(scenario(project, "", None, nodes=["192.0.2.7"]))
 
 

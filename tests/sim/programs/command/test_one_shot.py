@@ -1,0 +1,163 @@
+"""The key `one_shot`, and the report of threads that die."""
+
+import errno
+import socket
+from http.client import IncompleteRead
+from urllib.error import HTTPError, URLError
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.report.run_brief import brief_report
+from splitbrain.scenarios.runner import run_scenario
+from splitbrain.search.campaign.tally import Tally, evidence_fields
+from splitbrain.sim.programs.host.net.network_errors import is_network_error
+
+SERVER = """
+import socket
+listener = socket.create_server(("", 8000))
+while True:
+    connection, _ = listener.accept()
+    print(connection.recv(9).decode())
+    connection.sendall(b"ok")
+"""
+CLIENT = """
+import socket, sys, time
+time.sleep(0.2)
+def request(address=("n1", 8000)):
+    sock = socket.create_connection(address, timeout=0.3)
+    sock.sendall(b"pay")
+    sock.recv(9)
+"""
+CUT_OFF = [{"at": "100ms", "for": "1s", "partition": {"isolate": "n1"}}]
+EXITS = "try:\n    request()\nexcept OSError:\n    sys.exit(1)"
+ONE_SHOT = {"one_shot": True}
+
+
+def run(project, ending, parameters, faults=()):
+    project.write({"server.py": SERVER, "client.py": CLIENT + ending})
+    scenario = project.scenario(
+        parameters={"user": {"command": "python client.py", **parameters}},
+        protocol={"server": "command", "user": "command"},
+        nodes={"server": 1, "user": 1},
+        faults=list(faults),
+    )
+    return run_scenario(sb.load(scenario), 1, raises=False)
+
+
+@pytest.mark.parametrize("ending", ["request()", EXITS])
+def test_one_shot_client_may_time_out(project, ending):
+    result = run(project, ending, ONE_SHOT, CUT_OFF)
+    assert result.error is None and not result.cluster.inconclusive
+    (note,) = result.notes
+    assert "on n2, the one-shot client died of TimeoutError" in note
+
+
+@pytest.mark.parametrize("ending", ["request()", EXITS])
+def test_error_of_another_command_names_one_shot(project, ending):
+    error = run(project, ending, {}, CUT_OFF).error
+    notes = [*getattr(error, "__notes__", ()), *getattr(error.__cause__, "__notes__", ())]
+    assert "`one_shot: true`" in " ".join(notes)
+
+
+def test_command_that_timed_out_is_not_said_to_have_left_the_network_unused(project):
+    result = run(project, "request()", {"unhandled": "log"}, CUT_OFF)
+    why = result.cluster.inconclusive["never-started"]
+    assert "without having sent data to port 8000" in why and "`one_shot: true`" in why
+
+
+@pytest.mark.parametrize(
+    "ending",
+    [
+        "request()\nassert False",
+        "request()\nsys.exit(1)",
+        "request(('192.0.2.7', 8000))",
+        "try:\n    request(('n1', 1))\nexcept OSError:\n    misspelled",
+    ],
+)
+def test_one_shot_client_still_fails_the_run_for_anything_else(project, ending):
+    assert run(project, ending, ONE_SHOT).error is not None
+
+
+def test_one_shot_client_with_a_wrong_port_makes_the_run_inconclusive(project):
+    result = run(project, "request(('n1', 8001))", ONE_SHOT)
+    assert "port 8001, on which no node had listened" in result.verdict.why
+
+
+@pytest.mark.parametrize(("parameters", "requests"), [(ONE_SHOT, 1), ({}, 2)])
+def test_fault_restarts_a_finished_client_unless_it_is_one_shot(project, parameters, requests):
+    faults = [{"at": "1s", "for": "100ms", "crash": "n2"}]
+    assert project.output(run(project, "request()", parameters, faults)) == ["pay"] * requests
+
+
+def test_one_shot_client_that_a_crash_interrupts_starts_again(project):
+    faults = [{"at": "100ms", "for": "100ms", "crash": "n2"}]
+    assert project.output(run(project, "request()", ONE_SHOT, faults)) == ["pay"]
+
+
+def test_one_shot_client_can_retry_until_it_succeeds(project):
+    result = run(project, "request()", {**ONE_SHOT, "restart": "on-failure"}, CUT_OFF)
+    assert project.output(result) == ["pay"]
+
+
+def test_one_shot_client_cannot_always_restart(project):
+    with pytest.raises(sb.ScenarioError, match="runs once"):
+        run(project, "", {**ONE_SHOT, "restart": "always"})
+
+
+def caused(error, cause):
+    error.__context__ = cause
+    return error
+
+
+@pytest.mark.parametrize(
+    ("error", "is_network"),
+    [
+        (caused(URLError("refused"), ConnectionRefusedError()), True),
+        (IncompleteRead(b""), True),
+        (OSError(errno.EHOSTUNREACH, "no route"), True),
+        (ExceptionGroup("", [TimeoutError(), BrokenPipeError()]), True),
+        (ExceptionGroup("", [TimeoutError(), KeyError()]), False),
+        (caused(URLError("unknown"), socket.gaierror()), False),
+        (caused(KeyError(), TimeoutError()), False),
+        (HTTPError("url", 500, "error", {}, None), False),
+        (OSError(errno.EADDRINUSE, "in use"), False),
+        (EOFError(), False),
+    ],
+)
+def test_network_errors_are_told_from_others(error, is_network):
+    assert is_network_error(error) == is_network
+
+
+def run_with_thread(project, statement, checks=()):
+    script = f"""
+    import socket, threading, time
+    def work():
+        {statement}
+    role = "follower"
+    threading.Thread(target=work, name="elector").start()
+    time.sleep(9)
+    """
+    project.write({"server.py": script})
+    parameters = {"watch": {"role": "role"}}
+    return project.run(parameters=parameters, nodes=2, checks=list(checks))
+
+
+@pytest.mark.parametrize("checks", [[], [{"eventual-leader": {"bound": "1s"}}]])
+def test_thread_that_dies_is_printed_in_full_with_the_verdict(project, checks):
+    path = "missing/volume/of/the/container/with/a/long/name/current_term"
+    result = run_with_thread(project, f"open({path!r}, 'w')", checks)
+    report = " ".join(" ".join(brief_report(result)).split())
+    assert (
+        f"elector died of FileNotFoundError: [Errno 2] No such file or directory: {path!r}"
+        in report
+    )
+    assert "(also on n" in report and "`folders`" in report
+    (note,) = Tally([{"seed": 1, **evidence_fields(result)}]).to_json()["notes"]
+    assert note == f"a thread died in 1 run; in seed 1, {result.notes[0]}"
+
+
+def test_thread_that_dies_of_a_network_error_is_routine(project):
+    result = run_with_thread(project, "socket.create_connection(('n1', 1))")
+    assert "ConnectionRefusedError" in project.output(result, "log")[0]
+    assert result.notes == []
