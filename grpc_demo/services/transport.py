@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import AsyncIterator
 from typing import Any
 
@@ -29,6 +30,7 @@ class TransportService(TransportServicer):
 
     def __init__(self, node: ServedNode) -> None:
         self._node = node
+        self._began_ns = time.monotonic_ns()
 
     async def Exchange(
         self, request_iterator: AsyncIterator[pb.Frame], context: Any
@@ -39,7 +41,8 @@ class TransportService(TransportServicer):
         greeting = dict(context.invocation_metadata()).get(GREETING)
         if greeting is not None:  # version 0.1 sends none
             await self._check(pb.Frame.FromString(greeting), context)
-        yield pb.Welcome(version=VERSION, cluster=node.config.cluster, node=me)
+        uptime_us = (time.monotonic_ns() - self._began_ns) // 1000
+        yield pb.Welcome(version=VERSION, cluster=node.config.cluster, node=me, uptime_us=uptime_us)
         fragments: list[bytes] = []  # parts of an incomplete payload
         async for frame in request_iterator:
             await self._check(frame, context)

@@ -2,6 +2,8 @@
 
 Messages are datagrams. If a peer is unreachable or slow, overflowing messages are dropped and
 counted. Broken streams reconnect with a short backoff, since a partition may heal at any time.
+As in the simulator, a restarted peer does not receive what was sent while it was down. Messages
+wait for a peer that has not been reached yet, and for one whose stream has only broken.
 
 The handshake and every frame carry the sender's storage id and record count
 (:mod:`splitbrain.grpc_demo.disk.storage_ids`). A peer that has seen a different id or more records
@@ -13,6 +15,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import time
 from collections import Counter, deque
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -64,7 +67,8 @@ class Link:
         self._on_data_loss = disowned
         self._credentials = credentials
         self._counts = counts
-        self._queue: deque[bytes] = deque()
+        self._queue: deque[tuple[float, bytes]] = deque()  # with the time of queueing
+        self._welcomed_s: float | None = None  # the time of the last handshake
         self._rest: memoryview | None = None  # unsent part of a multi-frame payload
         self._filled = asyncio.Event()
 
@@ -75,7 +79,7 @@ class Link:
         elif len(self._queue) >= QUEUE_MESSAGES:
             self._counts["overflow"] += 1
         else:
-            self._queue.append(payload)
+            self._queue.append((time.monotonic(), payload))
             self._filled.set()
 
     async def run(self) -> None:
@@ -102,11 +106,16 @@ class Link:
     async def _exchange(self, channel: grpc.aio.Channel) -> None:
         stub: Any = TransportStub(channel)
         greeting = self._frame(0, []).SerializeToString()
+        called_s = time.monotonic()
         call = stub.Exchange(metadata=((GREETING, greeting),))
         try:
             welcome = await call.read()
             if not isinstance(welcome, pb.Welcome):
                 return
+            if welcome.uptime_us:
+                # The peer measured its uptime after the call, so it began no earlier than this.
+                self._drop_if_restarted(began_s=called_s - welcome.uptime_us / 1e6)
+            self._welcomed_s = time.monotonic()
             self.connected = True
             self.tried.set()
             self._rest = None  # a message partly sent on the previous stream is lost
@@ -123,6 +132,17 @@ class Link:
                     self._counts["messages_sent"] += len(payloads) - frame.unfinished
         finally:
             call.cancel()
+
+    def _drop_if_restarted(self, began_s: float) -> None:
+        """Drop the messages queued before the peer began, if an earlier incarnation was reached.
+
+        Later ones stay: they may answer the new incarnation, whose own stream can open first.
+        """
+        if self._welcomed_s is None or began_s <= self._welcomed_s:
+            return
+        while self._queue and self._queue[0][0] < began_s:
+            self._queue.popleft()
+            self._counts["peer_restarted"] += 1
 
     def _on_stream_end(self, watch: asyncio.Future[Any]) -> None:
         """Wake the sender after the peer closes the stream, so that ``run`` reconnects."""
@@ -142,16 +162,16 @@ class Link:
         if not self._queue and self._rest is None:
             self._filled.clear()
             await self._filled.wait()
-        if self._rest is None and self._queue and len(self._queue[0]) > FRAME_BYTES:
-            self._rest = memoryview(self._queue.popleft())
+        if self._rest is None and self._queue and len(self._queue[0][1]) > FRAME_BYTES:
+            self._rest = memoryview(self._queue.popleft()[1])
         if self._rest is not None:
             part, rest = self._rest[:FRAME_BYTES], self._rest[FRAME_BYTES:]
             self._rest = rest if rest else None
             return [bytes(part)]
         payloads: list[bytes] = []
         size = 0
-        while self._queue and size + len(self._queue[0]) <= FRAME_BYTES:
-            payloads.append(self._queue.popleft())
+        while self._queue and size + len(self._queue[0][1]) <= FRAME_BYTES:
+            payloads.append(self._queue.popleft()[1])
             size += len(payloads[-1])
         return payloads
 

@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n.grpc_demo/protos/splitbrain/v1/transport.proto\x12\rsplitbrain.v1\"\xa8\x01\n\x05\x46rame\x12\x0f\n\x07version\x18\x01 \x01(\r\x12\x0f\n\x07\x63luster\x18\x02 \x01(\t\x12\x0e\n\x06source\x18\x03 \x01(\t\x12\x13\n\x0b\x64\x65stination\x18\x04 \x01(\t\x12\x10\n\x08sequence\x18\x05 \x01(\x04\x12\x10\n\x08payloads\x18\x06 \x03(\x0c\x12\x12\n\nunfinished\x18\x07 \x01(\x08\x12\x0f\n\x07storage\x18\x08 \x01(\t\x12\x0f\n\x07records\x18\t \x01(\x04\"9\n\x07Welcome\x12\x0f\n\x07version\x18\x01 \x01(\r\x12\x0f\n\x07\x63luster\x18\x02 \x01(\t\x12\x0c\n\x04node\x18\x03 \x01(\t2I\n\tTransport\x12<\n\x08\x45xchange\x12\x14.splitbrain.v1.Frame\x1a\x16.splitbrain.v1.Welcome(\x01\x30\x01\x62\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n.grpc_demo/protos/splitbrain/v1/transport.proto\x12\rsplitbrain.v1\"\xa8\x01\n\x05\x46rame\x12\x0f\n\x07version\x18\x01 \x01(\r\x12\x0f\n\x07\x63luster\x18\x02 \x01(\t\x12\x0e\n\x06source\x18\x03 \x01(\t\x12\x13\n\x0b\x64\x65stination\x18\x04 \x01(\t\x12\x10\n\x08sequence\x18\x05 \x01(\x04\x12\x10\n\x08payloads\x18\x06 \x03(\x0c\x12\x12\n\nunfinished\x18\x07 \x01(\x08\x12\x0f\n\x07storage\x18\x08 \x01(\t\x12\x0f\n\x07records\x18\t \x01(\x04\"L\n\x07Welcome\x12\x0f\n\x07version\x18\x01 \x01(\r\x12\x0f\n\x07\x63luster\x18\x02 \x01(\t\x12\x0c\n\x04node\x18\x03 \x01(\t\x12\x11\n\tuptime_us\x18\x04 \x01(\x04\x32I\n\tTransport\x12<\n\x08\x45xchange\x12\x14.splitbrain.v1.Frame\x1a\x16.splitbrain.v1.Welcome(\x01\x30\x01\x62\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -34,7 +34,7 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_FRAME']._serialized_start=66
   _globals['_FRAME']._serialized_end=234
   _globals['_WELCOME']._serialized_start=236
-  _globals['_WELCOME']._serialized_end=293
-  _globals['_TRANSPORT']._serialized_start=295
-  _globals['_TRANSPORT']._serialized_end=368
+  _globals['_WELCOME']._serialized_end=312
+  _globals['_TRANSPORT']._serialized_start=314
+  _globals['_TRANSPORT']._serialized_end=387
 # @@protoc_insertion_point(module_scope)

@@ -70,16 +70,20 @@ class Welcome(google.protobuf.message.Message):
     VERSION_FIELD_NUMBER: builtins.int
     CLUSTER_FIELD_NUMBER: builtins.int
     NODE_FIELD_NUMBER: builtins.int
+    UPTIME_US_FIELD_NUMBER: builtins.int
     version: builtins.int
     cluster: builtins.str
     node: builtins.str
+    uptime_us: builtins.int
+    """time since this incarnation began; 0 from release 0.6 and before"""
     def __init__(
         self,
         *,
         version: builtins.int = ...,
         cluster: builtins.str = ...,
         node: builtins.str = ...,
+        uptime_us: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["cluster", b"cluster", "node", b"node", "version", b"version"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["cluster", b"cluster", "node", b"node", "uptime_us", b"uptime_us", "version", b"version"]) -> None: ...
 
 global___Welcome = Welcome
