@@ -108,6 +108,15 @@ def test_action_is_applied_and_replays_with_the_same_digest(server: Server, tmp_
     assert ask(server, "GET", "/run")[1]["version"] == version
 
 
+def test_run_is_sent_as_a_patch_only_to_a_page_that_names_its_version(server: Server) -> None:
+    run = wait_for_end(server)["run"]
+    do(server, {"do": "act", "act": {"crash": "n1"}, "after": 9, "run": run, "until": "1s"})
+    whole = ask(server, "GET", "/run")[1]
+    patch = ask(server, "GET", f"/run?known={whole['checksum']}", token=server.follower)[1]
+    assert "patch" in patch and "patch" not in whole
+    assert ask(server, "GET", "/run?known=other")[1] == whole
+
+
 def test_run_pauses_at_the_stop_time_and_resumes(server: Server) -> None:
     wait_for_end(server)
     assert do(server, {"do": "run", "until": "2.5s"})[1]["stop_us"] == 2_500_000

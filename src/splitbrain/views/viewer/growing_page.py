@@ -15,6 +15,7 @@ import msgspec
 
 from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.record import RunRecord, record_trace
+from splitbrain.report.run_timeline.transactions import Transactions
 from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.views.viewer.event_columns import CHANGES, OBSERVES, REPLIES, Line
 from splitbrain.views.viewer.in_flight_messages import InFlightTracker
@@ -144,9 +145,8 @@ class GrowingPage:
     def narrate(self, lines: Sequence[bytes], record: RunRecord) -> Narration:
         """Narrate the ``record`` of the run in progress whose trace is ``lines``."""
         notable = self._notable_lines(self._read(lines))
-        record.states = replace(record, lines=lambda: notable).states
-        record.lines = lambda: lines
-        return narrate(record, is_over=False)
+        needed = lines if Transactions(record).found else notable  # they refer to routine messages
+        return narrate(replace(record, lines=lambda: needed), is_over=False)
 
     def _narrate_trace(self, scan: _ResumableScan, end_us: int) -> Narration:
         last = self._lines[scan.notable[-1] + 1] if scan.notable else None
