@@ -11,7 +11,28 @@ from splitbrain.sim.programs.command.keys import CommandKeys, runs_in_process
 from splitbrain.sim.programs.command.watch import GUIDE, ROLES_EXAMPLE
 
 if TYPE_CHECKING:
+    from splitbrain.scenarios.checks.definition import Check
+    from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
+
+_KEYS_WITHOUT_CONTRACT = {
+    "eventual-leader": ("role",),
+    "one-leader-per-term": ("role", "term"),
+    "raft-logs": ("role", "term", "log"),
+}
+
+
+def watch_keys_of(check: Check) -> tuple[str, ...]:
+    """Return the keys of ``watch`` through which a command can give a check its input."""
+    of_contract = () if check.contract is None else check.contract.watched
+    return _KEYS_WITHOUT_CONTRACT.get(check.id, of_contract)
+
+
+def lacks_watch_keys(scenario: Scenario, check: Check) -> bool:
+    """Return whether a check needs a key of ``watch`` that the scenario's commands do not have."""
+    protocols = [kind.protocol for kind in scenario.kinds if kind.protocol.name == "command"]
+    given = {*scenario.kinds.watched, *("role" for one in protocols if one.logged_roles)}
+    return bool(protocols) and not given.issuperset(watch_keys_of(check))
 
 
 def command_needs(run: RunResult, keys: Sequence[str]) -> str:
@@ -33,11 +54,12 @@ def command_needs(run: RunResult, keys: Sequence[str]) -> str:
     if not keys:
         return "an invariant that reads `app` instead: a command cannot emit this check's input"
     # The browser can import this module, but not the host.
-    from splitbrain.scenarios.process.watch.sampling import suggest_variables
+    from splitbrain.sim.programs.python.scripts.suggestions import VariableHistory
 
+    history = run.cluster.get_or_create_shared_state(VariableHistory)
     entries, given = [], processes[scripts[0]].command_watch
     for key in keys:
-        guesses = [*suggest_variables(run.cluster, scripts, key), "EXPRESSION"]
+        guesses = [*history.suggest(scripts, key), "EXPRESSION"]
         text = given.get(key, guesses[0])
         is_name = text.replace(".", "").isidentifier()
         entries.append(f"{key}: {text if is_name else json.dumps(text)}")

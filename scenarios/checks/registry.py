@@ -12,6 +12,7 @@ from splitbrain.scenarios.checks.bandwidth import BANDWIDTH, BandwidthMeter
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
+from splitbrain.scenarios.checks.command_inputs import lacks_watch_keys, watch_keys_of
 from splitbrain.scenarios.checks.contracts import evaluate_under
 from splitbrain.scenarios.checks.deadline_advice import with_deadline_advice
 from splitbrain.scenarios.checks.definition import Check, Parameters, display_name, monitor_key
@@ -52,6 +53,8 @@ def attach(cluster: Cluster, scenario: Scenario) -> dict[str, Any]:
     if BANDWIDTH in scenario.metrics:
         monitors[BANDWIDTH] = BandwidthMeter(cluster)
     for spec in scenario.checks:
+        if lacks_watch_keys(scenario, CHECKS[spec.id]):
+            cluster.get_or_create_shared_state(AppUsage).needs_suggestions = True
         if (install := CHECKS[spec.id].attach) is not None:
             monitor = install(cluster, _parameters(spec))
             monitors[monitor_key(spec.id, spec.parameters)] = monitor
@@ -106,6 +109,14 @@ def _withdraw_if_unread(check: Check, result: Result, why: str) -> Result:
     return Evidence().undecided(_UNREADABLE, why)
 
 
+def _withdraw_if_ambiguous(run: RunResult, check: Check, result: Result) -> Result:
+    """Make a violation unknown if ``watch`` has read one of several servers on a node."""
+    why = run.cluster.get_or_create_shared_state(AppUsage).why_ambiguous
+    if why and isinstance(result, Violated) and watch_keys_of(check):
+        return Evidence().undecided(_UNREADABLE, why)
+    return result
+
+
 def _withdraw_if_isolated(run: RunResult, result: Result) -> Result:
     """Make a violation of liveness unknown if wrong addresses kept the nodes from talking."""
     is_liveness = isinstance(result, Violated) and result.obligation and result.obligation.liveness
@@ -139,6 +150,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
             named = [(str(CheckName(spec.id, about)), found) for about, found in outcome.items()]
         else:
             named = [(display_name(spec.id, spec.parameters), outcome)]
+        named = [(name, _withdraw_if_ambiguous(run, check, result)) for name, result in named]
         results += [(name, _withdraw_if_unread(check, result, unread)) for name, result in named]
         bounds_us += [_parameters(spec).get("bound_us") or 0] * (len(results) - len(bounds_us))
     stall = None if _why_untested(run) else recovers.implicit_result(run)

@@ -243,7 +243,7 @@ class Command(CommandKeys, Program):
         node.app = interpreter.app
         machine.app_usage.commands[machine.node.id] = True
         machine.app_usage.command_starts += 1
-        if self._watched:
+        if self._watched or machine.app_usage.needs_suggestions:
             self._host.threads.on_checkpoint = self._host.get_or_create_component(Watcher).sample
         await interpreter.run()
 

@@ -136,6 +136,9 @@ class AppUsage:
         command_starts: How often a command has begun.
         readers: A function for each probe or other reader on which all checks of state depend. It
             returns why some state was not read, if so, and then makes the run inconclusive.
+        why_ambiguous: Why ``watch`` may have read the wrong object, so that a violation of what it
+            has read is no evidence; or "".
+        needs_suggestions: Whether a check lacks a key of ``watch``.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -149,6 +152,8 @@ class AppUsage:
         self.command_starts = 0
         self.opaque: set[str] = set()
         self.readers: list[Callable[[], str]] = []
+        self.why_ambiguous = ""
+        self.needs_suggestions = False
 
 
 def get_or_create_guest(ctx: Context, create: Callable[[Node], G]) -> G:

@@ -18,9 +18,13 @@ from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.inspection.app_snapshots import ADDRESS
 from splitbrain.sim.programs.lifecycle import AppUsage, Checkpoint
-from splitbrain.sim.programs.python.scripts.expressions import Expression, likely_variables
+from splitbrain.sim.programs.python.scripts.expressions import Expression
 from splitbrain.sim.programs.python.scripts.interpreter import interpreter_of
+from splitbrain.sim.programs.python.scripts.older_instances import OlderInstances
+from splitbrain.sim.programs.python.scripts.suggestions import VariableHistory
 from splitbrain.sim.units import format_duration
+
+_USUAL_START_US = SECOND // 10
 
 
 class _Failure(NamedTuple):
@@ -41,16 +45,6 @@ class _Source:
     last: Any = None
     has_yielded: bool = False
     writers: set[object] = field(default_factory=set)
-
-
-def suggest_variables(cluster: Cluster, nodes: tuple[str, ...], key: str) -> list[str]:
-    """Return the `likely_variables` of the first of ``nodes`` that is up and has any."""
-    for node in nodes:
-        host = getattr(cluster.nodes[node].guest, "host", None)
-        interpreter = host and interpreter_of(host)
-        if interpreter and (found := likely_variables(interpreter, key)):
-            return found
-    return []
 
 
 class _Gaps:
@@ -85,7 +79,8 @@ class _Gaps:
                 what = f"gave no value after the boot at {format_duration(since_us)}: it "
                 why = self.describe(node, failure.key, what + failure.what)
                 members = (node, *cluster.nodes[node].process.members)
-                if likely := suggest_variables(cluster, members, failure.key):
+                history = cluster.get_or_create_shared_state(VariableHistory)
+                if likely := history.suggest(members, failure.key):
                     why += f". Likely variables: {', '.join(likely)}"
                 if longest_us is not None and cluster.kinds:
                     why += ". If only some kinds of node have this state, put `watch` under those"
@@ -115,6 +110,7 @@ class Watcher:
         interpreter, watch = interpreter_of(host), host.process.command_watch
         assert interpreter is not None
         self._expressions = {key: Expression(interpreter, text) for key, text in watch.items()}
+        self._older_instances = OlderInstances(host, watch.values())
         self._key = ""  # that of the latest evaluation
         self._sources = [
             _Source(feed(host), host.name, host.cluster.now)
@@ -139,6 +135,9 @@ class Watcher:
         host = self._host
         if host.ctx is None or not host.alive or host.threads.is_observing:
             return
+        if checkpoint is Checkpoint.STEP_END:
+            self._older_instances.sample()
+            self._prepare_suggestions()
         for source in self._sources:
             state = self._read(source.feed)
             if state != source.last:
@@ -155,6 +154,16 @@ class Watcher:
                 self._deliver(source, state, Checkpoint.SENDING)
             else:
                 self._deliver(source, state, Checkpoint.MIDWAY)
+
+    def _prepare_suggestions(self) -> None:
+        """Follow all variables if a check lacks its key, or an expression still has no value."""
+        host, starting = self._host, self._gaps.starting
+        is_overdue = bool(starting) and any(
+            source in starting and host.cluster.now - source.since_us > _USUAL_START_US
+            for source in self._sources
+        )
+        if (host.app_usage.needs_suggestions or is_overdue) and not host.threads.preempted:
+            host.cluster.get_or_create_shared_state(VariableHistory).sample_if_due(host)
 
     def _read(self, feed: feeds.Feed) -> Any:
         """Return the feed's state, or a `_Failure`."""

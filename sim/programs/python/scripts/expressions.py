@@ -1,26 +1,15 @@
-"""Evaluates expressions over a command's variables, and suggests variables for ``watch``."""
+"""Evaluates expressions over a command's variables."""
 
 from __future__ import annotations
 
 import ast
 import builtins
-import re
-from collections.abc import Collection, Iterator, Mapping
-from enum import Enum
+from collections.abc import Iterator, Mapping
 from types import ModuleType
 from typing import Any
 
 from splitbrain.sim.programs.host.patching import ABSENT
 from splitbrain.sim.programs.python.scripts.interpreter import Interpreter
-
-_MAX_SUGGESTIONS = 5
-# For each key of `watch`, the types of a likely variable and patterns for its name, best first.
-_LIKELY: Mapping[str, tuple[tuple[type, ...], tuple[str, ...]]] = {
-    "role": ((str, Enum, int), ("role|is_?leader", "state", "status|leader|mode|type")),
-    "term": ((int,), ("cur.*term|^_*term", "epoch|ballot|view|round", "term")),
-    "alive": ((Mapping, set, list), ("live|active", "member", "peer|node|neighbo")),
-    "decisions": ((Mapping,), ("decision|outcome", "tx|trans", "state|status|log")),
-}
 
 
 class Expression:
@@ -72,37 +61,3 @@ class Expression:
 
 def _namespaces(modules: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
     return (vars(module) for module in modules.values() if type(module) is ModuleType)
-
-
-def likely_variables(interpreter: Interpreter, key: str) -> list[str]:
-    """Return expressions that may suit a key of ``watch``, best first. No program code runs."""
-    types, patterns = _LIKELY[key]
-    ranks: dict[str, int] = {}
-    for expression, name, value in _variables(interpreter):
-        if issubclass(type(value), types):
-            matches = (rank for rank, one in enumerate(patterns) if re.search(one, name.lower()))
-            ranks.setdefault(expression, next(matches, len(patterns)))
-    named = [expression for expression, rank in ranks.items() if rank < len(patterns)]
-    return sorted(named or ranks, key=ranks.__getitem__)[:_MAX_SUGGESTIONS]
-
-
-def _variables(interpreter: Interpreter) -> Iterator[tuple[str, str, object]]:
-    """Yield the expression, name and value of each global and attribute, and of their entries."""
-    scopes = [("", scope) for scope in _namespaces(interpreter.overlay.current_modules())]
-    for name in interpreter.instances.live:
-        scopes.append((f"{name}.", getattr(interpreter.instances.newest(name), "__dict__", {})))
-    for prefix, scope in scopes:
-        for name, value in _named_items(scope):
-            yield prefix + name, name, value
-            for key, item in _named_items(value) if type(value) is dict else ():
-                yield f"{prefix}{name}[{key!r}]", key, item
-
-
-def _named_items(scope: dict[Any, Any]) -> Collection[tuple[str, Any]]:
-    """Return the items whose keys look like the names of variables, and not of constants."""
-    return [
-        (name, value)
-        for name, value in scope.items()
-        if type(name) is str and name.isidentifier() and name[:2] != "__"
-        if not name.isupper() or issubclass(type(value), Mapping)
-    ]
