@@ -14,6 +14,7 @@ from splitbrain.scenarios.checks import (
     leadership,
     recovers,
     training,
+    watched_logs,
 )
 from splitbrain.scenarios.checks.broadcast import check_reliable_broadcast, order_checker
 from splitbrain.scenarios.checks.checker_inputs import stable_from
@@ -59,6 +60,7 @@ from splitbrain.sim.check import (
 from splitbrain.sim.check.consistency_models import MODELS, weaker_models
 from splitbrain.sim.check.liveness import PROGRESS
 from splitbrain.sim.check.result import Obligation
+from splitbrain.sim.check.watched_logs import OBLIGATIONS as LOG_OBLIGATIONS
 from splitbrain.sim.check.workloads import jobs
 from splitbrain.sim.units import parse_probability
 from splitbrain.sim.validation import parse_flag
@@ -299,6 +301,15 @@ BUNDLED_CHECKS: dict[str, Check] = {
             leadership.check_one_leader_per_term,
             lambda cluster, p: leadership.TermMonitor(cluster),
             obligations=(leadership.ELECTION_SAFETY,),
+        ),
+        Check(
+            watched_logs.NAME,
+            "the logs that `watch` reads satisfy Raft's Log Matching, Leader Completeness and "
+            "State Machine Safety",
+            {},
+            watched_logs.check_watched_logs,
+            lambda cluster, p: cluster.get_or_create_shared_state(watched_logs.LogRecord),
+            obligations=LOG_OBLIGATIONS,
         ),
         Check(
             "atomic-commit",

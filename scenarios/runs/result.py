@@ -12,6 +12,7 @@ from splitbrain._runtime.property_coverage import PropertyCoverage
 from splitbrain._runtime.text import join_first
 from splitbrain._version import __version__
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.checks.watched_logs import unchecked_log_notes
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.command_executables import describe_executables
 from splitbrain.scenarios.process.nondeterminism import Finding
@@ -284,7 +285,8 @@ class RunResult:
         properties = PropertyCoverage([{"properties": probe_findings(self.attached)}])
         details = self.cluster.get_or_create_shared_state(UntracedDetails)
         deaths = [*details.dead_threads.describe(), *details.failed_clients.describe()]
-        return [*deaths, *properties.mismatches(), *self.recovery_notes]
+        unchecked = unchecked_log_notes(self.scenario) if self.passed else ()
+        return [*deaths, *properties.mismatches(), *self.recovery_notes, *unchecked]
 
     def to_json(self) -> dict[str, Any]:
         """Return the result as a JSON-serializable dict with schema ``splitbrain.run/1``."""

@@ -113,10 +113,16 @@ class LinkUsage:
 
 
 class HostModel:
-    """The parts of the model of a host that are off when an earlier release's run is repeated."""
+    """What a run's hosts take from its scenario.
+
+    Attributes:
+        has_fsync_window: False when the run of an earlier release is repeated.
+        time_scale_us: The scenario's ``time_scale``, if it has one.
+    """
 
     def __init__(self, cluster: Cluster) -> None:
         self.has_fsync_window = True
+        self.time_scale_us: int | None = None
 
 
 class AppUsage:

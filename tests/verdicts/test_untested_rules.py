@@ -51,7 +51,7 @@ def test_only_audited_checks_can_hold_without_a_required_rule():
         name
         for name, check in CHECKS.items()
         if sum(rule.standalone for rule in check.obligations) > 1
-    } == {"eventually-perfect", "timely-detection", "atomic-commit"}
+    } == {"eventually-perfect", "timely-detection", "atomic-commit", "raft-logs"}
 
 
 @pytest.mark.parametrize(

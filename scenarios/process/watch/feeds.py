@@ -66,15 +66,21 @@ def _normalize(text: str) -> str:
     return re.sub(r"[\W_]", "", text.rpartition(".")[2].lower())  # "Role.LEADER" is "leader"
 
 
-def _describe(value: object) -> str:
+def describe_value(value: object) -> str:
+    """Name a value without running any of the program's code."""
     is_plain = type(value) in (bool, int, float, str, bytes)
     return repr(value)[:40] if is_plain else f"a value of type {type(value).__name__}"
 
 
 class Feed(ABC):
-    """Reports one aspect of one incarnation's state."""
+    """Reports one aspect of one incarnation's state.
+
+    Attributes:
+        needs_rest: Whether it is read only between steps, while no thread is delayed.
+    """
 
     key: str
+    needs_rest = False
 
     def __init__(self, host: Host) -> None:
         self._host = host
@@ -86,6 +92,9 @@ class Feed(ABC):
     @abstractmethod
     def update(self, state: Any, checkpoint: Checkpoint) -> None:
         """Report what has changed."""
+
+    def postpone(self) -> None:  # noqa: B027
+        """Note that a step has ended without the rest that this feed needs."""
 
 
 class Election(Feed):
@@ -114,7 +123,7 @@ class Election(Feed):
         if term is None and role != "leader":
             return role, 0
         if not isinstance(term, int) or isinstance(term, bool):
-            raise UnusableValue(f"gave {_describe(term)}; expected an integer")
+            raise UnusableValue(f"gave {describe_value(term)}; expected an integer")
         return role, int(term)
 
     @staticmethod
@@ -128,8 +137,8 @@ class Election(Feed):
         role = next((other for other in map(_word, spellings) if other in _ROLES), word)
         if role is None and value is not None:
             raise UnusableValue(
-                f"gave {_describe(value)}; expected a word such as 'leader', an enum member, or "
-                "whether the node leads, as in `state == LEADER` or `leader_id == my_id`"
+                f"gave {describe_value(value)}; expected a word such as 'leader', an enum member, "
+                "or whether the node leads, as in `state == LEADER` or `leader_id == my_id`"
             )
         return role
 
@@ -207,7 +216,7 @@ class Membership(Feed):
                 raise UnusableValue(f"also lists failed peers; select the others, as in {example}")
             entries = [peer for peer, status in entries.items() if status is not False]
         if isinstance(entries, str | bytes) or not isinstance(entries, Iterable):
-            raise UnusableValue(f"gave {_describe(entries)}; expected a collection of peers")
+            raise UnusableValue(f"gave {describe_value(entries)}; expected a collection of peers")
         return set(map(self._entry_text, entries))
 
     def _entry_text(self, entry: object) -> str:
@@ -217,8 +226,8 @@ class Membership(Feed):
             return " ".join(str(part) for part in entry if isinstance(part, str | int))
         if isinstance(entry, bool) or not isinstance(entry, str | int):
             raise UnusableValue(
-                f"lists {_describe(entry)}; expected ids, host names, addresses or ports, as in "
-                "[peer.port for peer in PEERS if peer.alive]"
+                f"lists {describe_value(entry)}; expected ids, host names, addresses or ports, "
+                "as in [peer.port for peer in PEERS if peer.alive]"
             )
         return str(entry)
 
@@ -262,11 +271,13 @@ class Commitment(Feed):
             return None
         if not isinstance(table, Mapping):
             raise UnusableValue(
-                f"gave {_describe(table)}; expected a dict from transaction ids to states, as in "
-                "{tx_id: state}, or {1: state} if there is only one transaction"
+                f"gave {describe_value(table)}; expected a dict from transaction ids to states, "
+                "as in {tx_id: state}, or {1: state} if there is only one transaction"
             )
         if odd := [tx for tx in table if not isinstance(tx, _ID_TYPES)]:
-            raise UnusableValue(f"has {_describe(odd[0])} as a key; expected a transaction's id")
+            raise UnusableValue(
+                f"has {describe_value(odd[0])} as a key; expected a transaction's id"
+            )
         return {str(tx): self._parse_state(one) for tx, one in table.items() if tx is not None}
 
     @staticmethod
@@ -277,9 +288,9 @@ class Commitment(Feed):
             return "commit" if value else "abort"
         if (state := _STATES.get(_word(value) or "")) is None:  # it might be an outcome
             raise UnusableValue(
-                f"has the state {_describe(_word(value) or value)}; expected 'commit', 'abort', "
-                "'prepared' or None. Translate it, as in {tx: {'ok': 'commit', 'failed': 'abort'}"
-                ".get(entry['state']) for tx, entry in TABLE.items()}"
+                f"has the state {describe_value(_word(value) or value)}; expected 'commit', "
+                "'abort', 'prepared' or None. Translate it, as in {tx: {'ok': 'commit', 'failed': "
+                "'abort'}.get(entry['state']) for tx, entry in TABLE.items()}"
             )
         return state
 

@@ -13,7 +13,9 @@ from typing import Any, NamedTuple
 from splitbrain._runtime.error_attribution import describe_error, is_external_stop
 from splitbrain.protocols.api import SECOND, Context
 from splitbrain.scenarios.process.watch import feeds
+from splitbrain.scenarios.process.watch.logs import RaftLog
 from splitbrain.scenarios.process.watch.peers import Peers
+from splitbrain.scenarios.process.watch.submit import Submitter
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.inspection.app_snapshots import ADDRESS
@@ -114,9 +116,10 @@ class Watcher:
         self._key = ""  # that of the latest evaluation
         self._sources = [
             _Source(feed(host), host.name, host.cluster.now)
-            for feed in (feeds.Election, feeds.Membership, feeds.Commitment)
+            for feed in (feeds.Election, feeds.Membership, feeds.Commitment, RaftLog)
             if feed.key in watch
         ]
+        self._submitter = Submitter(host, interpreter) if host.process.command_submit else None
         # A node may take no part in transactions, but the checks assume that it leads or monitors.
         for key in host.process._watched:
             if key not in watch and key != "decisions":
@@ -139,6 +142,11 @@ class Watcher:
             self._older_instances.sample()
             self._prepare_suggestions()
         for source in self._sources:
+            if source.feed.needs_rest and checkpoint is not Checkpoint.STEP_END:
+                continue
+            if source.feed.needs_rest and host.threads.is_busy:
+                source.feed.postpone()
+                continue
             state = self._read(source.feed)
             if state != source.last:
                 if self._read(source.feed) != state:
@@ -154,6 +162,8 @@ class Watcher:
                 self._deliver(source, state, Checkpoint.SENDING)
             else:
                 self._deliver(source, state, Checkpoint.MIDWAY)
+        if self._submitter is not None:
+            self._submitter.schedule()
 
     def _prepare_suggestions(self) -> None:
         """Follow all variables if a check lacks its key, or an expression still has no value."""

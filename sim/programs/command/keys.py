@@ -112,8 +112,9 @@ class CommandKeys:
             ready, or ``{port: PORT}``. Clients and faults wait for it. Such a server must not exit,
             even with status 0.
         role_patterns: A regular expression for each role, such as ``{leader: became leader}``.
-        command_watch: Python expressions for the program's ``role`` and ``term``, its ``alive``
-            peers or its ``decisions``, which the bundled checks then read.
+        command_watch: Python expressions for the program's ``role`` and ``term``, its ``log``
+            and ``commit`` index, its ``alive`` peers or its ``decisions``, for the bundled checks.
+        command_submit: A Python expression that hands the command ``value`` to a node that leads.
     """
 
     me: NodeId
@@ -143,6 +144,7 @@ class CommandKeys:
     ready_pattern: str | Map[str, int | str] | None = None
     role_patterns: Map[str, str] = Map()
     command_watch: Map[str, str] = Map()
+    command_submit: str = ""
     _watched: ClassVar[tuple[str, ...]] = ()  # the keys of `watch` on any node of this kind
     _has_logged_role = False  # whether `roles` has given the class a field `role`
     __aliases__: ClassVar[Mapping[str, str]] = {
@@ -158,6 +160,7 @@ class CommandKeys:
         "ready": "ready_pattern",
         "roles": "role_patterns",
         "watch": "command_watch",
+        "submit": "command_submit",
     }
 
 
@@ -400,6 +403,8 @@ def _identity(keys: CommandKeys, launch: Launch, program: str) -> tuple[str, str
         rest += ("ptrace", *_files_and_setup(keys, is_traced=True))
     if keys.command_watch:
         rest += ("watch", sorted(keys.command_watch.items()))
+    if keys.command_submit:
+        rest += ("submit", keys.command_submit)
     return os.path.realpath(keys.directory), json.dumps(rest, default=dict), program
 
 
@@ -433,7 +438,7 @@ def check_trust(keys: CommandKeys, launch: Launch, program: str) -> None:
     elif not is_command_trusted(_identity(keys, launch, program)):
         text = keys.command if isinstance(keys.command, str) else shlex.join(map(str, keys.command))
         others = [f"its `{key}`" for key in ("setup", "files") if getattr(launch, key)]
-        code = ("bootstrap", "run_at", "watch")
+        code = ("bootstrap", "run_at", "watch", "submit")
         others += [f"its `{key}`" for key in code if getattr(keys, f"command_{key}")]
         what = " and ".join([f"`{text}`", *others])
         hint = f"review {what} in {keys.directory}, then pass --trust or set {TRUST_VARIABLE}=1"

@@ -36,8 +36,8 @@ class Expression:
         self._scope: dict[str, Any] = {}
         self.crowded_class = ""
 
-    def evaluate(self) -> Any:
-        """Return the value. Call this in the host's context."""
+    def evaluate(self, given: Mapping[str, object] | None = None) -> Any:
+        """Return the value, with the variables ``given``. Call this in the host's context."""
         main, scope = vars(self._overlay.modules["__main__"]), {}
         for name in self._names:
             value = main.get(name, ABSENT)
@@ -51,7 +51,7 @@ class Expression:
             if value is not ABSENT:
                 scope[name] = value
         self._scope = scope
-        return eval(self._code, scope)
+        return eval(self._code, {**scope, **given} if given else scope)
 
     def _find_in_modules(self, name: str) -> Any:
         modules = self._overlay.current_modules()

@@ -34,7 +34,8 @@ class Size:
 def explicit_scenario(run: RunResult, check: str) -> Raw:
     """Return a run's scenario with all faults listed explicitly and only the failed check."""
     dropped = ["nemesis", "metrics", "seeds", "drawn"]
-    if check != "converged":  # which measures the time that it allows in this unit
+    # `converged` measures the time that it allows in this unit, and `submit` its rate.
+    if check != "converged" and "log" not in run.scenario.kinds.watched:
         dropped.append("time_scale")
     raw = {key: value for key, value in run.scenario.raw.items() if key not in dropped}
     checks = raw.get("checks", [])

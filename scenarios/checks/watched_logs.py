@@ -1,0 +1,114 @@
+"""The check ``raft-logs``, and what a run of a watched Raft says about the logs it left out."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING, Any
+
+from splitbrain._runtime.text import pluralize
+from splitbrain.protocols.api import SECOND
+from splitbrain.scenarios.checks.command_inputs import command_needs
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Result
+from splitbrain.sim.check.watched_logs import MATCHING, Reading, check_logs
+from splitbrain.sim.programs.command.watch import GUIDE
+from splitbrain.sim.units import format_seconds
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.model import Scenario
+    from splitbrain.scenarios.runs.result import RunResult
+
+NAME = "raft-logs"
+_MAX_UNREAD_US = 1 * SECOND
+
+
+class LogRecord:
+    """What ``watch`` and ``submit`` have found out about a run's logs.
+
+    Attributes:
+        readings: Each change of a node's log, commit index or leadership.
+        unread: The first and the last time of the steps after which a node could not be read, by
+            node, if it has not been read since.
+        commit_doubt: Why the commit indexes may be misread, or "".
+        first_election_us: When a node that takes commands first led, or 0.
+        submitted: The number of commands.
+        last_outcome: How the last call of ``submit`` ended, or "" if none has.
+    """
+
+    def __init__(self, cluster: object) -> None:
+        self.readings: list[Reading] = []
+        self.unread: dict[str, tuple[int, int]] = {}
+        self.commit_doubt = ""
+        self.first_election_us = 0
+        self.submitted = 0
+        self.last_outcome = ""
+
+
+def check_watched_logs(run: RunResult, parameters: Mapping[str, Any]) -> Result:
+    """Check the logs that ``watch`` has read."""
+    record, watched = run.attached[NAME], run.scenario.kinds.watched
+    if "log" not in watched:
+        needs = command_needs(run, ("role", "term", "log", "commit"))
+        needs = needs or "a command with `watch`; for a protocol class, check `replicated-log`"
+        return Evidence().undecided(MATCHING, f"no log is known: expected {needs}", needs)
+    readings = [one for one in record.readings if one.node not in run.cluster.byzantine]
+    if record.commit_doubt:
+        readings = [one._replace(commit_index=0) for one in readings]
+    return check_logs(
+        readings,
+        has_commit="commit" in watched and not record.commit_doubt,
+        doubt=record.commit_doubt or _why_unread(record) or _why_misplaced(readings),
+        why_unshared=_why_unshared(run, record),
+    )
+
+
+def _why_unread(record: LogRecord) -> str:
+    for node, (since_us, until_us) in record.unread.items():
+        if until_us - since_us > _MAX_UNREAD_US:
+            return (
+                f"the log of {node} could not be read from {format_seconds(since_us)} on, because "
+                "a thread was always preempted or in an fsync; lower the parameter `preemption`"
+            )
+    return ""
+
+
+def _why_misplaced(readings: list[Reading]) -> str:
+    """Describe a log that lacks its first entries, unless the program is seen to compact logs."""
+    latest: dict[str, Reading] = {}
+    for now in readings:
+        before, latest[now.node] = latest.get(now.node, now), now
+        if before.log and now.log.first > before.log.first:
+            return ""
+    for now in readings:
+        if now.log.first > 1:
+            return (
+                f"at {format_seconds(now.at_us)} the log of {now.node} began at index "
+                f"{now.log.first}, although no node was seen to take a snapshot; it may have "
+                "accepted entries without their predecessors"
+            )
+    return ""
+
+
+def _why_unshared(run: RunResult, record: LogRecord) -> str:
+    if not any(getattr(one.process, "command_submit", "") for one in run.cluster.nodes.values()):
+        return f"give the parameter `submit`, which hands a command to a leader ({GUIDE})"
+    if not record.first_election_us:
+        return "no node ever led, so none was submitted"
+    if not record.submitted:
+        return "no node led for long enough to get one; raise `duration`, or lower `time_scale`"
+    holders = (one.node for one in record.readings if any(entry.command for entry in one.log))
+    if holder := next(holders, None):
+        return f"{holder} appended one, but did not replicate it"
+    outcome = f"last {record.last_outcome}" if record.last_outcome else "never returned"
+    return (
+        f"`submit` was called {pluralize(record.submitted, 'time')} and {outcome}, but no entry "
+        "of `log` contains its `value` or `number`"
+    )
+
+
+def unchecked_log_notes(scenario: Scenario) -> Iterator[str]:
+    """Say so if a scenario tests a program's elections, but not its log."""
+    watched = scenario.kinds.watched
+    if "role" in watched and all(check.id != NAME for check in scenario.checks):
+        keys = "" if "log" in watched else "`log` and `commit` in `watch`, `submit`, and "
+        yield f"no log was checked; that takes {keys}the check `{NAME}` ({GUIDE})"

@@ -1,0 +1,228 @@
+"""The keys ``log`` and ``commit`` of ``watch``: translates a program's log into a standard one.
+
+The first reading of a run shows how the program counts: its log is then empty or has a placeholder,
+and its commit index stands for "nothing". Where that leaves a choice, fewer entries count as
+committed, which can hide a violation in the last entry but cannot invent one.
+
+An entry's index is its key in a dict, and its position in a list. A follower that appends in the
+wrong place looks like one that has installed a snapshot, so the entries' own indexes are believed
+only once some list has lost its front.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import NamedTuple
+
+from splitbrain.protocols.api import Log
+from splitbrain.scenarios.checks.watched_logs import LogRecord
+from splitbrain.scenarios.process.watch import entries
+from splitbrain.scenarios.process.watch.entries import Parsed
+from splitbrain.scenarios.process.watch.feeds import Evaluate, Feed, UnusableValue, describe_value
+from splitbrain.sim.check.watched_logs import Reading, entry_at
+from splitbrain.sim.programs.command.watch import LogEntry
+from splitbrain.sim.programs.host.host import Host
+from splitbrain.sim.programs.lifecycle import Checkpoint
+from splitbrain.sim.units import format_seconds
+
+_LOST_FRONT = (
+    "lost its first entries, as to a snapshot, so the indexes of the rest are unknown; write "
+    "dict(enumerate(LOG, FIRST)), where FIRST is the index of LOG[0], such as snapshot_index + 1, "
+    "or 1 if the program takes no snapshots"
+)
+
+
+class _State(NamedTuple):
+    """A log as the program has it. ``first_key`` is None for a list or an empty dict."""
+
+    entries: tuple[Parsed, ...]
+    is_dict: bool
+    first_key: int | None
+    commit: int | None
+
+
+class _Numbering:
+    """How a run's programs count, and what their logs have held."""
+
+    def __init__(self, cluster: object) -> None:
+        self.placeholders: int | None = None
+        self.no_commit = 0  # the commit index that stands for "nothing"
+        self.base: int | None = None  # the program's index of the first entry
+        self.believes_indexes = False
+        self.is_lost = False
+        self.latest: dict[str, Reading] = {}
+        self.seen: set[tuple[int, LogEntry]] = set()
+        self.commands: dict[tuple[int, int], tuple[int, ...]] = {}  # by term and mark
+
+
+class RaftLog(Feed):
+    """Sets the fields ``raft_log`` and ``commit_index``, and takes the readings for the check."""
+
+    key = "log"
+    needs_rest = True
+
+    def __init__(self, host: Host) -> None:
+        super().__init__(host)
+        self._record = host.cluster.get_or_create_shared_state(LogRecord)
+        self._numbering = host.cluster.get_or_create_shared_state(_Numbering)
+        self._record.unread.pop(host.node.id, None)
+        self._parsed: list[tuple[object, Parsed]] = []
+        self._last: object = None
+        self._before: Reading | None = None  # the previous reading of this incarnation
+
+    def postpone(self) -> None:
+        """Note that the node is still in the middle of an update."""
+        now_us, unread = self._host.cluster.now, self._record.unread
+        since_us, _ = unread.get(self._host.node.id, (now_us, 0))
+        unread[self._host.node.id] = since_us, now_us
+
+    def read(self, evaluate: Evaluate) -> _State | None:
+        """Return the entries and the commit index."""
+        commit = evaluate("commit") if "commit" in self._host.process._watched else None
+        if commit is not None and type(commit) is not int:
+            raise UnusableValue(f"gave {describe_value(commit)}; expected an integer")
+        if (log := evaluate("log")) is None:
+            return None
+        if isinstance(log, str | bytes | set) or not isinstance(log, Iterable):
+            raise UnusableValue(f"gave {describe_value(log)}; expected a list or dict of entries")
+        if not isinstance(log, Mapping):
+            return _State(self._parse(log), False, None, commit)
+        by_index = {entries.index_of_key(key): entry for key, entry in log.items()}
+        indexes = sorted(by_index)
+        if indexes and indexes[0] + 1 not in by_index and self._numbering.placeholders:
+            del indexes[: int(len(indexes) > 1)]  # the placeholder has outlived a snapshot
+        if gaps := [index + 1 for index in indexes[:-1] if index + 1 not in by_index]:
+            raise UnusableValue(f"has no entry {gaps[0]}, but later ones; a Raft's log has no gaps")
+        first_key = indexes[0] if indexes else None
+        return _State(self._parse(map(by_index.get, indexes)), True, first_key, commit)
+
+    def _parse(self, log: Iterable[object]) -> tuple[Parsed, ...]:
+        """Parse the entries whose fields have changed. A program may update one in place."""
+        known, parsed = self._parsed, []
+        for place, entry in enumerate(log):
+            content = entry if isinstance(entry, str | bytes) else entries.fields_of(entry)
+            is_known = place < len(known) and known[place][0] == content
+            parsed.append(known[place] if is_known else (content, entries.parse_entry(entry)))
+        self._parsed = parsed
+        return tuple(one for _, one in parsed)
+
+    def update(self, state: _State, checkpoint: Checkpoint) -> None:
+        """Take a reading if the log, the commit index or the leadership has changed."""
+        host, process, numbering = self._host, self._host.process, self._numbering
+        self._record.unread.pop(host.node.id, None)
+        leads = process.role == "leader"
+        current = state, process.term if leads else None
+        if current == self._last or numbering.is_lost:
+            return
+        if numbering.placeholders is None:
+            self._learn_numbering(state)
+        commit = 0 if state.commit is None else max(0, state.commit - numbering.no_commit)
+        log = self._standardize(state, commit)
+        if not (state.is_dict or numbering.believes_indexes) and self._has_lost_front(log, commit):
+            indexed = (one.own_index is not None for one in state.entries if one.marks)
+            if numbering.base is None or not all(indexed):
+                numbering.is_lost = True
+                raise UnusableValue(_LOST_FRONT)
+            numbering.believes_indexes = True
+            log = self._standardize(state, commit)
+        # Without an entry, nothing shows how much a snapshot covers.
+        is_placed = bool(log) or not (state.is_dict or numbering.believes_indexes)
+        position = host.cluster.now, host.node.id, host.node.step_cause
+        now = Reading(*position, log, commit, process.term, leads and is_placed)
+        self._check_interpretation(now)
+        self._record.readings.append(now)
+        self._last = current
+        self._before = numbering.latest[now.node] = now
+        process.raft_log = log
+        if "commit" in process._watched:
+            process.commit_index = commit
+
+    def _learn_numbering(self, state: _State) -> None:
+        numbering, commit = self._numbering, state.commit or 0
+        if len(state.entries) > 1 or abs(commit) > 1:
+            numbering.is_lost = True
+            raise UnusableValue(
+                "was not empty at the first boot, or had a commit index other than -1, 0 or 1, so "
+                "its indexes are unclear; remove the files of earlier runs"
+            )
+        numbering.placeholders = len(state.entries)
+        numbering.no_commit = max(commit, 0) if state.entries else commit
+
+    def _standardize(self, state: _State, commit: int) -> Log[LogEntry]:
+        """Return the log with indexes from 1, sharing what it can with the previous one."""
+        numbering, parsed = self._numbering, state.entries
+        placeholders = numbering.placeholders or 0
+        first = 1 - placeholders
+        stated = state.first_key
+        if not state.is_dict and parsed and parsed[-1].own_index is not None:
+            stated = parsed[-1].own_index - len(parsed) + 1
+        if numbering.base is None and stated is not None and len(parsed) > placeholders:
+            numbering.base = stated + placeholders
+        if state.is_dict or numbering.believes_indexes:
+            has_index = stated is not None and numbering.base is not None
+            first = stated - numbering.base + 1 if has_index else commit + 1 - len(parsed)  # type: ignore[operator]
+        # After a snapshot, the first entry may be a stand-in for it, with no command or with all.
+        if parsed and (first < 1 or ((placeholders or first > 1) and len(parsed[0].marks) != 1)):
+            parsed, first = parsed[1:], first + 1
+        first, log = max(first, 1), self._host.process.raft_log
+        log = log if log.first == first else Log(first=first)
+        new = [self._entry(one, index) for index, one in enumerate(parsed, first)]
+        kept = next(
+            (at for at, one in enumerate(new) if one != entry_at(log, first + at)), len(new)
+        )
+        return log.truncate(first + kept).extend(new[kept:])  # type: ignore[no-any-return]
+
+    def _entry(self, parsed: Parsed, index: int) -> LogEntry:
+        if parsed.term is None:
+            raise UnusableValue(f"does not show the term of entry {index}; {entries.PAIRS}")
+        for mark in parsed.marks:
+            if (
+                self._numbering.commands.setdefault((parsed.term, mark), parsed.marks)
+                != parsed.marks
+            ):
+                what = f"has cmd{mark}x in entries with different commands, perhaps as results"
+                raise UnusableValue(f"{what}; {entries.PAIRS}")
+        return LogEntry(parsed.term, " ".join(f"cmd{mark}x" for mark in parsed.marks))
+
+    def _has_lost_front(self, log: Log[LogEntry], commit: int) -> bool:
+        """Return whether a list may have been compacted since this node's previous reading."""
+        numbering = self._numbering
+        if (before := numbering.latest.get(self._host.node.id)) is None:
+            return False
+        old = before.log
+        index = next((at for at in range(1, len(old) + 1) if old[at] != entry_at(log, at)), None)
+        if index is None or any(entry.command for entry in old[:index]):
+            return False
+        if (index, entry_at(log, index)) in numbering.seen:  # a leader has overwritten it
+            return False
+        if any(entry.command and entry in log[: index + 1] for entry in old[index + 1 :]):
+            return True
+        if before is not self._before:  # a restart may lose everything
+            return commit >= index
+        if before.leads and self._host.process.role == "leader":
+            return True
+        # A follower may also remove a conflicting entry before it gets the right one.
+        others = numbering.latest.values()
+        is_committed = any(
+            one.commit_index >= index and entry_at(one.log, index) == old[index] for one in others
+        )
+        return is_committed or commit >= index or "commit" not in self._host.process._watched
+
+    def _check_interpretation(self, now: Reading) -> None:
+        """Compare a leader's changes with what they must be if terms and indexes are read right."""
+        before, log, seen = self._before, now.log, self._numbering.seen
+        added = [pair for pair in enumerate(log, log.first) if pair not in seen]
+        if before is not None and before.leads and now.leads and before.term == now.term:
+            for _, entry in added:
+                if entry.command and entry.term != now.term:
+                    self._numbering.is_lost = True
+                    what = f"gave term {entry.term} for an entry that the leader of term {now.term}"
+                    raise UnusableValue(f"{what} added; {entries.PAIRS}")
+            if now.commit_index > max(before.commit_index, log.last_index):
+                self._record.commit_doubt = self._record.commit_doubt or (
+                    f"at {format_seconds(now.at_us)} the leader {now.node} committed "
+                    f"{now.commit_index} entries of {log.last_index}; either that is a bug, or the "
+                    "first value of `commit` does not stand for an empty log, as -1 does for "
+                    "indexes from 0, and 0 for indexes from 1"
+                )
+        seen.update(added)

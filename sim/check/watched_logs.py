@@ -1,0 +1,221 @@
+"""Raft's three properties of logs (the paper's figure 3), for a command that ``watch`` reads.
+
+Unlike ``replicated-log``, this assumes nothing about how a program keeps its log. It compares
+*readings*, which may skip states, and accepts a commit index that goes back.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from splitbrain.protocols.api import Log
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.programs.command.watch import LogEntry
+
+MATCHING = Obligation(
+    "log-matching",
+    "commands in two logs",
+    "no command reached two logs",
+    kind="log matching",
+    text="logs that have an entry of the same index and term are identical up to that entry",
+)
+SAFETY = Obligation(
+    "state-machine-safety",
+    "committed commands",
+    "no command was committed",
+    kind="state machine safety",
+    text="no two nodes commit different entries at the same index",
+    standalone=True,
+)
+COMPLETENESS = Obligation(
+    "leader-completeness",
+    "leaders after a commit",
+    "no leader was elected after a command was committed",
+    kind="leader completeness",
+    text="a leader has every entry that was committed in an earlier term",
+    standalone=True,
+)
+OBLIGATIONS = (MATCHING, SAFETY, COMPLETENESS)
+_COLUMNS, _AGREEING_COLUMNS = 5, 1
+
+
+class Reading(NamedTuple):
+    """A node's state between two steps. Indexes count from 1, whatever the program's own do."""
+
+    at_us: int
+    node: str
+    event: int
+    log: Log[LogEntry]
+    commit_index: int
+    term: int
+    leads: bool
+
+
+def entry_at(log: Log[LogEntry], index: int) -> LogEntry | None:
+    """Return an entry, or None if it is in a snapshot or beyond the end."""
+    return log[index] if log.first <= index <= log.last_index else None
+
+
+class _Conflict(Exception):
+    """Two readings, the earlier one first, that violate a rule at an index."""
+
+    def __init__(self, rule: Obligation, what: str, index: int, *readings: Reading) -> None:
+        self.rule, self.what, self.index, self.readings = rule, what, index, readings
+
+
+class _Checker:
+    def __init__(self) -> None:
+        self._latest: dict[str, Reading] = {}
+        self._holders: dict[tuple[int, int], Reading] = {}  # by an entry's index and term
+        self._committers: dict[int, Reading] = {}  # the first to commit each index
+        self._leaders: dict[tuple[str, int], Reading] = {}  # the latest, by node and term
+        self.shared: set[str] = set()
+        self.committed: set[str] = set()
+        self.successors: set[tuple[str, int]] = set()
+
+    def add(self, now: Reading) -> None:
+        """Raise `_Conflict` if a reading contradicts an earlier one."""
+        before, log = self._latest.get(now.node), now.log
+        self._latest[now.node] = now
+        changed = log.first
+        if before is not None and before.log.first == log.first:
+            changed = log.shared_prefix(before.log) + 1
+        unchecked = changed if before is None else min(changed, before.commit_index + 1)
+        for index in range(changed, log.last_index + 1):
+            self._match(now, index)
+        for index in range(max(unchecked, log.first), min(now.commit_index, log.last_index) + 1):
+            self._commit(now, index)
+        if now.leads:
+            is_known = before is not None and (before.leads, before.term) == (True, now.term)
+            self._leaders[now.node, now.term] = now
+            for index in sorted(self._committers):
+                if index >= changed or not is_known:
+                    self._require(now, index)
+
+    def _match(self, now: Reading, index: int) -> None:
+        """Compare an entry and its predecessor. By induction, that covers all earlier entries."""
+        entry = now.log[index]
+        holder = self._holders.setdefault((index, entry.term), now)
+        for at in (index, index - 1):
+            theirs, ours = entry_at(holder.log, at), entry_at(now.log, at)
+            if theirs and ours and theirs != ours:
+                what = (
+                    f"{now.node} has {_describe(ours)} at index {at}, where {holder.node} had "
+                    f"{_describe(theirs)} at {_time_of(holder)}"
+                )
+                if at != index:
+                    what += f", although both logs have term {entry.term} at index {index}"
+                raise _Conflict(MATCHING, what, at, holder, now)
+        if holder.log.first == index > now.log.first:  # this reading also shows the predecessor
+            self._holders[index, entry.term] = now
+        if holder.node != now.node and entry.command:
+            self.shared.add(entry.command)
+
+    def _commit(self, now: Reading, index: int) -> None:
+        committer, entry = self._committers.setdefault(index, now), now.log[index]
+        if entry != committer.log[index]:
+            what = f"{now.node} has committed {_describe(entry)} at index {index}, where "
+            raise _Conflict(
+                SAFETY, what + _describe_commit(committer, index), index, committer, now
+            )
+        if committer is now:
+            if entry.command:
+                self.committed.add(entry.command)
+            for leader in self._leaders.values():  # a deposed leader may commit after an election
+                self._require(leader, index)
+
+    def _require(self, leader: Reading, index: int) -> None:
+        # A node learns of a commit in the term of that commit or later, so its term is safe to use.
+        committer = self._committers[index]
+        entry, held = committer.log[index], entry_at(leader.log, index)
+        if leader.term <= committer.term:
+            return
+        if held != entry and index >= leader.log.first:
+            what = (
+                f"{leader.node} leads term {leader.term} with {_describe(held)} at index {index}, "
+                f"where {_describe_commit(committer, index)}"
+            )
+            pair = sorted((committer, leader), key=lambda one: one.at_us)
+            raise _Conflict(COMPLETENESS, what, index, *pair)
+        if entry.command:
+            self.successors.add((leader.node, leader.term))
+
+
+def check_logs(
+    readings: Iterable[Reading], *, has_commit: bool, doubt: str = "", why_unshared: str = ""
+) -> Result:
+    """Check Log Matching, State Machine Safety and Leader Completeness.
+
+    Args:
+        readings: The readings of all nodes, in the order in which they were taken.
+        has_commit: Whether the commit indexes are known. Only Log Matching does without them.
+        doubt: Why the readings are incomplete, if they are. A violation stands nevertheless.
+        why_unshared: The explanation to give if no command reached two logs.
+    """
+    checker, evidence = _Checker(), Evidence(*OBLIGATIONS)
+    try:
+        for reading in readings:
+            checker.add(reading)
+    except _Conflict as conflict:
+        first, second = conflict.readings
+        return evidence.violate(
+            conflict.rule,
+            conflict.what,
+            dict.fromkeys((first.node, second.node)),
+            second.at_us,
+            (first.event, second.event),
+            explanation=_side_by_side(conflict.readings, conflict.index, has_commit),
+            fields=("raft_log", "commit_index"),
+            keys=(conflict.index,),
+        )
+    if doubt:
+        return evidence.undecided(MATCHING, doubt)
+    if not checker.shared:
+        return evidence.lacks(MATCHING, f"{MATCHING.if_none}: {why_unshared}")
+    if not has_commit:
+        evidence = Evidence(MATCHING)
+        evidence.count(MATCHING, len(checker.shared))
+        for rule in (SAFETY, COMPLETENESS):
+            evidence.skip(rule, "the key `commit` of `watch`")
+        return evidence.verdict("the logs match")
+    evidence.count(MATCHING, len(checker.shared))
+    evidence.count(SAFETY, len(checker.committed))
+    evidence.count(COMPLETENESS, len(checker.successors))
+    return evidence.verdict("the logs match, and no committed entry was lost")
+
+
+def _time_of(reading: Reading) -> str:
+    return f"{reading.at_us / 1e6:.3f}s"
+
+
+def _describe(entry: LogEntry | None) -> str:
+    return "no entry" if entry is None else f"{entry.command or 'an entry'} of term {entry.term}"
+
+
+def _describe_commit(committer: Reading, index: int) -> str:
+    entry, when = _describe(committer.log[index]), _time_of(committer)
+    return f"{committer.node} had committed {entry} by {when}"
+
+
+def _side_by_side(readings: tuple[Reading, ...], index: int, has_commit: bool) -> str:
+    """Tabulate the logs around an index."""
+    first, last = max(1, index - _AGREEING_COLUMNS), max(one.log.last_index for one in readings)
+    indexes = range(first, min(first + _COLUMNS, last + 1))
+    rows = [["index", *map(str, indexes), ""]]
+    for one in readings:
+        more = "…" if one.log.last_index > indexes[-1] else ""
+        label = f"{one.node} at {_time_of(one)}"
+        rows.append([label, *(_cell(one, at) for at in indexes), more])
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    lines = ("  ".join(map(str.ljust, row, widths)).rstrip() for row in rows)
+    title = "The logs, as term:command" + (", with * for committed:" if has_commit else ":")
+    return "\n  ".join((title, *lines))
+
+
+def _cell(reading: Reading, index: int) -> str:
+    if (entry := entry_at(reading.log, index)) is None:
+        return "snapshot" if index < reading.log.first else "-"
+    text = f"{entry.term}:{entry.command}" if entry.command else str(entry.term)
+    return f"{text}*" if index <= reading.commit_index else text

@@ -1,0 +1,273 @@
+"""The keys `log` and `commit` of `watch`, the parameter `submit`, and the check `raft-logs`."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.scenarios.loader import trust_commands
+from splitbrain.scenarios.runner import run_scenario
+from splitbrain.search.shrinking.failing_cases import explicit_scenario
+from splitbrain.sim.programs.output import Output
+from tests.sim.programs.command import test_watch
+
+WATCH = {key: f"Server.{key}" for key in ("role", "term", "log")} | {
+    "commit": "Server.commit_index"
+}
+SUCCESSION = [
+    {"at": "1500ms", "for": "2500ms", "partition": {"isolate": "leader"}},
+    {"at": "3s", "for": "100ms", "crash": "leader"},
+]
+SHAPES = {
+    "list-from-1": {},
+    "list-from-0": {"FIRST": 0, "NOOP": 1, "RUNTIME": "asyncio"},
+    "placeholder": {"PLACEHOLDER": 1, "ENTRY": "object", "NOOP": 1},
+    "dict": {"CONTAINER": "dict", "ENTRY": "dict", "FIRST": 0},
+    "json-snapshots": {"CONTAINER": "json", "SNAPSHOTS": 1, "RUNTIME": "asyncio"},
+    "dict-snapshots-placeholder": {"CONTAINER": "dict", "SNAPSHOTS": 1, "PLACEHOLDER": 1},
+    "list-snapshots": {"ENTRY": "object", "SNAPSHOTS": 1, "FIRST": 0, "NOOP": 1},
+    "list-snapshots-placeholder": {"ENTRY": "dict", "SNAPSHOTS": 1, "PLACEHOLDER": 1, "NOOP": 1},
+}
+
+
+def shaped_raft(project, env, parameters=(), **fields):
+    project.write({"raft.py": Path(__file__).with_name("shaped_raft.py").read_text()})
+    submit = "Server.propose(number)" if env.get("RUNTIME") else "Server.put(value)"
+    parameters = {"env": env, "watch": WATCH, "submit": submit, **dict(parameters)}
+    faults = {} if "nemesis" in fields else {"faults": SUCCESSION}
+    fields = {"nodes": 3, "checks": ["raft-logs"], "duration": "5s", **faults, **fields}
+    return sb.load(project.scenario("python raft.py {number}", parameters, **fields))
+
+
+def assert_readings_were_printed(run):
+    """Assert that each reading is a state that the node printed, as (term, command's number)."""
+    printed = {}
+    for _, node, seen, _ in run.observations:
+        if type(seen) is Output and seen.stream == "stdout":
+            dropped, entries, committed = json.loads(seen.text)
+            for index, (term, command) in enumerate(entries, dropped + 1):
+                mark = f"cmd{command % 100_000}x" if type(command) is int else command or ""
+                printed.setdefault((node, committed), set()).add((index, term, mark))
+    readings = run.attached["raft-logs"].readings
+    for one in readings:
+        entries = {(at, e.term, e.command) for at, e in enumerate(one.log, one.log.first)}
+        assert entries <= printed.get((one.node, one.commit_index), set()), one
+    assert max(one.commit_index for one in readings) > 3
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("shape", SHAPES)
+def test_correct_raft_holds_and_is_read_as_it_printed_itself(project, shape):
+    run = run_scenario(shaped_raft(project, SHAPES[shape]), 1)
+    assert run.passed and not run.checks[0][1].not_tested, run.verdict.why
+    assert_readings_were_printed(run)
+
+
+@pytest.mark.slow
+@pytest.mark.long
+@pytest.mark.parametrize("shape", SHAPES)
+def test_correct_raft_is_never_convicted_under_random_faults(project, shape):
+    scenario = shaped_raft(project, SHAPES[shape], {"preemption": 0.05}, nemesis="auto")
+    for seed in range(1, 9):
+        verdict = run_scenario(scenario, seed, trace=False).verdict
+        assert verdict == "ok" or verdict.vacuous, (seed, verdict.why)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("bug", "shape", "rule"),
+    [
+        ("match", "list-from-0", "log-matching"),
+        ("commit", "placeholder", "state-machine-safety"),
+        ("vote", "dict", "leader-completeness"),
+    ],
+)
+def test_bug_violates_its_rule(project, bug, shape, rule):
+    faults = SUCCESSION
+    if bug == "vote":  # the only node that can stand for election has missed entries
+        faults = [
+            {"at": "0s", "for": "2s", "partition": {"isolate": "n3"}},
+            {"at": "2s", "partition": {"isolate": "leader"}},
+        ]
+    scenario = shaped_raft(project, {**SHAPES[shape], "BUG": bug}, faults=faults)
+    assert rule in (run_scenario(scenario, seed, trace=False).verdict.rule for seed in range(1, 7))
+
+
+@pytest.mark.slow
+def test_compacted_list_without_indexes_is_followed_only_as_the_message_advises(project):
+    run = run_scenario(shaped_raft(project, {"SNAPSHOTS": 1}), 1, trace=False)
+    test_watch.assert_unknown(run, "lost its first entries", "dict(enumerate(LOG, FIRST))")
+    watch = WATCH | {"log": "dict(enumerate(Server.log, Server.dropped + 1))"}
+    run = run_scenario(shaped_raft(project, {"SNAPSHOTS": 1}, {"watch": watch}), 1)
+    assert run.passed
+    assert_readings_were_printed(run)
+
+
+# -- scripted states ------------------------------------------------------------------------------
+
+VARIABLES = {name: name for name in ("role", "term", "log", "commit")}
+START = "role, term, log, commit = 'follower' if me else 'leader', 1, [], 0\ntime.sleep(0.1)\n"
+
+
+def scripted(project, *steps, start=START, parameters=(), watch=VARIABLES, **fields):
+    """Run a script that takes a step every 100 ms."""
+    script = start + "\ntime.sleep(0.1)\n".join(steps)
+    fields = {"duration": "2s", "checks": ["raft-logs"], **fields}
+    return test_watch.run(project, script, watch, parameters=parameters, **fields)
+
+
+@pytest.mark.parametrize(
+    "entry",
+    [
+        "(1, mark)",
+        "[{'set': {mark: 1}}, 1]",
+        "{'term': '1', 'data': mark.upper().encode()}",
+        "__import__('collections').namedtuple('E', 'index term op')(7, 1, mark)",
+        "__import__('types').SimpleNamespace(log_term=1, at=time.time(), op='SET x ' + mark)",
+        "(1, 770_000_001 + int(mark[3]))",
+    ],
+)
+def test_entries_differ_only_by_their_terms_and_marks(project, entry):
+    append = f"log.append({entry})\ncommit = 1"
+    assert scripted(project, f"mark = 'cmd1x'\n{append}").passed
+    assert scripted(project, f"mark = f'cmd{{me}}x'\n{append}").verdict.rule == "log-matching"
+
+
+def test_entry_that_is_changed_in_place_is_read_again(project):
+    first = "log += [{'term': 1, 'op': f'cmd{n}x'} for n in (1, 2)]\ncommit = 2"
+    run = scripted(project, first, "if me == 2: log[1].update(term=2, op='cmd3x')")
+    assert run.verdict.rule == "state-machine-safety"
+
+
+def test_log_is_not_read_while_a_thread_is_preempted(project):
+    rebuild = """
+def rebuild():
+    for _ in range(20):
+        log.insert(0, (1, 'cmd2x'))
+        log.pop(0)
+        time.sleep(0.03)
+threading.Thread(target=rebuild).start()"""
+    steps = "log.append((1, 'cmd1x'))\ncommit = 1", rebuild
+    assert scripted(project, *steps, parameters={"preemption": 0.5}).passed
+
+
+def test_follower_that_appends_in_the_wrong_place_is_not_taken_to_have_a_snapshot(project):
+    entries = "[{'index': n, 'term': 1, 'op': f'cmd{n}x'} for n in (1, 2)]"
+    run = scripted(project, f"if me < 2: log += {entries}", f"if me == 2: log += {entries}[1:]")
+    assert run.verdict.rule == "log-matching"
+
+
+def test_follower_may_remove_an_uncommitted_first_entry(project):
+    steps = "log.append((1, 'cmd1x'))", "role = 'follower'", "log.clear()"
+    assert scripted(project, *steps, "log.append((2, 'cmd2x'))\ncommit = 1").passed
+
+
+@pytest.mark.parametrize(
+    ("steps", "words"),
+    [
+        (["log.append('SET x cmd1x 1')"], ["term of entry 1", "give pairs"]),
+        (["log.append((5, 1, 'cmd1x'))"], ["term of entry 1"]),
+        (["if not me: log.append((7, 'cmd1x'))"], ["gave term 7", "leader of term 1"]),
+        (["log = 3"], ["gave 3", "a list or dict"]),
+        (["commit = '0'"], ["{commit: commit}", "an integer"]),
+        (["log = {'a': 1}"], ["'a' as a key"]),
+        (["log = {1: (1, 'cmd1x'), 3: (1, 'cmd3x')}"], ["no entry 2"]),
+        (["log.append((1, 'cmd1x'))", "commit = 2"], ["committed 2 entries of 1"]),
+        (["log.append([1, 'cmd2x'])", "log[0].append('cmd1x')"], ["perhaps as results"]),
+        (["log.append((1, 'cmd1x'))\ncommit = 1", "log.clear()"], ["lost its first entries"]),
+        (
+            ["if me < 2: log = {1: (1, 'cmd1x')}", "if me == 2: log = {2: (1, 'cmd2x')}"],
+            ["n3 began at index 2", "no node was seen to take a snapshot"],
+        ),
+    ],
+)
+def test_unclear_log_is_inconclusive(project, steps, words):
+    test_watch.assert_unknown(scripted(project, *steps), *words)
+
+
+def test_log_from_an_earlier_run_is_inconclusive(project):
+    run = scripted(project, start=START.replace("[]", "[(1, 'a'), (1, 'b')]"))
+    test_watch.assert_unknown(run, "not empty at the first boot")
+
+
+def test_node_that_never_rests_is_inconclusive(project):
+    sync = "f = open('f', 'w')\nwhile me == 1: f.write('x'); f.flush(); os.fsync(f.fileno())"
+    run = scripted(project, "log.append((1, 'cmd1x'))\ncommit = 1", sync, disk={"sync": "50ms"})
+    test_watch.assert_unknown(run, "the log of n2 could not be read from")
+
+
+@pytest.mark.parametrize(
+    ("submit", "step", "words"),
+    [
+        ("", "", ["give the parameter `submit`"]),
+        ("put(value)", "", ["last raised NameError"]),
+        ("len(value) > 0", "", ["last returned True", "no entry of `log` contains"]),
+        ("time.sleep(9) or value", "", ["called 3 times and never returned"]),
+        ("log.append((term, value))", "", ["n1 appended one, but did not replicate it"]),
+        ("print(value)", "role = 'follower'", ["no node ever led"]),
+        ("print(value)", "time.sleep(1e-5); role = 'follower'", ["no node led for long enough"]),
+    ],
+)
+def test_run_without_a_shared_command_says_why(project, submit, step, words):
+    start = START.splitlines()[0] + "\n"
+    run = scripted(project, step, start=start, parameters={"submit": submit})
+    test_watch.assert_unknown(run, "no command reached two logs", *words)
+
+
+def test_submit_can_run_a_callback_on_the_program_s_loop(project):
+    script = (
+        "def put(value): log.append((term, value, asyncio.Future()))\nasyncio.run(asyncio.sleep(9))"
+    )
+    submit = {"submit": "loop.call_soon_threadsafe(put, value)"}
+    test_watch.assert_unknown(scripted(project, script, parameters=submit), "n1 appended one")
+
+
+def test_rate_follows_the_time_scale_which_shrinking_keeps(project):
+    submit = {"submit": "log.append((term, value))"}
+    fast, slow = (scripted(project, parameters=submit, time_scale=s) for s in ("100ms", "1s"))
+    assert 40 < fast.attached["raft-logs"].submitted < 80
+    assert 2 < slow.attached["raft-logs"].submitted < 12
+    assert explicit_scenario(fast, "raft-logs")["time_scale"] == "100ms"
+
+
+def test_check_without_a_log_suggests_variables(project):
+    run = scripted(project, watch=test_watch.ELECTION)
+    test_watch.assert_unknown(run, "watch: {role: role, term: term, log: log, commit: commit}")
+
+
+@pytest.mark.parametrize(
+    ("parameters", "words"),
+    [
+        ({"watch": {"log": "log"}}, "`role` and `term` too"),
+        ({"watch": test_watch.ELECTION, "submit": "put(value)"}, "`log` too"),
+        ({"watch": VARIABLES, "submit": "put(value"}, "a Python expression"),
+        ({"watch": VARIABLES, "submit": "put('x')"}, "uses `value`"),
+        ({"watch": VARIABLES | {"submit": "put(value)"}}, "a parameter beside `watch`"),
+    ],
+)
+def test_invalid_parameters_are_rejected(project, parameters, words):
+    with pytest.raises(sb.ScenarioError, match=words):
+        sb.load(test_watch.scenario(project, "", None, parameters=parameters))
+
+
+def test_trust_covers_submit(project, monkeypatch):
+    monkeypatch.delenv("SPLITBRAIN_TRUST")
+    trusted, other = (
+        test_watch.scenario(project, "", VARIABLES, parameters={"submit": submit})
+        for submit in ("put(value)", "delete(value)")
+    )
+    (path := project.folder / "test.json").write_text(json.dumps(trusted))
+    trust_commands(path)
+    sb.load(path)
+    with pytest.raises(sb.ScenarioError, match="its `submit`"):
+        sb.load(other)
+
+
+def test_pass_says_that_no_log_was_checked(project):
+    steps = "log.append((1, 'cmd1x'))", "commit = 1"
+    (note,) = scripted(project, *steps, watch=test_watch.ELECTION, checks=test_watch.SAFETY).notes
+    assert note.startswith("no log was checked; that takes `log` and `commit` in `watch`, `submit`")
+    (note,) = scripted(project, *steps, checks=test_watch.SAFETY).notes
+    assert note.startswith("no log was checked; that takes the check `raft-logs`")
+    assert scripted(project, *steps).notes == []
