@@ -47,6 +47,8 @@ class NodeConfig:
         metrics: Address of the Prometheus endpoint.
         rate: Maximum calls per second per caller; 0 means unlimited.
         any_folder: Disable detection of lost or rolled-back data, for disk fault experiments.
+        record_limit: Size in bytes at which recording stops; None means unlimited.
+        latency_s: Delay of every message from a peer, so that people can watch it.
     """
 
     id: NodeId
@@ -70,6 +72,8 @@ class NodeConfig:
     rate: float = 0.0
     uvloop: bool = False
     any_folder: bool = False
+    record_limit: int | None = None
+    latency_s: float = 0.0
 
     def __post_init__(self) -> None:
         if not is_loopback(self.listen) and self.certificates is None:
@@ -189,6 +193,8 @@ def _add_runtime_options(parser: argparse.ArgumentParser) -> None:
         type=Path,
         help="record every event that the node handles in this file, for replay",
     )
+    add("--record-limit", type=int, help="stop recording when the file has this many bytes")
+    add("--latency", type=float, dest="latency_s", help="delay each peer's messages by seconds")
     add("--seed", type=int, help="RNG seed; default: system entropy")
     add(
         "--wait",

@@ -22,7 +22,7 @@ from typing import Any, Protocol
 
 from splitbrain._runtime.watchdog import Overrun, one_step, start_watchdog
 from splitbrain.grpc_demo.clock import NodeClock
-from splitbrain.grpc_demo.recording import Recorder
+from splitbrain.grpc_demo.recording import Cut, Recorder
 from splitbrain.grpc_demo.timers import PendingTimer, TimerSet
 from splitbrain.protocols.api import NodeId
 from splitbrain.protocols.client import Outcome
@@ -161,6 +161,11 @@ class Host:
             if not self._woken:
                 self._woken = True
                 self.loop.call_soon(self._work)
+
+    def record_cut(self, cut: Cut) -> None:
+        """Note the node's new partition rules in its recording, if there is one."""
+        if self._recorder is not None:
+            self._recorder.cut(cut)
 
     def fields(self) -> dict[str, object]:
         """Return the current values of the process's state fields, by name.

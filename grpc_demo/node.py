@@ -116,6 +116,9 @@ class Node:
             disowned=self._on_data_loss,
         )
         self.peers.elsewhere = self._route_locally
+        recorder = None
+        if config.record:
+            recorder = Recorder(config.record, codec, config.id, config.record_limit)
         self.host = Host(
             process,
             self.store,
@@ -123,7 +126,7 @@ class Node:
             failed=self._on_failure,
             rng=rng,
             clock=NodeClock(),  # uvloop's own clock has only 1 ms resolution
-            recorder=Recorder(config.record, codec, config.id) if config.record else None,
+            recorder=recorder,
         )
 
     def _create_server(self, interceptors: Sequence[grpc.aio.ServerInterceptor]) -> None:

@@ -3,7 +3,7 @@
 A recording is JSONL. Each incarnation starts with a header that describes the recovered process;
 ``classes`` lists the value classes used in its parameters:
 
-    {"schema": "splitbrain.steps/2", "node": "n1", "process": "module:Class", "at_us": 12,
+    {"schema": "splitbrain.steps/3", "node": "n1", "pid": 7, "process": "module:Class", "at_us": 12,
      "parameters": BYTES, "stored": BYTES, "classes": ["module:Class", …]}
 
 One line per step follows:
@@ -20,6 +20,14 @@ hashing takes at most 5% of the time.
 Each completed fsync adds a line; steps up to ``covers`` are then durable:
 
     {"sync": 1, "at_us": 90, "took_us": 70, "covers": 1}
+
+So does a change of the [senders, receivers] between which the node drops every message. A recording
+that has reached its size limit, if it has one, ends with a line that says so:
+
+    {"cut": [[["n1"], ["n2", "n3"]], [["n2", "n3"], ["n1"]]], "at_us": 95}
+    {"limit": 32000000, "at_us": 99}
+
+Schema 2 lacks these two lines and ``pid``.
 """
 
 from __future__ import annotations
@@ -28,6 +36,7 @@ import base64
 import gzip
 import hashlib
 import mmap
+import os
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -63,11 +72,16 @@ __all__ = [
     "replay",
 ]
 
-SCHEMA = "splitbrain.steps/2"
+SCHEMA = "splitbrain.steps/3"
+_READABLE_SCHEMAS = ("splitbrain.steps/2", SCHEMA)
+_LAST_LINE_BYTES = 64
+
+Cut = list[list[list[str]]]
+"""The [senders, receivers] between which every message is dropped."""
 _json = msgspec.json.Encoder().encode
 
 
-def _machine_us() -> int:
+def machine_us() -> int:
     """Return the monotonic time in µs, which all processes on this machine share."""
     return time.monotonic_ns() // 1000
 
@@ -93,12 +107,15 @@ def _discard_torn_line(path: Path) -> None:
 class Recorder:
     """Appends the steps of one node to the JSON Lines file ``path``.
 
-    The last line may be incomplete until the file is flushed.
+    The last line may be incomplete until the file is flushed. With ``limit_bytes``, recording stops
+    before the file exceeds that size.
     """
 
-    def __init__(self, path: Path, codec: Codec, node: str) -> None:
+    def __init__(self, path: Path, codec: Codec, node: str, limit_bytes: int | None = None) -> None:
         _discard_torn_line(path)  # a kill can interrupt even a single write
         self._file: BinaryIO = open(path, "ab")  # noqa: SIM115 (closed by close)
+        self._limit_bytes, self._is_full = limit_bytes, False
+        self._cut: Cut = []
         self._codec = codec
         self._node = node
         self._number = self._syncs = 0
@@ -117,13 +134,23 @@ class Recorder:
         self._line(
             schema=SCHEMA,
             node=self._node,
+            pid=os.getpid(),
             process=f"{type(process).__module__}:{type(process).__qualname__}",
-            at_us=_machine_us(),
+            at_us=machine_us(),
             classes=names_in(parameters),
             parameters=self._bytes(parameters),
             stored=self._bytes(tuple(durable_state(process).items())),
             **({"commands": commands} if commands else {}),
         )
+        if self._cut:  # it was set while the node waited for its peers
+            self._line(cut=self._cut, at_us=machine_us())
+
+    def cut(self, cut: Cut) -> None:
+        """Record between which nodes this one drops every message from now on."""
+        if cut != self._cut and self._process is not None:
+            self._line(cut=cut, at_us=machine_us())
+            self.flush()
+        self._cut = cut
 
     def step(
         self,
@@ -134,10 +161,12 @@ class Recorder:
         effects: tuple[Effect, ...],
     ) -> None:
         """Record one handled event and its effects, before the resulting messages are sent."""
+        if self._is_full:
+            return
         self._number += 1
         self._line(
             step=self._number,
-            at_us=_machine_us(),
+            at_us=machine_us(),
             now_us=now_us,
             chosen=list(chosen),
             drawn=list(drawn),
@@ -153,30 +182,39 @@ class Recorder:
 
         Only some steps are hashed, to limit the overhead. For the others, the result is empty.
         """
-        began_us = _machine_us()
+        began_us = machine_us()
         if began_us < self._next_digest_us:
             return {}
         state = state_digests(self._process)
-        ended_us = _machine_us()
+        ended_us = machine_us()
         self._next_digest_us = ended_us + 20 * (ended_us - began_us)
         return {"state": state}
 
     def sync_begins(self) -> None:
         """Note that an fsync has started, which will make all steps recorded so far durable."""
-        self._sync = (_machine_us(), self._number)
+        self._sync = (machine_us(), self._number)
 
     def sync_ends(self) -> None:
         """Record the completion and duration of the current fsync."""
         began_us, covers = self._sync
         self._syncs += 1
-        now_us = _machine_us()
+        now_us = machine_us()
         self._line(sync=self._syncs, at_us=now_us, took_us=now_us - began_us, covers=covers)
 
     def _bytes(self, value: object) -> str:
         return base64.b64encode(self._codec.encode(value)).decode()
 
     def _line(self, **what: Any) -> None:
-        self._file.write(_json(what) + b"\n")
+        if self._is_full:
+            return
+        line = _json(what) + b"\n"
+        if self._limit_bytes is not None:
+            room = self._limit_bytes - self._file.tell()
+            if len(line) + _LAST_LINE_BYTES > room:
+                self._is_full = True
+                last = _json({"limit": self._limit_bytes, "at_us": machine_us()}) + b"\n"
+                line = last if len(last) <= room else b""  # or an earlier incarnation wrote it
+        self._file.write(line)
 
     def flush(self) -> None:
         """Flush the recording to the operating system, so that it survives a process kill."""
@@ -201,6 +239,7 @@ class IncarnationRecord:
     at_us: int
     process: Any
     codec: Codec
+    pid: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -242,40 +281,103 @@ class SyncRecord:
     covers: int
 
 
+@dataclass(frozen=True, slots=True)
+class CutRecord:
+    """A change, at time ``at_us``, of the links on which a node drops every message."""
+
+    at_us: int
+    cut: Cut
+
+
+@dataclass(frozen=True, slots=True)
+class LimitRecord:
+    """The end of a recording that has reached its size limit."""
+
+    at_us: int
+    limit_bytes: int
+
+
+Record = IncarnationRecord | StepRecord | SyncRecord | CutRecord | LimitRecord
+
+
 def read(
     path: Path, process_class: type | None = None
 ) -> Iterator[IncarnationRecord | StepRecord | SyncRecord]:
-    """Yield the entries of a recording, which may be gzipped, in order.
+    """Yield the starts, steps and fsyncs of a recording, which may be gzipped, in order.
 
     ``process_class`` overrides the recorded class. A final line truncated by a kill is skipped.
 
     Raises:
         ValueError: If the file is not a recording.
     """
-    codec = None
-    for number, line in enumerate(_lines(path), 1):
+    for record in map(RecordDecoder(path, process_class).decode, _lines(path)):
+        if not isinstance(record, CutRecord | LimitRecord):
+            yield record
+
+
+class RecordDecoder:
+    """Decodes the lines of the recording ``path``, which must be given in order."""
+
+    def __init__(self, path: Path, process_class: type | None = None) -> None:
+        self._path, self._process_class = path, process_class
+        self._codec: Codec | None = None
+        self._number = 0
+
+    def decode(self, text: bytes) -> Record:
+        """Decode the next line; raise ValueError if the file is not a recording."""
+        self._number += 1
+        try:
+            line = msgspec.json.decode(text)
+        except msgspec.DecodeError as error:
+            raise ValueError(f"{self._path}: not a recording: {error}") from error
         if "schema" in line:
-            if line["schema"] != SCHEMA:
-                raise ValueError(
-                    f"{path}: unsupported schema {line['schema']!r}; expected {SCHEMA}"
-                )
-            cls = process_class or class_named(line["process"])
-            cls = client_class_for_commands(
-                cls, tuple(map(value_class_named, line.get("commands", ())))
+            return self._incarnation(line)
+        if "limit" in line:
+            return LimitRecord(line["at_us"], line["limit"])
+        if self._codec is None:
+            raise ValueError(f"{self._path}: not a recording: its first line has no 'schema' key")
+        if "sync" in line:
+            return SyncRecord(line["at_us"], line["took_us"], line["covers"])
+        if "cut" in line:
+            return CutRecord(line["at_us"], line["cut"])
+        event = _value(self._codec, line["event_bytes"])
+        effects = base64.b64decode(line["effects_bytes"])
+        inputs = (line["at_us"], line["now_us"], event, line["chosen"], line["drawn"])
+        return StepRecord(self._number, *inputs, effects, line.get("state", {}))
+
+    def _incarnation(self, line: Mapping[str, Any]) -> IncarnationRecord:
+        if line["schema"] not in _READABLE_SCHEMAS:
+            raise ValueError(
+                f"{self._path}: unsupported schema {line['schema']!r}; expected {SCHEMA}"
             )
-            codec = Codec.for_process(cls, *map(value_class_named, line.get("classes", ())))
-            process = cls(**dict(_value(codec, line["parameters"])))
-            stored = dict(_value(codec, line["stored"]))
-            yield IncarnationRecord(number, line["at_us"], recovered(process, stored), codec)
-        elif codec is None:
-            raise ValueError(f"{path}: not a recording: its first line has no 'schema' key")
-        elif "sync" in line:
-            yield SyncRecord(line["at_us"], line["took_us"], line["covers"])
-        else:
-            event = _value(codec, line["event_bytes"])
-            effects = base64.b64decode(line["effects_bytes"])
-            inputs = (line["at_us"], line["now_us"], event, line["chosen"], line["drawn"])
-            yield StepRecord(number, *inputs, effects, line.get("state", {}))
+        cls = self._process_class or class_named(line["process"])
+        commands = tuple(map(value_class_named, line.get("commands", ())))
+        cls = client_class_for_commands(cls, commands)
+        classes = map(value_class_named, line.get("classes", ()))
+        self._codec = codec = Codec.for_process(cls, *classes)
+        process = cls(**dict(_value(codec, line["parameters"])))
+        process = recovered(process, dict(_value(codec, line["stored"])))
+        return IncarnationRecord(self._number, line["at_us"], process, codec, line.get("pid"))
+
+
+class LineTail:
+    """Reads the lines that are appended to the file ``path``, which need not exist yet."""
+
+    def __init__(self, path: Path) -> None:
+        self._path, self._offset = path, 0
+
+    def read(self) -> list[bytes]:
+        """Return the complete lines that are new since the last call."""
+        try:
+            with open(self._path, "rb") as file:
+                file.seek(self._offset)
+                data = file.read()
+        except FileNotFoundError:
+            return []
+        # An incomplete line is read again next time, because a node that restarts discards it.
+        *lines, incomplete = data.split(b"\n")
+        self._offset += len(data) - len(incomplete)
+        return lines
 
 
 @dataclass(frozen=True)
@@ -315,14 +417,9 @@ def replay(path: Path, process_class: type | None = None) -> tuple[int, list[Mis
     return steps, mismatches
 
 
-def _lines(path: Path) -> Iterator[dict[str, Any]]:
+def _lines(path: Path) -> Iterator[bytes]:
     with gzip.open(path, "rb") if path.suffix == ".gz" else open(path, "rb") as file:
-        for line in file:
-            if line.endswith(b"\n"):
-                try:
-                    yield msgspec.json.decode(line)
-                except msgspec.DecodeError as error:
-                    raise ValueError(f"{path}: not a recording: {error}") from error
+        yield from (line for line in file if line.endswith(b"\n"))
 
 
 def _value(codec: Codec, text: str) -> Any:

@@ -6,6 +6,7 @@ import contextlib
 import errno
 import os
 import sys
+import time
 from pathlib import Path
 
 if sys.platform != "win32":  # no node runs there, but clients and replay import this package
@@ -70,11 +71,15 @@ def lock_directory(path: Path) -> int:
         BlockingIOError: If the directory is already locked.
     """
     fd = os.open(path / "LOCK", os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644)
-    try:
-        fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except BlockingIOError:
-        os.close(fd)
-        raise
+    for attempts_left in reversed(range(10)):
+        try:
+            fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            break
+        except BlockingIOError:  # `lock_holder` takes the lock for an instant
+            if not attempts_left:
+                os.close(fd)
+                raise
+            time.sleep(0.02)
     os.ftruncate(fd, 0)
     os.pwrite(fd, f"{os.getpid()}\n".encode(), 0)
     return fd

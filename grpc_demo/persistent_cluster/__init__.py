@@ -6,6 +6,7 @@
     DIR/n1/             a node's durable state; the lock file holds its pid
     DIR/n1.log          the node's output
     DIR/certificates/   mutual TLS certificates, including an administrator's
+    DIR/recording/      see :mod:`splitbrain.grpc_demo.persistent_cluster.recording_folder`
 
 Nodes always start with the initial voters, so that all agree on the initial configuration. Later
 membership changes come from the Raft log.
@@ -18,6 +19,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import shutil
 import signal
 import socket
 import subprocess
@@ -32,6 +34,7 @@ from splitbrain.grpc_demo.credentials import NODE, Credentials
 from splitbrain.grpc_demo.disk.atomic_files import lock_holder, replace_file
 from splitbrain.grpc_demo.disk.storage_ids import storage_id
 from splitbrain.grpc_demo.local import LocalCluster, reserve_ports
+from splitbrain.grpc_demo.persistent_cluster.recording_folder import LIMIT_BYTES, RecordingFolder
 
 SCHEMA = "splitbrain.cluster/1"
 MANIFEST_FILES = ("cluster.json", ".cluster.json")
@@ -54,14 +57,25 @@ class NoCluster(ValueError):
     """Raised when a directory does not hold the expected cluster or cannot hold a new one."""
 
 
+class WrongProcess(ProcessLookupError):
+    """Raised instead of signalling a process that a node's lock file names by mistake."""
+
+
 class PersistentCluster(LocalCluster):
-    """A persistent local cluster in ``directory``; use :meth:`create` or :meth:`find`."""
+    """A persistent local cluster in ``directory``; use :meth:`create` or :meth:`find`.
+
+    ``demonstration`` is empty, except in the temporary cluster of ``serve raft --on grpc``. There
+    it has the ``process`` class, the ``latency_s`` of messages and the scenario's ``changes``.
+    """
 
     def __init__(self, directory: Path, described: dict[str, Any]) -> None:
         self.described = described
         nodes = tuple(described["nodes"])
         super().__init__(directory, nodes, parameters=described["parameters"], tls=True)
         self.addresses = dict(described["nodes"])
+        self.recording = RecordingFolder(directory)
+        self.demonstration: dict[str, Any] = described.get("demonstration", {})
+        self._process = self.demonstration.get("process", self._process)
         self._started: dict[str, int] = {}
         self.storages: dict[str, str] = described.get("storages") or self._legacy_storage_ids()
 
@@ -89,7 +103,12 @@ class PersistentCluster(LocalCluster):
 
     @classmethod
     def create(
-        cls, directory: Path, count: int, parameters: dict[str, Any] | None = None
+        cls,
+        directory: Path,
+        count: int,
+        parameters: dict[str, Any] | None = None,
+        *,
+        demonstration: dict[str, Any] | None = None,
     ) -> PersistentCluster:
         """Create a cluster of ``count`` nodes without starting it.
 
@@ -114,6 +133,7 @@ class PersistentCluster(LocalCluster):
             "voters": nodes,
             "parameters": {**PARAMETERS, **(parameters or {})},
             "storages": {},
+            **({"demonstration": demonstration} if demonstration else {}),
         }
         directory.mkdir(parents=True, exist_ok=True)
         (directory / ".gitignore").write_text("*\n")  # there will be private keys
@@ -170,7 +190,25 @@ class PersistentCluster(LocalCluster):
         first = self.described["voters"]
         voters = first if node in first else []
         self._parameters = json.dumps({**self.described["parameters"], "voters": voters})
-        return super().command(node)
+        command = super().command(node)
+        if self.recording.is_active:
+            command += ["--record", str(self.recording.steps(node))]
+            command += ["--record-limit", str(LIMIT_BYTES)]
+        if self.demonstration:
+            command += ["--latency", str(self.demonstration["latency_s"])]
+        return command
+
+    def delete(self) -> None:
+        """Delete the files of a stopped cluster, and its directory unless it has others."""
+        self.recording.delete()
+        for node in (f"n{number + 1}" for number in range(self._highest_number())):
+            shutil.rmtree(self.directory / node, ignore_errors=True)
+            self._log(node).unlink(missing_ok=True)
+        shutil.rmtree(self.certificates, ignore_errors=True)
+        for name in (".gitignore", *MANIFEST_FILES):
+            (self.directory / name).unlink(missing_ok=True)
+        with contextlib.suppress(OSError):
+            self.directory.rmdir()
 
     # -- processes ----------------------------------------------------------------------------
 
@@ -188,6 +226,7 @@ class PersistentCluster(LocalCluster):
                 check=True,
             )
         self._started[node] = int(started.stdout)
+        self.recording.note(node, self._started[node], "starting")
 
     def has_ended(self, node: str) -> bool:
         """Return whether the process launched for the node has exited."""
@@ -209,22 +248,36 @@ class PersistentCluster(LocalCluster):
     def is_paused(self, node: str) -> bool:
         """Return whether the node's process is stopped by a signal, whoever sent it."""
         pid = self.process_of(node)
-        return pid is not None and _process_state(pid) == "T"
+        return pid is not None and process_state(pid) == "T"
 
     def pause(self, node: str) -> None:
         """Stop a node's process with SIGSTOP, and wait until the signal has taken effect."""
         if pid := self.process_of(node):
-            _signal(pid, signal.SIGSTOP)
+            self._signal_node(node, pid, signal.SIGSTOP)
         until = time.monotonic() + KILL_TIMEOUT_S
         while self.process_of(node) and not self.is_paused(node):
             if time.monotonic() > until:
                 raise TimeoutError(f"{node} (process {pid}): still running after SIGSTOP")
             time.sleep(0.01)
+        if pid:
+            self.recording.note(node, pid, "paused")
 
     def resume(self, node: str) -> None:
         """Continue a paused node's process."""
         if pid := self.process_of(node):
-            _signal(pid, signal.SIGCONT)
+            self._signal_node(node, pid, signal.SIGCONT)
+            self.recording.note(node, pid, "running")
+
+    def _signal_node(self, node: str, pid: int, number: int) -> None:
+        """Signal ``pid``, unless it is not the node's process: a lock file's text can be wrong."""
+        lock = self.directory / node / "LOCK"
+        if not _is_other_process(pid, node, lock):
+            _signal(pid, number)
+        elif self.process_of(node) == pid:  # or else the node has just exited
+            raise WrongProcess(
+                f"{lock} names process {pid}, which is not {node}, so no signal was sent; "
+                f"`fuser {lock}` shows the process that holds the lock"
+            )
 
     def up(self, nodes: Iterable[str]) -> dict[str, str]:
         """Start the nodes and wait until they serve; return an error message per failed node.
@@ -276,20 +329,23 @@ class PersistentCluster(LocalCluster):
                     self._started.pop(node), signal.SIGKILL
                 )  # still starting; holds no lock yet
         running = {node: pid for node in chosen if (pid := self.process_of(node))}
-        for pid in running.values():
-            _signal(pid, signal.SIGTERM)
-            _signal(pid, signal.SIGCONT)
+        for node, pid in running.items():
+            self._signal_node(node, pid, signal.SIGTERM)
+            self._signal_node(node, pid, signal.SIGCONT)
         self._kill(self._wait_for_exit(running, patience_s), killed_s)
+        for node, pid in running.items():
+            self.recording.note(node, pid, "dead")
         return list(running)
 
     def crash(self, node: str) -> None:
         """Kill a node's process with SIGKILL, and wait until it has exited."""
         if pid := self.process_of(node):
             self._kill({node: pid}, KILL_TIMEOUT_S)
+            self.recording.note(node, pid, "dead")
 
     def _kill(self, running: dict[str, int], patience_s: float) -> None:
-        for pid in running.values():
-            _signal(pid, signal.SIGKILL)
+        for node, pid in running.items():
+            self._signal_node(node, pid, signal.SIGKILL)
         if left := self._wait_for_exit(running, patience_s):
             raise TimeoutError(_unkillable_message(left))
 
@@ -309,8 +365,7 @@ class PersistentCluster(LocalCluster):
 
         The node is not yet a member of the Raft configuration.
         """
-        numbers = map(_number, (*self.nodes, *self.described["voters"]))
-        node = f"n{max(self.described.get('highest', 0), *numbers) + 1}"
+        node = f"n{self._highest_number() + 1}"
         self.described["highest"] = _number(node)
         self.addresses[node] = f"127.0.0.1:{reserve_ports(1)[0]}"
         self.nodes = tuple(self.addresses)
@@ -325,11 +380,16 @@ class PersistentCluster(LocalCluster):
             raise
         return node
 
+    def _highest_number(self) -> int:
+        numbers = map(_number, (*self.nodes, *self.described["voters"]))
+        return max(int(self.described.get("highest", 0)), *numbers)
+
     def forget(self, *nodes: str) -> None:
         """Stop former members and remove them from the manifest, keeping their files."""
         self.down(*nodes)
         for node in nodes:
             del self.addresses[node]
+            self.recording.note(node, 0, "removed")
         self.described["highest"] = max(self.described.get("highest", 0), *map(_number, nodes))
         self.nodes = tuple(self.addresses)
         self.save()
@@ -375,7 +435,7 @@ def _is_free(address: str) -> bool:
     return True
 
 
-def _process_state(pid: int) -> str:
+def process_state(pid: int) -> str:
     """Return the letter that ps(1) shows as a process's state, or "" if it has exited."""
     try:  # minimal Linux images have no ps, and macOS has no /proc
         if sys.platform == "linux":
@@ -385,6 +445,22 @@ def _process_state(pid: int) -> str:
     except (FileNotFoundError, ProcessLookupError, subprocess.CalledProcessError):
         return ""
     return state.strip()[:1].decode()
+
+
+def _is_other_process(pid: int, node: str, lock: Path) -> bool:
+    """Return whether ``pid`` is a live process other than ``node``, which has ``lock`` open."""
+    if sys.platform != "linux":
+        command = ["ps", "-ww", "-o", "command=", "-p", str(pid)]
+        words = subprocess.run(command, capture_output=True, text=True, check=False).stdout
+        return bool(words) and f"splitbrain.grpc_demo.node --id {node} " not in words
+    descriptors: list[Path] = []  # a process that is exiting has none
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+        descriptors += Path(f"/proc/{pid}/fd").iterdir()
+    for descriptor in descriptors:
+        with contextlib.suppress(OSError):  # it was closed meanwhile
+            if descriptor.samefile(lock):
+                return False
+    return bool(descriptors)
 
 
 def _signal(pid: int, number: int) -> bool:

@@ -106,6 +106,12 @@ class AdminService(AdminServicer):
         except ValueError as error:
             await context.abort(Code.INVALID_ARGUMENT, str(error))
         self._node.wire.set_rules(rules)
+        everyone = (self._node.config.id, *self._node.peers.links)
+        cuts = (rule for rule in rules if rule.cut and not (rule.type or rule.times))
+        ends = ((rule.src, rule.dst) for rule in cuts)
+        self._node.host.record_cut(
+            [[sorted(everyone if end is None else end) for end in pair] for pair in ends]
+        )
         return pb.SetRulesResponse()
 
     async def SetClock(self, request: pb.SetClockRequest, context: Any) -> pb.SetClockResponse:

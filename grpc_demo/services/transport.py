@@ -59,11 +59,20 @@ class TransportService(TransportServicer):
                 await context.abort(Code.INVALID_ARGUMENT, f"invalid message payload: {error}")
             counts["frames_received"] += 1
             counts["messages_received"] += len(messages)
-            if node.wire.is_cut(frame.source, me):
-                continue
-            for message in messages:
-                if not node.host.deliver(frame.source, message):
-                    counts["unhandled"] += 1
+            if node.config.latency_s:
+                # The receiver delays, so that a message in flight outlives a sender that is killed.
+                later = node.host.loop.call_later
+                later(node.config.latency_s, self._deliver, frame.source, messages)
+            else:
+                self._deliver(frame.source, messages)
+
+    def _deliver(self, src: str, messages: list[Any]) -> None:
+        node = self._node
+        if node.wire.is_cut(src, node.config.id):
+            return
+        for message in messages:
+            if not node.host.deliver(src, message):
+                node.peers.counts["unhandled"] += 1
 
     async def _check(self, frame: pb.Frame, context: Any) -> None:
         """Validate a frame received from a peer, and abort the stream if the frame is rejected."""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import json
-import signal
 import time
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -15,6 +14,7 @@ from splitbrain._api.extras import require_grpc
 from splitbrain.cli.cluster_common import (
     cluster_dir_option,
     followed_leader,
+    interrupt_on_termination,
     note,
     open_cluster,
     require_node,
@@ -47,10 +47,10 @@ class OrderedGroup(click.Group):
         return super().get_command(ctx, "crash" if cmd_name == "kill" else cmd_name)
 
     def invoke(self, ctx: click.Context) -> Any:
-        """Run the subcommand, reporting a node's start or stop timeout as a command error."""
+        """Run the subcommand, reporting a node's failure to start or stop as a command error."""
         try:
             return super().invoke(ctx)
-        except TimeoutError as error:
+        except (TimeoutError, ProcessLookupError) as error:
             raise CommandAborted(str(error)) from None
 
 
@@ -100,22 +100,53 @@ def command() -> None:
     metavar="NAME=VALUE",
     help="Set a Raft parameter of a new cluster, as in a scenario file; may be repeated.",
 )
+@click.option(
+    "--record",
+    is_flag=True,
+    help="Record the nodes until the cluster stops, for `splitbrain serve raft --on grpc`.",
+)
 @cluster_dir_option
-def up(nodes: int | None, detach: bool, parameters: tuple[str, ...], folder: Path) -> None:
+def up(
+    nodes: int | None, detach: bool, parameters: tuple[str, ...], record: bool, folder: Path
+) -> None:
     """Start a new cluster, or restart stopped and crashed nodes. Ctrl-C stops the cluster.
 
     A node that lost its data folder is replaced by a new node, provided that a majority of the
     nodes still have their folders.
     """
     cluster = _open_or_create(folder, nodes, parameters)
+    _choose_recording(cluster, record)
     if not detach:
-        _interrupt_on_termination()
+        interrupt_on_termination()
     start(cluster)
     if detach:
         _print_addresses(cluster)
         note("stop the cluster with `splitbrain cluster down`")
     else:
         _supervise(cluster, folder)
+
+
+def _choose_recording(cluster: PersistentCluster, record: bool) -> None:
+    """Begin or end the cluster's recording. One that is running or being watched goes on."""
+    recording = cluster.recording
+    if recording.is_watched:
+        return
+    if cluster.demonstration:
+        raise CommandError(
+            f"{cluster.directory} holds the temporary cluster of a `splitbrain serve raft --on "
+            "grpc` that was killed; it is slowed down, and may have a seeded bug. Run that "
+            "command again, which deletes it on exit, or choose another --dir"
+        )
+    if not any(map(cluster.process_of, cluster.nodes)):
+        if record:
+            recording.begin()
+        else:
+            recording.end()
+    elif record and not recording.is_active:
+        raise CommandError(
+            "the cluster is running without --record, and a recording must begin with its nodes; "
+            "run `splitbrain cluster down` first"
+        )
 
 
 def _print_addresses(cluster: PersistentCluster) -> None:
@@ -160,19 +191,6 @@ def _parameters(given: tuple[str, ...]) -> dict[str, Any]:
     except ValueError as error:
         raise CommandError(f"--set: {error}") from None
     return parameters
-
-
-def _interrupt_on_termination() -> None:
-    """Treat SIGTERM and a closed terminal like Ctrl-C."""
-
-    def hang_up(*_: object) -> None:
-        # Both the shell and the kernel send SIGHUP, and the second must not interrupt the cleanup.
-        signal.signal(signal.SIGHUP, signal.SIG_IGN)
-        raise KeyboardInterrupt
-
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:  # as it is under nohup
-        signal.signal(signal.SIGHUP, hang_up)
 
 
 def _supervise(cluster: PersistentCluster, folder: Path) -> None:

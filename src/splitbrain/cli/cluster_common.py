@@ -6,6 +6,7 @@ import asyncio
 import json
 import math
 import re
+import signal
 import time
 from collections.abc import Awaitable, Callable
 from functools import wraps
@@ -85,6 +86,19 @@ def open_cluster(folder: Path) -> PersistentCluster:
         raise CommandError(
             f"{error}; run `splitbrain cluster up` to start a cluster, or choose another --dir"
         ) from None
+
+
+def interrupt_on_termination() -> None:
+    """Treat SIGTERM and a closed terminal like Ctrl-C."""
+
+    def hang_up(*_: object) -> None:
+        # Both the shell and the kernel send SIGHUP, and the second must not interrupt the cleanup.
+        signal.signal(signal.SIGHUP, signal.SIG_IGN)
+        raise KeyboardInterrupt
+
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:  # as it is under nohup
+        signal.signal(signal.SIGHUP, hang_up)
 
 
 def with_client(

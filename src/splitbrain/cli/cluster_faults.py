@@ -3,6 +3,8 @@
 A node keeps its faults only in memory, so a restarted or new node has none, and ``down`` ends them
 all. Partitions need the administrator's certificate, ``certificates/admin-operator.pem``, whose key
 only the folder's owner can read. ``pause`` and ``crash`` need permission to signal the process.
+
+A recorded cluster gives its partition to a node that restarts, since the picture shows only one.
 """
 
 from __future__ import annotations
@@ -21,6 +23,7 @@ from splitbrain.cli.cluster_common import (
     note,
     open_cluster,
     require_node,
+    statuses,
 )
 from splitbrain.cli.cluster_members import administer
 from splitbrain.cli.common import print_text, with_examples
@@ -63,7 +66,11 @@ def partition(groups: tuple[str, ...], folder: Path) -> None:
     that are not named form one more group. The partition replaces the previous one. Clients can
     still reach every node.
     """
-    cluster = _running_cluster(folder)  # first, because it reports a missing extra
+    print_text(apply_partition(_running_cluster(folder), groups))
+
+
+def apply_partition(cluster: PersistentCluster, groups: Sequence[str]) -> str:
+    """Partition the cluster into ``groups``, which are as in `partition`, and describe them."""
     from splitbrain.grpc_demo.wire.fault_rules import WireRule
 
     sides = [[_resolve(cluster, name) for name in group.split(",")] for group in groups]
@@ -78,7 +85,21 @@ def partition(groups: tuple[str, ...], folder: Path) -> None:
     _set_rules(
         cluster, [WireRule(frozenset(side), everyone - set(side), cut=True) for side in sides]
     )
-    print_text("partitioned: " + " | ".join(map(",".join, sides)))
+    return "partitioned: " + " | ".join(map(",".join, sides))
+
+
+def share_partition(cluster: PersistentCluster, *nodes: str) -> None:
+    """Give the network rules of the other nodes to ``nodes``, which were down or paused."""
+    from google.protobuf.json_format import ParseDict
+
+    from splitbrain.grpc_demo.protos.splitbrain.v1.admin_pb2 import SetRulesRequest
+
+    others = [node for node in cluster.nodes if node not in nodes]
+    answers = statuses(cluster, *others).values() if others else ()
+    if known := [one["faults"].get("rules", []) for one in answers if one.get("faults")]:
+        request = ParseDict({"rules": max(known, key=len)}, SetRulesRequest())
+        for node in nodes:
+            administer(cluster, "SetRules", request, node)
 
 
 @with_examples("splitbrain cluster pause leader", "splitbrain cluster pause n2")
@@ -104,12 +125,17 @@ def pause(node: str, folder: Path) -> None:
 @cluster_dir_option
 def heal(folder: Path) -> None:
     """Resume the paused nodes, and remove all network faults."""
-    cluster = _running_cluster(folder)
+    for line in heal_cluster(_running_cluster(folder)):
+        print_text(line)
+
+
+def heal_cluster(cluster: PersistentCluster) -> Iterator[str]:
+    """End all faults, and yield what was done. A node that stayed paused would keep its rules."""
     for node in filter(cluster.is_paused, cluster.nodes):
         cluster.resume(node)
-        print_text(f"resumed: {node}")
+        yield f"resumed: {node}"
     _set_rules(cluster, [])
-    print_text("healed")
+    yield "healed"
 
 
 def _running_cluster(folder: Path) -> PersistentCluster:

@@ -6,6 +6,7 @@ import time
 from typing import TYPE_CHECKING
 
 from splitbrain.cli.cluster_common import leader_of, note, statuses
+from splitbrain.cli.cluster_faults import share_partition
 from splitbrain.cli.cluster_members import (
     PATIENCE_S,
     announce_address,
@@ -44,6 +45,8 @@ def start(there: PersistentCluster) -> None:
         note(f"{node} listens at {there.addresses[node]}: its old port is in use")
     failed = there.up(able)
     try:
+        if there.recording.is_active:
+            share_partition(there, *(node for node in able if node not in failed))
         _repair(there, moved, unusable, failed, able)
         _finish_adding(there)
     except BaseException:
