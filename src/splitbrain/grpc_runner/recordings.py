@@ -69,11 +69,11 @@ def _lines(node: NodeId, path: Path, account: RunLog) -> Iterator[TimelineEntry 
             yield TimelineEntry(at_us, node, record)
         else:
             yield TimelineEntry(
-                at_us, node, record, _with_drawn_delays(codec.decode(record.effects), record.drawn)
+                at_us, node, record, with_drawn_delays(codec.decode(record.effects), record.drawn)
             )
 
 
-def _with_drawn_delays(effects: tuple[Effect, ...], drawn: Sequence[int]) -> tuple[Effect, ...]:
+def with_drawn_delays(effects: tuple[Effect, ...], drawn: Sequence[int]) -> tuple[Effect, ...]:
     """Return a step's effects with each randomized timer set to the delay used in the real run."""
     if not drawn:
         return effects

@@ -1,0 +1,197 @@
+"""Replays the records of a running cluster as they come, and checks the run so far."""
+
+from __future__ import annotations
+
+from splitbrain.grpc_demo.persistent_cluster.recording_folder import ProcessRecord, RecordingFolder
+from splitbrain.grpc_demo.recording import CutRecord, IncarnationRecord, LimitRecord, StepRecord
+from splitbrain.grpc_runner.observer.clients import ObservedClients
+from splitbrain.grpc_runner.observer.feed import Feed
+from splitbrain.grpc_runner.observer.line_recorder import LineRecorder
+from splitbrain.grpc_runner.observer.network import ObservedNetwork
+from splitbrain.grpc_runner.recordings import with_drawn_delays
+from splitbrain.grpc_runner.replay import SAME_STEPS, RealRun
+from splitbrain.protocols.clients.messages import Request, Response
+from splitbrain.protocols.step import Receive, Send, durable_state, recovered
+from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.registry import attach, evaluate_checks
+from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.runs.result import header
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.stream import record_stream_order
+from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.cluster.network_rules import Envelope
+from splitbrain.sim.cluster.replay import RecordedStep, Replayer
+from splitbrain.sim.faults.plan import Plan
+
+_LONGEST_FLIGHT_US = 10_000_000
+
+
+class GrowingTrace:
+    """The run of the nodes of ``scenario`` that record themselves in ``folder``.
+
+    Attributes:
+        run: The run so far. `check` sets its checks.
+        feed: The source of the records.
+        stopped: Why the trace has stopped growing, or "".
+        unrecorded: The nodes that have run without recording. No check can be trusted then.
+    """
+
+    def __init__(self, folder: RecordingFolder, scenario: Scenario, latency_us: int) -> None:
+        self.feed = Feed(folder, scenario.nodes)
+        self.stopped = ""
+        self.unrecorded: dict[str, None] = {}
+        self._folder, self._had_data = folder, False
+        self._make = scenario.maker()
+        self._cluster = cluster = Cluster(seed=0, topology=scenario.topology)
+        cluster.kinds = scenario.kinds.named
+        for node in scenario.nodes:
+            cluster.add(node, self._make(node)).up = False
+        self._recorder = LineRecorder({**header(scenario, 0, Plan(())), "on": "grpc"})
+        cluster.attach_recorder(self._recorder)
+        self.run = RealRun(scenario, 0, Plan(()), cluster, [], [], 0)
+        self._replayer = Replayer(cluster)
+        self._network = ObservedNetwork(self.run, self._recorder, latency_us)
+        self._clients = ObservedClients(cluster, self._recorder)
+        self._incarnations: dict[str, IncarnationRecord] = {}
+        self._began_us: int | None = None
+        cluster.observers.append(self._observe)
+        record_stream_order(cluster, self.run.observations)
+        self.run.attached = attach(cluster, scenario)
+
+    def _observe(self, now_us: int, node: str, seen: object) -> None:
+        self.run.observations.append((now_us, node, seen, self._cluster.nodes[node].step_cause))
+
+    def lines(self) -> list[bytes]:
+        """Return the lines of the trace so far, header first."""
+        return self._recorder.lines()
+
+    def lacks_nodes(self) -> bool:
+        """Return whether a node has joined that is not in the scenario."""
+        return not self.stopped and any(n not in self._cluster.nodes for n in self._folder.nodes())
+
+    def check(self) -> None:
+        """Evaluate the scenario's checks on the run so far."""
+        run = self.run
+        # Nothing says when the faults of this run have ended, so it owes no recovery.
+        omitted = {recovers.NAME}
+        if self._had_data or not run.history:  # a read might return a write that was not recorded
+            omitted.add("linearizable")
+        run.checks = [one for one in evaluate_checks(run) if one[0] not in omitted]
+        run.stall = ""
+        if self.unrecorded:
+            why = f"the steps of {', '.join(self.unrecorded)} were not all recorded"
+            run.checks = [(name, Evidence().undecided(SAME_STEPS, why)) for name, _ in run.checks]
+
+    def extend(self) -> None:
+        """Extend the trace to almost the present."""
+        entries, until_us = self.feed.take()
+        for node, record in entries:
+            if self._began_us is None and isinstance(record, IncarnationRecord):
+                self._began_us = record.at_us
+            self._advance(record.at_us)
+            if self.stopped:
+                return
+            match record:
+                case StepRecord():
+                    self._step(node, record)
+                case IncarnationRecord():
+                    self._boot(node, record)
+                case ProcessRecord():
+                    self._change_process(record)
+                case CutRecord():
+                    self._network.set_cut(node, record.cut)
+                case LimitRecord():
+                    limit = f"{record.limit_bytes / 1e6:g} MB"
+                    self.stopped = f"the recording of {node} has reached its limit of {limit}"
+        self._advance(until_us)
+
+    def _advance(self, machine_us: int) -> None:
+        """Advance the clock. A record that was flushed late is thus moved to the present."""
+        if self._began_us is None or self.stopped:
+            return
+        until_us = machine_us - self._began_us
+        while True:
+            times = ((one.next_due_us(), one) for one in (self._network, self._clients))
+            due = [(us, one) for us, one in times if us is not None and us <= until_us]
+            if not due:
+                break
+            due_us, observer = min(due, key=lambda pair: pair[0])
+            self._replayer.advance_clock_to(due_us)
+            observer.check_next()
+        self._replayer.advance_clock_to(until_us)
+        self.run.end_us = self._cluster.now
+
+    # -- processes ----------------------------------------------------------------------------
+
+    def _boot(self, node: str, record: IncarnationRecord) -> None:
+        self._crash(node)
+        self._had_data |= node not in self._incarnations and record.process.log.last_index > 0
+        # A reader of the trace knows neither the data from before the recording, nor the writes
+        # that a kill has cut short.
+        assumed = recovered(self._make(node), durable_state(self._cluster.nodes[node].process))
+        self._replayer.boot_node(node, record.process, self._cluster.now, baseline=assumed)
+        self._incarnations[node] = record
+
+    def _crash(self, node: str) -> None:
+        if self._cluster.nodes[node].up:
+            self._replayer.crash(node, self._cluster.now)
+            self._network.paused.discard(node)
+            self._network.set_cut(node, [])
+
+    def _set_paused(self, node: str, is_paused: bool) -> None:
+        if self._cluster.nodes[node].up and is_paused != (node in self._network.paused):
+            self._network.paused ^= {node}
+            self._cluster.trace_event(node, "pause" if is_paused else "resume")
+
+    def _change_process(self, record: ProcessRecord) -> None:
+        incarnation = self._incarnations.get(record.node)
+        if record.state == "unrecorded":
+            self.unrecorded[record.node] = None
+        elif incarnation is None or incarnation.pid != record.pid:
+            return
+        elif record.state == "dead":
+            self._crash(record.node)
+        else:
+            self._set_paused(record.node, record.state == "paused")
+
+    # -- steps --------------------------------------------------------------------------------
+
+    def _step(self, node: str, record: StepRecord) -> None:
+        self._set_paused(node, False)  # a step can be the first sign that a pause has ended
+        event, nodes = record.event, self._cluster.nodes
+        cause, index, client = -1, 0, None
+        if isinstance(event, Receive):
+            if event.src not in nodes and isinstance(event.message, Request):
+                cause = self._clients.request(node, event.message)
+                client = self._clients.name(node, event.src, event.message)
+            elif sent := self._network.take(event.src, node, event.message):
+                cause, index = sent.cause, sent.index
+            elif event.src not in self._incarnations or self._has_been_down(event.src):
+                self.unrecorded[event.src] = None
+        inputs = event, record.now_us, record.chosen, record.drawn, cause, index
+        effects = self._replayer.replay_step(node, RecordedStep(self._cluster.now, *inputs))
+        recorded = self._incarnations[node].codec.decode(record.effects)
+        if effects != with_drawn_delays(recorded, record.drawn):
+            self.stopped = f"a step of {node} differs on replay, so it may run another release"
+            return
+        line = self._recorder.pending[-1]  # the step's event, which is not encoded yet
+        if client is not None:
+            line.src = client
+        sends = [
+            Envelope(node, effect.dst, effect.message, line.id, index)
+            for index, effect in enumerate(effects)
+            if isinstance(effect, Send)
+        ]
+        for one in sends:
+            if one.dst in nodes:
+                self._network.send(one)
+            elif isinstance(one.message, Response):
+                line.effects[one.index]["send"] = self._clients.name(node, one.dst, one.message)
+                self._clients.respond(one)
+
+    def _has_been_down(self, node: str) -> bool:
+        """Return whether a node has been down for so long that no message can come from it."""
+        if self._cluster.nodes[node].up:
+            return False
+        crashed_us = next(us for us, name, _ in reversed(self._cluster.lifecycle) if name == node)
+        return self._cluster.now - crashed_us > _LONGEST_FLIGHT_US
