@@ -114,6 +114,7 @@ def screens(names: Sequence[str]) -> None:
         KEY_CHAPTERS,
         browser,
         classroom,
+        cluster_playground,
         invitation,
         lab,
         lesson,
@@ -125,8 +126,8 @@ def screens(names: Sequence[str]) -> None:
     live = wanted(names, "classroom.png")
     panels = not names or any(name.startswith("view") for name in names)
     site, join = wanted(names, "site.png"), wanted(names, "classroom-join.png")
-    plays = wanted(names, "playground.png")
-    if not (lessons or panels or live or site or join or plays):
+    plays, real = wanted(names, "playground.png"), wanted(names, "playground-cluster.png")
+    if not (lessons or panels or live or site or join or plays or real):
         return
     with tempfile.TemporaryDirectory() as folder, browser() as chromium:
         for output in views(chromium, Path(folder)) if panels else ():
@@ -136,6 +137,8 @@ def screens(names: Sequence[str]) -> None:
             save_picture(classroom(chromium, Path(folder)), "classroom.png")
         if plays:
             save_picture(playground(chromium, Path(folder)), "playground.png")
+        if real:
+            save_picture(cluster_playground(chromium, Path(folder)), "playground-cluster.png")
         if join:
             save_picture(invitation(chromium, Path(folder)), "classroom-join.png")
         if site:

@@ -158,6 +158,32 @@ def playground(browser: Any, folder: Path) -> Path:
     return path
 
 
+def cluster_playground(browser: Any, folder: Path) -> Path:
+    """Capture the playground on real processes, after a kill and with two leaders."""
+    from tests.grpc_runner.served_cluster import serving_cluster
+
+    role = "splitbrain.role(name, splitbrain.cursor).role"
+    leaders = f"splitbrain.playground.nodes().filter((name) => {role} === 'leader')"
+    with serving_cluster(folder) as served:
+        page = browser.new_page(viewport=SIZE, reduced_motion="reduce", color_scheme="light")
+        page.goto(served.yours)
+        page.wait_for_selector("html[data-ready]")
+        wait_until(page, f"{leaders}.length === 1")
+        (first,) = page.evaluate(leaders)
+        served.act({"client": f"c{first[1:]}", "put": ["x", 1]})
+        page.get_by_text("succeeds").wait_for()
+        served.act({"crash": first})
+        wait_until(page, f"{leaders}.some((name) => name !== '{first}')")
+        (second,) = page.evaluate(leaders)
+        served.act({"partition": [[second]]})
+        served.act({"client": f"c{second[1:]}", "put": ["x", 2]})
+        wait_until(page, f"{leaders}.length === 2")
+        page.wait_for_timeout(2_500)  # until the new leader has committed its first entry
+        path = screenshot(page, folder / "playground-cluster.png")
+        page.close()
+    return path
+
+
 def invitation(browser: Any, folder: Path) -> Path:
     """Capture the dialog with the students' QR code."""
     with live_server(SCENARIO, ("faults=[]", "duration=8s")) as address:

@@ -81,15 +81,21 @@ class Replayer:
         engine = self.cluster.engine
         engine.now = max(engine.now, at_us)
 
-    def boot_node(self, node: NodeId, process: Any, at_us: int, cause: int = -1) -> None:
+    def boot_node(
+        self, node: NodeId, process: Any, at_us: int, cause: int = -1, *, baseline: Any = None
+    ) -> None:
         """Boot or restart ``node`` with ``process``.
 
-        The next step replayed on this node must be its ``Start`` event.
+        The next step replayed on this node must be its ``Start`` event. If a reader of the trace
+        would assume the state of another process, pass that as ``baseline``. The step's delta then
+        includes the difference.
         """
         self.advance_clock_to(at_us)
         context = self._contexts[node]
         context.node.process, context.node.up = process, True
         context.discard_pending()
+        if baseline is not None:
+            context.compare_with(baseline)
         if context.incarnations:
             cause = self.cluster.trace_event(node, "recover", cause)
         context.incarnations += 1
@@ -135,6 +141,10 @@ class _ReplayContext(InstrumentedContext):
         for index, effect in enumerate(self._taken):
             self._track_replayed_effect(effect, index, step.lost.get(index))
         return tuple(self._taken)
+
+    def compare_with(self, process: Any) -> None:
+        """Make the next step's delta relative to the state of ``process``."""
+        self._values = self._changed(process, None)[0]
 
     def when_durable(self, hear: Callable[[], None]) -> None:
         """Run the callback ``hear`` now, since a replayed step need not wait for an fsync."""

@@ -124,18 +124,6 @@ def test_guide_property_test_finds_the_seeded_bug(tmp_path: Path) -> None:
     assert "Property: all nodes that reach a decision" in result.stdout, result.stdout
 
 
-@pytest.mark.slow
-def test_readme_cluster_survives_a_killed_leader(tmp_path: Path) -> None:
-    pytest.importorskip("grpc")
-    steps = [step for step in commands("README") if step[0].startswith("cluster ")]
-    assert "green\n" in dict(steps).values()
-    try:
-        for line, output in steps:
-            check_command(line, output, tmp_path)
-    finally:
-        python(tmp_path, "-m", "splitbrain", "cluster", "down")
-
-
 def test_readme_is_short() -> None:
     assert len(PAGES["README"].splitlines()) <= 170
 

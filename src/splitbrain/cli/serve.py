@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import errno
+import os
 import signal
 import socket
 import threading
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager, nullcontext, suppress
 from dataclasses import replace
 from pathlib import Path
-from tempfile import mkstemp
-from typing import TYPE_CHECKING
+from tempfile import TemporaryDirectory, mkstemp
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -47,6 +48,7 @@ SCHEMA = "splitbrain.serve/1"
 
 @with_examples(
     "splitbrain serve raft --open                            # a playground",
+    "splitbrain serve raft --on grpc --open                  # the same, on real processes",
     "splitbrain serve raft-split-brain --open",
     "splitbrain serve raft-split-brain --set 'faults=[]'     # nothing fails unless you break it",
     "splitbrain serve my-scenario.yaml --seed 7 --out lecture-3",
@@ -55,6 +57,20 @@ SCHEMA = "splitbrain.serve/1"
 @scenario_argument(metavar="PROTOCOL|NAME|FILE")
 @seed_option
 @override_options
+@click.option(
+    "--on",
+    type=click.Choice(["simulator", "grpc"]),
+    default="simulator",
+    show_default=True,
+    help="With grpc, the nodes of Raft's playground are real processes.",
+)
+@click.option(
+    "--dir",
+    "cluster",
+    type=click.Path(path_type=Path, file_okay=False),
+    help="With --on grpc, the folder of a cluster that was started with --record, or for a "
+    "temporary one. [default: as for `splitbrain cluster`]",
+)
 @click.option(
     "--until",
     "stop_us",
@@ -75,7 +91,11 @@ SCHEMA = "splitbrain.serve/1"
     metavar="N",
     help="Port to listen on; 0: any free port. [default: a resumed session's port, or 0]",
 )
-@out_option("DIR", "Folder for the session; an existing one is resumed. [default: runs/NAME-live]")
+@out_option(
+    "DIR",
+    "Folder for the session; an existing one is resumed. With --on grpc, for the saved runs. "
+    "[default: runs/NAME-live, or runs]",
+)
 @click.option("--open", "opens", is_flag=True, help="Open the page in the browser.")
 @trust_option()
 @json_option
@@ -83,6 +103,8 @@ def command(
     scenario: str,
     seed: int | None,
     changes: tuple[str, ...],
+    on: str,
+    cluster: Path | None,
     stop_us: int | None,
     address: str | None,
     port: int | None,
@@ -103,6 +125,16 @@ def command(
     from splitbrain.scenarios.reading.overrides import parse_assignment
 
     playground = _playground(scenario)
+    if on == "grpc":
+        if playground is None or playground.name != "raft":
+            raise CommandError(f"{scenario} cannot be served --on grpc; expected raft")
+        if seed is not None or stop_us is not None:
+            raise CommandError("real processes have no --seed and no --until; omit them")
+        settings = dict(map(parse_assignment, changes))
+        _serve_cluster(cluster, settings, address, port, out, opens=opens, as_json=as_json)
+        return
+    if cluster is not None:
+        raise CommandError("--dir is the folder of a real cluster; add --on grpc, or use --out")
     if playground is None:
         loaded = load_scenario(scenario, changes)
     else:
@@ -119,6 +151,30 @@ def command(
         as_json=as_json,
         playground=playground,
     )
+
+
+def _serve_cluster(
+    folder: Path | None,
+    changes: Mapping[str, Any],
+    address: str | None,
+    port: int | None,
+    out: Path | None,
+    *,
+    opens: bool,
+    as_json: bool,
+) -> None:
+    """Serve the playground on the real cluster in ``folder`` until Ctrl-C."""
+    from splitbrain.classroom.live.access_tokens import Addresses
+    from splitbrain.cli.cluster_common import FOLDER
+    from splitbrain.cli.serve_cluster import cluster_room
+    from splitbrain.scenarios.runs.run_directory import runs_folder
+
+    folder, out = folder or Path(os.environ.get(FOLDER) or "cluster"), out or runs_folder()
+    with cluster_room(folder, changes, out) as room, TemporaryDirectory() as private:
+        server = _bind_server(room, Addresses.new(), address or LOCAL, port or 0)
+        yours = _announce(server, out, as_json=as_json)
+        with _open_in_browser(yours, Path(private)) if opens else nullcontext():
+            _until_stopped(server)
 
 
 def _playground(name: str) -> Playground | None:
@@ -176,10 +232,7 @@ def with_server(
         try:
             server = _server(room, keeper, address, port)
             stays = stays or out is not None
-            if _on_all_interfaces(server):
-                server.student_url = server.url(server.follower, _outer_address())
-            _print_urls(server, folder, as_json=as_json)
-            yours = server.url(server.teacher, _local_host(server))
+            yours = _announce(server, folder, as_json=as_json)
             with _open_in_browser(yours, folder) if opens else nullcontext():
                 _until_stopped(server)
         finally:
@@ -237,6 +290,14 @@ def _resume_session(keeper: SessionStore, session: Session) -> bool:
             "events, repeat the command with --set release=0.5 or --set release=0.6."
         )
     return continues
+
+
+def _announce(server: Server, folder: Path, *, as_json: bool) -> str:
+    """Print the server's URLs, and return the teacher's."""
+    if _on_all_interfaces(server):
+        server.student_url = server.url(server.follower, _outer_address())
+    _print_urls(server, folder, as_json=as_json)
+    return server.url(server.teacher, _local_host(server))
 
 
 def _print_urls(server: Server, folder: Path, *, as_json: bool) -> None:

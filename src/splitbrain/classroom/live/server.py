@@ -287,6 +287,8 @@ class Handler(BaseHTTPRequestHandler):
             if time.monotonic() - heartbeat_s >= HEARTBEAT_S:
                 self.wfile.write(b"event: here\ndata: {}\n\n")
                 heartbeat_s = time.monotonic()
+            if not self.acts:
+                time.sleep(self.server.room.student_interval_s)
         self.wfile.write(b"event: end\ndata: {}\n\n")
 
     # -- POST routes ----------------------------------------------------------------------

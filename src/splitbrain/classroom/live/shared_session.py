@@ -65,6 +65,9 @@ class Room:
         playground: The playground that the pages show. The run then advances on request only.
     """
 
+    student_interval_s = 0.0
+    """The least time between two updates of a student's page."""
+
     def __init__(
         self,
         session: Session,

@@ -5,7 +5,8 @@
 const OWN = ['theme', 'text', 'embed', 'tools']; // how a page looks is up to whoever looks at it
 const PLACE = ['at', 'chapter'];
 
-const here = () => ({ us: Math.max(0, sb.now), chapter: sb.chapter(), view: sb.view([...OWN, ...PLACE]) });
+const isLive = () => sb.playground.cluster()?.isLive();
+const here = () => ({ us: isLive() ? 0 : Math.max(0, sb.now), chapter: sb.chapter(), view: sb.view([...OWN, ...PLACE]) });
 
 // -- telling ------------------------------------------------------------------------------------
 
@@ -13,11 +14,11 @@ let told = ''; // what the class knows of this page
 let waits = 0;
 
 const tell = () => {
-  if (waits || !sb.mayAct() || !sb.extra.live.token) return; // the lab has no students
+  if (waits || !sb.mayTell() || !sb.extra.live.token) return; // the lab has no students
   waits = setTimeout(() => {
     waits = 0;
     const look = JSON.stringify(here());
-    if (look === told || !sb.mayAct()) return;
+    if (look === told || !sb.mayTell()) return;
     told = look;
     sb.tell({ do: 'look', ...here() });
   }, 200);
@@ -43,6 +44,10 @@ sb.follow = (look = sb.live.look) => {
   if (chapter !== undefined && chapter !== sb.chapter() && sb.chapter() !== null) {
     sb.turnTo(chapter);
     taken.delete('panels'); // a chapter opens its own
+  }
+  if (new URLSearchParams(view).has('live')) {
+    takeOver(new URLSearchParams(view));
+    return;
   }
   if (Math.abs(sb.now - us) >= (sb.playing() ? sb.speed * 5e5 : 1)) sb.goTime(us, true);
   if (view === undefined) sb.reveal(sb.now);

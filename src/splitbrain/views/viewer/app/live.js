@@ -13,7 +13,7 @@ sb.live = null;
  * is the one from before.
  */
 sb.underWork = () => {
-  if (!sb.live || sb.live.gone) return '';
+  if (!sb.live || sb.live.gone || sb.live.state.cluster) return '';
   const waiting = asked > 1 ? ` ${asked - 1} more queued.` : '';
   if (asked || sb.live.state.working) return `Computing the new run. You still see the previous one.${waiting}`;
   return loaded < sb.live.state.version ? 'Loading the new run.' : '';
@@ -22,8 +22,11 @@ sb.underWork = () => {
 /** Says that the server is away; until it is back, the page is a viewer of what it has. */
 sb.away = () => `The ${sb.live.acts ? '' : 'teacher’s '}server is not responding; retrying.`;
 
-/** Whether this page may change the run now. */
-sb.mayAct = () => Boolean(sb.live?.acts && !sb.live.gone);
+/** Whether this page may send commands now. */
+sb.mayTell = () => Boolean(sb.live?.acts && !sb.live.gone);
+
+/** Whether this page may change the run now. The past of a real cluster cannot be changed. */
+sb.mayAct = () => sb.mayTell() && (sb.playground.cluster()?.isLive() ?? true);
 
 let loaded = -1; // the version that is shown
 let run = -1; // and the run that it belongs to

@@ -11,6 +11,7 @@ const MAX_LINES = 100;
 const MAX_NODES = 12; // must agree with network.py
 
 const given = () => sb.extra?.live?.offers.playground;
+const cluster = () => sb.playground.cluster();
 const isOpen = () => sb.openPanels().includes('playground');
 const button = (label, onclick, more = {}) => el('button', { type: 'button', onclick, data: { key: label }, ...more }, label);
 const playbackUs = (seconds, speed = sb.speed) => Math.round(seconds * speed * 1e6);
@@ -71,11 +72,11 @@ const change = (make) => {
   return queue;
 };
 
-sb.playground.act = (act) => change(() => ({ do: 'act', act, us: sb.playground.nextTick(), until: given() && lookahead(sb.now), run: sb.live.state.run }));
+sb.playground.act = (act) => cluster()?.act(act) ?? change(() => ({ do: 'act', act, us: sb.playground.nextTick(), until: given() && lookahead(sb.now), run: sb.live.state.run }));
 
 /** Simulates further once playback comes close to the end of what is known. */
 const extend = (us = sb.now) => {
-  if (!given() || !sb.mayAct()) return;
+  if (!given() || cluster() || !sb.mayAct()) return;
   const { stop_us: stop, duration_us: end } = sb.live.state;
   if (extending || stop >= end || us + playbackUs(LOOKAHEAD_S / 4) < stop) return;
   extending = true;
@@ -98,8 +99,10 @@ sb.on('cursor', () => sb.playground.isShown() && extend(sought ?? sb.now));
 const isAtStop = () => Boolean(sb.live) && !given() && !sb.live.state.over && sb.now >= sb.live.state.stop_us - 1;
 const awaitsEvents = () => Boolean(sb.live) && sb.now >= sb.run.end_us && (!sb.live.state.over || Boolean(sb.underWork())) && !isAtStop();
 
-/** Returns whether playback must wait: for the simulator, or for the teacher to finish an action. */
-sb.isWaiting = () => sb.playground.isShown() && (pending > 0 || awaitsEvents() || Boolean(document.querySelector('.menu, [data-drawing]')));
+const isActing = () => !cluster()?.isLive() && Boolean(document.querySelector('.menu, [data-drawing]'));
+
+/** Returns whether playback must wait: for events, or for the teacher to finish an action. Real processes do not wait. */
+sb.isWaiting = () => sb.playground.isShown() && (pending > 0 || awaitsEvents() || isActing());
 
 const togglePlay = async () => {
   if (isAtStop() && sb.mayAct()) await sb.tell({ do: 'run', until: null });
@@ -128,7 +131,7 @@ const showTools = () => {
     sb.reveal(sb.now);
     return;
   }
-  sb.openPanels(['diagram', 'events', 'live']);
+  sb.openPanels(['diagram', 'events', cluster() ? 'node' : 'live']);
   sb.setSpan(Math.max(0, sb.now - playbackUs(SLIDER_S)), sb.now + playbackUs(REWIND_S));
 };
 
@@ -149,11 +152,16 @@ const runTitle = () => {
   return [result && sb.verdictMark(result), el('h1', { title: `${title}, seed ${header.seed}` }, title)];
 };
 
+const fileButtons = () => {
+  if (cluster()) return button('Save', cluster().save, { title: 'Save a run folder for splitbrain view' });
+  return [button('Start over', startOver), button('Save', save, { title: 'Save a scenario file for splitbrain run' })];
+};
+
 const bar = () => [
   given() ? playgroundTabs() : runTitle(),
-  sb.mayAct() && [sb.joinButton(), button('Start over', startOver), button('Save', save, { title: 'Save a scenario file for splitbrain run' })],
+  sb.mayTell() && [sb.joinButton(), fileButtons()],
   !given() && sb.canExplain() && button('Explanation', () => sb.explain()),
-  (sb.mayAct() || !given()) && button('All tools', showTools, { title: 'The space-time diagram, events and node states' }),
+  (sb.mayTell() || !given()) && button('All tools', showTools, { title: 'The space-time diagram, events and node states' }),
 ];
 
 /** Returns a slider over a list of values. */
@@ -192,17 +200,17 @@ const clock = (us) => sb.time(us, digits());
 const sliderEnd = () => {
   if (!given()) return sb.run.end_us;
   const length = playbackUs(SLIDER_S, given().speed);
-  return Math.min(sb.live.state.duration_us, length * (1 + Math.floor(furthest / length + 0.1)));
+  return Math.min(sb.live.state.duration_us, length * (1 + Math.floor((cluster() ? sb.run.end_us : furthest) / length + 0.1)));
 };
 
 /** Returns the times to mark on the slider: the teacher's actions, or a stored run's faults. */
 const marks = () => (sb.live ? sb.live.state.branches.find(({ name }) => name === sb.live.state.branch).acts.map(({ at_us: us }) => us) : sb.run.faults.slice(0, MAX_LINES).map(({ from_us: us }) => us));
 
 const speedSlider = () => {
-  const speeds = (given() ? SPEEDS : RUN_SPEEDS).map((times) => times * sb.playground.speed()).filter((speed) => speed <= 10);
+  const speeds = [...(cluster()?.slowMotion ?? []), ...(given() ? SPEEDS : RUN_SPEEDS)].map((times) => times * sb.playground.speed()).filter((speed) => speed <= 10);
   const nearest = speeds.findLast((speed) => speed < 1.01 * sb.speed) ?? speeds[0];
   const pace = sb.speed === 1 ? 'real time' : `${+Math.max(sb.speed, 1 / sb.speed).toFixed(1)}× ${sb.speed < 1 ? 'slower' : 'faster'}`;
-  return slider('Speed', speeds, nearest, pace, sb.setSpeed, sb.mayAct() || !given());
+  return slider('Speed', speeds, nearest, pace, sb.setSpeed, sb.mayTell() || !given());
 };
 
 const controls = () => {
@@ -212,10 +220,11 @@ const controls = () => {
     el(
       'div', { class: 'track' },
       el('input', { type: 'range', min: sb.from_us / 1000, max: Math.ceil(end / 1000), value: Math.round(sb.now / 1000), 'aria-label': 'Time', 'aria-valuetext': clock(sb.now), oninput: (event) => seek(event.target.value * 1000) }),
-      marks().filter((us) => us > sb.from_us && us <= end).map((us) => el('i', { style: { left: `${(100 * (us - sb.from_us)) / (end - sb.from_us)}%` } })),
+      (cluster()?.marks() ?? marks()).filter((us) => us > sb.from_us && us <= end).map((us) => el('i', { style: { left: `${(100 * (us - sb.from_us)) / (end - sb.from_us)}%` } })),
     ),
     el('b', { class: 'now' }, clock(sb.now)),
     speedSlider(),
+    cluster()?.liveButton(),
   ];
 };
 
@@ -224,6 +233,7 @@ const advice = () => {
   const { explanation, result } = sb.run;
   const problem = sb.refused || sb.live?.state.error;
   if (problem) return el('b', { class: 'wrong', role: 'alert' }, problem);
+  if (cluster()) return cluster().advice();
   if (explanation && !given() && sb.now >= explanation.time_us) return el('b', { class: 'wrong', title: explanation.happened }, `✗ ${explanation.check}: ${explanation.happened}`);
   if (sb.live?.acts) return 'Click a node or a message to act on it. Draw a line to split the network.';
   if (result?.verdict === 'unknown' && !given()) return el('span', { title: result.why }, `Inconclusive: ${result.why}`);
@@ -282,7 +292,7 @@ sb.panel({ id: 'playground', title: 'Picture', still: true, has: fits, mount, dr
 sb.on('play', () => isOpen() && sb.draw());
 
 // Students' pages play by themselves between the teacher's updates, which would be too few to animate.
-sb.remember('playing', () => (sb.live && sb.playground.isShown() && sb.playing() && !sb.isWaiting() ? String(sb.speed) : ''), (speed) => {
+sb.remember('playing', () => (sb.live && sb.playground.isShown() && sb.playing() && (cluster()?.isLive() || !sb.isWaiting()) ? String(sb.speed) : ''), (speed) => {
   if (!sb.live || sb.live.acts) return;
   if (speed) sb.setSpeed(Number(speed));
   if (Boolean(speed) !== sb.playing()) sb.play(Boolean(speed));

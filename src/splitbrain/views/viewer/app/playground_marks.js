@@ -32,10 +32,11 @@ const pressable = (key, label, press, enabled = true) => ({
 });
 
 /** Opens a menu of `actions` on the run and `choices` of what to show, under a title and a list of fields. */
-const openMenu = (element, { title, fields, actions = [], choices = [], maxLength = 90 }) => {
+const openMenu = (element, { title, fields, actions = [], choices = [], maxLength = 90, name }) => {
   const { right, top } = (element.querySelector('.body') ?? element).getBoundingClientRect();
-  const offered = sb.mayAct() ? actions.filter(Boolean).map(([label, act]) => [label, () => playground.act(act)]) : [];
-  const rows = fields.slice(0, MAX_FIELDS).map(([name, value]) => [el('span', {}, name), el('b', {}, sb.short(value, maxLength))]);
+  const possible = playground.cluster()?.actions(actions.filter(Boolean), name) ?? actions.filter(Boolean);
+  const offered = sb.mayAct() ? possible.map(([label, act]) => [label, () => playground.act(act)]) : [];
+  const rows = fields.slice(0, MAX_FIELDS).map(([field, value]) => [el('span', {}, field), el('b', {}, sb.short(value, maxLength))]);
   const details = [el('span', { class: 'fields' }, el('strong', {}, title), rows), () => {}];
   sb.menu('node', null, right + 8, top, [...offered, ...choices.filter(Boolean), details].map(([label, run]) => ({ label, run })));
 };
@@ -76,6 +77,7 @@ const nodeMenu = (name) => {
   const steps = up && !paused ? [...(view.actions?.(name) ?? []), ...timeouts(name), ...(view.timeouts?.(name) ?? [])] : [];
   const isSet = (field) => field in state && !['{}', '[]'].includes(sb.short(state[field]));
   return {
+    name,
     title: up ? name : `${name}, on disk`,
     fields: (view.fields ?? []).filter(isSet).map((field) => [field, state[field]]),
     actions: [
@@ -105,7 +107,8 @@ const badgePlaces = ([x, y], r) => {
 const node = (name, centre, r, room) => {
   const [view, { up, paused }] = [playground.view(), sb.life(name, sb.cursor)];
   const { lines, tone, badge, badgeTone = 'fail' } = view.node(name);
-  const words = (!up ? [view.role?.(name), 'crashed'] : paused ? ['paused', lines.at(-1)] : lines).filter(Boolean);
+  const usual = !up ? [view.role?.(name), 'crashed'] : paused ? ['paused', lines.at(-1)] : lines;
+  const words = (playground.cluster()?.words(name, usual, up) ?? usual).filter(Boolean);
   const timer = up && view.timer(name);
   const left = timer ? Math.max(0, (timer.due_us - sb.now) / (timer.due_us - timer.set_us || 1)) : 0;
   const top = 8 - 10 * words.length;

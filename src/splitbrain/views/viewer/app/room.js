@@ -237,7 +237,7 @@ const replay = async () => {
   draw();
 };
 
-sb.action({ on: 'run', label: 'Copy as scenario', hidden: true, key: 'Y', when: () => Boolean(sb.live) && !sb.live.gone, run: copy });
+sb.action({ on: 'run', label: 'Copy as scenario', hidden: true, key: 'Y', when: () => Boolean(sb.live) && !sb.live.gone && !sb.playground.cluster(), run: copy });
 
 const file = () =>
   sb.el('section', { class: 'part' }, sb.el('h3', {}, 'Export'), sb.el('div', { class: 'line' }, button('Copy as scenario', copy, { disabled: sb.live.gone }), sb.mayAct() && button('Replay headless', replay)), copied && sb.el('p', {}, copied), replayed && sb.el('p', { class: 'replayed' }, replayed));
@@ -260,9 +260,9 @@ const draw = () => {
 };
 
 sb.on('live', draw);
-sb.panel({ id: 'live', title: 'Live', key: 'L', side: 'side', has: () => Boolean(sb.extra?.live), draw, mount: (element) => {
+sb.panel({ id: 'live', title: 'Live', key: 'L', side: 'side', has: () => Boolean(sb.extra?.live) && !sb.playground.cluster(), draw, mount: (element) => {
   body = element;
   element.classList.add('live');
   draw();
 } });
-sb.on('ready', () => sb.live?.acts && !sb.run.guide && sb.open('live')); // a lesson begins with its guide
+sb.on('ready', () => sb.live?.acts && !sb.run.guide && !sb.playground.cluster() && sb.open('live')); // a lesson begins with its guide
