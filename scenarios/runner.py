@@ -63,7 +63,7 @@ from splitbrain.sim.programs.lifecycle import (
     HostModel,
     RestartRun,
 )
-from splitbrain.sim.programs.output import TRACE_ONLY
+from splitbrain.sim.programs.output import TRACE_ONLY, UntracedDetails
 from splitbrain.sim.units import format_duration
 
 SLICES = 200
@@ -460,6 +460,9 @@ def _complete(
         _advance(run, progress, work_us)
         run.cluster.validate_final_states()
     except RunError as error:
+        details = run.cluster.get_or_create_shared_state(UntracedDetails)
+        for death in details.dead_threads.describe():  # it may be the cause of the error
+            error.add_note(f"  note: {death}")
         if isinstance(error, CannotRun):
             note_app_readers(run, error)
             run.cluster.inconclusive["cannot-run"] = str(error)

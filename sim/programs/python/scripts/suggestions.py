@@ -190,8 +190,8 @@ def _read(value: Any) -> _Reading | None:
         return _Reading("set", set.__len__(value))
     if issubclass(kind, dict):
         shape, size, last = "dict", dict.__len__(value), next(reversed(dict.values(value)), None)
-    elif issubclass(kind, list) or kind is deque:
-        base: Any = deque if kind is deque else list
+    elif issubclass(kind, list | deque):
+        base: Any = deque if issubclass(kind, deque) else list
         shape, size, last = "list", base.__len__(value), next(base.__reversed__(value), None)
     else:
         return _Reading("dict") if issubclass(kind, Mapping) else None

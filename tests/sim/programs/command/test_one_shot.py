@@ -161,3 +161,10 @@ def test_thread_that_dies_of_a_network_error_is_routine(project):
     result = run_with_thread(project, "socket.create_connection(('n1', 1))")
     assert "ConnectionRefusedError" in project.output(result, "log")[0]
     assert result.notes == []
+
+
+def test_thread_that_died_is_printed_with_a_later_exception(project):
+    script = "import threading\nthread = threading.Thread(target=open, args=['missing'])\n"
+    project.write({"server.py": script + "thread.start()\nthread.join()\nassert False"})
+    error = run_scenario(sb.load(project.scenario()), 1, raises=False).error
+    assert "died of FileNotFoundError" in " ".join(error.__notes__)
