@@ -11,28 +11,15 @@ from splitbrain.sim.programs.command.keys import CommandKeys, runs_in_process
 from splitbrain.sim.programs.command.watch import GUIDE, ROLES_EXAMPLE
 
 if TYPE_CHECKING:
-    from splitbrain.scenarios.checks.definition import Check
     from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
 
-_KEYS_WITHOUT_CONTRACT = {
-    "eventual-leader": ("role",),
-    "one-leader-per-term": ("role", "term"),
-    "raft-logs": ("role", "term", "log"),
-}
 
-
-def watch_keys_of(check: Check) -> tuple[str, ...]:
-    """Return the keys of ``watch`` through which a command can give a check its input."""
-    of_contract = () if check.contract is None else check.contract.watched
-    return _KEYS_WITHOUT_CONTRACT.get(check.id, of_contract)
-
-
-def lacks_watch_keys(scenario: Scenario, check: Check) -> bool:
-    """Return whether a check needs a key of ``watch`` that the scenario's commands do not have."""
+def lacks_watch_keys(scenario: Scenario, keys: Sequence[str]) -> bool:
+    """Return whether the scenario has commands, and they lack one of these keys of ``watch``."""
     protocols = [kind.protocol for kind in scenario.kinds if kind.protocol.name == "command"]
     given = {*scenario.kinds.watched, *("role" for one in protocols if one.logged_roles)}
-    return bool(protocols) and not given.issuperset(watch_keys_of(check))
+    return bool(protocols) and not given.issuperset(keys)
 
 
 def command_needs(run: RunResult, keys: Sequence[str]) -> str:

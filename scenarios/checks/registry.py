@@ -12,7 +12,7 @@ from splitbrain.scenarios.checks.bandwidth import BANDWIDTH, BandwidthMeter
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
-from splitbrain.scenarios.checks.command_inputs import lacks_watch_keys, watch_keys_of
+from splitbrain.scenarios.checks.command_inputs import lacks_watch_keys
 from splitbrain.scenarios.checks.contracts import evaluate_under
 from splitbrain.scenarios.checks.deadline_advice import with_deadline_advice
 from splitbrain.scenarios.checks.definition import Check, Parameters, display_name, monitor_key
@@ -39,6 +39,17 @@ def _load_check(name: str, path: str) -> Check:
 
 
 CHECKS: Registry[Check] = Registry("checks", "a check", _load_check, BUNDLED_CHECKS)
+_WATCH_KEYS_WITHOUT_CONTRACT = {
+    "eventual-leader": ("role",),
+    "one-leader-per-term": ("role", "term"),
+    "raft-logs": ("role", "term", "log"),
+}
+
+
+def _watch_keys_of(check: Check) -> tuple[str, ...]:
+    """Return the keys of ``watch`` through which a command can give a check its input."""
+    of_contract = () if check.contract is None else check.contract.watched
+    return _WATCH_KEYS_WITHOUT_CONTRACT.get(check.id, of_contract)
 
 
 def attach(cluster: Cluster, scenario: Scenario) -> dict[str, Any]:
@@ -53,7 +64,7 @@ def attach(cluster: Cluster, scenario: Scenario) -> dict[str, Any]:
     if BANDWIDTH in scenario.metrics:
         monitors[BANDWIDTH] = BandwidthMeter(cluster)
     for spec in scenario.checks:
-        if lacks_watch_keys(scenario, CHECKS[spec.id]):
+        if lacks_watch_keys(scenario, _watch_keys_of(CHECKS[spec.id])):
             cluster.get_or_create_shared_state(AppUsage).needs_suggestions = True
         if (install := CHECKS[spec.id].attach) is not None:
             monitor = install(cluster, _parameters(spec))
@@ -112,7 +123,7 @@ def _withdraw_if_unread(check: Check, result: Result, why: str) -> Result:
 def _withdraw_if_ambiguous(run: RunResult, check: Check, result: Result) -> Result:
     """Make a violation unknown if ``watch`` has read one of several servers on a node."""
     why = run.cluster.get_or_create_shared_state(AppUsage).why_ambiguous
-    if why and isinstance(result, Violated) and watch_keys_of(check):
+    if why and isinstance(result, Violated) and _watch_keys_of(check):
         return Evidence().undecided(_UNREADABLE, why)
     return result
 
