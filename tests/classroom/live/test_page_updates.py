@@ -128,6 +128,15 @@ def test_trace_that_only_grows_is_narrated_as_a_whole_trace_is():
     assert {"fault", "leader"} <= {line["kind"] for line in version.about["narration"]}
 
 
+def test_transaction_that_times_out_is_narrated_from_all_its_events():
+    room = room_of("two-phase-commit")
+    act(room, {"partition": [["n3"]]}, 1000)
+    act(room, {"node": "n1", "invoke": "Transact", "with": {"write": {"n2/x": 1, "n3/x": 1}}}, 2000)
+    run_until(room, 5_000_000)
+    record = record_run(room.session.course.result(checked=False))
+    assert room.data().page.about["narration"] == narrate(record, is_over=False)
+
+
 def test_narration_reads_no_field_that_a_growing_page_skips():
     assert states._Delta.__annotations__.keys() <= growing_page.FOLLOWED_FIELDS
 
