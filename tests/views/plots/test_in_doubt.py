@@ -81,3 +81,14 @@ def test_no_vote_is_marked_as_an_abort_when_it_is_cast(run: RunResult) -> None:
     marks = {line.get_label(): line.get_xydata().tolist() for line in axes.lines}
     assert ("a aborted", 3) in {(text.get_text(), text.xy[0]) for text in axes.texts}
     assert marks == {"votes no": [[3, 2]], "abort": [[9, 1], [3, 2]]}
+
+
+def test_label_that_does_not_fit_at_its_transaction_is_dropped(run: RunResult) -> None:
+    outcomes = {"a": (2_000, False), "b": (2_100, True), "c": (2_200, True), "d": (12_000, False)}
+    seen = [TraceObservation(1_000_000, "n2", "Voted", {"tx": "a", "yes": True})]
+    for tx, (ms, commit) in outcomes.items():
+        seen += [TraceObservation(ms * 1000, "n1", "Began", {"tx": tx})]
+        seen += [TraceObservation(ms * 1000, "n1", "Decided", {"tx": tx, "commit": commit})]
+    axes = sb.figure(replace(view(run), observations=tuple(seen)), "in-doubt").axes[0]
+    labels = {text.get_text(): text.xy[0] for text in axes.texts if text.get_text()[1:2] == " "}
+    assert labels == {"b committed": 2.1, "d aborted": 12}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -179,19 +180,25 @@ def _draw_decisions(axes: Axes, run: RunView, nodes: Sequence[str]) -> list[Arti
 def _label_transactions(
     axes: Axes, run: RunView, nodes: Sequence[str], transactions: Sequence[TransactionOutcome]
 ) -> None:
-    """Write each outcome above the coordinator's row at its time, where there is space."""
+    """Write each outcome above the coordinator's row at its time.
+
+    A label is dropped if it would cover another label, or a transaction with another outcome.
+    """
     char_us = _CHAR_WIDTH * text_magnification(axes) * (run.end_us - run.begin_us)
     free_from: dict[str, float] = dict.fromkeys(nodes, run.begin_us)
-    for name, node, _, outcome, outcome_us in sorted(transactions, key=lambda one: one.outcome_us):
+    ordered = sorted(transactions, key=lambda one: one.outcome_us)
+    times = [one.outcome_us for one in ordered]
+    for name, node, _, outcome, outcome_us in ordered:
         text = f"{name} {outcome}"
         width = len(text) * char_us
-        wanted = min(outcome_us, run.end_us - width)
-        at = max(wanted, free_from.get(node, 0))  # a label may move by its width to make room
-        if (
-            node in nodes
-            and outcome_us >= run.begin_us
-            and at <= min(wanted + width, run.end_us - width)
-        ):
+        # A label that moved would stand over another transaction. At the edge, it ends at its own.
+        is_at_edge = outcome_us + width > run.end_us
+        at = outcome_us - width if is_at_edge else outcome_us
+        if node not in nodes or at < free_from[node]:
+            continue
+        below = ordered[bisect_left(times, at) : bisect_left(times, at + width)]
+        if all(one.outcome == outcome for one in below if one.coordinator == node):
             free_from[node] = at + width + char_us
-            place = (seconds(at), nodes.index(node) - 0.42)
-            annotate(axes, text, place, xytext=(1, 0), va="bottom", boxed=True)
+            place = (seconds(outcome_us), nodes.index(node) - 0.42)
+            side = "right" if is_at_edge else "left"
+            annotate(axes, text, place, xytext=(0, 0), ha=side, va="bottom", boxed=True)
