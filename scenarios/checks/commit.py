@@ -185,7 +185,7 @@ def in_doubt(run: RunResult) -> dict[str, Any]:
 
     * ``transactions``, ``committed`` and ``aborted`` count the transactions and their outcomes.
     * ``doubts`` counts the periods of doubt, and ``still`` those that are open at the end.
-      ``longest_us`` and ``mean_us`` give their length.
+      ``longest_us`` and ``mean_us`` give their length, and ``still_us`` the oldest open one's.
     * ``forced`` and ``lazy`` count the log records by kind.
     """
     needs_began = "decisions" not in run.scenario.kinds.watched
@@ -201,6 +201,7 @@ def in_doubt(run: RunResult) -> dict[str, Any]:
         "aborted": outcomes.count(False),
         "doubts": len(spans),
         "still": sum(until is None for _, _, _, until in spans),
+        "still_us": max((run.end_us - at for _, _, at, end in spans if end is None), default=0),
         "longest_us": max(lengths, default=0),
         "mean_us": round(mean(lengths)) if lengths else 0,
         "forced": _records(run, "Forced"),

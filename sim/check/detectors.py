@@ -241,7 +241,7 @@ def _completeness_check(bound_us: int, stable_from_us: int | None) -> _RunChecke
         # The target need not have booted: a node that crashes before its first step is crashed.
         since = max(crash, stable, *record.monitor_boots[:1])
         due = _convergence_deadline_us(record, since, bound_us)
-        return _check_output_after_deadline(record, True, due, f"crashed at {shown(crash)}")
+        return _check_output_after_deadline(record, True, due, f"crashed at {shown(crash)}", crash)
 
     return check_run
 
@@ -266,18 +266,22 @@ def _check_pairs(check_pair: _PairChecker, records: Sequence[PairRecord]) -> lis
 
 
 def _check_output_after_deadline(
-    record: PairRecord, suspected: bool, due_us: int, status: str
+    record: PairRecord, suspected: bool, due_us: int, status: str, since_us: int = 0
 ) -> _PairResult:
     """Check that a monitor's view of its target is right from ``due_us`` to the end of the run.
 
     The monitor must suspect the target throughout if ``suspected`` is true, and trust it otherwise.
+    ``status`` says what has been true of the target since ``since_us``.
     """
     if due_us > record.end_us:
         return _Pending(record, due_us)
     wrong = record.find_first_output_equal_to(not suspected, due_us, record.end_us)
     if wrong is None:
         return _PairHeld(record, record.end_us - due_us)
-    if wrong.time_us == due_us:
+    earlier = [one.time_us for one in record.suspicion_changes() if one.time_us <= due_us]
+    if wrong.time_us == due_us and suspected and earlier and earlier[-1] >= since_us:
+        did = f"trusted it again at {shown(earlier[-1])}, and did not suspect it at"
+    elif wrong.time_us == due_us:
         did = f"{'did not yet suspect' if suspected else 'still suspected'} it at"
     else:
         verb = "stopped suspecting" if suspected else "began to suspect"

@@ -12,6 +12,7 @@ from splitbrain.report.run_timeline import fault_words, narration, stored_timeli
 from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.record import record_run, record_trace
 from splitbrain.scenarios.runs.initial_states import initial_states
+from splitbrain.sim.units import parse_duration
 from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import source_of
 from tests.report.timeline_oracle import SENTENCES, KnownRun, Line, check_line
@@ -65,7 +66,7 @@ def commit(rng):
     workload = []
     for number, at in enumerate(sorted(rng.sample(range(1, 1500), rng.choice([2, 3, 6])))):
         shards = rng.sample(["n2", "n3", "n4"], rng.choice([2, 3]))
-        amounts = {f"{node}/k{number}": rng.choice([1] * 7 + [-1]) for node in shards}
+        amounts = {f"{node}/k{number % 2}": rng.choice([1] * 7 + [-1]) for node in shards}
         workload.append(
             {"at": f"{at}ms", "node": "n1", "invoke": "Transact", "with": {"add": amounts}}
         )
@@ -94,6 +95,28 @@ def unequal_stale_logs(rng):
 def three_nodes_cut_off(rng):
     faults = [{"at": f"{n}s", "until": "9s", "partition": [[f"n{n}"]]} for n in (1, 2, 3)]
     return 12_000, {"protocol": "heartbeat", "nodes": 5, "faults": faults}
+
+
+def overload(rng):
+    slow = {"at": "5s", "slow": "n1..n3", "factor": 100, "interleave": True}
+    parameters = {"detectors": {"fixed": {"timeout": "1500ms"}}}
+    scenario = {"protocol": "heartbeat", "nodes": 6, "service": "8ms", "parameters": parameters}
+    return 25_000, scenario | {"faults": [slow]}
+
+
+def short_partition(rng):
+    parameters = {"detectors": {"short": {"use": "fixed", "timeout": "3s"}, "phi": {}}}
+    faults = [{"at": "10s", "for": "2500ms", "partition": "halves"}]
+    return 16_000, {"protocol": "heartbeat", "nodes": 5, "parameters": parameters, "faults": faults}
+
+
+def stale_candidate(rng):
+    end_ms, scenario = raft(rng)
+    faults = [
+        {"at": "0s", "until": "1500ms", "partition": [["n3"]]},
+        {"at": "1500ms", "partition": [["n1"]]},
+    ]
+    return end_ms, scenario | {"nodes": 3, "faults": faults}
 
 
 def old_entry_on_a_majority(rng):
@@ -128,7 +151,7 @@ def clients_cut_off(rng):
     return 2000, scenario | {"traffic": traffic, "faults": faults}
 
 
-def random_run(family, seed):
+def random_run(family, seed, **changes):
     rng = random.Random(seed)
     end_ms, scenario = family(rng)
     faults = []
@@ -138,7 +161,8 @@ def random_run(family, seed):
         faults.append({"at": f"{at}ms", **fault, **rng.choice([{}, *[{"for": f"{length}ms"}] * 4])})
     with warnings.catch_warnings(action="ignore"):  # random settings may deserve a warning
         return sb.run(
-            {"faults": faults} | scenario | {"duration": f"{end_ms}ms", "checks": []}, seed
+            {"faults": faults} | scenario | {"duration": f"{end_ms}ms", "checks": []} | changes,
+            seed,
         )
 
 
@@ -163,6 +187,8 @@ def check_run(run, rng):
     for now, is_over, shown in [*cases, (run.end_us, True, told)]:
         known = KnownRun(events, run.scenario.nodes, invocations, now)
         known.is_over = is_over
+        if "vote_timeout" in run.scenario.raw.get("parameters", {}):
+            known.vote_timeout_us = parse_duration(run.scenario.raw["parameters"]["vote_timeout"])
         known.initial_logs = run.scenario.raw.get("parameters", {}).get("logs", {})
         for line in shown:
             try:
@@ -188,8 +214,8 @@ def assert_stored_like_live(run):
 
 SEEDS = {raft: 11, detectors: 8, gossiped_heartbeats: 3, gossip: 10, commit: 40}
 SEEDS |= {unequal_stale_logs: 2, three_nodes_cut_off: 1}  # for sentences that are rare at random
-SEEDS |= {slow_server: 2, clients_cut_off: 6}
-SEEDS |= {old_entry_on_a_majority: 1, no_vote_before_a_crash: 1}
+SEEDS |= {slow_server: 2, clients_cut_off: 6, overload: 2, short_partition: 2}
+SEEDS |= {old_entry_on_a_majority: 1, no_vote_before_a_crash: 1, stale_candidate: 2}
 
 
 def check_families(seeds_of):

@@ -21,7 +21,7 @@ def brief_metric_lines(result: Mapping[str, Any]) -> Iterator[str]:
     skipped = result.get("skipped_metrics", {})
     for family, found in result["metrics"].items():
         if found and family in ("qos", "qos-over-seeds"):
-            yield from _detector_table(found)
+            yield from _detector_table(found, result.get("verdict") == "violated")
         elif found or family not in skipped:
             yield truncate(one_line(_line(family, found)), _WIDTH)
         if family == "maelstrom":
@@ -54,9 +54,11 @@ def _straggler(metric: Mapping[str, Any]) -> str:
     return f"; {rank} arrives last and waits only {duration(wait_us)}" if is_clear else ""
 
 
-def _detector_table(found: _Found) -> Iterator[str]:
+def _detector_table(found: _Found, is_violated: bool) -> Iterator[str]:
     seeds = max(one.get("seeds", 1) for one in found.values())
     first = "detector" if seeds == 1 else f"detector ({seeds} seeds)"
+    if seeds == 1 and is_violated:  # the timeline above it ends at the violation
+        first = "detector (whole run)"
     rows = [(first, "detects a crash in", "false suspicions", "mean length")]
     for name, one in found.items():
         lasts = duration(one["t_m"] and one["t_m"]["value"])
@@ -129,7 +131,9 @@ def describe_transactions(found: _Found) -> str:
     text = ", ".join(f"{number:,} {outcome}" for outcome, number in outcomes.items() if number)
     doubt = f"in doubt for at most {duration(found['longest_us'])}"
     if found["still"]:
-        doubt = f"{found['still']:,} still in doubt, the longest ≥ {duration(found['longest_us'])}"
+        doubt = f"{found['still']:,} still in doubt, the longest ≥ {duration(found['still_us'])}"
+        if found["longest_us"] > found["still_us"]:
+            doubt += f"; an earlier doubt lasted {duration(found['longest_us'])}"
     return f"transactions: {text}; {doubt if found['doubts'] else 'none in doubt'}"
 
 

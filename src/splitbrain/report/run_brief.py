@@ -73,8 +73,9 @@ def _verdict(run: RunResult) -> Iterator[str]:
     if first is not None:
         yield from labelled("violated", f"{first.check}: {first.property}")
         yield from first.brief_lines(faults=False)
-        later = [_named(kind, found, is_kind=True) for kind, found in failures(run)[1:]]
-        others = [wrapped(f"also violated: {text}") for text in later]
+        others = [
+            wrapped(f"also violated: {_name_failure(run, *one)}") for one in failures(run)[1:]
+        ]
         yield from first_few(others, _MAX_LISTED, "violations")
     elif verdict.verdict == "ok":
         names = [_with_main_count(name, found) for name, found in run.checks]
@@ -92,6 +93,12 @@ def _verdict(run: RunResult) -> Iterator[str]:
     yield from first_few(unknown, _MAX_LISTED, "unknown checks")
     if verdict.verdict != "ok" and (held := [n for n, f in run.checks if f.verdict == "ok"]):
         yield from wrapped(f"ok: {join_first(held, 2 * _MAX_LISTED)}")
+
+
+def _name_failure(run: RunResult, kind: str, found: Result) -> str:
+    """Name a violation by its kind, or by its check if that says more, such as the detector."""
+    check = next(name for name, result in run.checks if result is found)
+    return _named(check if CheckName.parse(check).id == kind else kind, found, is_kind=True)
 
 
 def _named(name: str, found: Result, *, is_kind: bool = False) -> str:

@@ -37,6 +37,11 @@ class LazyEvents(Sequence[Event]):
         if self._lines and self._lines[-1].startswith(b'{"end":'):
             self._lines.pop()
 
+    @property
+    def lines(self) -> Sequence[bytes]:
+        """The events as JSON text, for a reader that decodes only a part of each."""
+        return self._lines
+
     def __len__(self) -> int:
         return len(self._lines)
 

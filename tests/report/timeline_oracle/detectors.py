@@ -11,8 +11,23 @@ def suspicions(run, line, is_down):
     return [one for one in found if run.is_down(one["peer"], one["step"]) == is_down]
 
 
+def partition_behind(run, row):
+    """Return when the partition began that kept a node from hearing a suspect, or None."""
+    pair, begun = (row["node"], row["peer"]), {e["fault"]: e["t"] for e in run.of_kind("fault")}
+    if any(one["value"]["$"] == "Gossip" for one in run.of_kind("message")):  # news is relayed
+        return 0 if run.is_cut(*pair, row["t"]) else None
+    since = None
+    for event in reversed(run.events[: row["step"]["id"]]):
+        link = event["node"], event.get("src")
+        if event["kind"] == "message" and link == pair:
+            break
+        if {*link} == {*pair} and (cut := re.match(r"partition \((\d+)", event.get("reason", ""))):
+            since = begun[int(cut[1])]
+    return since
+
+
 def mistakes(run, line):
-    return [s for s in suspicions(run, line, False) if not run.is_cut(s["node"], s["peer"], s["t"])]
+    return [one for one in suspicions(run, line, False) if partition_behind(run, one) is None]
 
 
 def check_pairs(text, rows):
@@ -47,24 +62,29 @@ def suspicion_across_a_partition(run, line, pairs, order):
     check_order(order, check_pairs(pairs, rows))
 
 
+@sentence(rf"([^;]* suspects? [^;]*), because the partition dropped messages{_ORDER}")
+def suspicion_after_a_partition(run, line, pairs, order):
+    rows = [s for s in suspicions(run, line, False) if s not in mistakes(run, line)]
+    check_pairs(pairs, rows)
+    assert {*(order or "").split(", then ")} <= {"", *(row["detector"] for row in rows)}
+
+
 @sentence(r"the partition is noticed within ([^;]*)")
 def partition_by_detector(run, line, clauses):
     rows = [s for s in suspicions(run, line, False) if s not in mistakes(run, line)]
-    ends = {event["fault"]: event["t"] for event in run.of_kind("heal")}
+    rows = [row for row in rows if run.is_cut(row["node"], row["peer"], row["t"])]
 
     def delay_of(row):
-        return max(
-            row["t"] - one["t"]
-            for one in run.of_kind("fault")
-            if one["t"] <= row["t"] < ends.get(one["fault"], inf)
-            if any(row["node"] in src and row["peer"] in dst for src, dst in one.get("cut", ()))
-        )
+        return row["t"] - partition_behind(run, row)
 
     for delay, name in (clause.removesuffix(")").split(" (") for clause in clauses.split(", ")):
         assert is_span(delay, [max(delay_of(row) for row in rows if row["detector"] == name)])
 
 
-@sentence(rf"(\d+) suspicions? of NODES(, who \w+ down| across the partition){_ORDER}")
+@sentence(
+    rf"(\d+) suspicions? of NODES"
+    rf"(, who \w+ down| across the partition|, because the partition [a-z ]+?){_ORDER}"
+)
 def counted_suspicions(run, line, count, peers, circumstance, order):
     rows = suspicions(run, line, "down" in circumstance)
     rows = [row for row in rows if row not in mistakes(run, line)]
@@ -79,7 +99,40 @@ def mistakes_by_detector(run, line, pairs, counts):
     said = {name: int(n) for name, n in re.findall(r"(\w+) (?:makes )?(\d+)", counts)}
     made = [row["detector"] for row in rows]
     assert said == {name: made.count(name) for name in made}
-    assert all(name in counts for name in ("short", "phi"))
+    if faultless := re.search(r"([a-z ]+) none", counts):
+        assert not any(one["detector"] in faultless[1] for one in suspicions(run, None, False))
+
+
+@sentence(r"([^;]* wrongly [^;]*) \(([a-z]+)\)")
+def mistakes_of_one_detector(run, line, pairs, name):
+    assert {row["detector"] for row in check_pairs(pairs, mistakes(run, line))} == {name}
+
+
+@sentence(r"([^;]*) take 100 times as long for every step \(senders served in any order\)")
+def overload(run, line, names):
+    (fault,) = run.of_kind("fault", line)
+    assert nodes(names) == nodes(fault["text"]) and "100 times" in fault["text"]
+
+
+def check_slow_nodes(run, text, rows, field):
+    """Check a list such as "n4 and n1, n2 (slow)" against one side of some suspicions."""
+    ends = {event["fault"]: event["t"] for event in run.of_kind("heal")}
+    slow = {
+        row[field]
+        for row in rows
+        for one in run.of_kind("fault")
+        if row[field] in one["text"] and "as long" in one["text"]
+        if one["t"] <= row["t"] < ends.get(one["fault"], inf)
+    }
+    for part in text.split(" and "):
+        assert nodes(part) <= (slow if "(slow)" in part else {row[field] for row in rows} - slow)
+
+
+@sentence(r"(\d+) false suspicions? of ([^;]*?)(?: by ([^;]*?))?(?:, eachLASTING)?")
+def counted_mistakes(run, line, count, peers, monitors, lasting):
+    check_slow_nodes(run, peers, mistakes(run, line), "peer")
+    check_slow_nodes(run, monitors or "", mistakes(run, line), "node")
+    mistake(run, line, None, count, lasting, None)
 
 
 @sentence(
@@ -93,6 +146,8 @@ def mistake(run, line, pairs, count, lasting, times):
         ends = run.observed("Trust", node=row["node"], peer=row["peer"])
         ends += [e for e in run.of_kind("crash") if e["node"] in (row["node"], row["peer"])]
         lengths.append(min((e["t"] for e in ends if e["t"] >= row["t"]), default=inf) - row["t"])
+    if lasting is None:
+        return
     for length in re.findall(TIME, lasting):
         assert any(is_span(length, [one]) for one in lengths)
     assert (inf in lengths) or (lasting and "until" not in lasting)
@@ -118,18 +173,30 @@ def forgetting(run, line, pairs):
 
 @sentence(
     r"(\w+) (?:detects a crash in SPAN and |does not react to a crash and )?"
-    r"makes (no|\d+) mistakes?( apart from the partition)?"
+    r"makes (no|\d+) mistakes?(?:, (all|\d+) across the partition)?"
 )
 def detector(run, line, name, delays, count, apart):
-    assert count.replace("no", "0") == str(sum(s["detector"] == name for s in mistakes(run, None)))
-    assert bool(apart) == (len(suspicions(run, None, False)) > len(mistakes(run, None)))
-    last = {}
-    for row in (row for row in suspicions(run, None, True) if row["detector"] == name):
-        causes = [e["t"] for e in run.of_kind("crash") if e["node"] == row["peer"]]
-        causes += [e["t"] for e in run.of_kind("start") if e["node"] == row["node"]]
-        since = max(at for at in causes if at <= row["t"])
-        last[row["node"], row["peer"], since] = row["t"] - since
-    assert is_span(delays, last.values()) if delays else not last
+    own = [one for one in suspicions(run, None, False) if one["detector"] == name]
+    assert count.replace("no", "0") == str(len(own))
+    cut_off = sum(partition_behind(run, one) is not None for one in own)
+    assert cut_off == (len(own) if apart == "all" else int(apart or 0))
+    times = [*detection_times(run, name)]
+    assert is_span(delays, times) if delays else not times
+
+
+def detection_times(run, name):
+    """Yield Chen's T_D: until the suspicion that stands when the crash is no longer observed."""
+    for crash in run.of_kind("crash"):
+        peer = crash["node"]
+        for node in (one for one in run.servers - {peer} if not run.is_down(one, crash)):
+            ends = (("recover", peer), ("crash", node))
+            later = run.events[crash["id"] :]
+            end = next((e["t"] for e in later if (e["kind"], e["node"]) in ends), inf)
+            fields = {"node": node, "peer": peer, "detector": name}
+            outputs = run.observed("Suspect", **fields) + run.observed("Trust", **fields)
+            outputs = sorted((o for o in outputs if o["t"] < end), key=lambda o: o["step"]["id"])
+            if outputs and outputs[-1]["$"] == "Suspect":
+                yield max(0, outputs[-1]["t"] - crash["t"])
 
 
 @sentence(r"(\d+) cleanups? of NODES")

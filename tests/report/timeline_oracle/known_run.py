@@ -8,6 +8,7 @@ class KnownRun:
     """The events of a run up to the time ``now``, without any later ones."""
 
     initial_logs = MappingProxyType({})
+    vote_timeout_us = 500_000
 
     def __init__(self, events, servers, invocations, now):
         self.events = [event for event in events if event["t"] <= now]
@@ -43,6 +44,7 @@ class KnownRun:
     def steps(self):
         """Yield each event of a server, with the Raft state of all servers before and after it."""
         empty = {"role": "follower", "current_term": 0, "commit_index": 0, "log": ()}
+        empty["voted_for"] = None
         states = {n: empty | {"log": tuple(self.initial_logs.get(n, ()))} for n in self.servers}
         for event in (event for event in self.events if event["node"] in self.servers):
             delta, old = event.get("delta", {}), states[event["node"]]

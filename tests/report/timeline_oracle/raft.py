@@ -46,6 +46,48 @@ def failed_elections(run, line, names, count, terms):
     assert int(count) == exact if run.is_over else int(count) <= exact
 
 
+def refusals(run, line=None):
+    """Yield (event, rule, words) for each refused vote or append that figure 2 forbids."""
+    for event, before, _ in run.steps():
+        replies = [one["value"] for one in event.get("effects", ()) if "send" in one]
+        if not within(line, [event]) or not any(
+            r.get("granted", r.get("success")) is False for r in replies
+        ):
+            continue
+        m, old, src = event["value"], before[event["node"]], event["src"]
+        log, vote = (0, *old["log"]), old["voted_for"]
+        term = max(old["current_term"], log[-1])  # a node with an initial log starts in its term
+        if m["term"] < term:
+            yield event, "stale term", f"term {m['term']} is over"
+        elif m["$"] == "AppendEntries" and (index := m["prev_log_index"]) >= len(log):
+            yield event, "missing entry", f"has no entry {index}"
+        elif m["$"] == "AppendEntries":
+            words = f"entry {index} has term {log[index]}, not {m['prev_log_term']}"
+            yield event, "conflicting entry", words
+        elif m["term"] == term and vote not in (None, src):
+            yield (
+                event,
+                "already voted",
+                f"already voted for {vote}".replace(event["node"], "itself"),
+            )
+        elif (m["last_log_term"], m["last_log_index"]) < (log[-1], len(log) - 1):
+            yield event, "log behind", f"{src}'s log is behind"
+
+
+@sentence(r"NODES refuses? to vote for (n\d): ([^;]*)")
+def refused_vote(run, line, names, candidate, words):
+    rows = [e for e, _, why in refusals(run, line) if (e["src"], why) == (candidate, words)]
+    assert nodes(names) <= who(row for row in rows if row["value"]["$"] == "RequestVote")
+
+
+@sentence(r"(\d+) refused votes? \(([^;]*)\)")
+def counted_refusals(run, line, total, clauses):
+    rules = [rule for e, rule, _ in refusals(run, line) if e["value"]["$"] == "RequestVote"]
+    said = dict(clause.split(": ") for clause in clauses.split(", "))
+    assert int(total) == sum(map(int, said.values()))
+    assert all(0 < int(count) <= rules.count(rule) for rule, count in said.items())
+
+
 def removals(run, line):
     """Yield (event, index, term, whether it was committed, copies) for each removed entry."""
     committed = set()

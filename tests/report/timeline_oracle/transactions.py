@@ -32,11 +32,42 @@ def commit(run, line, name, voters):
     assert nodes(voters) == who(v for v in own["Voted"] if v["yes"]) == {*began["participants"]}
 
 
-@sentence(r"(T\d+) aborts: NODES votes? no")
-def no_vote(run, line, name, voters):
+@sentence(
+    r"(T\d+) aborts: NODES votes? no(?:, because (T\d+) holds the lock on (\S+)(?: at (n\d))?)?"
+)
+def no_vote(run, line, name, voters, holder, key, where):
     votes = [vote for vote in run.transaction(name)["Voted"] if not vote["yes"]]
     assert within(line, votes[:1])
     assert nodes(voters) == who(vote for vote in votes if vote["t"] == votes[0]["t"])
+    locks = {
+        vote["node"]: locks_in_the_way(run, vote) for vote in votes if vote["t"] == votes[0]["t"]
+    }
+    if holder:
+        assert (run.transaction(holder)["Began"][0]["tx"], key) in locks[where or voters]
+    else:
+        assert not any(locks.values())
+
+
+def locks_in_the_way(run, vote):
+    """Return the (transaction, key) of each lock that a vote needed, judging by the operations."""
+
+    def keys_of(tx):
+        call = run.observed("Began", tx=tx)[0]["step"]["value"]
+        return {key for key in call["add"] if key.startswith(vote["node"])}
+
+    own = [o for o in run.observed("Voted", node=vote["node"], yes=True) if is_before(o, vote)]
+    ended = [o["tx"] for o in run.observed("Decided", node=vote["node"]) if is_before(o, vote)]
+    holders = [one["tx"] for one in own if one["tx"] not in ended]
+    # A crash erases an abort that was only buffered, and the locks come back.
+    for doubt in (o for o in run.observed("InDoubt", node=vote["node"]) if is_before(o, vote)):
+        ends = run.observed("Decided", node=vote["node"], tx=doubt["tx"])
+        if not any(is_before(doubt, end) and is_before(end, vote) for end in ends):
+            holders.append(doubt["tx"])
+    return [(tx, key) for tx in holders for key in keys_of(tx) & keys_of(vote["tx"])]
+
+
+def is_before(one, other):
+    return one["step"]["id"] < other["step"]["id"]
 
 
 @sentence(r"(T\d+) aborts: (n\d) crashed before it decided")
@@ -47,9 +78,9 @@ def abort_after_a_crash(run, line, name, node):
 
 
 @sentence(r"(T\d+) aborts: no vote from NODES within the vote timeout \(SPAN\)")
-def abort_after_a_timeout(run, line, name, silent, waited):
+def abort_after_a_timeout(run, line, name, silent, timeout):
     _, began, first = first_decision(run, line, name, False)
-    assert first["step"]["value"]["$"] == "VotesDue" and is_span(waited, [first["t"] - began["t"]])
+    assert first["step"]["value"]["$"] == "VotesDue" and is_span(timeout, [run.vote_timeout_us])
     between = run.events[began["step"]["id"] : first["step"]["id"]]
     votes = [e for e in between if e["kind"] == "message" and e["value"]["$"] == "Vote"]
     heard = {event["src"] for event in votes if event["value"]["tx"] == began["tx"]}
@@ -67,8 +98,11 @@ def abort_on_an_inquiry(run, line, name, node, src):
     assert node not in who(own["Voted"])
 
 
-@sentence(r"(\d+) transactions: (\d+) commit, (\d+) abort(?:, (\d+) cannot begin| \(.*\))?")
-def counted_outcomes(run, line, total, commits, aborts, refused):
+@sentence(
+    r"(\d+) transactions: (\d+) commit, (\d+) abort(?:, (\d+) cannot begin)?"
+    r"(?: \((\d+) lock conflicts?\)| \(.*\))?"
+)
+def counted_outcomes(run, line, total, commits, aborts, refused, conflicts):
     first = {}
     for one in sorted(
         run.observed("Decided") + run.observed("Voted", yes=False), key=lambda o: o["t"]
@@ -77,6 +111,8 @@ def counted_outcomes(run, line, total, commits, aborts, refused):
     outcomes = [one.get("commit", False) for one in within(line, first.values())]
     assert [int(commits), int(aborts)] == [outcomes.count(True), outcomes.count(False)]
     assert int(total) == len(outcomes) + int(refused or 0)
+    no_votes = [one for one in within(line, first.values()) if one["$"] == "Voted"]
+    assert not conflicts or int(conflicts) == sum(bool(locks_in_the_way(run, v)) for v in no_votes)
 
 
 def doubts_about(run, text):

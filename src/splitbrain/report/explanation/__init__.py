@@ -16,6 +16,7 @@ from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain._user_warnings import warn_user
 from splitbrain.report.explanation.app_state import with_app_state
 from splitbrain.report.explanation.candidates import Candidates
+from splitbrain.report.explanation.causes import with_causes
 from splitbrain.report.explanation.changed_defaults import describe_changed_defaults
 from splitbrain.report.explanation.clocks import describe_clocks, with_exact_clocks
 from splitbrain.report.explanation.exceptions import events_with_failed_step, with_exception
@@ -46,6 +47,7 @@ _LINK_LOSS = "loss"  # the reason of a drop; a fault's losses also give its inde
 _MAX_RERUN_MESSAGES = 1_000_000  # a longer run was probably left unrecorded to save memory
 _NOT_REPEATED = "The failure does not repeat when its seed runs again, so no steps are known"
 _NO_TRACE = "The steps are not known, because there is no trace of this failure"
+_BEST_GUESS = "The cause is not known: the check names no event, so these steps are a best guess"
 _NEEDS_CLOCKS = "With exact clocks, the same run does not have this failure"
 
 
@@ -107,6 +109,7 @@ def _explain_recorded(run: RunResult, kind: str, rerun: bool) -> Explanation:
         witness = replace(witness, notes=(*witness.notes, defaults))
     selected = explain_witness(*with_app_state(run, witness, events, states_at_start(run)))
     located = _or_else(partial(with_locations, selected, run, events), selected)
+    located = _or_else(partial(with_causes, located, run, events, _BEST_GUESS), located)
     return with_threads(with_exception(located, run), run)
 
 
@@ -248,7 +251,7 @@ def _caveats(
     if not chosen:
         yield "The cause is not known: no event of the trace concerns this violation"
     elif not (found.named or found.operation_ends or any(map(found.changes_field, steps))):
-        yield "The cause is not known: the check names no event, so these steps are a best guess"
+        yield _BEST_GUESS
     if len(others) > _MAX_OTHER_FAULTS:
         yield f"{len(others)} earlier faults do not appear in these steps"
     elif others:

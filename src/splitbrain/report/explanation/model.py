@@ -13,6 +13,7 @@ from typing import Any, Literal
 import msgspec
 from msgspec import Struct
 
+from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import columns
@@ -136,6 +137,8 @@ class Explanation(Struct, frozen=True, kw_only=True):
         notes: Further remarks, such as that the cause is not known. A note that contains line
             breaks quotes a program's output.
         idle_threads: For each node, the stacks of its idle threads, which the short form omits.
+        causes: Who waited for whom, or why a node suspected or refused another, where the trace
+            proves it. ``notes`` states them too.
     """
 
     check: str
@@ -151,6 +154,7 @@ class Explanation(Struct, frozen=True, kw_only=True):
     frames: tuple[Location, ...] = ()
     notes: tuple[str, ...] = ()
     idle_threads: tuple[str, ...] = ()
+    causes: tuple[Cause, ...] = ()
 
     def to_json(self) -> dict[str, Any]:
         """Return the explanation as a JSON-serializable dict."""

@@ -79,11 +79,13 @@ def _timeline(record: RunRecord, violation: Entry | None, max_lines: int) -> Tim
     max_lines -= len(last)
     if len(summarize(facts, len(facts))) > max_lines:
         facts = fold_repetitions(facts, record.usage)
-    entries = [
-        Entry(one[0].at_us, _last_us(one), one[0].kind, one[0].describe(one), nodes_of(one))
-        for one in summarize(facts, max_lines)
-    ]
-    return Timeline((*entries, *last))
+    return Timeline((*map(_entry_of, summarize(facts, max_lines)), *last))
+
+
+def _entry_of(facts: Sequence[Fact]) -> Entry:
+    first, causes = facts[0], tuple(cause for fact in facts for cause in fact.causes)[:MAX_LINES]
+    text = first.describe(facts)
+    return Entry(first.at_us, _last_us(facts), first.kind, text, nodes_of(facts), causes)
 
 
 def _last_us(facts: Sequence[Fact]) -> int:
@@ -112,6 +114,7 @@ def read_facts(
         is_detailed: Whether to include routine events, for a page that plays the run.
         is_over: Whether the run has ended, so that its results can be told.
     """
+    is_complete = until_us is None
     until_us = record.end_us if until_us is None else until_us
     stops, groups = find_stops(record), leaders.tenures_by_group(record)
     transactions = Transactions(record)
@@ -141,7 +144,8 @@ def read_facts(
     }
     if is_over:
         facts += logs.lag_facts(record, stops)
-        facts += suspicions.detector_facts(record, suspected, until_us)
+    if is_over and is_complete:  # totals up to a violation would contradict the metric ``qos``
+        facts += suspicions.detector_facts(record, stops, suspected)
     return sorted((fact for fact in facts if fact.at_us <= until_us), key=partial(_order, late))
 
 

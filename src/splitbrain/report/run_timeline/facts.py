@@ -6,6 +6,7 @@ from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
+from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.number_format import duration
 from splitbrain.sim.node_lists import format_nodes as format_nodes
 
@@ -33,6 +34,7 @@ class Fact:
         is_period: Whether ``describe`` says how long it lasted.
         is_ongoing: Whether its end is not known yet, on a page that shows an earlier time.
         last_us: When it last happened, if it stands for the repetitions of a fault.
+        causes: Why it happened, if it is a refusal.
     """
 
     at_us: int
@@ -49,6 +51,7 @@ class Fact:
     is_period: bool = False
     is_ongoing: bool = False
     last_us: int = 0
+    causes: tuple[Cause, ...] = ()
 
 
 def group_by(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:

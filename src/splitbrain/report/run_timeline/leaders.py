@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Container, Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
 from typing import TYPE_CHECKING
@@ -30,6 +31,8 @@ from splitbrain.sim.check.elections import (
 
 if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
+
+_RULES = {"stale-term": "stale term", "already-voted": "already voted", "log-behind": "log behind"}
 
 
 def _leader_events(roles: Sequence[RoleChange]) -> Iterator[LeaderEvent]:
@@ -103,7 +106,7 @@ def election_facts(
     """Yield the candidacies in terms that nobody won, and in detail the others too."""
     group_of = record.group_of
     won = {(group_of.get(one.node), one.term) for own in groups for one in own}
-    candidacies = []
+    candidacies, told = [], set()
     for own in group_by(record.states.roles, lambda one: one.node).values():
         for one, after in zip(own, [*own[1:], None], strict=True):
             if one.role == "candidate" and one.term:
@@ -119,6 +122,36 @@ def election_facts(
             yield replace(fact, key=group_of[one.node], until_us=until_us, is_period=True)
         elif is_detailed:
             yield replace(fact, describe=_describe_candidacies, key=one.term)
+        else:
+            continue
+        told.add((one.node, one.term))
+    yield from _refusal_facts(record, told) if told else ()
+
+
+def _refusal_facts(record: RunRecord, candidacies: Container[tuple[str, int]]) -> Iterator[Fact]:
+    """Yield the votes that some candidates, given with their terms, were refused by a rule."""
+    requests = {
+        event["id"]: event
+        for event in record.events_with(b'"last_log_term":')
+        if event["kind"] == "message" and isinstance(request := event["value"], dict)
+        if type(request.get("term")) is int and (event["src"], request["term"]) in candidacies
+    }
+    for number, cause in record.refusals(requests.values()).items():
+        at, nodes, causes = requests[number]["t"], (cause.node,), (cause,)
+        yield Fact(at, "election", _describe_refusals, nodes, is_minor=True, causes=causes)
+
+
+def _describe_refusals(facts: Sequence[Fact]) -> str:
+    causes = [fact.causes[0] for fact in facts]
+    clauses = []
+    for (peer, text), same in group_by(causes, lambda one: (one.peer, one.text)).items():
+        who = with_verb([*{one.node: None for one in same}], "refuses", "refuse")
+        clauses.append(f"{who} to vote for {peer}: {text}")
+    counts = Counter(_RULES[one.reason] for one in causes).most_common()
+    counted = ", ".join(f"{rule}: {count}" for rule, count in counts)
+    return first_fitting(
+        "; ".join(clauses), f"{pluralize(len(causes), 'refused vote')} ({counted})"
+    )
 
 
 def _describe_candidacies(facts: Sequence[Fact]) -> str:

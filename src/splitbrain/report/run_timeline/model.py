@@ -12,14 +12,16 @@ import msgspec
 from msgspec import Struct
 
 from splitbrain._runtime.text import truncate
+from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.explanation.brief import WIDTH
 from splitbrain.report.sanitize import one_line
+from splitbrain.sim.cluster.recorder import encode_json
 
 MAX_LINES = 12
 MARKS = {"fault": "!", "repair": "+", "violation": "x"}
 
 
-class Entry(Struct, frozen=True):
+class Entry(Struct, frozen=True, omit_defaults=True):
     """One line of a timeline.
 
     Attributes:
@@ -30,6 +32,7 @@ class Entry(Struct, frozen=True):
             ``doubt``, ``operation``, ``membership``, ``outage``, ``exit`` or ``observation``.
         text: What happened, in words.
         nodes: The nodes at which it happened.
+        causes: For refused votes, the rule or the lock behind each of the first few.
     """
 
     from_us: int
@@ -37,6 +40,7 @@ class Entry(Struct, frozen=True):
     kind: str
     text: str
     nodes: tuple[str, ...] = ()
+    causes: tuple[Cause, ...] = ()
 
 
 class Timeline(Struct, frozen=True):
@@ -46,7 +50,9 @@ class Timeline(Struct, frozen=True):
 
     def to_json(self) -> list[dict[str, Any]]:
         """Return the entries as JSON data."""
-        return [{**msgspec.structs.asdict(one), "nodes": [*one.nodes]} for one in self.entries]
+        return [
+            msgspec.json.decode(encode_json(one)) | {"nodes": [*one.nodes]} for one in self.entries
+        ]
 
     def lines(self) -> Iterator[str]:
         """Yield one line for each entry: ``!`` marks a fault, ``+`` its end, ``x`` a violation."""

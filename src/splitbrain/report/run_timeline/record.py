@@ -16,6 +16,8 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import msgspec
 
 from splitbrain.protocols.client import Outcome
+from splitbrain.report.diagnosis.model import Cause
+from splitbrain.report.diagnosis.refusals import find_refusals
 from splitbrain.report.run_timeline.observations import is_routine
 from splitbrain.report.run_timeline.states import States, read_states
 from splitbrain.report.run_timeline.values import as_data, revive
@@ -142,6 +144,10 @@ class RunRecord:
         """Return some events by id; none without a trace."""
         lines = enumerate(islice(self.lines(), 1, max(ids, default=-1) + 2))
         return {one["id"]: one for one in (_decode(line) for n, line in lines if n in ids)}
+
+    def refusals(self, steps: Iterable[dict[str, Any]]) -> dict[int, Cause]:
+        """Return the causes of the refusals among some steps, by event id."""
+        return find_refusals(steps, islice(self.lines(), 1, None), self.initial_states)
 
     def events_with(self, *texts: bytes) -> Iterator[dict[str, Any]]:
         """Yield the events whose JSON contains any of the texts."""

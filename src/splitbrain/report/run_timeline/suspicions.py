@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain._runtime.text import join_with_and, pluralize
 from splitbrain.protocols.contract import field_of
+from splitbrain.report.diagnosis.silence import is_slowed
 from splitbrain.report.run_timeline.facts import (
     Fact,
     first_fitting,
@@ -17,14 +18,24 @@ from splitbrain.report.run_timeline.facts import (
     nodes_of,
     with_verb,
 )
-from splitbrain.report.run_timeline.faults import Stop, cuts_at, stop_at
+from splitbrain.report.run_timeline.faults import Stop, stop_at
 from splitbrain.report.run_timeline.observations import documented_kind
+from splitbrain.report.run_timeline.partitions import Separations
 from splitbrain.report.run_timeline.values import format_value
-from splitbrain.sim.check.stream import STOPS
+from splitbrain.sim.check.detector_episodes import extract_qos_samples
+from splitbrain.sim.check.stream import STOPS, NodeEvent
+from splitbrain.sim.check.suspicion_timeline import PairRecord
 
 if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
-    from splitbrain.sim.faults.usage import Usage
+
+
+class _Mistake(NamedTuple):
+    """The compared detectors, those that never err, and which of the two nodes were slowed down."""
+
+    detectors: tuple[str, ...]
+    faultless: list[str]
+    slow: list[str]
 
 
 def find_detectors(record: RunRecord) -> tuple[str, ...]:
@@ -48,7 +59,10 @@ def suspicion_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
     false: dict[str, list[Fact]] = {}
     detected: set[tuple[str, str, str, int]] = set()
     initial: set[Fact] = set()
-    for at, node, seen, _ in record.honest:
+    faultless = [*detectors]
+    suspects = (one for one in record.honest if documented_kind(one[2]) == "Suspect")
+    separations = Separations(record, [(event, str(seen.peer)) for *_, seen, event in suspects])
+    for at, node, seen, event in record.honest:
         if seen in STOPS:
             for fact in held.pop(node, {}).values():
                 fact.until_us = fact.until_us or at
@@ -68,15 +82,18 @@ def suspicion_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
                 is_first = (node, peer, detector, since_us) not in detected
                 detected.add((node, peer, detector, since_us))
                 fact.describe = _describe_down if is_first else _describe_down_again
-                fact.data = at - since_us
             elif at in boots.get(node, ()) or at < min(boots.get(peer, ()), default=0):
                 initial.add(fact)
-            elif cuts := [cut for cut in cuts_at(record, at) if _separates(cut, node, peer)]:
-                fact.describe = _describe_apart
-                fact.data = at - min(cut.start_time_us for cut in cuts)
+            elif cut := separations.find(event, at, node, peer):
+                has_healed = at >= (cut.fault_with_actual_times.until_us or at + 1)
+                fact.describe = _describe_after_partition if has_healed else _describe_apart
+                fact.data = at - cut.start_time_us
             else:
-                fact.is_period, fact.data = not detectors, detectors
+                slow = [one for one in (node, peer) if is_slowed(record.usage, one, at, at)]
+                fact.is_period, fact.data = not detectors, _Mistake(detectors, faultless, slow)
                 false.setdefault(peer, []).append(fact)
+            if stop is None and fact not in initial and detector in faultless:
+                faultless.remove(detector)  # earlier facts share the list
             own[peer, detector] = fact
             if fact not in initial:
                 yield fact
@@ -89,39 +106,62 @@ def suspicion_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
                 yield Fact(at, "suspicion", _describe_trust, (node,), peer, is_minor=True)
 
 
-def detector_facts(record: RunRecord, suspicions: Sequence[Fact], at: int) -> Iterator[Fact]:
-    """Yield each compared detector's detection time and mistakes, up to a time."""
-    known = [fact for fact in suspicions if fact.at_us <= at]
-    is_split = any(fact.describe is _describe_apart for fact in known)
-    for name in find_detectors(record):
-        own = group_by((fact for fact in known if fact.label == name), lambda fact: fact.describe)
-        mistakes = _count_mistakes(own.get(_describe_false, ()))
-        text, brief = f"makes {mistakes}", mistakes
-        if is_split:
-            text += " apart from the partition"
-        # A late heartbeat can undo a detection, so the last one counts (Chen's T_D).
-        detections = [*own.get(_describe_down, ()), *own.get(_describe_down_again, ())]
-        if last := {(one.nodes, one.text, one.at_us - one.data): one.data for one in detections}:
-            delays = format_range([*last.values()])
-            text, brief = f"detects a crash in {delays} and {text}", f"{delays}, {brief}"
-        elif any(fact.describe is _describe_down for fact in known):
+def detector_facts(
+    record: RunRecord, stops: Sequence[Stop], suspicions: Sequence[Fact]
+) -> Iterator[Fact]:
+    """Yield each compared detector's detection time and mistakes, as in the metric ``qos``."""
+    detectors = find_detectors(record)
+    pairs = group_by(_pair_records(record, stops) if detectors else (), lambda one: one.run)
+    samples = {name: [*map(extract_qos_samples, pairs.get(name, ()))] for name in detectors}
+    cut_off = (_describe_apart, _describe_after_partition)
+    for name, own in samples.items():
+        count = sum(one.mistakes for one in own)
+        brief = _count_mistakes(count)
+        text = f"makes {brief}"
+        if apart := sum(fact.label == name and fact.describe in cut_off for fact in suspicions):
+            text += f", {'all' if apart >= count else apart} across the partition"
+        if detections := [us for one in own for us in one.t_d_us]:
+            delays = format_range(detections)
+            brief, text = f"{delays}, {brief}", f"detects a crash in {delays} and {text}"
+        elif any(one.t_d_us for others in samples.values() for one in others):
             text = f"does not react to a crash and {text}"
+        at = record.end_us
         yield Fact(at, "detector", _describe_detectors, (), f"{name} {text}", name, data=brief)
 
 
-def _count_mistakes(facts: Sequence[Fact]) -> str:
-    return pluralize(len(facts), "mistake") if facts else "no mistake"
+def _pair_records(record: RunRecord, stops: Sequence[Stop]) -> Iterator[PairRecord]:
+    """Yield the outputs of each detector about each pair. ``run`` holds the detector's name."""
+    outputs: dict[str, dict[tuple[str, str], list[tuple[int, bool]]]] = {}
+    for at, node, seen, _ in record.honest:
+        if seen is NodeEvent.RECOVER:  # a restart clears the suspicions
+            for own in outputs.get(node, {}).values():
+                own.append((at, False))
+        elif (kind := documented_kind(seen)) in ("Suspect", "Trust") and seen.peer != node:
+            key = format_value(field_of(seen, "detector")), str(seen.peer)
+            outputs.setdefault(node, {}).setdefault(key, []).append((at, kind == "Suspect"))
+    downs: dict[str, list[tuple[int, int]]] = {}
+    for stop in (stop for stop in stops if stop.kind == "crash"):
+        until_us = record.end_us + 1 if stop.until_us is None else stop.until_us
+        downs.setdefault(stop.node, []).append((stop.at_us, until_us))
+    for node, by_peer in outputs.items():
+        for (name, peer), own in by_peer.items():
+            boots = [record.boots.get(one, ()) for one in (node, peer)]
+            yield PairRecord(
+                *(node, peer, 0, record.end_us, tuple(own)),
+                downs=tuple(downs.get(peer, ())),
+                monitor_downs=tuple(downs.get(node, ())),
+                run=name,
+                monitor_boots=boots[0],
+                booted_us=max(min(times, default=record.end_us) for times in boots),
+            )
+
+
+def _count_mistakes(count: int) -> str:
+    return pluralize(count, "mistake") if count else "no mistake"
 
 
 def _describe_detectors(facts: Sequence[Fact]) -> str:
     return facts[0].text if len(facts) == 1 else "; ".join(f"{f.key}: {f.data}" for f in facts)
-
-
-def _separates(cut: Usage, node: str, peer: str) -> bool:
-    directions = (node, peer), (peer, node)
-    return sum((node in side) != (peer in side) for side in cut.groups) == 2 or any(
-        a in src and b in dst for src, dst in cut.blocked for a, b in directions
-    )
 
 
 def _who(facts: Sequence[Fact], singular: str, plural: str) -> str:
@@ -163,6 +203,10 @@ def _describe_apart(facts: Sequence[Fact]) -> str:
     return first_fitting(f"the partition is noticed within {clauses}", text)
 
 
+def _describe_after_partition(facts: Sequence[Fact]) -> str:
+    return _describe(", because the partition dropped messages", facts, by_name=True)
+
+
 def _describe(circumstance: str, facts: Sequence[Fact], by_name: bool) -> str:
     text = f"{pluralize(len(facts), 'suspicion')} of {format_nodes(f.text for f in facts)}"
     text += circumstance
@@ -174,19 +218,29 @@ def _describe(circumstance: str, facts: Sequence[Fact], by_name: bool) -> str:
 
 def _describe_false(facts: Sequence[Fact]) -> str:
     who, lengths = _who(facts, "wrongly suspects", "wrongly suspect"), format_lengths(facts)
-    if detectors := facts[0].data:
+    is_repeated = len(facts) > len({(fact.nodes, fact.text) for fact in facts})
+    if facts[0].data.detectors:
         made = group_by(facts, lambda fact: fact.label)
         (name, first), *rest = made.items()
-        clauses = [f"{name} makes {_count_mistakes(first)}"]
+        clauses = [f"{name} makes {_count_mistakes(len(first))}"]
         clauses += (f"{name} {len(own)}" for name, own in rest)
-        if faultless := [name for name in detectors if name not in made]:
+        if faultless := facts[0].data.faultless:
             clauses.append(f"{join_with_and(faultless)} none")
+        if len(clauses) == 1 and not is_repeated:
+            return first_fitting(f"{who} ({name})", f"live nodes are suspected: {clauses[0]}")
         counts = ", ".join(clauses)
         return first_fitting(f"{who}: {counts}", f"live nodes are suspected: {counts}", counts)
-    is_repeated = len(facts) > len({(fact.nodes, fact.text) for fact in facts})
     times = f" ({len(facts)} times)" if is_repeated else ""
     total = pluralize(len(facts), "false suspicion")
-    return first_fitting(f"{who}{lengths}{times}", f"{total}, each{lengths}" if lengths else total)
+    slow, each = {node for fact in facts for node in fact.data.slow}, lengths and f", each{lengths}"
+
+    def name_nodes(nodes: Iterable[str]) -> str:
+        parts = group_by(nodes, lambda node: " (slow)" if node in slow else "")
+        return " and ".join(format_nodes(own) + mark for mark, own in sorted(parts.items()))
+
+    of = f"{total} of {name_nodes(fact.text for fact in facts)}"
+    by = f"{of} by {name_nodes(nodes_of(facts))}"
+    return first_fitting(f"{who}{lengths}{times}", by + each, of + each, of, total + each)
 
 
 def _describe_forgetting(facts: Sequence[Fact]) -> str:

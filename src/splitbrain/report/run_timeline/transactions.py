@@ -5,9 +5,12 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from statistics import median
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._runtime.text import pluralize
+from splitbrain.report.diagnosis.suspicions import timer_length_us
 from splitbrain.report.number_format import duration
 from splitbrain.report.run_timeline.facts import (
     TEXT_WIDTH,
@@ -25,11 +28,17 @@ from splitbrain.report.run_timeline.faults import find_stops, stop_at
 from splitbrain.report.run_timeline.model import MAX_LINES
 from splitbrain.report.run_timeline.observations import documented_kind
 from splitbrain.report.run_timeline.operations import format_call
-from splitbrain.sim.check.commit import Transaction, collect_transactions, in_doubt_periods
+from splitbrain.sim.check.commit import (
+    Transaction,
+    collect_transactions,
+    format_tx_id,
+    in_doubt_periods,
+)
 from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.cluster import OperationRecord
 
 if TYPE_CHECKING:
+    from splitbrain.report.diagnosis.model import Cause
     from splitbrain.report.run_timeline.record import RunRecord
 
 _LONG_DOUBT = 3
@@ -65,6 +74,7 @@ class Transactions:
                 place = invocations[tx].id - bisect_left(others, invocations[tx].id)
             name = str(tx) if type(tx) in (str, int) and tx != "" else f"T{place + 1}"
             self.names[tx] = f"transaction {name}" if name.isdecimal() else name
+        self._names_by_id = {format_tx_id(tx): name for tx, name in self.names.items()}
         is_numbered = len(invocations) == len(self.found) and not any(
             type(tx) in (str, int) for tx in self.found
         )
@@ -130,7 +140,11 @@ class Transactions:
         }
         aborts = [one.decided[0][3] for one in self.found.values() if one.outcome is False]
         ends = [decisions[tx, node][3] for tx, node, _, until in doubts if until is not None]
-        steps = self._record.events({*aborts, *ends})
+        no_votes = [event for one in self.found.values() for _, event in one.refused.values()]
+        steps = self._record.events({*aborts, *ends, *no_votes})
+        timers = (steps[n] for n in aborts if steps.get(n, {}).get("kind") == "timer")
+        steps |= self._record.events({timer["cause"] for timer in timers} - {None})
+        locks = self._record.refusals(steps[n] for n in no_votes if n in steps)
         silent = self._find_silent_participants(steps)
         for tx, one in self.found.items():
             is_notable = not one.outcome and len(self.found) < MAX_LINES
@@ -139,7 +153,7 @@ class Transactions:
                 nodes, others = (one.coordinator,), format_nodes(one.participants)
                 text = f"{one.coordinator} begins {self.names[tx]} with {others}"
                 yield Fact(one.began_us, "transaction", joined, nodes, text, tx, is_minor=True)
-            yield from self._outcome_facts(one, steps, silent.get(tx, ()))
+            yield from self._outcome_facts(one, steps, silent.get(tx, ()), locks)
         for tx, node, since, until in doubts:
             name, is_told = self.names[tx], until is not None and until <= until_us
             if is_told:
@@ -231,7 +245,11 @@ class Transactions:
         return {one.tx: [n for n in one.participants if not was_heard(one, n)] for one in timed_out}
 
     def _outcome_facts(
-        self, one: Transaction, steps: Mapping[int, Any], silent: Sequence[str]
+        self,
+        one: Transaction,
+        steps: Mapping[int, Any],
+        silent: Sequence[str],
+        locks: Mapping[int, Cause],
     ) -> Iterator[Fact]:
         name = self.names[one.tx]
 
@@ -241,7 +259,7 @@ class Transactions:
             fact.label, fact.data = verb, reason
             return fact
 
-        at, node, commit, step = one.decided[0] if one.decided else (self._record.end_us, "", 0, -1)
+        at, node, commit, _ = one.decided[0] if one.decided else (self._record.end_us, "", 0, -1)
         if one.no and (no_us := min(one.no.values())) <= at:
             voters = [voter for voter, us in one.no.items() if us == no_us]
             votes = f"{with_verb(voters, 'votes', 'vote')} no"
@@ -249,15 +267,23 @@ class Transactions:
                 text = f"{votes} on {name}"
                 yield Fact(no_us, "transaction", _describe_conflicts, (*voters,), text, one.tx)
             else:  # it needs nobody's consent, so the transaction is aborted from now on
-                yield outcome(no_us, voters, "abort", votes)
+                events = (one.refused[voter][1] for voter in voters if voter in one.refused)
+                causes = tuple(locks[event] for event in events if event in locks)
+                reason = votes + self._describe_lock(causes[0], voters) if causes else votes
+                yield replace(outcome(no_us, voters, "abort", reason), causes=causes)
         elif one.outcome is False:
-            yield outcome(at, [node], "abort", self._abort_reason(one, steps.get(step, {}), silent))
+            yield outcome(at, [node], "abort", self._abort_reason(one, steps, silent))
         if commit:
             yes = [voter for voter, us in one.yes.items() if us <= at]
             reason = f"{format_nodes(yes)} voted yes" if yes else ""
             if yes and (others := {*one.participants}.difference(yes)):
                 reason += f", but not {format_nodes(sorted(others))}"
             yield outcome(at, [node], "commit", reason)
+
+    def _describe_lock(self, cause: Cause, voters: Sequence[str]) -> str:
+        holder = self._names_by_id.get(cause.holder, cause.holder)
+        where = f" at {cause.node}" if len(voters) > 1 else ""
+        return f", because {holder} holds the lock on {cause.key}{where}"
 
     def _conflict_facts(self) -> Iterator[Fact]:
         for tx, one in self.found.items():
@@ -268,15 +294,20 @@ class Transactions:
                     yield Fact(at, "transaction", _describe_conflicts, (node,), text, tx)
 
     def _abort_reason(
-        self, one: Transaction, step: Mapping[str, Any], silent: Sequence[str]
+        self, one: Transaction, steps: Mapping[int, Any], silent: Sequence[str]
     ) -> str:
-        """Say why the first node aborted, given its step, or return "" if the run does not tell."""
-        (at, node, _, _), src = one.decided[0], step.get("src")
+        """Say why the first node aborted, or return "" if the run does not tell."""
+        at, node, _, event = one.decided[0]
+        step = steps.get(event, {})
+        src = step.get("src")
         if one.coordinator in (node, src) and self._crashed(one.coordinator, one.began_us, at):
             return f"{one.coordinator} crashed before it decided"
-        waited = duration(at - one.began_us)
         if silent:
-            return f"no vote from {format_nodes(silent)} within the vote timeout ({waited})"
+            # Only a timer that was set at the beginning is the vote timeout; others may poll.
+            armed, missing = steps.get(step["cause"], {}), f"no vote from {format_nodes(silent)}"
+            if armed.get("t") == one.began_us and (timeout_us := timer_length_us(armed, step)):
+                return f"{missing} within the vote timeout ({duration(timeout_us)})"
+            return f"{missing} after {duration(at - one.began_us)}"
         # A watched script's timer may as well be a sleep, or its thread's turn to run.
         if step.get("kind") == "timer" and self._record.untraced.needs_began:
             return f"{node} times out"
@@ -294,8 +325,10 @@ def _describe_outcomes(facts: Sequence[Fact]) -> str:
     if counts["refused"]:
         total += f", {counts['refused']} cannot begin"
     reasons = {fact.data for fact in facts if fact.label == "abort"}
-    if len(reasons) == 1 and all(reasons) and not counts["refused"]:
-        total = first_fitting(f"{total} ({reasons.pop()})", total)
+    details = [*reasons] if len(reasons) == 1 and all(reasons) and not counts["refused"] else []
+    if locked := sum(bool(fact.causes) for fact in facts):
+        details.append(pluralize(locked, "lock conflict"))
+    total = first_fitting(*(f"{total} ({detail})" for detail in details), total)
     return first_fitting(joined(facts), total) if len(facts) < 4 else total
 
 

@@ -1,0 +1,37 @@
+"""A cause as data. Explanations and timelines contain it, and ``result.json`` stores it."""
+
+from __future__ import annotations
+
+from msgspec import Struct
+
+
+class Cause(Struct, frozen=True, omit_defaults=True):
+    """Why a node waited, suspected or refused, as far as the trace proves it.
+
+    Attributes:
+        kind: ``waiting``, ``false-suspicion``, ``no-vote``, ``refused-vote`` or ``refused-append``.
+        reason: Why nothing came from ``peer``: ``down``, ``paused``, ``slow``, ``not-sent``,
+            ``dropped``, ``in-transit`` or ``received``, if a message did arrive. For a refusal,
+            the rule: ``locked``, ``stale-term``, ``already-voted``, ``log-behind``,
+            ``missing-entry`` or ``conflicting-entry``.
+        text: The cause in words.
+        node: The node that waited, suspected or refused.
+        peer: The node that it waited for, suspected or refused; empty if any node would do.
+        event: The trace event that shows the reason.
+        gap_us: For a false suspicion, the gap between heartbeats. One that the run does not
+            close counts until its end, and one in relayed news until the suspicion.
+        timeout_us: The timeout that ran out then, if a timer for that peer shows it.
+        key: For a vote of no, the key that was locked.
+        holder: The id of the transaction that held the lock, such as ``n1.1.3``.
+    """
+
+    kind: str
+    reason: str
+    text: str
+    node: str
+    peer: str = ""
+    event: int | None = None
+    gap_us: int | None = None
+    timeout_us: int | None = None
+    key: str = ""
+    holder: str = ""

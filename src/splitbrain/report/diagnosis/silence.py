@@ -1,0 +1,112 @@
+"""Finds out why a node heard nothing from another: what was sent, and what became of it."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, NamedTuple
+
+from splitbrain.report.number_format import format_timestamp
+from splitbrain.report.trace_index import LazyEvents
+from splitbrain.sim.faults.faults import Slow
+from splitbrain.sim.faults.usage import Usage
+from splitbrain.sim.reasons import decode_drop_reason
+from splitbrain.sim.trace.validate import Event
+
+
+class Finding(NamedTuple):
+    """The ``reason``, ``text`` and ``event`` of a `Cause`."""
+
+    reason: str
+    text: str
+    event: int | None = None
+
+
+class Sent(NamedTuple):
+    """A message, the step that sent it, and the event of its arrival or loss, if any."""
+
+    step: Event
+    dst: str
+    value: Any
+    fate: Event | None
+
+    @property
+    def name(self) -> str:
+        """The message's class."""
+        fields = self.value if isinstance(self.value, dict) else {}
+        return str(fields.get("$", "a message"))
+
+    def describe(self) -> Finding:
+        """Name the message, and say what became of it."""
+        name, last = f"{self.name} from {self.step['node']}", self.fate or self.step
+        at = format_timestamp(last["t"])
+        if self.fate is None:
+            return Finding(
+                "in-transit", f"{name}, left at {at} and was not yet handled", last["id"]
+            )
+        if last["kind"] == "message":
+            return Finding("received", f"{name}, arrived at {at}", last["id"])
+        why = decode_drop_reason(last["reason"]).kind
+        return Finding("dropped", f"{name}, was dropped at {at} ({why})", last["id"])
+
+
+def is_slowed(usage: Sequence[Usage], node: str, from_us: int, to_us: int) -> bool:
+    """Return whether a fault slowed a node's steps at any time in a period."""
+    faults = (one.fault_with_actual_times for one in usage if node in one.targets)
+    return any(
+        isinstance(one, Slow) and one.at_us <= to_us and from_us < (one.until_us or to_us + 1)
+        for one in faults
+    )
+
+
+class Past:
+    """The events of a trace up to a time. ``last`` is the id of the last of them."""
+
+    def __init__(self, events: LazyEvents, until_us: int) -> None:
+        self.events, self.until_us = events, until_us
+        self.last = bisect_right(events, until_us, key=lambda event: event["t"]) - 1
+
+    def backwards(self, word: Any, first: int = 0) -> Iterator[Event]:
+        """Yield the events whose JSON contains a value, latest first, down to the id ``first``."""
+        return (self.events[n] for n in reversed(self.events.containing(word, self.last, first)))
+
+    def last_of(self, node: str, *kinds: str) -> Event | None:
+        """Return a node's latest crash, recovery, pause or resumption, of the given kinds."""
+        found = reversed(self.events.of_kinds(kinds, self.last))
+        return next((event for event in found if event["node"] == node), None)
+
+    def outage(self, node: str) -> Finding | None:
+        """Say since when a node is down or paused, or return None if it runs."""
+        for reason, start, ends in (("down", "crash", ()), ("paused", "pause", ("resume",))):
+            if (last := self.last_of(node, start, "recover", *ends)) and last["kind"] == start:
+                text = f"has been {reason} since {format_timestamp(last['t'])}"
+                return Finding(reason, text, last["id"])
+        return None
+
+    def messages(
+        self, node: str, matches: Callable[[str, str, Any], bool], first: int = 0
+    ) -> Iterator[Sent]:
+        """Yield a node's sent and incoming messages, latest first, by (sender, receiver, value)."""
+        fates: dict[tuple[int, int], Event] = {}
+        for event in self.backwards(node, first):
+            if event["kind"] in ("message", "drop"):
+                sent = event["cause"], event.get("index", -1)
+                if event["kind"] == "message" or sent not in fates:  # one copy may have arrived
+                    fates[sent] = event
+            for index, effect in reversed([*enumerate(event.get("effects", ()))]):
+                if "send" in effect and matches(event["node"], effect["send"], effect["value"]):
+                    fate = fates.get((event["id"], index))
+                    yield Sent(event, effect["send"], effect["value"], fate)
+
+    def between(self, src: str, dst: str, first: int = 0) -> Iterator[Sent]:
+        """Yield the messages from one node to another, latest first."""
+        return self.messages(dst, lambda sender, to, _: (sender, to) == (src, dst), first)
+
+
+def mentions(value: Any, wanted: Any) -> bool:
+    """Return whether JSON data contains a value, at any depth."""
+    if type(value) is type(wanted) and value == wanted:
+        return True
+    if isinstance(value, dict):
+        return wanted in [*value] or mentions([*value.values()], wanted)
+    return isinstance(value, list) and any(mentions(part, wanted) for part in value)

@@ -1,0 +1,116 @@
+"""Explains a false suspicion: the gap between heartbeats, the timeout, and what caused the gap."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import chain, islice
+
+from splitbrain._runtime.text import pluralize
+from splitbrain.report.diagnosis.model import Cause
+from splitbrain.report.diagnosis.silence import Finding, Past, is_slowed, mentions
+from splitbrain.report.number_format import duration, format_timestamp
+from splitbrain.sim.faults.usage import Usage
+from splitbrain.sim.trace.validate import Event
+
+_SAMPLED_MESSAGES = 20
+
+
+def explain_suspicion(
+    past: Past, step: Event, peer: str, usage: Sequence[Usage], end_us: int
+) -> Cause | None:
+    """Explain why a timer made a node suspect a live peer. The run ends at ``end_us``."""
+    if step["kind"] != "timer" or step["cause"] is None:
+        return None
+    node, armed, timeout_us = step["node"], past.events[step["cause"]], None
+    # A timer that polls all peers, or one that probes, does not show the timeout of a heartbeat.
+    if armed["kind"] in ("message", "start") and mentions(step["value"], peer):
+        timeout_us = timer_length_us(armed, step)
+    heard = armed
+    if timeout_us is None:
+        if not _exchanges_only_heartbeats(past, node, peer):
+            return None
+        own = (
+            one for one in past.backwards(node) if one["node"] == node and one["id"] < step["id"]
+        )
+        inputs = (one for one in own if one["kind"] in ("message", "start"))
+        heard = next((one for one in inputs if one.get("src", peer) == peer), armed)
+    gap_us, src = step["t"] - heard["t"], heard.get("src", peer)
+    if src != peer:  # the news is relayed, so the link from the peer proves nothing
+        found = _find_stall(past, usage, (peer, node), heard["t"]) or Finding("", "")
+        text = f"{node} had no news of {peer} for {duration(gap_us)} (the last came from {src})"
+    else:
+        found = _explain_gap(past, usage, step, heard, peer)
+        if found.reason == "received":
+            text = f"{node} had accepted no heartbeat from {peer} for {duration(gap_us)}"
+        else:
+            ahead = (
+                past.events[n] for n in past.events.containing(peer, len(past.events), step["id"])
+            )
+            ends = (
+                e["t"]
+                for e in ahead
+                if (e["kind"], e["node"], e.get("src")) == ("message", node, peer)
+            )
+            gap_us = next(ends, end_us) - heard["t"]
+            text = f"{node} heard nothing from {peer} for {duration(gap_us)}"
+    text += "" if timeout_us is None else f", and its timeout was {duration(timeout_us)}"
+    text += f"; {found.text}" if found.text else ""
+    return Cause("false-suspicion", found.reason, text, node, peer, found.event, gap_us, timeout_us)
+
+
+def _exchanges_only_heartbeats(past: Past, node: str, peer: str) -> bool:
+    """Return whether two nodes use one class of message. Between probes, silence is normal."""
+    both = (islice(past.between(*link), _SAMPLED_MESSAGES) for link in ((node, peer), (peer, node)))
+    return len({one.name for one in chain(*both)}) == 1
+
+
+def timer_length_us(armed: Event, fired: Event) -> int | None:
+    """Return the duration for which one step set the timer that fired in another."""
+    sets = (one for one in reversed(armed.get("effects", ())) if one.get("set") == fired["value"])
+    return next((one["after"] for one in sets if type(one.get("after")) is int), None)
+
+
+def _explain_gap(
+    past: Past, usage: Sequence[Usage], step: Event, heard: Event, peer: str
+) -> Finding:
+    """Say what became of the peer's messages that followed the last one that was heard."""
+    node, first = step["node"], heard["cause"] + 1 if "src" in heard else heard["id"]
+    sent = [*past.between(peer, node, first)]
+    # What arrives in the same microsecond as the timer, but after it, is late too.
+    sent = [
+        one if one.fate and one.fate["id"] < step["id"] else one._replace(fate=None)
+        for one in sent
+        if one.step["id"] < step["id"]
+    ]
+    if not sent:
+        silent = f"{peer} sent it nothing more"
+        if stall := _find_stall(past, usage, (peer,), heard["t"]):
+            return stall._replace(text=f"{silent}: {stall.text}")
+        return Finding("not-sent", silent)
+    if ignored := next((one for one in sent if one.describe().reason == "received"), None):
+        found = ignored.describe()
+        return found._replace(text=f"the last message, {found.text} and did not renew the timer")
+    found = sent[-1].describe()
+    text = f"the next message, {found.text}"
+    if alike := sum(one.describe().reason == found.reason for one in sent[:-1]):
+        text += f", like {pluralize(alike, 'later one')}"
+    if found.reason == "in-transit" and (stall := _find_stall(past, usage, (node,), heard["t"])):
+        return stall._replace(text=f"{text}: {stall.text}")
+    return found._replace(text=text)
+
+
+def _find_stall(
+    past: Past, usage: Sequence[Usage], nodes: Sequence[str], since_us: int
+) -> Finding | None:
+    """Find one of some nodes that was down, paused or slow after a time."""
+    for node in nodes:
+        for reason, start, end in (("down", "crash", "recover"), ("paused", "pause", "resume")):
+            events = past.events.of_kinds((start, end, "crash"), past.last)
+            own = [one for one in events if one["node"] == node]
+            for began, ended in zip(own, [*own[1:], None], strict=False):
+                if began["kind"] == start and (ended is None or ended["t"] > since_us):
+                    text = f"{node} was {reason} from {format_timestamp(began['t'])}"
+                    return Finding(reason, text, began["id"])
+        if is_slowed(usage, node, since_us, past.until_us):
+            return Finding("slow", f"{node} was slowed down")
+    return None

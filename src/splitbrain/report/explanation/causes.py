@@ -1,0 +1,27 @@
+"""Adds to an explanation the causes that the trace proves."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from splitbrain.report.diagnosis.violations import explain_refusals, find_causes
+from splitbrain.scenarios.checks.violation_kinds import failures
+
+if TYPE_CHECKING:
+    from splitbrain.report.explanation.model import Explanation
+    from splitbrain.report.trace_index import LazyEvents
+    from splitbrain.scenarios.runs.result import RunResult
+
+
+def with_causes(known: Explanation, run: RunResult, events: LazyEvents, caveat: str) -> Explanation:
+    """Add the check's causes in place of the note ``caveat``, or explain the last refusal shown."""
+    violation = next(found for kind, found in failures(run) if kind == known.kind)
+    if causes := find_causes(run, violation, events):
+        stated = f"Cause: {'; '.join(one.text for one in causes)}"
+        others = (note for note in known.notes if note != caveat)
+        return replace(known, causes=causes, notes=(stated, *others))
+    # A refusal among the steps has a cause, but need not be that of the violation.
+    last = explain_refusals(run, events, [step.event for step in known.steps])[-1:]
+    return replace(known, causes=(*last,), notes=(*(one.text for one in last), *known.notes))

@@ -1,0 +1,78 @@
+"""Finds the suspicions of live nodes that a partition accounts for."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from itertools import islice
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from splitbrain.report.run_timeline.faults import cuts_at
+from splitbrain.sim.reasons import decode_drop_reason
+
+if TYPE_CHECKING:
+    from splitbrain.report.run_timeline.record import RunRecord
+    from splitbrain.sim.faults.usage import Usage
+
+
+class _Event(msgspec.Struct):
+    id: int = -1
+    node: str | None = None
+    kind: str = ""
+    cause: int | None = None
+    src: str | None = None
+    reason: str = ""
+
+
+class Separations:
+    """Tells which partition kept a node from hearing a peer that it suspects.
+
+    ``suspicions`` are the (event, peer) pairs that will be asked about.
+    """
+
+    def __init__(self, record: RunRecord, suspicions: Collection[tuple[int, str]]) -> None:
+        self._record = record
+        self._dropped_by: dict[tuple[int, str], Usage] = {}
+        self._is_direct = False
+        cuts = {one.index: one for one in record.usage if one.groups or one.blocked}
+        if cuts and suspicions:
+            self._read_trace(cuts, suspicions)
+
+    def _read_trace(self, cuts: dict[int, Usage], suspicions: Collection[tuple[int, str]]) -> None:
+        peers_at: dict[int, list[str]] = {}
+        for number, peer in suspicions:
+            peers_at.setdefault(number, []).append(peer)
+        senders: dict[int | None, str] = {}
+        broken: dict[tuple[str | None, str | None], Usage] = {}  # since the first heard the second
+        for one in map(msgspec.json.Decoder(_Event).decode, islice(self._record.lines(), 1, None)):
+            if one.kind == "message" and one.src:
+                senders[one.id] = one.src
+                broken.pop((one.node, one.src), None)
+            elif one.kind == "drop" and (index := decode_drop_reason(one.reason).fault) in cuts:
+                for pair in ((one.node, one.src), (one.src, one.node)):  # an answer needs a request
+                    broken.setdefault(pair, cuts[index])
+            for peer in peers_at.get(one.id, ()):
+                if senders.get(one.id, senders.get(one.cause, peer)) != peer:
+                    self._is_direct = False  # a third node brought the news, as in gossip
+                    return
+                self._is_direct = True
+                if cut := broken.get((one.node, peer)):
+                    self._dropped_by[one.id, peer] = cut
+
+    def find(self, event: int, at: int, node: str, peer: str) -> Usage | None:
+        """Return the partition that dropped their messages since the node last heard the peer.
+
+        If news is relayed, or there is no trace, return the one that lies between them now.
+        """
+        if self._is_direct:
+            return self._dropped_by.get((event, peer))
+        cuts = (cut for cut in cuts_at(self._record, at) if _separates(cut, node, peer))
+        return min(cuts, key=lambda cut: cut.start_time_us, default=None)
+
+
+def _separates(cut: Usage, node: str, peer: str) -> bool:
+    directions = (node, peer), (peer, node)
+    return sum((node in side) != (peer in side) for side in cut.groups) == 2 or any(
+        a in src and b in dst for src, dst in cut.blocked for a, b in directions
+    )

@@ -1,0 +1,269 @@
+"""A violation states its cause, and only what the trace proves."""
+
+import json
+from functools import partial
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
+from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
+from splitbrain.report.diagnosis.model import Cause
+from splitbrain.report.diagnosis.refusals import find_refusals
+from splitbrain.report.diagnosis.violations import explain_refusals
+from splitbrain.report.explanation import Explanation, explain
+from splitbrain.report.metrics_brief import describe_transactions
+from splitbrain.report.run_brief import brief_report
+from splitbrain.report.trace_index import LazyEvents
+from splitbrain.sim.check.detectors import check_strong_completeness
+from splitbrain.sim.check.suspicion_timeline import PairRecord
+from splitbrain.sim.units import parse_duration
+from tests.report import test_narration as generated
+from tests.report.test_timeline_mechanisms import TEXTBOOK, run_of, texts
+from tests.report.timeline_oracle import KnownRun
+from tests.report.timeline_oracle.causes import check_cause
+from tests.report.timeline_oracle.raft import refusals
+
+
+def write(at, node, *keys):
+    return {"at": at, "node": node, "invoke": "Transact", "with": {"write": dict.fromkeys(keys, 1)}}
+
+
+COMMIT = {"protocol": "2pc", "nodes": 3, "link": "10ms", "duration": "6s"}
+COMMIT["workload"] = [write("1s", "n1", "n2/x", "n3/y")]
+NEVER_BLOCKS = [{"atomic-commit": {"bound": "300ms", "may_block": "never"}}]
+CRASH = [{"at": "1015ms", "crash": "n1"}]
+HEARTBEATS = {"protocol": "heartbeat", "nodes": 2, "link": "10ms", "duration": "20s"}
+HEARTBEATS["parameters"] = {"first_beat": "0s", "detectors": {"fixed": {"timeout": "2500ms"}}}
+
+
+def test_blocked_commit_names_the_coordinator_that_is_down():
+    run = run_of(COMMIT, faults=CRASH, checks=NEVER_BLOCKS)
+    text = "n2 voted yes and waits for the coordinator n1, which has been down since 1.015s"
+    assert explain(run).causes == (Cause("waiting", "down", text, "n2", "n1", event=7),)
+    assert explain(run).notes == (f"Cause: {text}",)
+    assert f"  Cause: {text}" in brief_report(run)
+    assert Explanation.from_json(explain(run).to_json()) == explain(run)
+
+
+@pytest.mark.parametrize("coordinator", ["n3", "n2"], ids=["remote", "its own coordinator"])
+def test_no_vote_names_the_lock_and_its_holder(coordinator):
+    workload = [*COMMIT["workload"], write("2s", coordinator, "n2/w", "n2/x")]
+    run = run_of(COMMIT, workload=workload, faults=CRASH, checks=[])
+    last = run.timeline.to_json()[-1]
+    assert last["text"] == "T2 aborts: n2 votes no, because T1 holds the lock on n2/x"
+    assert [(one["key"], one["holder"]) for one in last["causes"]] == [("n2/x", "n1.1.1")]
+
+
+def test_vote_timeout_is_not_the_time_that_a_paused_coordinator_took():
+    faults = [
+        {"at": "1005ms", "for": "100ms", "partition": [["n3"]]},
+        {"at": "1200ms", "for": "2s", "pause": "n1"},
+    ]
+    told = texts(run_of(COMMIT, faults=faults, checks=[]))
+    assert "T1 aborts: no vote from n3 within the vote timeout (500ms)" in told
+
+
+def test_open_doubt_is_kept_apart_from_a_longer_one_that_ended():
+    workload = [*COMMIT["workload"], write("5s", "n1", "n2/x")]
+    faults = [{"at": "1025ms", "for": "3s", "partition": [["n3"]]}, {"at": "5015ms", "crash": "n2"}]
+    run = run_of(COMMIT, workload=workload, faults=faults, checks=[], metrics=["in-doubt"])
+    assert describe_transactions(run.metrics["in-doubt"]).endswith(
+        "1 still in doubt, the longest ≥ 990ms; an earlier doubt lasted 3.52s"
+    )
+
+
+@pytest.mark.parametrize(
+    ("fault", "reason", "gap_us"),
+    [
+        ({"pause": "n1"}, "paused", 4_500_000),
+        ({"link": {"from": "n1", "to": "n2"}, "both": False, "loss": "100%"}, "dropped", 5_000_000),
+    ],
+)
+def test_false_suspicion_has_its_gap_its_timeout_and_their_reason(fault, reason, gap_us):
+    faults = [{"at": "5500ms", "for": "4s", **fault}]
+    run = run_of(HEARTBEATS, faults=faults, checks=["strong-accuracy"])
+    (cause,) = explain(run).causes
+    assert (cause.reason, cause.gap_us, cause.timeout_us) == (reason, gap_us, 2_500_000)
+
+
+def test_polling_detector_gets_a_gap_but_no_guessed_timeout():
+    faults = [{"at": "2s", "for": "1s", "pause": "n1"}]
+    run = run_of(TEXTBOOK / "phi_accrual.yaml", faults=faults, checks=["strong-accuracy"])
+    (cause,) = explain(run).causes
+    assert (cause.reason, cause.timeout_us) == ("paused", None) and "timeout" not in cause.text
+
+
+def test_silence_between_probes_is_not_called_the_cause_of_a_suspicion():
+    faults = [{"at": "10s", "pause": "n1"}]
+    scenario = {"protocol": "swim", "nodes": 3, "duration": "20s", "checks": ["strong-accuracy"]}
+    assert not explain(run_of(scenario, faults=faults)).causes
+
+
+def test_refusal_that_no_rule_explains_gets_no_cause():
+    request = {"term": 2, "last_log_index": 0, "last_log_term": 0}
+    step = {"id": 0, "node": "n1", "kind": "message", "src": "n2", "value": request}
+    step["effects"] = [{"send": "n2", "value": {"term": 2, "granted": False}}]
+
+    def reasons(**fields):
+        state = {"n1": {"fields": {"current_term": 2, "log": [{"term": 0}], **fields}}}
+        found = find_refusals([step], [json.dumps(step).encode()], lambda: state)
+        return [one.reason for one in found.values()]
+
+    assert reasons(voted_for="n3") == ["already-voted"]
+    assert reasons(voted_for="n2") == reasons(log=7) == []
+
+
+def test_completeness_says_when_the_monitor_trusted_a_crashed_node_again():
+    record = PairRecord("n1", "n2", 0, 9_000, ((2_000, True), (3_000, False)), crash_us=1_000)
+    assert "n1 trusted it again at 3ms" in check_strong_completeness([record], 5_000).why
+
+
+def test_report_that_ends_at_a_violation_has_no_totals_that_the_table_contradicts():
+    detectors = {name: {"use": "fixed", "timeout": f"{n}s"} for name, n in (("a", 2), ("b", 4))}
+    faults = [{"at": "5s", "for": "6s", "pause": "n1"}]
+    changes = {"faults": faults, "checks": ["strong-accuracy"], "metrics": ["qos"]}
+    run = run_of(HEARTBEATS, parameters={"detectors": detectors}, **changes)
+    assert texts(run)[1:] == ["n2 wrongly suspects n1 (a)", "strong-accuracy is violated"]
+    assert any(line.startswith("also violated: strong-accuracy[b]") for line in brief_report(run))
+
+
+def test_partition_accounts_for_a_suspicion_only_if_it_dropped_the_heartbeats():
+    healed = run_of(HEARTBEATS, faults=[{"at": "5500ms", "for": "1900ms", "partition": [["n1"]]}])
+    assert "n2 and n1 suspect each other, because the partition dropped messages" in texts(healed)
+    faults = [{"at": "5500ms", "pause": "n1"}, {"at": "7500ms", "partition": [["n1"]]}]
+    assert "n2 wrongly suspects n1 until the end" in texts(run_of(HEARTBEATS, faults=faults))
+
+
+@pytest.mark.slow
+def test_detectors_have_the_same_mistakes_in_the_timeline_as_in_the_metric():
+    runs = [generated.random_run(generated.detectors, seed, metrics=["qos"]) for seed in range(8)]
+    lines = [(run, text) for run in runs for text in texts(run, "detector")]
+    assert lines
+    for run, text in lines:
+        assert f"makes {run.metrics['qos'][text.split()[0]]['mistakes'] or 'no'} mistake" in text
+
+
+def known(run, now):
+    found = KnownRun(run.cluster.recorder.events(), run.scenario.nodes, [], now)
+    found.initial_logs = run.scenario.raw.get("parameters", {}).get("logs", {})
+    return found
+
+
+def crashed_coordinator(rng):
+    end_ms, scenario = generated.commit(rng)
+    vote = {"after": {"sends": "Vote"}, "at": "0s", "crash": "n1"}
+    return end_ms, scenario | {"faults": [vote]}
+
+
+def patient_coordinator(rng, key="n1/x"):
+    end_ms, scenario = generated.commit(rng)
+    faults = [{"at": "0s", "crash": "n2"}]
+    workload = [write("1s", "n1", "n2/x", key)]
+    changes = {"parameters": {"vote_timeout": "9s"}, "faults": faults, "workload": workload}
+    return end_ms, scenario | changes
+
+
+def single_server(rng):
+    traffic = {"clients": 1, "think": "100ms", "client": {"timeout": "80ms"}}
+    faults = [{"at": f"{rng.randint(500, 900)}ms", "crash": "n1"}]
+    return 3000, {"protocol": "raft", "nodes": 1, "traffic": traffic, "faults": faults}
+
+
+def split_votes(rng):
+    parameters = {"election_timeout": "400ms", "pre_vote": False}
+    return 2000, {"protocol": "raft", "nodes": 3, "parameters": parameters, "faults": []}
+
+
+def paused_gossiper(rng):
+    end_ms, scenario = generated.gossiped_heartbeats(rng)
+    return end_ms // 2, scenario | {"faults": [{"at": "5s", "pause": "n2"}]}
+
+
+class IgnoresLaterHeartbeats(PushHeartbeat):
+    def receive_heartbeat(self, ctx, src, m):
+        if m.sequence < 4:
+            super().receive_heartbeat(ctx, src, m)
+
+
+def deaf_monitor(rng):
+    return 9000, {"protocol": IgnoresLaterHeartbeats, "nodes": 3, "faults": []}
+
+
+class NeverInquiresAfterARestart(TwoPhaseCommit):
+    def resume_in_doubt_transactions(self, ctx):
+        pass
+
+
+def forgetful_participant(rng):
+    faults = [{"at": "1025ms", "for": f"{rng.randint(50, 500)}ms", "crash": "n2"}]
+    faults += [{"at": "1015ms", "for": "100ms", "crash": "n1"}]
+    return 3000, COMMIT | {"protocol": NeverInquiresAfterARestart, "faults": faults}
+
+
+def lossy_gossip(rng):
+    end_ms, scenario = generated.gossip(rng)
+    return end_ms, scenario | {"link": {"loss": "40%"}}
+
+
+CHECKS = [
+    (generated.commit, {"atomic-commit": {"bound": "50ms", "may_block": "never"}}, 20),
+    (crashed_coordinator, NEVER_BLOCKS[0], 2),
+    (patient_coordinator, NEVER_BLOCKS[0], 1),
+    (partial(patient_coordinator, key="n3/x"), NEVER_BLOCKS[0], 1),
+    (generated.detectors, "strong-accuracy", 12),
+    (generated.detectors, {"eventual-strong-accuracy": {"bound": "100ms"}}, 4),
+    (generated.overload, "strong-accuracy", 1),
+    (deaf_monitor, "strong-accuracy", 1),
+    (forgetful_participant, NEVER_BLOCKS[0], 1),
+    (paused_gossiper, "strong-accuracy", 4),
+    (generated.raft, {"eventual-leader": {"bound": "1ms"}}, 12),
+    (split_votes, {"eventual-leader": {"bound": "1s"}}, 1),
+    (single_server, {"progress": {"bound": "1s"}}, 2),
+    (lossy_gossip, {"delivered-to-all": {"bound": "100ms"}}, 10),
+]
+
+
+@pytest.mark.slow
+def test_causes_of_generated_violations_agree_with_the_trace():
+    met = set()
+    for family, check, seeds in CHECKS:
+        for seed in range(seeds):
+            run = generated.random_run(family, seed, checks=[check])
+            if (found := explain(run)) is None:
+                continue
+            detectors = run.scenario.raw.get("parameters", {}).get("detectors", {})
+            timeout = detectors.get("fixed", {}).get("timeout")
+            tx = next(iter(dict(run.checks)[found.check].counterexample.keys), None)
+            facts = {"tx": tx if "atomic-commit" in check else None}
+            facts["timeout_us"] = timeout and parse_duration(timeout)
+            before, whole = known(run, found.time_us), known(run, run.end_us)
+            for cause in found.causes:
+                if cause.kind != "no-vote":  # the timeline's oracle checks locks
+                    met.add(check_cause(before, whole, cause.text, **facts))
+    assert met >= {
+        *(("in doubt", why) for why in ("down", "arrived", "left", "was dropped", "restarted")),
+        *(("gap", why) for why in ("not sent", "left", "was dropped", "relayed", "ignored")),
+        *((kind, answer) for kind in ("lacks a vote", "rumor") for answer in (False, True)),
+        *(("client", "down"), ("counting", "down")),
+        *(("refusal", "already voted"), ("still suspects", True)),
+    }
+
+
+@pytest.mark.slow
+def test_each_refusal_of_generated_runs_has_the_rule_of_figure_2():
+    met = set()
+    runs = [generated.random_run(generated.raft, seed) for seed in range(6)]
+    for run in (*runs, sb.run("raft-figure-7")):
+        whole, events = known(run, run.end_us), LazyEvents(run.cluster.recorder)
+        found = explain_refusals(run, events, [*range(len(events))])
+        said = [(one.event, one.reason.replace("-", " "), one.text.split(": ")[1]) for one in found]
+        assert said == [(event["id"], rule, words) for event, rule, words in refusals(whole)]
+        met |= {one.reason for one in found}
+    assert met == {
+        "stale-term",
+        "already-voted",
+        "log-behind",
+        "missing-entry",
+        "conflicting-entry",
+    }
