@@ -14,6 +14,8 @@ from pathlib import Path
 import pytest
 
 from splitbrain.classroom.live.branch_simulation import BranchRun
+from splitbrain.report.diagnosis.violations import explain_refusals
+from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.loader import from_bytes, from_value, load_scenario
 from splitbrain.scenarios.runner import run_scenario
 from tests.browser.conftest import drawn, resize
@@ -380,3 +382,28 @@ def test_messages_pass_around_the_other_nodes_of_a_crowded_ring(open_page):
         nearest = min(math.dist(picture["messages"][key], at) for at in picture["places"].values())
         assert nearest > radius + 9
     page.close()
+
+
+def test_refusals_in_the_picture_name_the_same_rules_as_the_report(open_page):
+    run = run_scenario(load_scenario("raft-figure-7", ()), 1)
+    events, page = LazyEvents(run.cluster.recorder), show(open_page, run)
+    causes = explain_refusals(run, events, [*range(len(events))])
+    assert len({one.reason for one in causes}) >= 3
+    shown = page.evaluate(
+        "ids => ids.map(splitbrain.playground.refusal)", [c.event for c in causes]
+    )
+    assert shown == [one.text.split(": ")[1].removeprefix("already ") for one in causes]
+    last = causes[-1].event
+    page.evaluate("us => splitbrain.goTime(us)", events[last]["t"] + 1)
+    drawn(page)
+    assert shown[-1] in page.locator(".packet .name").all_text_contents()
+
+
+def test_no_vote_in_the_picture_names_the_lock_and_its_holder(open_page):
+    write = {"node": "n1", "invoke": "Transact", "with": {"write": {"n2/x": 1}}}
+    workload = [{"at": "1s", **write}, {"at": "1005ms", **write}]
+    scenario = {"protocol": "2pc", "nodes": 3, "link": "10ms", "workload": workload}
+    page = show(open_page, run_scenario(from_value(scenario | {"duration": "2s"}), 1))
+    go(Teacher(page), 1_018_000)
+    assert "T1 locks n2/x" in page.locator(".packet .name").all_text_contents()
+    assert "no: T1 locks n2/x" in page.locator(".state [data-key=n2]").inner_text()

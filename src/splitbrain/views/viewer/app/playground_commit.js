@@ -37,6 +37,18 @@ const transactions = perRun(() => {
 });
 const txName = (tx) => transactions().find(({ id }) => id === JSON.stringify(tx))?.name;
 
+/** Names the lock that made a node vote no. A coordinator that is a participant too votes in the step of the operation. */
+const refusal = ({ effects = [] }, request, { locks, prepared }) => {
+  const { read, write, add } = request.work ?? request;
+  if (!Array.isArray(read) || !effects.some(({ observe }) => observe?.$ === 'Voted' && observe.yes === false)) return null;
+  const written = [write, add].flatMap((pairs) => (Array.isArray(pairs) ? pairs.map((pair) => pair?.[0]) : Object.keys(pairs ?? {})));
+  for (const [holder, held] of Object.entries(locks?.held ?? {})) {
+    const [key] = [...written.filter((one) => held?.[0]?.includes?.(one)), ...[...written, ...read].filter((one) => held?.[1]?.includes?.(one))].sort();
+    if (key) return `${txName(prepared?.[holder]?.tx) ?? holder} locks ${sb.short(key, 12)}`;
+  }
+  return null;
+};
+
 /** Returns what became of an undecided transaction at its coordinator. */
 const undecided = ({ began, seen }) => {
   const crash = sb.lapses(began.node).find(([kind, from]) => kind === 'crash' && from >= sb.t[began.event] && from <= sb.now);
@@ -56,7 +68,7 @@ const standing = (name, transaction) => {
   const detail = vote ? `voted ${isYes(vote.yes) ? 'yes' : 'no'}` : began && 'coordinates';
   if (doubt?.event > decision?.event) return { outcome: 'in doubt', detail, color: 'fail' }; // a crash erased the decision
   if (decision && isYes(decision.commit)) return { outcome: 'commit', detail, color: 'ok' };
-  if (decision || (vote && !isYes(vote.yes))) return { outcome: 'abort', detail, color: 'crash' };
+  if (decision || (vote && !isYes(vote.yes))) return { outcome: 'abort', detail, why: vote && sb.playground.refusal(vote.event), color: 'crash' };
   if (began) return undecided(transaction);
   return vote || doubt ? { outcome: 'in doubt', detail, color: 'fail' } : null;
 };
@@ -112,8 +124,8 @@ const state = () => {
   const count = hasDisk ? SHOWN_TRANSACTIONS - 1 : SHOWN_TRANSACTIONS;
   const shown = Array.from({ length: count }, (_, at) => past(transactions()).slice(-count)[at]);
   const part = (name, transaction) => {
-    const { outcome, detail, color } = (transaction && standing(name, transaction)) ?? {};
-    return cell(color ? 'solid' : '', color ?? (outcome ? 'ink' : 'faint'), outcome, detail);
+    const { outcome, detail, why, color } = (transaction && standing(name, transaction)) ?? {};
+    return cell(color ? 'solid' : '', color ?? (outcome ? 'ink' : 'faint'), outcome, why ? `no: ${why}` : detail);
   };
   const columns = shown.map((one) => [one?.name, 'minmax(0, 1fr)', (name) => part(name, one)]);
   if (hasDisk) columns.push(['forced records', 'minmax(0, 1.7fr)', forcedRecords]);
@@ -130,5 +142,6 @@ sb.views.commit = () => (transactions().length || isQuietRunOf('atomic-commit') 
   node,
   actions,
   message: () => ({ answers: true }), // a decision is no reply
+  refusal,
   state,
 } : undefined);

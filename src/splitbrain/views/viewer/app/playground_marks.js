@@ -185,7 +185,7 @@ const packet = (message, { at, r, hasText }, box, text) => {
   const { name, tone, hollow, answer } = look;
   const degrees = (180 * Math.atan2(heading[1], heading[0])) / Math.PI;
   const title = `${name} from ${from} to ${to}`;
-  const menu = { title, fields: Object.entries(unwrap(value) ?? {}).filter(([field]) => field !== '$'), actions: [drop && ['Drop', drop]] };
+  const menu = { title: look.why ? `${title}: ${look.why}` : title, fields: Object.entries(unwrap(value) ?? {}).filter(([field]) => field !== '$'), actions: [drop && ['Drop', drop]] };
   return el(
     'g', {
       class: `packet ${hollow ? 'hollow' : ''} ${answer ?? ''}`, transform: `translate(${at})`, style: { color: sb.color(tone) },
@@ -201,13 +201,13 @@ const packet = (message, { at, r, hasText }, box, text) => {
 };
 
 const packets = (messages, room) => {
-  const shown = messages.map((message) => ({ ...message, look: playground.messageLook(message.value) }));
+  const shown = messages.map((message) => ({ ...message, look: playground.messageLook(message.value, message.step) }));
   const markers = placeMarkers(shown, room.space);
   const written = new Set();
   return shown.filter((message) => markers.has(message)).map((message) => {
     const [{ key, look, lost }, marker] = [message, markers.get(message)];
     if (lost) return el('text', { class: 'lost', transform: `translate(${marker.at})`, y: 7, data: { key } }, '✕');
-    const text = [sb.short(look.name, 20), look.detail].filter(Boolean).join(' · ');
+    const text = look.why ?? [sb.short(look.name, 20), look.detail].filter(Boolean).join(' · ');
     const box = (shown.length <= FEW_MESSAGES || !written.has(text)) && labelBox(text, marker, room);
     if (box) written.add(text);
     return packet(message, marker, box, text);
@@ -218,7 +218,7 @@ const packets = (messages, room) => {
  * Draws the layers of nodes, labels and messages so that no text covers anything, nor crosses one of the SVG elements `drawn`.
  * Space goes to nodes first, then to labels, badges, markers and the markers' names.
  * A label is {text, places, avoids, tone, attributes}, where it `avoids` some of the elements.
- * A message is {key, from, to, value, at, ends, heading, ahead, lost, drop}:
+ * A message is {key, step, from, to, value, at, ends, heading, ahead, lost, drop}:
  * `ends` are the nodes of its current hop, `heading` is a unit vector, and `ahead` the distance to the receiver's edge.
  */
 const draw = (labels, messages, drawn) => {

@@ -37,8 +37,15 @@ sb.playground.hasSegments = () => SEGMENTS.some((name) => classes().has(name));
 /** A segment's class says little, so it is labelled with the start of its payload, or with its kind. */
 const segmentLook = (value) => SEGMENTS.includes(value?.$) && { detail: String(value.text ?? value.kind ?? '').trim().replace(/^(.{24}).+/su, '$1…') };
 
-/** Returns {name, tone, hollow, answer, detail}. `answer` is 'yes' or 'no' if the message has exactly one boolean field. */
-sb.playground.messageLook = (envelope) => {
+/** Returns the rule by which a step refused a request, if the node's state proves it. See report/diagnosis/refusals.py. */
+sb.playground.refusal = (step) => {
+  if (!(step >= 0) || !sb.playground.view().refusal) return undefined; // it may precede the page's window
+  const event = sb.event(step);
+  return sb.playground.view().refusal(event, unwrap(event.value) ?? {}, sb.state(event.node, step) ?? {}) || undefined;
+};
+
+/** Returns {name, tone, hollow, answer, why, detail}. `answer` is 'yes' or 'no' if the message has exactly one boolean field. */
+sb.playground.messageLook = (envelope, step) => {
   const value = unwrap(envelope);
   const { tone = 'muted', isReply = false } = classes().get(value?.$) ?? {};
   const own = segmentLook(value) || (sb.playground.view().message?.(value) ?? {});
@@ -46,7 +53,8 @@ sb.playground.messageLook = (envelope) => {
   // In a request, a false field is an option that is switched off, and "no" would read as a refusal.
   const answers = flags.length === 1 && (flags[0] || isReply || own.answers);
   const answer = flags[0] ? 'yes' : 'no';
-  return { name: String(value?.$ ?? 'message'), tone, hollow: isReply, answer: answers ? answer : null, ...own };
+  const why = answers && !flags[0] ? sb.playground.refusal(step) : undefined;
+  return { name: String(value?.$ ?? 'message'), tone, hollow: isReply, answer: answers ? answer : null, why, ...own };
 };
 
 /** Returns the key to the messages between nodes, as [text, tone]. */

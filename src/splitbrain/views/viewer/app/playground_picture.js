@@ -15,7 +15,7 @@ const messages = (all) => {
     const skip = all.filter((one) => one.from === from && one.to === to && one.value.$ === value.$ && canDrop(one)).indexOf(message);
     const drop = skip >= 0 && { message: { from, to }, type: value.$, in_flight: true, skip, does: 'drop' };
     const [ends, at] = [[way.from, way.to], between(way.from, way.to, way.part, 0.22 * radius())];
-    return { key, from, to, value, at, ends, ...heading(...ends, way.part), lost, drop };
+    return { key, step: message.cause - sb.run.first, from, to, value, at, ends, ...heading(...ends, way.part), lost, drop };
   });
 };
 

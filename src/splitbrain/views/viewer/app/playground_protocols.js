@@ -3,6 +3,7 @@
 //   node(name): {lines, tone, badge, badgeTone}            timer(name), timerKey: the timer drawn as an arc
 // and optionally:
 //   message(value): {detail, tone, hollow, answers}        messageKey, key: entries of the legend
+//   refusal(step, request, fields): why that step said no, given the fields of its node after it
 //   fields: those in a node's menu                         actions(name), timeouts(name): [label, action]
 //   choices(name): [label, function], on what to show      role(name): kept while the node is down
 //   suspicions(): [monitor, peer] pairs

@@ -172,6 +172,25 @@ const messageDetail = (value) => {
   return entries.length ? '1 entry' : null;
 };
 
+/** Applies the receiver's rules of RequestVote and AppendEntries, in the order of figure 2. */
+const refusal = ({ node: name, src }, request, { current_term: current, term = current, voted_for: vote, log }) => {
+  const isVote = request.last_log_term !== undefined;
+  if (!isVote && request.prev_log_term === undefined) return null;
+  if (request.term < term) return `term ${request.term} is over`;
+  if (isVote && request.term === term && vote && vote !== src) return `voted for ${vote === name ? 'itself' : vote}`;
+  const entries = Array.isArray(log) ? log : log?.entries;
+  if (!Array.isArray(entries)) return null;
+  const first = log.first ?? (entries[0]?.term === 0 ? 0 : NaN); // only these two show the indexes
+  const [last, index] = [first + entries.length - 1, request.prev_log_index];
+  if (isVote) {
+    const [theirs, own] = [request.last_log_term, entries.at(-1)?.term];
+    return (theirs < own || (theirs === own && request.last_log_index < last)) && `${src}'s log is behind`;
+  }
+  if (index > last) return `has no entry ${index}`;
+  const own = entries[index - first]?.term;
+  return own !== undefined && own !== request.prev_log_term && `entry ${index} has term ${own}, not ${request.prev_log_term}`;
+};
+
 sb.views.raft = () => {
   // A `ballot` or a `view` also counts as a term elsewhere, but Paxos and PBFT have other panels.
   const hasTerm = ([event, name, role]) => role && ['current_term', 'term'].some((field) => field in (sb.state(name, event) ?? sb.run.beginnings[name]?.fields ?? {}));
@@ -195,6 +214,7 @@ sb.views.raft = () => {
     actions: (name) => [request(name)],
     timeouts: (name) => [splitVote(name)],
     message: (value) => ({ detail: messageDetail(value) }),
+    refusal,
     state: hasLogs ? logs : roles,
   };
 };
