@@ -63,6 +63,19 @@ class StateReplay:
             self.fields(node).update({name: before[name] for name in durable if name in before})
 
 
+def with_lasting_watched_logs(initial_states: Mapping[str, Any]) -> dict[str, Any]:
+    """Return initial states in which a crash keeps the log that ``watch`` has read from a script.
+
+    What the script has stored is unknown until it restarts, and any loss shows then.
+    """
+    return {
+        node: {**state, "durable": [*state["durable"], "raft_log"]}
+        if "raft_log" in state.get("fields", ())
+        else state
+        for node, state in initial_states.items()
+    }
+
+
 def copy_value(value: Any) -> Any:
     """Copy the parts of a value that `apply_delta_in_place` can mutate.
 

@@ -70,6 +70,11 @@ class RaftLog(Feed):
         self._last: object = None
         self._before: Reading | None = None  # the previous reading of this incarnation
 
+    def show_previous_log(self) -> None:
+        """Show the log from before a crash until it is read again, so that a loss stands out."""
+        if before := self._numbering.latest.get(self._host.node.id):
+            self._host.process.raft_log = before.log
+
     def postpone(self) -> None:
         """Note that the node is still in the middle of an update."""
         now_us, unread = self._host.cluster.now, self._record.unread

@@ -132,6 +132,8 @@ class Watcher:
             if isinstance(source.feed, feeds.Membership):
                 for suspicion in source.feed.initial_suspicions():
                     ctx.observe(suspicion)
+            elif isinstance(source.feed, RaftLog):
+                source.feed.show_previous_log()
 
     def sample(self, checkpoint: Checkpoint, thread: object) -> None:
         """Read the state, which ``thread`` may have changed, and pass it to the feeds."""

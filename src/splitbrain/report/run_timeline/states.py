@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
 from typing import Any, NamedTuple, TypedDict
@@ -80,6 +80,7 @@ class _Delta(TypedDict, total=False):
     ballot: Any
     view: Any
     log: Any
+    raft_log: Any
     commit_index: Any
 
 
@@ -92,12 +93,30 @@ class _Step(msgspec.Struct):
     delta: _Delta | None = None
 
 
+def _read_steps(lines: Iterable[bytes]) -> Iterator[_Step]:
+    """Decode events, and call the log that ``watch`` reads ``log``, like any other."""
+    for step in map(msgspec.json.Decoder(_Step).decode, lines):
+        if step.delta and "raft_log" in step.delta:
+            step.delta["log"] = step.delta.pop("raft_log")
+        yield step
+
+
+def _watched_nodes(initial: Mapping[str, Any]) -> list[str]:
+    return [node for node, state in initial.items() if "raft_log" in state.get("fields", ())]
+
+
+def _new_replay(initial: Mapping[str, Any]) -> StateReplay:
+    """Return a replay in which a watched log stays as it was last read while its node is down."""
+    watched = {node: {**initial[node], "durable": ["log"]} for node in _watched_nodes(initial)}
+    return StateReplay({**initial, **watched})
+
+
 def read_states(
     lines: Iterable[bytes], groups: Mapping[str, int], initial: Callable[[], Mapping[str, Any]]
 ) -> States:
     """Read the events' lines. ``groups`` gives the group of each node that is to be followed."""
     reader = None
-    for step in map(msgspec.json.Decoder(_Step).decode, lines):
+    for step in _read_steps(lines):
         if step.node is not None and step.node in groups:
             if step.delta and reader is None:  # most protocols have none of the fields
                 reader = _Reader(groups, initial())
@@ -113,8 +132,8 @@ def read_log_terms(
 
     ``lines`` are those of a trace, header first.
     """
-    replay, found = StateReplay(initial), []
-    steps = map(msgspec.json.Decoder(_Step).decode, islice(lines, 1, None))
+    replay, found = _new_replay(initial), []
+    steps = _read_steps(islice(lines, 1, None))
     step = next(steps, None)
     for at_us in times:
         while step is not None and step.t <= at_us:
@@ -133,7 +152,9 @@ def read_log_terms(
 class _Reader:
     def __init__(self, groups: Mapping[str, int], initial: Mapping[str, Any]) -> None:
         self.states = States()
-        self._groups, self._initial, self._replay = groups, initial, StateReplay(initial)
+        self._groups, self._initial, self._replay = groups, initial, _new_replay(initial)
+        self._watched = _watched_nodes(initial)
+        self._leaders: dict[tuple[int, int], str] = {}  # by group and term
         self._roles: dict[str, tuple[str, int]] = {}
         self._commits: dict[str, int] = {}
         # By group: the highest commit index, and the terms of the entries that were seen to commit.
@@ -143,6 +164,9 @@ class _Reader:
 
     def add(self, node: str, step: _Step) -> None:
         last_before = None
+        cause = step.kind, step.src
+        if node in self._watched and step.delta and "log" in step.delta:
+            step = self._as_message_from_leader(node, step, step.delta)
         if step.delta and "log" in step.delta and step.kind == "message":
             self._replace_entries(node, step, step.delta["log"])
             last_before = self._last_entry(node)
@@ -160,7 +184,9 @@ class _Reader:
         now = role.lower() if isinstance(role, str) else "", _term_of(fields)
         if now != self._roles.get(node, ("", 0)):
             self._roles[node] = now
-            self.states.roles.append(RoleChange(step.t, node, *now, step.kind, step.src))
+            if now[0] == "leader":
+                self._leaders[self._groups[node], now[1]] = node
+            self.states.roles.append(RoleChange(step.t, node, *now, *cause))
         if type(index := fields.get("commit_index")) is int:
             if self._initial.get(node, {}).get("fields", {}).get("commit_index") == -1:
                 index += 1  # reports count from 1
@@ -168,6 +194,18 @@ class _Reader:
                 self._commits[node] = index
                 self.states.commits.append((step.t, node, index))
                 self._note_committed(node, index)
+
+    def _as_message_from_leader(self, node: str, step: _Step, delta: _Delta) -> _Step:
+        """Attribute new entries in a watched log to the leader of the node's term.
+
+        The log may be read several steps after the message arrived, as when an fsync returns.
+        """
+        if step.kind in UP_AFTER:
+            return step
+        term = delta.get("term", _term_of(self._replay.fields(node)))
+        leader = self._leaders.get((self._groups[node], term), node)
+        is_from_leader = leader != node and (step.src == leader or delta["log"].get("~entries"))
+        return msgspec.structs.replace(step, kind="message" if is_from_leader else "", src=leader)
 
     def _note_committed(self, node: str, index: int) -> None:
         group = self._groups[node]
@@ -212,9 +250,8 @@ class _Reader:
             if term is not None and term != _entry_term(successor):
                 lost.append((index, term, successor))
         # Compaction may shift a tuple's indexes, so only the sender's entry proves a conflict.
-        if isinstance(change, list) and not (
-            lost and lost[0][2] and encode_json(lost[0][2]) in bytes(step.value)
-        ):
+        first_successor = lost[0][2] if lost else None
+        if isinstance(change, list) and not _message_carries(step, first_successor):
             self._sliced.add(node)
             self.states.has_sliced_logs = True
         if not lost or node in self._sliced or step.src is None:
@@ -232,6 +269,11 @@ class _Reader:
             self.states.overwrites.append(
                 Overwrite(step.t, node, step.src, index, term, is_committed, copies, len(servers))
             )
+
+
+def _message_carries(step: _Step, entry: Any) -> bool:
+    """Return whether a step's message contains an entry. A trace encodes equal values alike."""
+    return bool(entry) and encode_json(entry) in bytes(step.value)
 
 
 def _term_of(fields: Mapping[str, Any]) -> int:

@@ -2,7 +2,7 @@
 
 /** The table of a log; the commit index and the leader's match and next indexes mark its rows. */
 sb.logTable = (node, field, log, fields) => {
-  const committed = field === 'log' && Number.isInteger(fields.commit_index) ? fields.commit_index : null;
+  const committed = sb.isRaftLog(field) && Number.isInteger(fields.commit_index) ? fields.commit_index : null;
   const marks = marksOf(fields, field);
   const list = sb.rows({
     label: `Log of ${sb.run.nodes[node]}`,

@@ -88,7 +88,7 @@ const place = (at, { edge, wide }) => ({ left: `${edge + at * wide}px`, width: `
 const head = (indexes, { first, name }, size) =>
   sb.el(
     'div', { class: 'indexes', role: 'row' },
-    sb.el('div', { class: 'whose', role: 'columnheader', style: { width: `${size.edge}px` } }, name === 'log' ? 'index' : name),
+    sb.el('div', { class: 'whose', role: 'columnheader', style: { width: `${size.edge}px` } }, sb.isRaftLog(name) ? 'index' : name),
     indexes.map((index, at) => sb.el('div', { class: 'index', role: 'columnheader', 'aria-colindex': index - first + 2, style: place(at, size) }, String(index))),
   );
 

@@ -2,6 +2,7 @@
 // knows of them. Any field of the type `Log` is a log; the marks need Raft's names of fields.
 
 const ERAS = ['term', 'ballot', 'view', 'epoch', 'round'];
+const WATCHED = 'raft_log'; // the log that `watch` reads from a script
 const LOOKED_AT = 2000; // events of a run whose protocol nobody knows
 let logs = new Map(); // by the name of a field that is a log: the nodes that have it
 let chosen = null;
@@ -43,7 +44,20 @@ sb.chooseLog = (name) => {
   sb.draw();
 };
 
-const held = (node, i) => sb.state(node, i) ?? sb.stored(node, i) ?? {};
+/** Whether a field is the log of a Raft, to which `commit_index` refers. */
+sb.isRaftLog = (name) => name === 'log' || name === WATCHED;
+
+const held = (node, i) => (chosen === WATCHED ? lastRead(node, i) : (sb.state(node, i) ?? sb.stored(node, i))) ?? {};
+
+/** Nobody knows what a script has on its disk, so its log stays as it was from a crash until its next start. */
+const lastRead = (node, i) => {
+  const lane = sb.lane(node);
+  for (let place = sb.lastAtMost(lane, i); place >= 0; place -= 1) {
+    if (sb.life(node, lane[place]).up && sb.kinds[sb.kind[lane[place]]] !== 'recover') return sb.state(node, lane[place]);
+  }
+  return sb.state(node, i);
+};
+
 const isSentinel = (entry) => entry === null || (entry?.term ?? entry?.[0]) === 0;
 const tupleLog = (entries) => ({ first: 1, entries: isSentinel(entries[0]) ? entries.slice(1) : entries });
 const logIn = (fields) => (sb.isLog(fields[chosen]) ? fields[chosen] : tupleLog(Array.isArray(fields[chosen]) ? fields[chosen] : []));
@@ -144,7 +158,7 @@ const wordsOf = (entry) => {
   const era = eraOf(value);
   const command = value?.command?.command ?? value?.command ?? value; // a client's request wraps its own
   const { $: kind, ...fields } = typeof command?.$ === 'string' ? command : { $: '', it: command };
-  const [name, ...rest] = [kind.toLowerCase(), ...Object.values(fields).map((one) => sb.short(one, 20))];
+  const [name, ...rest] = [kind.toLowerCase(), ...Object.values(fields).map((one) => (chosen === WATCHED ? one : sb.short(one, 20)))];
   if (era === undefined) return { title: name, color: null, text: rest.join(' ') };
   const title = sb.short(value[era], 12);
   const number = /\d+/.exec(title);

@@ -196,7 +196,7 @@ sb.views.raft = () => {
   const hasTerm = ([event, name, role]) => role && ['current_term', 'term'].some((field) => field in (sb.state(name, event) ?? sb.run.beginnings[name]?.fields ?? {}));
   const named = sb.run.leaders.find(([, , role, term]) => role && term !== null);
   if (!named || !hasTerm(named)) return undefined;
-  const hasLogs = sb.logNames().includes('log');
+  const hasLogs = sb.logNames().some(sb.isRaftLog);
   return {
     title: hasLogs ? 'Logs' : 'Roles',
     get note() {
