@@ -347,6 +347,7 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     from splitbrain.report.seeds_summary import seeds_summary
     from splitbrain.scenarios.checks.metrics import with_single_run_metrics
     from splitbrain.scenarios.checks.violation_kinds import failures
+    from splitbrain.scenarios.checks.watched_logs import unchecked_log_notes
     from splitbrain.scenarios.runs.run_directory import check_writable, runs_folder
     from splitbrain.search.campaign.tally import Tally, evidence_fields
     from splitbrain.views.artifacts import check_folder
@@ -395,6 +396,8 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     if first is not None and not results:
         raise first
     totals = tally.to_json(stopped_early=timed_out)
+    if totals["verdict"] == "ok" and (unchecked := [*unchecked_log_notes(scenario)]):
+        totals["notes"] = [*totals.get("notes", ()), *unchecked]
     counts = {name: tally.verdicts[name] for name in ("ok", "violated", "unknown")}
     shared_keys = ["verdict", "why", "notes", "evaluated"]
     data = {

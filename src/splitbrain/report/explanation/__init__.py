@@ -14,6 +14,7 @@ import msgspec
 
 from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain._user_warnings import warn_user
+from splitbrain.report.explanation.amnesia import describe_amnesia
 from splitbrain.report.explanation.app_state import with_app_state
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.causes import with_causes
@@ -35,6 +36,7 @@ from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
 from splitbrain.scenarios.runner import repeat_run, run_scenario
 from splitbrain.scenarios.runs.initial_states import initial_states as states_at_start
 from splitbrain.sim.programs.refusals import Refusals
+from splitbrain.sim.trace.replay import with_lasting_watched_logs
 from splitbrain.sim.trace.validate import WIRE
 
 if TYPE_CHECKING:
@@ -104,6 +106,8 @@ def _explain_recorded(run: RunResult, kind: str, rerun: bool) -> Explanation:
         witness = replace(witness, notes=(race, *witness.notes))
         if run.error is not None:
             run.error.is_start_race = True
+    if rerun and (amnesia := describe_amnesia(run, witness, repeat)):
+        witness = replace(witness, notes=(*witness.notes, amnesia))
     with_other = partial(_rerun, run, kind, trace=False) if rerun else lambda scenario: None
     if defaults := describe_changed_defaults(run, witness, with_other):
         witness = replace(witness, notes=(*witness.notes, defaults))
@@ -206,6 +210,7 @@ def _with_steps(
     events: LazyEvents,
     initial_states: Mapping[str, Any],
 ) -> Explanation:
+    initial_states = with_lasting_watched_logs(initial_states)
     found = Candidates(witness, events, initial_states)
     chosen = select_steps(found)
     changes, state = replay_steps(found, chosen, initial_states)

@@ -18,6 +18,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
+from splitbrain.scenarios.checks.watched_logs import unchecked_log_notes
 from splitbrain.search.campaign.scenario_edits import predicate_digests
 from splitbrain.search.campaign.tally import MAX_LISTED_SEEDS as MAX_LISTED_SEEDS
 from splitbrain.search.campaign.tally import Tally
@@ -58,6 +59,8 @@ def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
         **_coverage_conditions(totals),
         "coverage": _coverage(campaign.declared, totals),
     }
+    if summary["verdict"] == "ok" and (unchecked := [*unchecked_log_notes(campaign.scenario)]):
+        summary["notes"] = [*summary.get("notes", ()), *unchecked]
     for name, condition in summary.get("situations", {}).items():
         if not (condition["seeds"] or bad):
             text = f"the coverage condition {name!r} was never reached, so no check covers it"

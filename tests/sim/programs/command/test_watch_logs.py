@@ -4,12 +4,17 @@ import json
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 
 import splitbrain as sb
+from splitbrain.cli import main
+from splitbrain.report.explanation import explain
+from splitbrain.report.run_timeline.record import record_run
 from splitbrain.scenarios.loader import trust_commands
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.search.shrinking.failing_cases import explicit_scenario
 from splitbrain.sim.programs.output import Output
+from splitbrain.views.plots.story import read_story
 from tests.sim.programs.command import test_watch
 
 WATCH = {key: f"Server.{key}" for key in ("role", "term", "log")} | {
@@ -62,6 +67,28 @@ def test_correct_raft_holds_and_is_read_as_it_printed_itself(project, shape):
     run = run_scenario(shaped_raft(project, SHAPES[shape]), 1)
     assert run.passed and not run.checks[0][1].not_tested, run.verdict.why
     assert_readings_were_printed(run)
+    assert_overwrites_were_printed(run)
+
+
+def assert_overwrites_were_printed(run):
+    """Assert that the timeline and the plot show the entries that the printed logs lost."""
+    logs, lost, last_leader = {}, set(), None
+    for _, node, seen, _ in run.observations:
+        if type(seen).__name__ == "BecameLeader":
+            last_leader = node
+        elif type(seen) is Output and seen.stream == "stdout":
+            dropped, entries, _ = json.loads(seen.text)
+            new = {index: term for index, (term, _) in enumerate(entries, dropped + 1)}
+            old, logs[node] = logs.get(node, {}), new
+            gone = (pair for pair in old.items() - new.items() if pair[0] > dropped)
+            lost |= {(node, last_leader, *pair) for pair in gone}
+    record = record_run(run)
+    found = {(one.node, one.by, one.log_index, one.term) for one in record.states.overwrites}
+    assert found == lost
+    assert not any(one.is_committed for one in record.states.overwrites)
+    if not run.scenario.raw["parameters"]["env"].get("SNAPSHOTS"):
+        marked = read_story(record).divergence.overwritten
+        assert lost and marked == {(node, index, term) for node, _, index, term in lost}
 
 
 @pytest.mark.slow
@@ -102,6 +129,19 @@ def test_compacted_list_without_indexes_is_followed_only_as_the_message_advises(
     run = run_scenario(shaped_raft(project, {"SNAPSHOTS": 1}, {"watch": watch}), 1)
     assert run.passed
     assert_readings_were_printed(run)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("stores", ["", "yes"])
+def test_only_a_program_that_stores_nothing_is_said_to_lose_its_log(project, stores):
+    env = {"STORES": stores, "BUG": "match" if stores else ""}
+    faults = SUCCESSION if stores else [{"at": "2s", "for": "100ms", "crash": "all"}]
+    explanation = explain(run_scenario(shaped_raft(project, env, faults=faults), 1))
+    advice = [note for note in explanation.notes if "assumptions: {crashes: none}" in note]
+    assert len(advice) == (0 if stores else 1)
+    assert stores or "no file, so n1, n2, n3 restarted with nothing" in advice[0]
+    assert "loses raft_log" not in "".join(explanation.brief_lines(faults=False))
+    assert any(note.startswith("The logs, as term:command") for note in explanation.notes)
 
 
 # -- scripted states ------------------------------------------------------------------------------
@@ -271,3 +311,18 @@ def test_pass_says_that_no_log_was_checked(project):
     (note,) = scripted(project, *steps, checks=test_watch.SAFETY).notes
     assert note.startswith("no log was checked; that takes the check `raft-logs`")
     assert scripted(project, *steps).notes == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("command", [["run"], ["fuzz", "--workers", "1"]])
+def test_several_passing_seeds_say_that_no_log_was_checked(project, command):
+    data = test_watch.scenario(project, START, test_watch.ELECTION, test_watch.SAFETY)
+    (path := project.folder / "test.json").write_text(json.dumps(data))
+    arguments = [*command, str(path), "--seeds", "1..2", "--out", str(project.folder / "out")]
+    assert CliRunner().invoke(main, arguments).output.count("no log was checked") == 1
+
+
+def test_violation_that_needs_no_restart_is_not_blamed_on_one(project):
+    faults = [{"at": "50ms", "for": "50ms", "crash": "n3"}]
+    run = scripted(project, "time.sleep(1)", "log.append((1, f'cmd{me}x'))", faults=faults)
+    assert [note for note in explain(run).notes if "restarted" in note] == []
