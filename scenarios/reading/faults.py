@@ -17,6 +17,7 @@ from splitbrain.scenarios.process.value_classes import value_class_names
 from splitbrain.scenarios.runs.fault_targets import inferred_roles
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.scenarios.traffic.spec import Traffic
+from splitbrain.sim.check.elections import BECAME, STEPPED
 from splitbrain.sim.faults.faults import Disk, Fault, Fire, OneMessage, Reset, Restart, Trigger
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec, parse_nemesis
 from splitbrain.sim.faults.plan import Plan, parse_plan
@@ -139,6 +140,8 @@ class FaultContext:
         classes = self.kinds.classes
         known, what = self._known(self.kinds, messages=True)
         if trigger.event == "observes":
+            if "role" in self.kinds.watched and trigger.type in (BECAME, STEPPED):
+                return
             if trigger.type in value_class_names(classes):  # usually ends the search early
                 return
             known, what = sorted({*value_class_names(classes)}), "an observation"

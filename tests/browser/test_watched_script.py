@@ -6,10 +6,13 @@ import pytest
 from click.testing import CliRunner
 
 from splitbrain.cli import main
+from splitbrain.report.run_timeline.record import record_run
 from splitbrain.scenarios.loader import scenario_of
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.views.artifacts import write_run
+from tests.browser.test_logs import entries
 from tests.browser.test_picture import READ_PICTURE, show
+from tests.sim.programs.command.test_watch_examples import repaired_raft_log
 
 pytestmark = pytest.mark.slow
 
@@ -34,3 +37,23 @@ def test_two_leaders_of_one_term_are_narrated_drawn_and_replayed(open_page, tmp_
     write_run(run, tmp_path)
     replay = CliRunner().invoke(main, ["replay", str(tmp_path)])
     assert "IDENTICAL" in replay.output, replay.output
+
+
+def test_overwritten_entry_is_struck_out_in_the_picture(open_page, tmp_path, monkeypatch):
+    monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
+    run = run_scenario(repaired_raft_log(tmp_path), 1)
+    lost = record_run(run).states.overwrites[0]
+    page = show(open_page, run)
+    struck = page.locator(f".state [data-key={lost.node}] .old")
+    page.evaluate(READ_PICTURE, lost.at_us - 1)
+    assert struck.count() == 0
+    page.evaluate(READ_PICTURE, lost.at_us)
+    assert set(struck.all_inner_texts()) == {str(lost.term)}
+
+    page = open_page(run, "#panels=logs")
+    page.evaluate("(us) => splitbrain.goTime(us)", lost.at_us)
+    assert "overwritten" in [one["written"] for one in entries(page)[lost.node]]
+    (crashed,) = (node for _, node, kind in run.cluster.lifecycle if kind == "crash")
+    last = [one for one in run.attached["raft-logs"].readings if one.node == crashed][-1]
+    rows = page.evaluate("splitbrain.logsAt(splitbrain.cursor).rows.map((r) => [r.node, r.last])")
+    assert dict(rows)[crashed] == last.log.last_index > 0

@@ -49,7 +49,13 @@ def has_conflict(pairs):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("name", "rule"), [("raft", "one-leader-per-term"), ("members", None), ("commit", "AC1")]
+    ("name", "rule"),
+    [
+        ("raft", "one-leader-per-term"),
+        ("raft_log", "state-machine-safety"),
+        ("members", None),
+        ("commit", "AC1"),
+    ],
 )
 def test_guide_shows_the_example_and_its_verdict(name, rule):
     path = EXAMPLES / f"{name}.yaml"
@@ -97,3 +103,18 @@ def test_decisions_are_those_of_the_log(seeds):
         assert is_violated == has_conflict((tx, commit) for _, tx, commit in expected), run.seed
         verdicts.add(run.checks[0][1].verdict)
     assert verdicts >= {"ok", "violated"}
+
+
+def repaired_raft_log(folder):
+    """Return the guide's scenario for logs, with the consistency check that its script lacks."""
+    script = (EXAMPLES / "raft_log.py").read_text()
+    (folder / "raft_log.py").write_text(script.replace(":  # or self", " or self"))
+    return scenario_of(EXAMPLES / "raft_log.yaml", {"parameters.directory": str(folder)})
+
+
+@pytest.mark.slow
+def test_repaired_example_holds_after_the_last_leader_overwrites_the_first_one_s_entries(tmp_path):
+    run = run_scenario(repaired_raft_log(tmp_path), 1)
+    assert run.passed and not run.checks[1][1].not_tested
+    (first, _), _, (last, _) = [(node, o.term) for _, node, o in emitted(run, "BecameLeader")][:3]
+    assert re.search(rf"{last} overwrites entries \d+–\d+ of term 1 at {first}", str(run.timeline))
