@@ -14,6 +14,7 @@ from urllib.error import HTTPError
 from urllib.request import ProxyHandler, Request, build_opener
 
 SPLITBRAIN = [sys.executable, "-m", "splitbrain"]
+OPENER = build_opener(ProxyHandler({}))
 
 
 class Served:
@@ -34,7 +35,7 @@ class Served:
         headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
         data = None if body is None else json.dumps(body).encode()
         try:
-            return build_opener(ProxyHandler({})).open(Request(origin + route, data, headers))
+            return OPENER.open(Request(origin + route, data, headers))
         except HTTPError as refusal:
             return refusal
 

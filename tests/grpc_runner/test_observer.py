@@ -106,6 +106,16 @@ def test_a_message_waits_for_a_paused_node(nodes):
     assert len(nodes.after(0, "resume")) == 1
 
 
+def test_a_message_that_waits_for_a_paused_node_dies_with_it(nodes):
+    nodes.start("n1", "n2")
+    nodes.now_us += 1
+    nodes.folder.note("n2", nodes.pids["n2"], "paused")
+    nodes.time_out("n1")
+    nodes.now_us += 9_000_000
+    nodes.folder.note("n2", nodes.pids.pop("n2"), "dead")
+    assert [one["t"] for one in nodes.after(1, "drop") if one["node"] == "n2"] == [9_500_001]
+
+
 def test_a_partition_lasts_until_the_last_node_has_lost_it(nodes):
     nodes.start("n1", "n2", "n3")
     for node in ("n1", "n2"):

@@ -12,11 +12,11 @@ import pytest
 
 from splitbrain.cli.serve_actions import ClusterActions
 from splitbrain.grpc_demo.disk.atomic_files import lock_directory
-from splitbrain.grpc_demo.persistent_cluster import PersistentCluster
+from splitbrain.grpc_demo.persistent_cluster import PersistentCluster, process_state
 from splitbrain.sim.trace.read import read_trace
 from splitbrain.sim.validation import FieldError
 from tests.cli.conftest import environment, folder, splitbrain
-from tests.grpc_runner.served_cluster import eventually, serving_cluster
+from tests.grpc_runner.served_cluster import SPLITBRAIN, Served, eventually, serving_cluster
 
 __all__ = ["environment", "folder", "splitbrain"]  # fixtures
 
@@ -101,6 +101,22 @@ def test_a_process_that_the_lock_file_names_by_mistake_gets_no_signal(word, fold
             bystander.send_signal(signal.SIGCONT)
             bystander.communicate(b"\n")
     assert bystander.returncode == 0
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("cluster")
+def test_the_next_server_adopts_the_cluster_of_one_that_was_killed(folder):
+    command = [*SPLITBRAIN, *SERVE, "--json", "--dir", "cluster", "--set", "nodes=1"]
+    with subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, text=True) as killed:
+        try:
+            cluster = Served(folder, killed).cluster
+        finally:
+            killed.kill()
+    pid = cluster.process_of("n1")
+    with serving_cluster(folder, stop=signal.SIGTERM) as served:
+        assert served.state()["cluster"]["processes"] == {"n1": {"pid": pid, "state": "running"}}
+    assert not (folder / "cluster").exists()
+    eventually(lambda: process_state(pid) in ("", "Z"))
 
 
 @pytest.fixture

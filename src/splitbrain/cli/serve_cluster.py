@@ -21,6 +21,7 @@ from splitbrain.cli.cluster_common import interrupt_on_termination, open_cluster
 from splitbrain.cli.common import note
 from splitbrain.cli.error_handling import CommandError
 from splitbrain.cli.serve_actions import ClusterActions
+from splitbrain.scenarios.runs.run_directory import check_writable
 from splitbrain.sim.units import parse_duration
 
 if TYPE_CHECKING:
@@ -53,6 +54,7 @@ def cluster_room(folder: Path, changes: Mapping[str, Any], out: Path) -> Iterato
             f"runs are saved in {out}, and the cluster's private keys are in {folder}; choose an "
             "--out and a --dir of which neither contains the other"
         )
+    check_writable(out)
     cluster = _existing_cluster(folder, changes) if PersistentCluster.is_in(folder) else None
     is_new = cluster is None
     with ExitStack() as stack:

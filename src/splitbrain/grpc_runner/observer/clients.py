@@ -51,6 +51,8 @@ class ObservedClients:
         self._ids = count(_FIRST_ID)
         self._open: dict[Key, _Call] = {}
         self._ended: set[Key] = set()  # the operations that may have taken effect
+        for name in self._names.values():
+            recorder.record_event(0, name, "start", -1)
 
     def name(self, node: str, client: str, message: Request | Response) -> str:
         """Return the name in the trace of a client that exchanges ``message`` with ``node``."""

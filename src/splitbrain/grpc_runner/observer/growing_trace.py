@@ -135,12 +135,15 @@ class GrowingTrace:
     def _crash(self, node: str) -> None:
         if self._cluster.nodes[node].up:
             self._replayer.crash(node, self._cluster.now)
-            self._network.paused.discard(node)
+            self._network.release(node)
             self._network.set_cut(node, [])
 
     def _set_paused(self, node: str, is_paused: bool) -> None:
         if self._cluster.nodes[node].up and is_paused != (node in self._network.paused):
-            self._network.paused ^= {node}
+            if is_paused:
+                self._network.paused.add(node)
+            else:
+                self._network.release(node)
             self._cluster.trace_event(node, "pause" if is_paused else "resume")
 
     def _change_process(self, record: ProcessRecord) -> None:

@@ -32,6 +32,7 @@ class ObservedNetwork:
         self._run, self._recorder, self._hop_us = run, recorder, latency_us + MARGIN_US
         self._in_flight: dict[tuple[str, str, Any], list[Envelope]] = {}
         self._due: deque[tuple[int, Envelope, int]] = deque()  # when, what, and how late by then
+        self._held: list[Envelope] = []  # those that wait for a paused node
         self._cuts: dict[str, Cut] = {}  # the rules of each node
         self._shown: Cut = []
         self._fault_event = -1  # of the latest partition
@@ -53,6 +54,12 @@ class ObservedNetwork:
             del self._in_flight[src, dst, message]
         return waiting.pop(0) if waiting else None
 
+    def release(self, node: str) -> None:
+        """Stop holding messages for a node that has resumed or died."""
+        self.paused.discard(node)
+        self._due += ((self._run.cluster.now + self._hop_us, one, 0) for one in self._held)
+        self._held.clear()
+
     def next_due_us(self) -> int | None:
         """Return the next time at which to call `check_next`."""
         return self._due[0][0] if self._due else None
@@ -67,12 +74,13 @@ class ObservedNetwork:
             reason = self._partition_reason()
         elif not self._run.cluster.nodes[envelope.dst].up:
             reason = "destination down"
+        elif not self.paused.isdisjoint(key[:2]):
+            self._held.append(envelope)
+            return
         elif late_us >= PATIENCE_US:
             reason = "connection lost"
         else:
-            is_held = not self.paused.isdisjoint(key[:2])
-            late_us = 0 if is_held else late_us + self._hop_us
-            self._due.append((due_us + self._hop_us, envelope, late_us))
+            self._due.append((due_us + self._hop_us, envelope, late_us + self._hop_us))
             return
         self._in_flight[key] = [one for one in self._in_flight[key] if one is not envelope]
         if not self._in_flight[key]:

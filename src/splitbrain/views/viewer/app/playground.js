@@ -232,8 +232,8 @@ const controls = () => {
 const advice = () => {
   const { explanation, result } = sb.run;
   const problem = sb.refused || sb.live?.state.error;
+  if (cluster() && !sb.refused) return cluster().advice();
   if (problem) return el('b', { class: 'wrong', role: 'alert' }, problem);
-  if (cluster()) return cluster().advice();
   if (explanation && !given() && sb.now >= explanation.time_us) return el('b', { class: 'wrong', title: explanation.happened }, `✗ ${explanation.check}: ${explanation.happened}`);
   if (sb.live?.acts) return 'Click a node or a message to act on it. Draw a line to split the network.';
   if (result?.verdict === 'unknown' && !given()) return el('span', { title: result.why }, `Inconclusive: ${result.why}`);

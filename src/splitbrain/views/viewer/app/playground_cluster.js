@@ -3,6 +3,7 @@
 
 const { el, playground } = sb;
 const BEHIND_US = { presenter: 350e3, student: 1300e3 }; // more than the time between two updates, so that playback does not stall
+const SAVED_MS = 20_000;
 const SLOW_MOTION = [0.01, 0.02, 0.05, 0.1];
 const LABELS = { crash: 'Kill (SIGKILL)', recover: 'Restart from disk', pause: 'Freeze (SIGSTOP)', resume: 'Thaw (SIGCONT)' };
 const ABSENCES = { starting: 'starting…', removed: 'removed', unrecorded: 'not recorded' };
@@ -11,7 +12,7 @@ const about = () => (sb.live ?? sb.extra?.live)?.state.cluster;
 const behind = () => BEHIND_US[sb.live.acts ? 'presenter' : 'student'];
 
 let live = false;
-let saved = ''; // where the run was saved, until the next action
+let saved = ''; // where the run was saved, for a while
 
 const goLive = () => {
   if (sb.live.state.over) return;
@@ -25,8 +26,9 @@ const goLive = () => {
 const advice = () => {
   const { violation, unrecorded } = about();
   const wrong = (text) => el('b', { class: 'wrong', role: 'alert', title: text }, text);
-  if (violation && sb.now >= violation.us) return [wrong(`✗ ${violation.text}`), saved && ` ${saved}`];
+  if (violation && sb.now >= violation.us) return [wrong(`✗ ${violation.text}`), ` ${saved} ${sb.live.state.error}`];
   if (saved) return saved;
+  if (sb.live.state.error) return wrong(sb.live.state.error);
   if (unrecorded.length) return wrong(`Checks are off: ${unrecorded.join(', ')} ran without recording, as nodes of earlier releases do.`);
   if (!live) return 'This is a replay. The cluster runs on.';
   return sb.live.acts ? 'Each circle is a process. Click one to signal it. Draw a line to split the network.' : 'Each circle is a real process.';
@@ -45,7 +47,6 @@ const cluster = {
   marks: () => sb.run.narration.filter(({ kind }) => kind === 'fault').map(({ from_us: us }) => us),
   actions: (offered, name) => (live && ABSENCES[about().processes[name]?.state] ? [] : actions(offered)),
   act: async (act) => {
-    saved = '';
     const answer = await sb.tell({ do: 'act', act });
     if (answer) sb.say(answer.text);
   },
@@ -53,6 +54,10 @@ const cluster = {
     saved = 'Saving…';
     saved = (await sb.tell({ do: 'save' }))?.text ?? '';
     sb.draw();
+    setTimeout(() => {
+      saved = '';
+      sb.draw();
+    }, SAVED_MS);
   },
   /** Returns a node's lines of text, given those of the simulated playground. */
   words: (name, words, up) => {
@@ -61,7 +66,7 @@ const cluster = {
     if (ABSENCES[state]) return [ABSENCES[state], state === 'starting' && `pid ${pid}`];
     return sb.lane(name)[0] <= sb.cursor ? words : ['not started'];
   },
-  liveButton: () => el('button', { type: 'button', onclick: goLive, disabled: live || sb.live.state.over, data: { key: 'live' } }, live ? '● Live' : 'Go live'),
+  liveButton: () => !sb.live.state.over && el('button', { type: 'button', onclick: goLive, disabled: live, data: { key: 'live' } }, live ? '● Live' : 'Go live'),
 };
 
 /** Returns the controls of the real cluster, or null if the nodes are simulated. */
