@@ -23,6 +23,7 @@ def vote(number, sender, yes=True, node="n1", **more):
         action=action,
         label=label,
         sender=sender,
+        action_parts=("receives ", " from ", ""),
         short_labels=("Vote", f"Vote(yes={yes})"),
         **more,
     )
@@ -38,7 +39,7 @@ def test_the_failing_step_is_marked_and_keeps_its_decision():
     lines = [*found.brief_lines()]
     (marked,) = (line for line in lines if line.startswith(">"))
     assert "n3" in marked
-    assert "Decided(commit=False)" in marked
+    assert "Decided(commit=False)" in lines[lines.index(marked) + 1]
     assert marked.endswith(f"commit.py:{found.steps[-1].location.line}")
     assert max(map(len, lines)) == 100
     without = [*found.brief_lines(faults=False)]
@@ -49,6 +50,11 @@ def test_equal_messages_are_merged_but_a_different_one_is_not():
     _, both, other = brief(vote(1, "n2"), vote(2, "n3"), vote(3, "n4", yes=False))
     assert "yes=True) from n2, n3" in both
     assert "yes=False) from n4" in other
+
+
+def test_senders_are_merged_whatever_their_names_are():
+    _, both = brief(vote(1, "from"), vote(2, "o"))
+    assert both.endswith("yes=True) from from, o")
 
 
 def test_nodes_are_merged_only_if_they_did_the_same():

@@ -18,6 +18,7 @@ from splitbrain.report.explanation.amnesia import describe_amnesia
 from splitbrain.report.explanation.app_state import with_app_state
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.causes import with_causes
+from splitbrain.report.explanation.chain import Chain
 from splitbrain.report.explanation.changed_defaults import describe_changed_defaults
 from splitbrain.report.explanation.clocks import describe_clocks, with_exact_clocks
 from splitbrain.report.explanation.exceptions import events_with_failed_step, with_exception
@@ -112,7 +113,10 @@ def _explain_recorded(run: RunResult, kind: str, rerun: bool) -> Explanation:
     if defaults := describe_changed_defaults(run, witness, with_other):
         witness = replace(witness, notes=(*witness.notes, defaults))
     selected = explain_witness(*with_app_state(run, witness, events, states_at_start(run)))
-    located = _or_else(partial(with_locations, selected, run, events), selected)
+    # An exception's stack already names its line, and raising must not run the code again.
+    repeat_with = partial(_rerun, run, kind, run.scenario, trace=True)
+    tracer = repeat_with if rerun and run.error is None and not run.nondeterminism else None
+    located = _or_else(partial(with_locations, selected, run, events, tracer), selected)
     located = _or_else(partial(with_causes, located, run, events, _BEST_GUESS), located)
     return with_threads(with_exception(located, run), run)
 
@@ -212,7 +216,8 @@ def _with_steps(
 ) -> Explanation:
     initial_states = with_lasting_watched_logs(initial_states)
     found = Candidates(witness, events, initial_states)
-    chosen = select_steps(found)
+    chain = Chain(found)
+    chosen = select_steps(found, chain)
     changes, state = replay_steps(found, chosen, initial_states)
     causes = [found.fault_behind(events[number]) for number in chosen]
     if witness.needs_clocks:
@@ -226,7 +231,7 @@ def _with_steps(
     faults += [found.faults.describe(fault) for fault in found.faults.began if fault in causes]
     effective = filter(found.faults.has_found_target, found.faults.began)
     others = [found.faults.describe(fault) for fault in effective if fault not in causes]
-    steps = tuple(map(StepWriter(found, changes).step, chosen))
+    steps = tuple(map(StepWriter(found, chain, changes).step, chosen))
     return msgspec.structs.replace(
         explanation,
         happened=explanation.happened + _link_loss(found, steps),
@@ -257,7 +262,7 @@ def _caveats(
         yield "The cause is not known: no event of the trace concerns this violation"
     elif not (found.named or found.operation_ends or any(map(found.changes_field, steps))):
         yield _BEST_GUESS
-    if len(others) > _MAX_OTHER_FAULTS:
+    if len(others) > _MAX_OTHER_FAULTS or (others[1:] and len(faults) > _MAX_OTHER_FAULTS):
         yield f"{len(others)} earlier faults do not appear in these steps"
     elif others:
         yield f"Earlier faults that do not appear in these steps: {'; '.join(others)}"

@@ -13,6 +13,7 @@ from splitbrain.report.sanitize import one_line
 WIDTH = 100
 _MAX_FRAMES, _QUOTED, _MAX_NODE, _MAX_LABEL = 3, 3, 16, 28
 _SENTENCE_ENDS, _MAX_FAULTS = 4, 6
+_MAX_CONTINUED = 3  # steps that take a second line for their part in the chain
 _LABEL_RANKS = 0, 3, 5, 8
 _RANKS: dict[str, tuple[float, ...]] = {
     "outcome": (0,),
@@ -25,6 +26,7 @@ _RANKS: dict[str, tuple[float, ...]] = {
 """The rank of each of an `Effect`'s forms. Up to `_FLAT`, objects lack their collections."""
 _FLAT = 7
 _MINOR_STATE_RANKS = 6, 6.25, 7, 9, 10
+_ESSENTIAL_RANKS = 0.5, 2.25
 
 Forms = dict[float, str]
 """Ever longer ways to write a part of a step, by rank. Rank 0 is always shown."""
@@ -98,33 +100,70 @@ def _step_lines(found: Explanation) -> Iterator[str]:
     shown = [group[-1] if group[0].nodes == group[-1].nodes else group[0] for group in groups]
     times = [format_timestamp(step.time_us) for step in shown]
     nodes = [truncate(one_line(step.nodes[0]), _MAX_NODE) if step.nodes else "!" for step in shown]
+    rows = []
     for group, step, time, node in zip(groups, shown, times, nodes, strict=True):
         start = f"{'>' if step is failing else ' '} {time:>{max(map(len, times))}}"
         start += f"  {node:{max(map(len, nodes))}}  "
         end = f"  {_short_location(step.location)}" if step.location else ""
-        yield from _lines_of_step(step, group, start, end, step is failing)
+        rows.append(_Row(step, group, start, end))
+    cramped = [row for row in rows if row.step is not failing and row.lacks_essentials()]
+    cramped.sort(key=lambda row: row.step.kind == "start" or isinstance(row.step.main, int))
+    for row in rows:
+        is_failing = row.step is failing and (row.lacks_fields() or row.lacks_essentials())
+        yield from row.lines(is_continued=is_failing or row in cramped[-_MAX_CONTINUED:])
 
 
-def _lines_of_step(
-    step: Step, group: Sequence[Step], start: str, end: str, is_failing: bool
-) -> Iterator[str]:
-    """Yield a step's line, and continue it if something essential does not fit."""
-    room, indent = WIDTH - len(start) - len(end), " " * len(start)
-    action, effects = _action_forms(step, group), _effect_forms(step)
-    text = _fit([action, *effects], room)
-    losses = [one.forms[0] for one in step.short_effects if one.kind == "loss"]
-    # Any field of its message may be what made the failing step go wrong.
-    lacks_fields = step.label in step.action and _labels(step)[2] not in text
-    if losses and one_line(losses[0]) not in text:
-        kinds = (one.kind for one in step.short_effects)
-        others = [forms for kind, forms in zip(kinds, effects, strict=True) if kind != "loss"]
-        yield f"{start}{_fit([action, *others], room):{room}}{end}".rstrip()
-        yield from wrapped(losses[0], indent)
-    elif is_failing and effects and lacks_fields:
-        yield f"{start}{_fit([action], room):{room}}{end}".rstrip()
-        yield indent + _fit(effects, WIDTH - len(start))
-    else:
-        yield f"{start}{text:{room}}{end}".rstrip()
+class _Row:
+    """Lays out a step, or a group of equal steps, between its time and its location."""
+
+    def __init__(self, step: Step, group: Sequence[Step], start: str, end: str) -> None:
+        self.step, self._group, self._start, self._end = step, group, start, end
+        self._action, self._effects = _action_forms(step, group, _labels(step)), _effect_forms(step)
+        self._room = WIDTH - len(start) - len(end)
+        self._text = _fit([self._action, *self._effects], self._room)
+
+    def lacks_fields(self) -> bool:
+        """Return whether one line omits fields of the message, any of which may be the cause."""
+        return bool(self.step.action_parts) and _labels(self.step)[2] not in self._text
+
+    def lacks_essentials(self) -> bool:
+        """Return whether one line omits a link of the chain, or the values in it."""
+        links = (one for one in self.step.short_effects if one.essential)
+        return any(
+            all(one_line(form) not in self._text for form in one.forms[_with_values(one) :])
+            for one in links
+        )
+
+    def lines(self, is_continued: bool) -> Iterator[str]:
+        """Yield the step's line, and a second one for its effects or for what a crash lost."""
+        effects, indent = self.step.short_effects, " " * len(self._start)
+        losses = [one.forms[0] for one in effects if one.kind == "loss"]
+        if losses and one_line(losses[0]) not in self._text:
+            pairs = zip(effects, self._effects, strict=True)
+            others = [forms for effect, forms in pairs if effect.kind != "loss"]
+            yield self._first_line(_fit([self._action, *others], self._room))
+            yield from wrapped(losses[0], indent)
+        elif is_continued and self._effects:
+            yield self._first_line(self._longest_action())
+            yield indent + _fit(self._effects, WIDTH - len(indent), is_filling=True)
+        else:
+            yield self._first_line(self._text)
+
+    def _longest_action(self) -> str:
+        """Return the action with as many of the message's fields as fit on a line of its own."""
+        action, (_, bare, flat, _) = _fit([self._action], self._room), _labels(self.step)
+        if self.step.action_parts and action == self._action[_LABEL_RANKS[1]]:
+            label = truncate(flat, len(bare) + self._room - len(action))
+            return _action_forms(self.step, self._group, [label])[0]
+        return action
+
+    def _first_line(self, text: str) -> str:
+        return f"{self._start}{text:{self._room}}{self._end}".rstrip()
+
+
+def _with_values(effect: Effect) -> int:
+    """Return the index of an effect's first form that has the scalar fields of its objects."""
+    return 1 if effect.kind == "state" else 2
 
 
 def _repeats(group: Sequence[Step], step: Step) -> bool:
@@ -133,7 +172,7 @@ def _repeats(group: Sequence[Step], step: Step) -> bool:
     if (step.kind, step.location) != (last.kind, last.location) or not step.nodes or last.witness:
         return False
     if step.nodes == first.nodes == last.nodes:
-        return _action_from(step, "") == _action_from(last, "") and (
+        return _action(step, step.label, "") == _action(last, last.label, "") and (
             step.sender != last.sender or step.effects == last.effects
         )
     is_new = len({one.nodes for one in (*group, step)}) > len(group)
@@ -142,14 +181,16 @@ def _repeats(group: Sequence[Step], step: Step) -> bool:
 
 def _outline(step: Step) -> list[str]:
     """Return a step's action and effects without the collections in their objects."""
-    parts = [_action_forms(step, [step]), *_effect_forms(step)]
+    parts = [_action_forms(step, [step], _labels(step)), *_effect_forms(step)]
     return [forms[max(rank for rank in forms if rank <= _FLAT)] for forms in parts]
 
 
-def _action_from(step: Step, senders: str) -> str:
-    """Return a step's action with other senders. The sender follows the label."""
-    before, label, after = step.action.partition(step.label or step.action)
-    return before + label + (after.replace(step.sender, senders, 1) if step.sender else after)
+def _action(step: Step, label: str, senders: str) -> str:
+    """Return a step's action with another label and other senders."""
+    if not step.action_parts:
+        return step.action
+    before, between, after = step.action_parts
+    return f"{before}{label}{between}{senders if between else ''}{after}"
 
 
 def _labels(step: Step) -> list[str]:
@@ -157,42 +198,58 @@ def _labels(step: Step) -> list[str]:
     return [truncate(bare, _MAX_LABEL), bare, flat, one_line(step.label)]
 
 
-def _action_forms(step: Step, group: Sequence[Step]) -> Forms:
+def _action_forms(step: Step, group: Sequence[Step], labels: Sequence[str]) -> Forms:
     senders = [*dict.fromkeys(one.sender or "" for one in group)]
-    action = _action_from(step, join_nodes(senders))
+    repeats = ""
     if others := [one.nodes[0] for one in group if one.nodes != step.nodes]:
-        action += f" (also {join_nodes(others)})"
+        repeats = f" (also {join_nodes(others)})"
     elif len(group) > len(senders):
-        action += f" ({len(group)} times)"
-    forms = (one_line(action).replace(one_line(step.label), form, 1) for form in _labels(step))
-    return dict(zip(_LABEL_RANKS, forms, strict=True))
+        repeats = f" ({len(group)} times)"
+    forms = (one_line(_action(step, form, join_nodes(senders)) + repeats) for form in labels)
+    return dict(zip(_LABEL_RANKS, forms, strict=False))
 
 
 def _effect_forms(step: Step) -> list[Forms]:
     """Rank the forms of each effect. One that is known only as text can only be truncated."""
     effects = step.short_effects or [Effect("text", (text,)) for text in step.effects]
-    ranks = _RANKS
-    if not step.witness and any(one.kind == "emits" for one in effects):
-        ranks = _RANKS | {"state": _MINOR_STATE_RANKS}  # an observation says more
+    states = [one for one in effects if one.kind == "state"]
+    # An observation or a durable change says more than a further change does.
+    has_emitted = not step.witness and any(one.kind == "emits" for one in effects)
+    minor = states if has_emitted else states[1:]
 
     def ranked(effect: Effect) -> Forms:
         forms = [*map(one_line, effect.forms)]
         if effect.kind == "text":
             return {2 + n / 4: truncate(forms[0], _MAX_LABEL + 8 * n) for n in range(9)}
-        return dict(zip(ranks[effect.kind], forms, strict=True))
+        ranks = [*(_MINOR_STATE_RANKS if effect in minor else _RANKS[effect.kind])]
+        if effect.essential:
+            ranks = [*_RANKS[effect.kind]]
+            ranks[0], ranks[_with_values(effect)] = _ESSENTIAL_RANKS
+            ranks.sort()
+        return dict(zip(ranks, forms, strict=True))
 
     return [*map(ranked, effects)]
 
 
-def _fit(parts: Sequence[Forms], room: int) -> str:
-    """Join the parts of a step, trying their forms in order of rank and keeping those that fit."""
+def _fit(parts: Sequence[Forms], room: int, *, is_filling: bool = False) -> str:
+    """Join the parts of a step, trying their forms in order of rank and keeping those that fit.
+
+    With ``is_filling``, the room that is left takes the start of the best form that was too long.
+    """
     chosen = [forms.get(0, "") for forms in parts]
-    for _, n, form in sorted(
+    too_long = []
+    for rank, n, form in sorted(
         (rank, n, form) for n, forms in enumerate(parts) for rank, form in forms.items()
     ):
         longer = [*chosen[:n], form, *chosen[n + 1 :]]
         if len("; ".join(filter(None, longer))) <= room:
             chosen = longer
+        elif rank <= _FLAT and chosen[n]:
+            too_long.append((n, form))
+    spare = room - len("; ".join(filter(None, chosen)))
+    if is_filling and too_long and spare >= _MAX_LABEL:
+        n, form = too_long[0]
+        chosen[n] = truncate(form, len(chosen[n]) + spare)
     return truncate("; ".join(filter(None, chosen)), room)
 
 

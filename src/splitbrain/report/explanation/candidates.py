@@ -87,10 +87,7 @@ class Candidates:
         self.backlog = find_backlog(witness, events, self.attempts)
         decoded = (events[number] for number in sorted(self._search(anchors)))
         self.has_traced = EXECUTABLES in events.header
-        self.pool = {
-            e["id"]: EventFacts(e, self.hidden.get(e["node"], ()), has_stderr=self.has_traced)
-            for e in decoded
-        }
+        self.pool = {event["id"]: self._facts_of(event) for event in decoded}
         self.subject = self._weigh_subject(anchors)
         self.central = {fact for fact, weight in self.subject.items() if weight > INCIDENTAL}
         self._by_message: defaultdict[Any, list[Event]] = defaultdict(list)
@@ -100,6 +97,13 @@ class Candidates:
             if event["kind"] == "message" and event["cause"] in self.pool:
                 latencies.append(event["t"] - self.pool[event["cause"]].event["t"])
         self.late_us = 0 if self.backlog else 5 * median(latencies or [0]) + 1000
+
+    def facts(self, number: int) -> EventFacts:
+        """Return the facts of any event, also of one that is no candidate."""
+        return self.pool.get(number) or self._facts_of(self.events[number])
+
+    def _facts_of(self, event: Event) -> EventFacts:
+        return EventFacts(event, self.hidden.get(event["node"], ()), has_stderr=self.has_traced)
 
     def changes_field(self, one: EventFacts) -> bool:
         """Return whether a step changes one of the witness's fields."""

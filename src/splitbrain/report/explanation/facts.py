@@ -48,6 +48,7 @@ class EventFacts:
     Attributes:
         facts: The values in its payload, changes and effects, each with the field that holds it.
         cells: The parts of the state that it changed.
+        written: The facts in the new value of each of those.
         errors: The lines of its output that report an error.
         signature: What it did, without the values. Routine events have a frequent signature.
     """
@@ -68,6 +69,7 @@ class EventFacts:
         self.sent = [sent for one in effects if "send" in one and (sent := payload(one["value"]))]
         self.facts: dict[Fact, str] = {event["src"]: "src"} if "src" in event else {}
         self.cells: list[Cell] = []
+        self.written: dict[Cell, dict[Fact, str]] = {}
         for part in (
             value,
             *self.observed,
@@ -109,6 +111,7 @@ class EventFacts:
             if key is not None:
                 self.facts.setdefault(canonical(key), "")
             _collect(new, path, self.facts)
+            self.written[path, key] = facts_in(new, path)
 
 
 def canonical(value: Any) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from math import inf
+from operator import itemgetter
 from typing import Any
 
 from splitbrain._runtime.text import join_nodes
@@ -32,6 +33,7 @@ class FaultIndex:
         self.began = events.of_kinds(("fault",), last)
         self._healed = {one["fault"]: one["t"] for one in events.of_kinds(("heal",), last)}
         self._outages = events.of_kinds(("crash", "pause", "recover"), last)
+        self._hits = events.of_kinds(("crash", "pause", "clock", "disk"), last)
         self._resumes = events.of_kinds(("resume",), last)
 
     def outage_before(self, event: Event) -> Event | None:
@@ -49,7 +51,9 @@ class FaultIndex:
         kind, number = event["kind"], event["id"]
         earlier = [fault for fault in self.began if fault["id"] < number]
         found: list[Event] = []
-        if kind in NODE and (cause := [one for one in earlier if one["id"] == event["cause"]]):
+        if kind == "fault":
+            found = [event]
+        elif kind in NODE and (cause := [one for one in earlier if one["id"] == event["cause"]]):
             found = cause
         elif kind == "drop" and (index := decode_drop_reason(event["reason"]).fault) is not None:
             found = [fault for fault in earlier if fault["fault"] == index][-1:]
@@ -64,6 +68,22 @@ class FaultIndex:
 
     def _resets_at(self, event: Event) -> list[Event]:
         return [one for one in self.began if one["t"] == event["t"] and "reset" in self._entry(one)]
+
+    def acting_on(self, node: str, last: int) -> list[Event]:
+        """Return the events up to ``last`` in which a fault acted on a node, in order.
+
+        A slowdown or a reset has no event on the node, so its ``fault`` event stands for it.
+        """
+        own = (one for one in reversed(self._hits) if one["node"] == node)
+        firsts = {fault["id"]: one for one in own if (fault := self.behind(one))}  # not their ends
+        hits = [*firsts.values()]
+        for fault in self.began:
+            entry = self._entry(fault)
+            for target in (entry[key] for key in ("slow", "reset") if key in entry):
+                ends = target.values() if isinstance(target, dict) else [target]
+                if any(self._may_name(end, node) for end in ends):
+                    hits.append(fault)
+        return sorted((one for one in hits if one["id"] <= last), key=itemgetter("id"))
 
     def slowdowns(self, event: Event, sent_us: int) -> list[Event]:
         """Return the ``fault`` events that kept a node from handling a message sooner."""

@@ -6,26 +6,38 @@ from collections.abc import Hashable, Iterable, Iterator
 
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.facts import Cell, EventFacts, Fact
+from splitbrain.report.explanation.model import WitnessOperation
 from splitbrain.report.explanation.relevance import is_relay
 from splitbrain.sim.trace.validate import STEPS
 
 
 def answering_steps(found: Candidates) -> Iterator[int]:
     """Yield the steps that produced the results of the last conflicting operations."""
-    operations, pool = found.witness.operations, found.pool
+    operations = found.witness.operations
     wrong_us = next((one.end_us for one in operations if one.offending), None)
     for one in operations:
         if wrong_us is not None and (one.end_us or 0) > wrong_us:
             continue  # its result came too late to matter
-        is_central = one.offending or one in operations[-2:]
-        if is_central and one.completed is not None and one.completed in pool:
-            step = pool[one.completed]
-            while is_relay(found, step) and "src" in step.event and step.event["cause"] in pool:
-                step = pool[step.event["cause"]]
-            if not is_relay(found, step):
-                yield step.event["id"]
-            elif one.outcome == "ok":  # the caller answered by itself
-                yield one.completed
+        if one.offending or one in operations[-2:]:
+            yield from _answering_step(found, one)
+
+
+def wrong_answer(found: Candidates) -> list[int]:
+    """Return the step that produced the result of the offending operation."""
+    wrong = (one for one in found.witness.operations if one.offending)
+    return [number for one in wrong for number in _answering_step(found, one)]
+
+
+def _answering_step(found: Candidates, operation: WitnessOperation) -> list[int]:
+    pool = found.pool
+    if operation.completed is None or operation.completed not in pool:
+        return []
+    step = pool[operation.completed]
+    while is_relay(found, step) and "src" in step.event and step.event["cause"] in pool:
+        step = pool[step.event["cause"]]
+    if not is_relay(found, step):
+        return [step.event["id"]]
+    return [operation.completed] if operation.outcome == "ok" else []  # it answered by itself
 
 
 def direct_cause(found: Candidates) -> list[int]:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import inspect
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from traceback import walk_tb
 from types import FunctionType
 from typing import TYPE_CHECKING, Any
@@ -16,8 +17,9 @@ from splitbrain._runtime.introspection.handler_source import handling_line
 from splitbrain.protocols.spec import spec_of
 from splitbrain.report.explanation.facts import own_type, type_name
 from splitbrain.report.explanation.model import Explanation, Location
+from splitbrain.report.explanation.step_lines import StepLines, trace_steps
 from splitbrain.scenarios.rerun import rerun_program
-from splitbrain.sim.programs.lifecycle import AppUsage, AsyncioNode
+from splitbrain.sim.programs.lifecycle import AppUsage, AsyncioNode, ProgramNode
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -30,10 +32,29 @@ _MAX_FRAMES = 8
 
 
 def with_locations(
-    explanation: Explanation, run: RunResult, events: Sequence[Event]
+    explanation: Explanation,
+    run: RunResult,
+    events: Sequence[Event],
+    repeat: Callable[..., RunResult | None] | None,
 ) -> Explanation:
-    """Add the locations of the steps to a run's explanation."""
-    found = locate_steps(run, [events[step.event] for step in explanation.steps])
+    """Add the locations of the steps to a run's explanation.
+
+    ``repeat`` runs it again, given ``prepare``. Without it, a class's step has its handler's line.
+    """
+    shown = [events[step.event] for step in explanation.steps]
+    found = locate_steps(run, shown)
+    of_classes = {
+        event["id"]: event["node"]
+        for event, process in _steps(run, shown)
+        if not isinstance(process, ProgramNode) and not process.__module__.startswith(_PLUMBING)
+    }
+    if repeat is not None and of_classes:
+        again = repeat(prepare=partial(trace_steps, of_classes, sorted({*of_classes.values()})))
+        if again is not None and again.digest == run.digest:
+            traced = again.cluster.get_or_create_shared_state(StepLines).by_step
+            for step in explanation.steps:
+                if line := traced.get(step.event, {}).get(step.main):
+                    found[step.event] = Location(*line)
     steps = tuple(replace(step, location=found.get(step.event)) for step in explanation.steps)
     return replace(explanation, steps=steps)
 

@@ -70,10 +70,12 @@ class Effect(Struct, frozen=True):
     Attributes:
         kind: What it is about, which decides how much room it gets.
         forms: Its wordings, from the shortest to the full text.
+        essential: Whether it is a link in the chain that leads to the violation.
     """
 
     kind: Literal["outcome", "loss", "emits", "sends", "list", "state", "text"]
     forms: tuple[str, ...]
+    essential: bool = False
 
 
 class Step(Struct, frozen=True, kw_only=True):
@@ -91,10 +93,14 @@ class Step(Struct, frozen=True, kw_only=True):
         sent_us: When that message was sent.
         effects: What followed: state changes, observations, messages sent, state lost in a crash.
         witness: Whether the check itself named this event.
-        location: The handler that ran, for a step of a Python node.
+        location: For a step of a Python node, the line that made its main change or effect. If the
+            run could not be repeated, the handler that ran.
         short_labels: The label without fields, and with only the fields that are no collections.
         short_effects: The ``effects`` with their shorter forms. Both of these are empty in an
             explanation that release 0.5 or an earlier one stored.
+        action_parts: For an action that has a label, its words before the label, between the label
+            and the sender, and after the sender. Empty if release 0.6 or an earlier one stored it.
+        main: The field, or the index among the event's effects, that matters most in this step.
     """
 
     event: int
@@ -110,6 +116,8 @@ class Step(Struct, frozen=True, kw_only=True):
     location: Location | None = None
     short_labels: tuple[str, ...] = ()
     short_effects: tuple[Effect, ...] = ()
+    action_parts: tuple[str, ...] = ()
+    main: str | int | None = None
 
     @property
     def text(self) -> str:

@@ -169,7 +169,7 @@ def _occurrences(update: Operation, result: Any, keys: Sequence[Any]) -> int:
             count += [*result].count((key, value) if _is_transact(update) else value)
         elif isinstance(result, str) and isinstance(value, str) and value:
             count += result.count(value) if update.op == "append" else result == value
-        else:
+        elif update.op != "add":  # a counter that equals an increment does not contain it
             count += type(result) is type(value) and result == value
     return count
 

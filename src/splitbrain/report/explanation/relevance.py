@@ -84,9 +84,7 @@ def _disruptions(found: Candidates, scores: dict[int, float]) -> dict[int, float
         node, kind = one.event["node"], one.event["kind"]
         if kind in STEPS and not is_relay(found, one):
             before[node] = max(before[node], scores.get(number, 0))
-        elif kind in DISRUPTIONS and (
-            node not in found.servers or _is_idle_pause(found, one.event)
-        ):
+        elif kind in DISRUPTIONS and (node not in found.servers or is_idle_pause(found, one.event)):
             result[number] = 0
         elif kind in DISRUPTIONS:
             later = (n for n in scores if n > number and found.pool[n].event["node"] == node)
@@ -97,7 +95,7 @@ def _disruptions(found: Candidates, scores: dict[int, float]) -> dict[int, float
     return result
 
 
-def _is_idle_pause(found: Candidates, event: Event) -> bool:
+def is_idle_pause(found: Candidates, event: Event) -> bool:
     """Return whether a pause delayed nothing, so that its node had no step to take on resuming."""
     resumes = found.events.of_kinds(("resume",), found.end) if event["kind"] == "pause" else ()
     end = next((e for e in resumes if e["node"] == event["node"] and e["id"] > event["id"]), None)

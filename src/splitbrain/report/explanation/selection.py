@@ -1,7 +1,7 @@
 """Chooses the steps of an explanation: relevant, unusual, and different from each other.
 
-The check's witness events are always shown. So are the step that sent the last one's message, the
-steps that produced the conflicting results, and the last changes of the offending state. Some
+The check's witness events are always shown. So are the links of the `Chain`, the steps that
+produced the conflicting results, and the last changes of the offending state. Some
 violations are an absence, which leaves no event. The steps then follow what is missing:
 
 * For a lost value or a job that never ran: the last steps of up to two servers that had it, and the
@@ -23,9 +23,9 @@ from itertools import islice
 from typing import Any
 
 from splitbrain.report.explanation.candidates import DISRUPTIONS, Candidates
+from splitbrain.report.explanation.chain import Chain
 from splitbrain.report.explanation.facts import EventFacts, own_type
 from splitbrain.report.explanation.leads import (
-    answering_steps,
     context,
     direct_cause,
     fault_effects,
@@ -40,14 +40,14 @@ from splitbrain.sim.trace.validate import STEPS, Event
 _TELLING, _ORDINARY, _ROUTINE = 1.2, 0.8, 0.1  # how informative a kind of step is
 _CONTEXT = 0.6  # the minimum score of a step that the reader needs as context
 _MIN_WORTH = 0.25
-_MAX_PARTITIONS = 2
+_MAX_PARTITIONS, _MAX_REPLACED = 2, 4
 
 
-def select_steps(found: Candidates) -> list[int]:
+def select_steps(found: Candidates, chain: Chain) -> list[int]:
     """Return the ids of at most `MAX_STEPS` events in ascending order, among them the witness's."""
     if found.backlog:  # no single step is wrong, so the ranking would only add unrelated ones
         return sorted({*found.attempts, found.backlog.first["id"], found.backlog.last["id"]})
-    pool, answers, effects = found.pool, [*answering_steps(found)], fault_effects(found)
+    pool, answers, effects = found.pool, chain.answers, fault_effects(found)
     senders = pool.keys() & (pool[number].event["cause"] for number in effects)
     worth = dict.fromkeys((*effects, *senders), 0.0) | _worth(found)
     worth |= {n: max(worth.get(n, 0), _CONTEXT) for n in context(found, answers)}
@@ -63,6 +63,7 @@ def select_steps(found: Candidates) -> list[int]:
     few, many = (_MIN_WORTH, 0) if has_result else (STRONG, _MIN_WORTH)
     of_effect = few if len(found.faults.began) <= 3 else many
 
+    fixed = {*required}
     chosen: list[int] = []
     blamed: set[int] = set()
     partitions: list[int] = []
@@ -95,7 +96,19 @@ def select_steps(found: Candidates) -> list[int]:
             room = len(chosen) + len(required) + len(partitions) < MAX_STEPS
             if fault.get("cut") and room and len(partitions) < _MAX_PARTITIONS:
                 partitions.append(fault["id"])
-    return sorted(chosen + partitions)
+    # The missing links of the chain replace the steps that were chosen last.
+    shown = chosen + partitions
+    spare = [number for number in chosen if number not in fixed and number not in chain.steps]
+    # Keep the first effect of each fault, and prefer to keep what changed some state.
+    firsts = {faults[number]["id"]: number for number in reversed(chosen) if number in faults}
+    spare.sort(key=lambda n: (n not in firsts.values(), not pool[n].cells))
+    spare = spare[-_MAX_REPLACED:]
+    for link in (number for number in chain.steps if number not in shown):
+        if len(shown) >= MAX_STEPS and spare:
+            shown.remove(spare.pop())
+        if len(shown) < MAX_STEPS:
+            shown.append(link)
+    return sorted(shown)
 
 
 def _required(found: Candidates, answers: list[int], last: int) -> list[int]:

@@ -2,74 +2,73 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping
-from typing import Any, NamedTuple
+from typing import Any
 
 from splitbrain._runtime.text import join_nodes
 from splitbrain.report.explanation.candidates import Candidates
+from splitbrain.report.explanation.changes import (
+    Change,
+    differences,
+    entries_of,
+    has_containers,
+    subscript,
+)
 from splitbrain.report.explanation.facts import Cell, canonical, type_name
 from splitbrain.report.explanation.values import ABSENT, REMOVED, format_payload
 from splitbrain.sim.trace.replay import StateReplay, copy_value
 
 _MAX_CELLS, _MAX_GROUPS, _WIDTH = 4, 6, 70
-_TUPLE = re.compile(r"\((?:'[\w.-]*'|-?\d+)(?:, (?:'[\w.-]*'|-?\d+))+\)")  # as Python writes it
-
-
-class Change(NamedTuple):
-    """A cell's value before and after a step. ``name`` may be a part of the cell: ``a[k].b``."""
-
-    cell: Cell
-    name: str
-    old: Any
-    new: Any
 
 
 def replay_steps(
     found: Candidates, chosen: list[int], initial_states: Mapping[str, Any]
 ) -> tuple[dict[int, list[Change]], StateReplay]:
-    """Return the changes of each chosen event, and the servers' states at the violation."""
+    """Return the changes of each chosen event, and the servers' states at the violation.
+
+    A collection or an object that a restart rebuilds is compared with its value before the crash.
+    """
     state, changes = StateReplay(initial_states), {number: list[Change]() for number in chosen}
     # What a disk lost is recorded with the recovery, and shown with the restart that it causes.
     starts = (event for number in chosen if (event := found.events[number])["kind"] == "start")
     shown_in = {event["cause"]: changes[event["id"]] for event in starts} | changes
     # While a wrong result travels to its client, the servers may move on to a correct state.
     last = max(chosen) if chosen and not found.is_stalled else max([found.end, *chosen])
+    crashes: dict[str, tuple[int, dict[str, Any]]] = {}  # a node's last crash, and its state before
     for event in found.events.state_changes(found.servers, last):
-        node = event["node"]
-        old = copy_value(state.fields(node)) if event["id"] in shown_in else None
+        node, number, kind = event["node"], event["id"], event["kind"]
+        is_needed = number in shown_in or kind in ("crash", "start")
+        old = copy_value(state.fields(node)) if is_needed else None
         state.apply(event)
-        if old is not None:
-            for field, new in copy_value(state.fields(node)).items():
-                if field not in found.hidden.get(node, ()):
-                    pair = (
-                        ABSENT if one == REMOVED else one for one in (old.get(field, ABSENT), new)
-                    )
-                    shown_in[event["id"]] += _differences((field, None), field, *pair)
+        if old is None:
+            continue
+        if kind == "crash":
+            crashes[node] = number, old
+        crash, before_crash = crashes.get(node, (-1, {}))
+        durable = initial_states.get(node, {}).get("durable", ())
+        for field, new in copy_value(state.fields(node)).items():
+            was = old.get(field, ABSENT)
+            if was == new or field in found.hidden.get(node, ()):
+                continue
+            is_reset = was in (ABSENT, REMOVED) or (kind == "start" and field not in durable)
+            held = before_crash.get(field, ABSENT)
+            # Of a collection or an object, only the parts that did not come back are of interest.
+            spans_crash = is_reset and kind != "crash" and isinstance(held, dict | list)
+            if crash in changes and (
+                (spans_crash and number in shown_in) or (is_reset and held == new)
+            ):
+                changes[crash][:] = [one for one in changes[crash] if one.field != field]
+            was = held if spans_crash else was
+            if number in shown_in:
+                pair = (ABSENT if one == REMOVED else one for one in (was, new))
+                shown_in[number] += (
+                    one._replace(field=field, is_durable=field in durable, spans_crash=spans_crash)
+                    for one in differences((field, None), field, *pair)
+                )
+        if number != crash:  # later changes of these fields are ordinary ones
+            for field in event.get("delta", ()):
+                before_crash.pop(field, None)
     return changes, state
-
-
-def _differences(cell: Cell, name: str, old: Any, new: Any) -> Iterator[Change]:
-    """Yield the smallest parts in which two values differ."""
-    if old == new:
-        return
-    path, key = cell
-    if (before := _entries(old)) is not None and (after := _entries(new)) is not None:
-        for entry in {**before, **after}:
-            inner = (path, entry) if key is None else cell
-            was, now = before.get(entry, ABSENT), after.get(entry, ABSENT)
-            yield from _differences(inner, _subscript(name, entry), was, now)
-        return
-    if type_name(new) and type_name(new) == type_name(old):
-        parts = [field for field in new if old.get(field, ABSENT) != new[field]]
-        # If most fields change, it is another value, which reads better whole.
-        if len(parts) == 1 or 2 * len(parts) < len(new) - 1 or _has_containers(new):
-            for field in parts:
-                inner = (f"{path}.{field}", None) if key is None else cell
-                was = old.get(field, ABSENT)
-                yield from _differences(inner, f"{name}.{field}", was, new[field])
-            return
-    yield Change(cell, name, old, new)
 
 
 def offending_state(found: Candidates, state: StateReplay) -> tuple[tuple[str, str], ...]:
@@ -98,7 +97,7 @@ def offending_state(found: Candidates, state: StateReplay) -> tuple[tuple[str, s
     groups: dict[str, list[str]] = {}
     for node, values in held.items():
         parts = [
-            f"{_subscript(*cell)}={format_payload(values.get(cell, ABSENT), _WIDTH, found.subject)}"
+            f"{subscript(*cell)}={format_payload(values.get(cell, ABSENT), _WIDTH, found.subject)}"
             for cell in shown
             if any(f"{cell[0]}.".startswith(f"{field}.") for field in state.fields(node))
         ]
@@ -109,31 +108,10 @@ def offending_state(found: Candidates, state: StateReplay) -> tuple[tuple[str, s
 
 
 def _cells(path: str, value: Any) -> Iterator[tuple[Cell, Any]]:
-    if type_name(value) and _has_containers(value):
+    if type_name(value) and has_containers(value):
         for name in value.keys() - {"$"}:
             yield from _cells(f"{path}.{name}", value[name])
-    elif (entries := _entries(value)) is not None:
+    elif (entries := entries_of(value)) is not None:
         yield from (((path, key), part) for key, part in entries.items())
     else:
         yield (path, None), value
-
-
-def _entries(value: Any) -> dict[str, Any] | None:
-    """Return a map's or a log's entries by key or index, or None for any other value."""
-    match value:
-        case {"$": _}:
-            return None
-        case {"first": int(first), "entries": list(entries)}:
-            return {str(index): entry for index, entry in enumerate(entries, first)}
-    return value if isinstance(value, dict) else None
-
-
-def _has_containers(value: dict[str, Any]) -> bool:
-    parts = (part for part in value.values() if isinstance(part, dict))
-    return any(_entries(part) is not None or _has_containers(part) for part in parts)
-
-
-def _subscript(name: str, key: str | None) -> str:
-    if key is not None and _TUPLE.fullmatch(key):
-        key = key[1:-1].replace("'", "")
-    return name if key is None else f"{name}[{key}]"

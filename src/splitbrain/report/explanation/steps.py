@@ -11,13 +11,16 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from splitbrain._runtime.text import join_nodes, truncate
 from splitbrain.report.explanation.candidates import Candidates
+from splitbrain.report.explanation.chain import Chain
+from splitbrain.report.explanation.changes import Change, describe_change
 from splitbrain.report.explanation.facts import EventFacts, own_type, payload
 from splitbrain.report.explanation.faults import blocked_links
 from splitbrain.report.explanation.model import Effect, Step
 from splitbrain.report.explanation.selection import is_same_drop, is_shutdown
-from splitbrain.report.explanation.state import Change
 from splitbrain.report.explanation.values import (
     ABSENT,
     FILE_OPERATIONS,
@@ -29,6 +32,7 @@ from splitbrain.report.explanation.values import (
 )
 from splitbrain.report.number_format import duration, format_timestamp
 from splitbrain.sim.faults.describe import format_drift
+from splitbrain.sim.faults.recorded import describe_recorded
 from splitbrain.sim.reasons import decode_damaged_paths, decode_drop_reason, decode_messages_out
 from splitbrain.sim.trace.validate import STEPS, WIRE, Event
 
@@ -50,8 +54,10 @@ class _Item(NamedTuple):
 class StepWriter:
     """Describes events of ``found``, given the ``changes`` that each made to its node's state."""
 
-    def __init__(self, found: Candidates, changes: Mapping[int, list[Change]]) -> None:
-        self._found, self._changes = found, changes
+    def __init__(
+        self, found: Candidates, chain: Chain, changes: Mapping[int, list[Change]]
+    ) -> None:
+        self._found, self._chain, self._changes = found, chain, changes
         self._writes = Counter(path for one in found.pool.values() for path in dict(one.cells))
         self._stated: list[tuple[str, Any]] = []  # ids that the current line need not repeat
 
@@ -60,30 +66,38 @@ class StepWriter:
         found, event = self._found, self._found.events[number]
         kind, nodes = event["kind"], [event["node"]]
         effects: list[Effect] = []
-        sent_us = None
+        sent_us, main = None, None
+        parts: tuple[str, ...] = ()
         if "src" in event:
             sent_us = event["t"] if event["cause"] is None else found.events[event["cause"]]["t"]
         self._stated = []
         labels = self._text(event["value"], _PAYLOAD) if "value" in event else Phrase.join([kind])
         label = labels.full
         if kind in STEPS:
-            action = self._trigger(event, label, sent_us)
-            effects = [*self._effects(found.pool[number]), *self._repetitions(found.pool[number])]
+            action, parts = self._trigger(event, sent_us)
+            one, main = found.facts(number), self._main(event)
+            effects = [*self._effects(one), *self._repetitions(one)]
             is_idle = not (event.get("delta") or event.get("effects") or kind == "start")
             if is_idle and event["node"] not in found.hidden:  # a program has state we cannot see
                 effects.insert(0, Effect("outcome", ("no effect",)))
         elif kind in WIRE:
             nodes += [o.event["node"] for o in found.pool.values() if is_same_drop(event, o.event)]
             nodes = [*dict.fromkeys(nodes)]
-            action = f"{label} from {event['src']} to {join_nodes(nodes)} is {_fate(event)}"
+            action, parts = "", ("", " from ", f" to {join_nodes(nodes)} is {_fate(event)}")
         elif event.get("cut"):
             action = label = f"partition: {blocked_links(event)}"
             labels = Phrase.join([label])
+        elif kind == "fault":
+            action = describe_recorded(found.events.header, event, times=False)
         elif kind in _OUTAGES:
             action, effects = self._outage(event), [*self._erased(event)]
         else:
             action = self._drift(event) if "ppm" in event else _node_event(event)
             effects = [self._list_changes(changes)] if (changes := self._changes[number]) else []
+        if parts:
+            action = (
+                f"{parts[0]}{label}{parts[1]}{event.get('src', '') if parts[1] else ''}{parts[2]}"
+            )
         return Step(
             event=number,
             time_us=event["t"],
@@ -97,44 +111,87 @@ class StepWriter:
             witness=number in found.named,
             short_labels=(labels.bare, labels.flat),
             short_effects=tuple(effects),
+            action_parts=parts,
+            main=main,
         )
 
-    def _trigger(self, event: Event, label: str, sent_us: int | None) -> str:
+    def _trigger(self, event: Event, sent_us: int | None) -> tuple[str, tuple[str, ...]]:
+        """Return a step's action, or else its `Step.action_parts` if it has a label."""
         if event["kind"] == "start":
-            cause = event["cause"]
-            is_restart = cause is not None and self._found.events[cause]["kind"] == "recover"
-            return "restarts" if is_restart else "starts"
+            return "restarts" if self._is_restart(event) else "starts", ()
         if event["kind"] == "timer" and not event.get("kernel"):
             if event["node"] in self._found.hidden and event["value"] == {"$": "Continue"}:
-                return "resumes"
-            return "wakes up" if self._is_hosts_timer(event, event["value"]) else f"timer {label}"
+                return "resumes", ()
+            is_wake = self._is_hosts_timer(event, event["value"])
+            return ("wakes up", ()) if is_wake else ("", ("timer ", "", ""))
         if event.get("kernel"):
             outage = self._found.faults.outage_before(event)
             state = "paused" if outage and outage["kind"] == "pause" else "down"
-            what = "wakes up" if sent_us is None else f"receives {label} from {event['src']}"
-            return f"is {state}, but its kernel {what}"
+            if sent_us is None:
+                return f"is {state}, but its kernel wakes up", ()
+            return "", (f"is {state}, but its kernel receives ", " from ", "")
         if sent_us is None:
-            return f"invokes {label}"
+            return "", ("invokes ", "", "")
         fates = [_REMARKS.get(other["kind"]) for other in self._found.earlier_fates(event)]
         remarks = [*dict.fromkeys(filter(None, fates))]
         if event["t"] - sent_us > self._found.late_us:
             remarks.append(f"sent {duration(event['t'] - sent_us)} earlier")
         remark = f" ({', '.join(remarks)})" if remarks else ""
-        is_local = _is_local_reset(event, event["src"], event["value"])
-        sender = "localhost" if is_local else event["src"]
-        return f"receives {label} from {sender}{remark}"
+        if _is_local_reset(event, event["src"], event["value"]):
+            return "", ("receives ", "", f" from localhost{remark}")
+        return "", ("receives ", " from ", remark)
 
-    def _effects(self, one: EventFacts) -> Iterator[Effect]:
-        event = one.event
-        effects, lost = self._completed_effects(event)
-        changes = self._changes[event["id"]]
-        fields = self._found.witness.fields
+    def _is_restart(self, event: Event) -> bool:
+        cause = event["cause"]
+        return cause is not None and self._found.events[cause]["kind"] == "recover"
+
+    def _shown_changes(self, event: Event) -> list[Change]:
+        changes, fields = self._changes[event["id"]], self._found.witness.fields
         # A field that only notes the current time is shown if nothing else changed.
         changes = [c for c in changes if c.new != event["t"] or c.cell[0] in fields] or changes
-        if changes:
-            is_witness = event["id"] in self._found.named
-            yield self._list_changes(changes, room=3 * _CHANGES if is_witness else _CHANGES)
-        yield from self._observations(one)
+        return sorted(changes, key=self._order)
+
+    def _linked_outputs(self, event: Event) -> list[int]:
+        """Return the indexes of the messages and replies by which a step leads to the violation."""
+        sent = [one["index"] for one in self._chain.messages if one["cause"] == event["id"]]
+        answers = (index for step, index in self._chain.results if step == event["id"])
+        return [*sent, *answers]
+
+    def _main(self, event: Event) -> str | int | None:
+        """Return the field or the effect whose line the reader most needs; see `Step.main`."""
+        changes = self._shown_changes(event)
+        named = [
+            c.field for c in changes if c.field.partition(".")[0] in self._found.witness.fields
+        ]
+        relevant = [one.field for one in changes if self._relevance(one)]
+        durable = [one.field for one in changes if one.is_durable]
+        effects = [*enumerate(event.get("effects", ()))]
+        observed = [n for n, one in effects if "observe" in one][-1:]
+        sent = [n for n, one in effects if "send" in one or "reply" in one]
+        if self._is_restart(event):
+            named += durable
+        others = (*relevant, *durable, *observed, *(one.field for one in changes), *sent)
+        linked = self._linked_outputs(event)
+        first = (*named, *linked) if event["id"] in self._found.named else (*linked, *named)
+        return next(iter((*first, *others)), None)
+
+    def _effects(self, one: EventFacts) -> Iterator[Effect]:
+        event, number = one.event, one.event["id"]
+        effects, lost = self._completed_effects(event)
+        changes = self._shown_changes(event)
+        is_witness = number in self._found.named
+        is_restart = self._is_restart(event) or number in self._chain.faults
+        # Observations usually say what matters, unless the check or the chain names the change.
+        is_link = number in self._chain.writes or self._found.changes_field(one) or not one.observed
+        is_link = is_link and any(map(self._relevance, changes))
+        for is_durable in (True, False):
+            if some := [change for change in changes if change.is_durable == is_durable]:
+                listed = self._list_changes(some, room=3 * _CHANGES if is_witness else _CHANGES)
+                is_main = some[0] is changes[0] and (is_restart or is_link)
+                yield replace(listed, essential=is_main or (is_restart and is_durable))
+        linked = [event["effects"][index] for index in self._linked_outputs(event)]
+        linked = [effect for effect in linked if effect in effects]
+        yield from self._observations(one, is_restart)
         # A traced server's only field is its role, which sums up the lines that changed it.
         if one.errors or (one.logged and not (self._found.has_traced and changes)):
             line = max(one.errors or one.logged, key=lambda s: concerns(s, self._found.subject))
@@ -144,22 +201,31 @@ class StepWriter:
         if resets:
             yield Effect("text", ("localhost refuses or resets a connection",))
         if sends := _sends_by_message([e for e in effects if e not in resets]):
-            items, more = self._list(sends, 2)
+            links = [item for item in sends if any(e["value"] == item.value for e in linked)]
+            items, more = self._list(links or sends, 2)
+            if links and len(sends) > len(items):
+                more = f" and {len(sends) - len(items)} more"
             text = Phrase.join(["sends ", Phrase.join(items, " and "), more])
-            name = self._text(self._most_relevant(sends, 2)[0].value).bare
-            yield Effect("sends", (f"sends {name}, …" if sends[1:] else f"sends {name}", *text))
+            name = self._text(self._most_relevant(links or sends, 2)[0].value, _SHORT_LIST).bare
+            shortest = f"sends {name}, …" if sends[1:] else f"sends {name}"
+            yield Effect("sends", (shortest, *text), essential=bool(links))
         if lost:
             yield Effect("outcome", (f"crashes before {lost} of its messages can leave",))
         replies = [_Item(e["value"], f"{e['outcome']} ") for e in effects if "reply" in e]
         if replies:
-            yield _listing("returns ", *self._list(replies, 2))
+            is_link = any(
+                op.offending and op.completed == number for op in self._found.witness.operations
+            )
+            yield replace(_listing("returns ", *self._list(replies, 2)), essential=is_link)
         # Timers are routine, unless they are all that a step does or something failed to happen.
         if self._found.is_stalled or not (changes or one.observed or sends or replies):
             yield from self._timers(event, effects)
 
-    def _observations(self, one: EventFacts) -> Iterator[Effect]:
+    def _observations(self, one: EventFacts, is_restart: bool) -> Iterator[Effect]:
         if on_files := [_Item(seen) for seen in one.observed if own_type(seen) in FILE_OPERATIONS]:
-            yield _listing("files: ", *self._list(on_files, 3 if self._found.has_traced else 10))
+            listed = _listing("files: ", *self._list(on_files, 3 if self._found.has_traced else 10))
+            changes_data = any(own_type(item.value) != "FileSync" for item in on_files)
+            yield replace(listed, essential=is_restart and changes_data)
         if emitted := [_Item(seen) for seen in one.observed if _Item(seen) not in on_files]:
             items, more = self._list(emitted, 6)
             last = Phrase.join(["emits …, " if items[1:] else "emits ", items[-1], more])
@@ -214,10 +280,10 @@ class StepWriter:
         is_named_field = path.partition(".")[0] in self._found.witness.fields
         return sum((is_named_field, has_named_value))
 
-    def _order(self, change: Change) -> tuple[int, bool, int]:
-        """Sort by relevance, then put whole fields before entries, and rare changes first."""
+    def _order(self, change: Change) -> tuple[int, bool, bool, int]:
+        """Sort by relevance, then put durable fields, whole fields and rare changes first."""
         path, key = change.cell
-        return -self._relevance(change), key is not None, self._writes[path]
+        return -self._relevance(change), not change.is_durable, key is not None, self._writes[path]
 
     def _list_changes(
         self, changes: list[Change], lost: bool = False, room: int = _CHANGES
@@ -239,13 +305,9 @@ class StepWriter:
         return _state(items, more, f" ({others})" if others else "")
 
     def _change(self, change: Change, lost: bool) -> Phrase:
-        old, new = self._text(change.old), self._text(change.new)
-        is_long_aside = not self._relevance(change) and len(old.full + new.full) > _VALUE
-        if lost or change.old is ABSENT or is_long_aside:
-            return Phrase.join([f"{change.name}=", old if lost else new])
-        if old.full == new.full:  # the difference is in a part that the texts omit
-            return Phrase.join([f"{change.name} changes"])
-        return Phrase.join([f"{change.name} ", old, " → ", new])
+        if not lost:
+            return describe_change(change, self._text, is_aside=not self._relevance(change))
+        return Phrase.join([f"{change.name}=", self._text(change.old)])
 
     def _drift(self, event: Event) -> str:
         """Describe the clock's rate after an event, which records only the change."""
@@ -279,12 +341,14 @@ class StepWriter:
 
     def _erased(self, crash: Event) -> Iterator[Effect]:
         """Yield the state, disk writes and file contents that a crash erased."""
-        if lost := [one for one in self._changes[crash["id"]] if one.old is not ABSENT]:
+        changes = (one for one in self._changes[crash["id"]] if one.old or not one.part)
+        changes = (one for one in changes if one.part != "keys")  # the entries say more
+        if lost := [one for one in changes if one.old is not ABSENT]:
             yield self._list_changes(lost, lost=True)
         if crash.get("lost_writes"):
             yield _loss([Phrase.join([f"unsynced writes lost: {crash['lost_writes']}"])])
-        shutdown = self._found.pool.get(crash["id"] - 1)
-        if shutdown is not None and is_shutdown(shutdown) and shutdown.observed:
+        shutdown = self._found.facts(max(0, crash["id"] - 1))
+        if is_shutdown(shutdown) and shutdown.observed:
             # Of many damaged files, those that the program read afterwards matter.
             reads = self._found.witness.details.reads.get(crash["node"], {})
             paths = {path for path, time_us in reads.items() if time_us > crash["t"]}

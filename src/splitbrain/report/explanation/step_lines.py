@@ -1,0 +1,140 @@
+"""Finds the lines of a process class that made a step's changes and effects, in a repeated run.
+
+Only the steps in question run under ``sys.settrace``. For programs, see `ActingLines`.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Collection
+from dataclasses import dataclass
+from types import FrameType
+from typing import Any
+
+from splitbrain._runtime.error_attribution import SourceLine, is_user_frame
+from splitbrain.protocols.step import Event, field_names, flatten_snapshot, snapshot
+from splitbrain.protocols.values import Log
+from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.cluster.instrumented_step import InstrumentedContext
+from splitbrain.sim.cluster.recorder import SendEffect
+from splitbrain.sim.cluster.state_diff import has_changed
+
+_SEEDED_BUGS = "splitbrain/protocols/seeded_bugs/"
+
+Lines = dict[str | int | None, SourceLine]
+"""The line that last changed each field, and the line of each effect by its index in the trace.
+
+The key None has the line at which the handler returned.
+"""
+
+
+@dataclass
+class _Call:
+    line: SourceLine
+    arguments: list[object]
+
+
+class StepLines:
+    """The lines of the wanted steps, by event id."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.by_step: dict[int, Lines] = {}
+
+
+def trace_steps(steps: Collection[int], nodes: Collection[str], cluster: Cluster) -> None:
+    """Prepare a recorded run to fill in `StepLines` for ``steps``, which happen on ``nodes``."""
+    cluster.get_or_create_shared_state(StepLines).by_step = {number: {} for number in steps}
+    for name in (name for name in nodes if name in cluster.nodes):
+        context = cluster.instrument_node(name)
+        listener = context.listener
+        # The plan's faults already refer to this object, so it cannot be replaced.
+        context.__class__, context.listener = _TracingContext, listener
+
+
+def _is_bundled(line: SourceLine) -> bool:
+    return line.package == "splitbrain" and not line.file.startswith(_SEEDED_BUGS)
+
+
+class _TracingContext(InstrumentedContext):
+    __slots__ = ()
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        if name == "listener" and value is None:
+            value = lambda *event: None  # noqa: E731  # with a listener, every step uses `run`
+        super().__setattr__(name, value)
+
+    def run(self, event: Event, cause: int, index: int) -> None:
+        assert self._recorder is not None
+        wanted = self.node.cluster.get_or_create_shared_state(StepLines).by_step
+        if (lines := wanted.get(self._recorder.next_id)) is None:
+            return super().run(event, cause, index)
+        previous = sys.gettrace()
+        sys.settrace(_Tracer(self, lines).on_call)
+        try:
+            return super().run(event, cause, index)
+        finally:
+            sys.settrace(previous)
+
+
+class _Tracer:
+    """Attributes each change and effect to the innermost line of user code that decided it.
+
+    A helper that was given the message or the new value only passed it on, so its caller counts.
+    A bundled protocol acts on behalf of the last line of a subclass that ran, if there is one: an
+    override that only returns a value would otherwise never be named.
+    """
+
+    def __init__(self, context: _TracingContext, lines: Lines) -> None:
+        self._context, self._process, self._lines = context, context.node.process, lines
+        self._values, self._effects = flatten_snapshot(self._process, snapshot(self._process)), 0
+        self._stack: list[_Call] = []
+        self._own: SourceLine | None = None
+
+    def on_call(self, frame: FrameType, kind: str, _: object) -> Callable[..., Any] | None:
+        if not is_user_frame(frame, self._process):
+            return None
+        if self._stack:
+            self._attribute()
+        code = frame.f_code
+        arguments = [frame.f_locals.get(name) for name in code.co_varnames[: code.co_argcount]]
+        self._stack.append(_Call(SourceLine.of(frame, frame.f_lineno), arguments))
+        return self._on_line
+
+    def _on_line(self, frame: FrameType, kind: str, _: object) -> Callable[..., Any]:
+        self._attribute()
+        call = self._stack[-1]
+        if kind == "line":
+            call.line = call.line._replace(line=frame.f_lineno)
+            self._own = self._own if _is_bundled(call.line) else call.line
+        elif kind == "return":
+            # If the handler calls `super()`, the innermost definition is the first to return.
+            if call.line.function == self._stack[0].line.function:
+                self._lines.setdefault(None, self._acting_line())
+            self._stack.pop()
+        return self._on_line
+
+    def _attribute(self) -> None:
+        """Attribute what has happened since the last call to the line that was running."""
+        values = flatten_snapshot(self._process, snapshot(self._process))
+        for name, old, new in zip(field_names(self._process), self._values, values, strict=True):
+            if has_changed(old, new):
+                appended = [*new][-1:] if isinstance(new, tuple | Log) else []
+                self._lines[name] = self._acting_line(new, *appended)
+        effects = self._context._effects
+        for index in range(self._effects, len(effects)):
+            sent = [self._context._last] if isinstance(effects[index], SendEffect) else []
+            self._lines[index] = self._acting_line(*sent)
+        self._values, self._effects = values, len(effects)
+
+    def _acting_line(self, *values: object) -> SourceLine:
+        calls = [*self._stack]
+        while len(calls) > 1 and _only_passes_on(calls[-1], calls[0], values):
+            calls.pop()
+        line = calls[-1].line
+        return (self._own or line) if _is_bundled(line) else line
+
+
+def _only_passes_on(call: _Call, handler: _Call, values: Collection[object]) -> bool:
+    """Return whether a call was given one of ``values``, other than as a part of the event."""
+    given = (one for one in call.arguments if all(one is not other for other in handler.arguments))
+    return any(argument is value for argument in given for value in values)
