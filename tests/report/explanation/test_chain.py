@@ -236,7 +236,7 @@ class Wrote:
     value: str
 
 
-@sb.process(random=True)
+@sb.process
 class Scribbles:
     """Keeps storing random values. After 5 s, it raises an alarm."""
 
@@ -248,7 +248,7 @@ class Scribbles:
 
     @sb.on_timer(Tick)
     def tick(self, ctx, timer):
-        value = f"job-{ctx.random.randrange(20)}"
+        value = f"job-{ctx.choose(range(20))}"
         self.store, self.ticks = self.store.set(self.ticks, value), self.ticks + 1
         ctx.observe(Wrote(value))
         ctx.set_timer(timer, (50 * sb.MS, 150 * sb.MS))
@@ -269,17 +269,23 @@ def test_the_last_write_of_each_quoted_value_is_shown(seed):
     assert {dict(writes)[value] for value in quoted} <= {step.event for step in found.steps}
 
 
+class AppliesTwice(Trims):
+    def request(self, ctx, src, request):
+        super().request(ctx, src, request)
+        self.machine, _ = self.machine.apply(request.command)
+
+
 def test_a_counter_that_equals_an_increment_did_not_miss_it():
-    calls = [{"at": "1s", "client": "c1", "add": 1}, {"at": "2s", "client": "c1", "read": None}]
+    calls = [{"at": "1s", "client": "c1", "add": 1}, {"at": "2s", "client": "c1", "read": []}]
     scenario = {
-        "protocol": Trims,
+        "protocol": AppliesTwice,
         "nodes": 1,
-        "link": {"duplicate": "100%"},
         "traffic": {"clients": 1, "machine": "counter", "calls": calls},
         "checks": ["linearizable"],
         "duration": "3s",
     }
-    assert "missed" not in str(explain(sb.run(scenario)))
+    add, read = explain(sb.run(scenario)).operations
+    assert (add.note, read.result, read.note) == ("an earlier update", "2", "expected 1")
 
 
 async def connects(node):

@@ -54,9 +54,7 @@ def replay_steps(
             held = before_crash.get(field, ABSENT)
             # Of a collection or an object, only the parts that did not come back are of interest.
             spans_crash = is_reset and kind != "crash" and isinstance(held, dict | list)
-            if crash in changes and (
-                (spans_crash and number in shown_in) or (is_reset and held == new)
-            ):
+            if spans_crash and crash in changes and (number in shown_in or held == new):
                 changes[crash][:] = [one for one in changes[crash] if one.field != field]
             was = held if spans_crash else was
             if number in shown_in:
