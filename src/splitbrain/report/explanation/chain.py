@@ -66,7 +66,9 @@ class Chain:
         return [*dict.fromkeys((*senders, *self.writes, *self.faults))]
 
     def _results(self) -> Iterator[tuple[int, int]]:
-        for operation in (one for one in self._found.witness.operations if one.completed):
+        for operation in self._found.witness.operations:
+            if operation.completed is None:
+                continue
             event = self._found.events[operation.completed]
             replies = (one.get("reply") for one in event.get("effects", ()))
             index = next((n for n, reply in enumerate(replies) if reply == operation.id), 0)
@@ -96,7 +98,7 @@ class Chain:
     def _fault_steps(self, hits: Iterable[list[Event]]) -> Iterator[int]:
         """Yield the faults on each node. Of many, yield a node's last crash and last pause."""
         are_few = len(self._found.faults.began) <= _MAX_FAULTS
-        ranked = []
+        ranked: list[tuple[bool, int, int]] = []
         for place, events in enumerate(hits):
             outages = {one["kind"]: one for one in events if one["kind"] in ("crash", "pause")}
             latest = [*outages.values()] or events[-1:]

@@ -84,11 +84,9 @@ class StepWriter:
             nodes += [o.event["node"] for o in found.pool.values() if is_same_drop(event, o.event)]
             nodes = [*dict.fromkeys(nodes)]
             action, parts = "", ("", " from ", f" to {join_nodes(nodes)} is {_fate(event)}")
-        elif event.get("cut"):
-            action = label = f"partition: {blocked_links(event)}"
-            labels = Phrase.join([label])
         elif kind == "fault":
-            action = describe_recorded(found.events.header, event, times=False)
+            action = label = self._fault(event)
+            labels = Phrase.join([label])
         elif kind in _OUTAGES:
             action, effects = self._outage(event), [*self._erased(event)]
         else:
@@ -141,6 +139,11 @@ class StepWriter:
             return "", ("receives ", "", f" from localhost{remark}")
         return "", ("receives ", " from ", remark)
 
+    def _fault(self, event: Event) -> str:
+        if event.get("cut"):
+            return f"partition: {blocked_links(event)}"
+        return describe_recorded(self._found.events.header, event, times=False)
+
     def _is_restart(self, event: Event) -> bool:
         cause = event["cause"]
         return cause is not None and self._found.events[cause]["kind"] == "recover"
@@ -173,7 +176,8 @@ class StepWriter:
         others = (*relevant, *durable, *observed, *(one.field for one in changes), *sent)
         linked = self._linked_outputs(event)
         first = (*named, *linked) if event["id"] in self._found.named else (*linked, *named)
-        return next(iter((*first, *others)), None)
+        ranked: list[Any] = [*first, *others]
+        return ranked[0] if ranked else None
 
     def _effects(self, one: EventFacts) -> Iterator[Effect]:
         event, number = one.event, one.event["id"]
