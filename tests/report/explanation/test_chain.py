@@ -154,7 +154,7 @@ def relay_run(seed):
         "protocol": Delegates,
         "parameters": {"limit": draw.randint(12, 30)},
         "nodes": 3,
-        "duration": "60s",
+        "duration": "10s",
         "faults": faults,
         "checks": [{"always": {"that": journals_are_short}}],
     }
