@@ -61,6 +61,7 @@ from splitbrain.sim.check.consistency_models import MODELS, weaker_models
 from splitbrain.sim.check.liveness import PROGRESS
 from splitbrain.sim.check.result import Obligation
 from splitbrain.sim.check.watched_logs import OBLIGATIONS as LOG_OBLIGATIONS
+from splitbrain.sim.check.watched_logs import LogRecord
 from splitbrain.sim.check.workloads import jobs
 from splitbrain.sim.units import parse_probability
 from splitbrain.sim.validation import parse_flag
@@ -308,7 +309,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             "State Machine Safety",
             {},
             watched_logs.check_watched_logs,
-            lambda cluster, p: cluster.get_or_create_shared_state(watched_logs.LogRecord),
+            lambda cluster, p: cluster.get_or_create_shared_state(LogRecord),
             obligations=LOG_OBLIGATIONS,
         ),
         Check(

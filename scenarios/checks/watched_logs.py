@@ -1,8 +1,8 @@
-"""The check ``raft-logs``, and what a run of a watched Raft says about the logs it left out."""
+"""The check ``raft-logs``: what a run has read of its logs, and why that may be too little."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.text import pluralize
@@ -10,38 +10,14 @@ from splitbrain.protocols.api import SECOND
 from splitbrain.scenarios.checks.command_inputs import command_needs
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Result
-from splitbrain.sim.check.watched_logs import MATCHING, Reading, check_logs
+from splitbrain.sim.check.watched_logs import MATCHING, NAME, LogRecord, Reading, check_logs
 from splitbrain.sim.programs.command.watch import GUIDE
 from splitbrain.sim.units import format_seconds
 
 if TYPE_CHECKING:
-    from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
 
-NAME = "raft-logs"
 _MAX_UNREAD_US = 1 * SECOND
-
-
-class LogRecord:
-    """What ``watch`` and ``submit`` have found out about a run's logs.
-
-    Attributes:
-        readings: Each change of a node's log, commit index or leadership.
-        unread: The first and the last time of the steps after which a node could not be read, by
-            node, if it has not been read since.
-        commit_doubt: Why the commit indexes may be misread, or "".
-        first_election_us: When a node that takes commands first led, or 0.
-        submitted: The number of commands.
-        last_outcome: How the last call of ``submit`` ended, or "" if none has.
-    """
-
-    def __init__(self, cluster: object) -> None:
-        self.readings: list[Reading] = []
-        self.unread: dict[str, tuple[int, int]] = {}
-        self.commit_doubt = ""
-        self.first_election_us = 0
-        self.submitted = 0
-        self.last_outcome = ""
 
 
 def check_watched_logs(run: RunResult, parameters: Mapping[str, Any]) -> Result:
@@ -104,11 +80,3 @@ def _why_unshared(run: RunResult, record: LogRecord) -> str:
         f"`submit` was called {pluralize(record.submitted, 'time')} and {outcome}, but no entry "
         "of `log` contains its `value` or `number`"
     )
-
-
-def unchecked_log_notes(scenario: Scenario) -> Iterator[str]:
-    """Say so if a scenario tests a program's elections, but not its log."""
-    watched = scenario.kinds.watched
-    if "role" in watched and all(check.id != NAME for check in scenario.checks):
-        keys = "" if "log" in watched else "`log` and `commit` in `watch`, `submit`, and "
-        yield f"no log was checked; that takes {keys}the check `{NAME}` ({GUIDE})"

@@ -12,7 +12,6 @@ from splitbrain._runtime.property_coverage import PropertyCoverage
 from splitbrain._runtime.text import join_first
 from splitbrain._version import __version__
 from splitbrain.protocols.values import NodeId
-from splitbrain.scenarios.checks.watched_logs import unchecked_log_notes
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.command_executables import describe_executables
 from splitbrain.scenarios.process.nondeterminism import Finding
@@ -24,6 +23,7 @@ from splitbrain.scenarios.runs.failed_admin_operations import (
     optional_operations,
     rejected_operations,
 )
+from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
 from splitbrain.sim.check.evidence import CHECKS_HOLD, Evidence, combine_results
 from splitbrain.sim.check.invariants import probe_findings
 from splitbrain.sim.check.override_guesses import override_guesses

@@ -14,6 +14,7 @@ from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.programs.command.watch import LogEntry
 
+NAME = "raft-logs"
 MATCHING = Obligation(
     "log-matching",
     "commands in two logs",
@@ -51,6 +52,28 @@ class Reading(NamedTuple):
     commit_index: int
     term: int
     leads: bool
+
+
+class LogRecord:
+    """What ``watch`` and ``submit`` have found out about a run's logs.
+
+    Attributes:
+        readings: Each change of a node's log, commit index or leadership.
+        unread: The first and the last time of the steps after which a node could not be read, by
+            node, if it has not been read since.
+        commit_doubt: Why the commit indexes may be misread, or "".
+        first_election_us: When a node that takes commands first led, or 0.
+        submitted: The number of commands.
+        last_outcome: How the last call of ``submit`` ended, or "" if none has.
+    """
+
+    def __init__(self, cluster: object) -> None:
+        self.readings: list[Reading] = []
+        self.unread: dict[str, tuple[int, int]] = {}
+        self.commit_doubt = ""
+        self.first_election_us = 0
+        self.submitted = 0
+        self.last_outcome = ""
 
 
 def entry_at(log: Log[LogEntry], index: int) -> LogEntry | None:

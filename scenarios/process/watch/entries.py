@@ -7,7 +7,7 @@ anything that only one node's copy has, such as a future or a timestamp.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.scenarios.process.watch.feeds import UnusableValue, describe_value
@@ -40,12 +40,10 @@ def fields_of(value: Any) -> list[tuple[object, object]]:
         return list(enumerate(value))
     if isinstance(value, Mapping):
         return list(value.items())
-    if isinstance(value, tuple | list | set | frozenset):
+    if isinstance(value, Sequence | set | frozenset) and not isinstance(value, str | bytes):
         return list(zip(getattr(value, "_fields", range(len(value))), value, strict=False))
     if descriptor := getattr(type(value), "DESCRIPTOR", None):  # a protobuf message
         return [(field.name, getattr(value, field.name)) for field in descriptor.fields]
-    if type(value).__name__.startswith("Repeated"):  # a repeated field of such a message
-        return list(enumerate(value))
     if type(value).__module__.partition(".")[0] in _RUNTIME or callable(value):
         return []
     slots = (name for cls in type(value).__mro__ for name in vars(cls).get("__slots__", ()))

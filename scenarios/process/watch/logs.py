@@ -15,11 +15,10 @@ from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from splitbrain.protocols.api import Log
-from splitbrain.scenarios.checks.watched_logs import LogRecord
 from splitbrain.scenarios.process.watch import entries
 from splitbrain.scenarios.process.watch.entries import Parsed
 from splitbrain.scenarios.process.watch.feeds import Evaluate, Feed, UnusableValue, describe_value
-from splitbrain.sim.check.watched_logs import Reading, entry_at
+from splitbrain.sim.check.watched_logs import LogRecord, Reading, entry_at
 from splitbrain.sim.programs.command.watch import LogEntry
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.lifecycle import Checkpoint
@@ -94,8 +93,8 @@ class RaftLog(Feed):
             return _State(self._parse(log), False, None, commit)
         by_index = {entries.index_of_key(key): entry for key, entry in log.items()}
         indexes = sorted(by_index)
-        if indexes and indexes[0] + 1 not in by_index and self._numbering.placeholders:
-            del indexes[: int(len(indexes) > 1)]  # the placeholder has outlived a snapshot
+        if self._numbering.placeholders and len(indexes) > 1 and indexes[1] > indexes[0] + 1:
+            del indexes[0]  # the placeholder has outlived a snapshot
         if gaps := [index + 1 for index in indexes[:-1] if index + 1 not in by_index]:
             raise UnusableValue(f"has no entry {gaps[0]}, but later ones; a Raft's log has no gaps")
         first_key = indexes[0] if indexes else None
@@ -164,8 +163,9 @@ class RaftLog(Feed):
         if numbering.base is None and stated is not None and len(parsed) > placeholders:
             numbering.base = stated + placeholders
         if state.is_dict or numbering.believes_indexes:
-            has_index = stated is not None and numbering.base is not None
-            first = stated - numbering.base + 1 if has_index else commit + 1 - len(parsed)  # type: ignore[operator]
+            first = commit + 1 - len(parsed)
+            if stated is not None and numbering.base is not None:
+                first = stated - numbering.base + 1
         # After a snapshot, the first entry may be a stand-in for it, with no command or with all.
         if parsed and (first < 1 or ((placeholders or first > 1) and len(parsed[0].marks) != 1)):
             parsed, first = parsed[1:], first + 1
@@ -175,7 +175,7 @@ class RaftLog(Feed):
         kept = next(
             (at for at, one in enumerate(new) if one != entry_at(log, first + at)), len(new)
         )
-        return log.truncate(first + kept).extend(new[kept:])  # type: ignore[no-any-return]
+        return log.truncate(first + kept).extend(new[kept:])
 
     def _entry(self, parsed: Parsed, index: int) -> LogEntry:
         if parsed.term is None:
@@ -200,7 +200,7 @@ class RaftLog(Feed):
             return False
         if (index, entry_at(log, index)) in numbering.seen:  # a leader has overwritten it
             return False
-        if any(entry.command and entry in log[: index + 1] for entry in old[index + 1 :]):
+        if any(entry.command and entry in log[:at] for at, entry in enumerate(old, 1)):  # moved up
             return True
         if before is not self._before:  # a restart may lose everything
             return commit >= index

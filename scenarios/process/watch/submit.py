@@ -11,8 +11,8 @@ from contextvars import Context
 
 from splitbrain._runtime.error_attribution import describe_error, is_external_stop
 from splitbrain.protocols.api import MS, SECOND
-from splitbrain.scenarios.checks.watched_logs import LogRecord
 from splitbrain.scenarios.process.watch.entries import marks_of_command
+from splitbrain.sim.check.watched_logs import LogRecord
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.inspection.app_snapshots import ADDRESS
 from splitbrain.sim.programs.lifecycle import HostModel
@@ -21,6 +21,7 @@ from splitbrain.sim.programs.python.scripts.interpreter import Interpreter
 
 _COMMANDS_PER_TIME_SCALE = 3
 _MIN_INTERVAL_US = 20 * MS
+_MAX_ESTIMATE_US = 1500 * MS  # a later first election is often due to a sleep at the start
 _MAX_PENDING = 3  # calls that wait for a commit must not use up the server's workers
 _MAX_RESULT = 80
 
@@ -43,7 +44,7 @@ class Submitter:
         # The first election takes about one election timeout, which is a Raft's time scale.
         record.first_election_us = record.first_election_us or host.cluster.now
         given_us = host.cluster.get_or_create_shared_state(HostModel).time_scale_us
-        scale_us = given_us or record.first_election_us
+        scale_us = given_us or min(record.first_election_us, _MAX_ESTIMATE_US)
         mean_us = max(scale_us // _COMMANDS_PER_TIME_SCALE, _MIN_INTERVAL_US)
         delay_us = 1 + int(2 * mean_us * host.cluster.streams["submit"].random())
         host.loop.call_later(delay_us / SECOND, self._start_thread, context=Context())

@@ -347,8 +347,8 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     from splitbrain.report.seeds_summary import seeds_summary
     from splitbrain.scenarios.checks.metrics import with_single_run_metrics
     from splitbrain.scenarios.checks.violation_kinds import failures
-    from splitbrain.scenarios.checks.watched_logs import unchecked_log_notes
     from splitbrain.scenarios.runs.run_directory import check_writable, runs_folder
+    from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
     from splitbrain.search.campaign.tally import Tally, evidence_fields
     from splitbrain.views.artifacts import check_folder
 

@@ -174,6 +174,19 @@ def test_entries_differ_only_by_their_terms_and_marks(project, entry):
     assert scripted(project, f"mark = f'cmd{{me}}x'\n{append}").verdict.rule == "log-matching"
 
 
+def test_marks_are_found_in_protobuf_messages(project):
+    pytest.importorskip("google.protobuf")
+    start = "from google.protobuf.field_mask_pb2 import FieldMask\n" + START
+    run = scripted(project, "log.append((1, FieldMask(paths=[f'cmd{me}x'])))", start=start)
+    assert run.verdict.rule == "log-matching"
+
+
+def test_dict_may_keep_its_placeholder_beside_a_snapshot(project):
+    append = "log |= {n: (1, f'cmd{n}x') for n in (1, 2, 3)}\ncommit = 3"
+    start = START.replace("[]", "{0: None}")
+    assert scripted(project, append, "del log[1]", "del log[2], log[3]", start=start).passed
+
+
 def test_entry_that_is_changed_in_place_is_read_again(project):
     first = "log += [{'term': 1, 'op': f'cmd{n}x'} for n in (1, 2)]\ncommit = 2"
     run = scripted(project, first, "if me == 2: log[1].update(term=2, op='cmd3x')")
