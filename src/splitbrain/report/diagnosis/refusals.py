@@ -48,15 +48,17 @@ def find_refusals(
     nodes, last = {step["node"] for step in wanted.values()}, max(wanted)
     replay, found = StateReplay(initial_states()), {}
     decode = msgspec.json.Decoder(_Change).decode
-    for number, line in zip(range(last + 1), lines, strict=False):
-        if (change := decode(line))["node"] in nodes:
+    for change in map(decode, lines):
+        if change["node"] in nodes:
             replay.apply(change)
-        if step := wanted.get(number):
+        if step := wanted.get(change["id"]):
             explain = _find_lock if _votes_no(step) else _find_raft_rule
             # Users' messages and fields may have these names, and values of any other shape.
             with suppress(AttributeError, LookupError, SyntaxError, TypeError, ValueError):
                 if cause := explain(step, replay.fields(step["node"])):
-                    found[number] = cause
+                    found[step["id"]] = cause
+            if step["id"] == last:
+                break
     return found
 
 

@@ -45,7 +45,8 @@ class Separations:
             peers_at.setdefault(number, []).append(peer)
         senders: dict[int | None, str] = {}
         broken: dict[tuple[str | None, str | None], Usage] = {}  # since the first heard the second
-        for one in map(msgspec.json.Decoder(_Event).decode, islice(self._record.lines(), 1, None)):
+        lines = self._record.all_lines or self._record.lines
+        for one in map(msgspec.json.Decoder(_Event).decode, islice(lines(), 1, None)):
             if one.kind == "message" and one.src:
                 senders[one.id] = one.src
                 broken.pop((one.node, one.src), None)

@@ -96,6 +96,7 @@ class RunRecord:
         programs: The exits and delayed starts of programs.
         byzantine: The nodes that have a twin, and their twins.
         is_bundled: Whether all protocols are bundled ones, which report every step-down.
+        all_lines: Returns the whole trace, if ``lines`` leaves out the routine events.
     """
 
     scenario: Mapping[str, Any]
@@ -111,6 +112,7 @@ class RunRecord:
     programs: UntracedDetails = field(default_factory=UntracedDetails)
     byzantine: Collection[str] = ()
     is_bundled: bool = False
+    all_lines: Callable[[], Iterable[bytes]] | None = None
 
     @cached_property
     def honest(self) -> list[Observed]:

@@ -31,7 +31,7 @@ CHECKPOINT_EVENTS = 1024
 """The distance between the points at which a scan can resume."""
 MAX_VERSIONS = 256
 """How many versions a page can lag behind before it has to load everything."""
-FOLLOWED_FIELDS = frozenset({"role", "leader", *TERMS, "log", "commit_index"})
+FOLLOWED_FIELDS = frozenset({"role", "leader", *TERMS, "log", "commit_index", "voted_for"})
 """The state fields that the narration and `LeaderTracker` read."""
 _ROUTINE_KINDS = frozenset({"message", "timer", "drop"})
 _SUMMARY_CHUNK_BYTES = 2048
@@ -83,6 +83,7 @@ class _ResumableScan(TraceScan):
             if (
                 event.kind not in _ROUTINE_KINDS
                 or marks & (REPLIES | OBSERVES)
+                or b'"last_log_term":' in line  # a refused vote changes nothing
                 or (marks & CHANGES and not FOLLOWED_FIELDS.isdisjoint(_decode_changes(line).delta))
             ):
                 self._summarize(event, number, line)
@@ -146,7 +147,8 @@ class GrowingPage:
         """Narrate the ``record`` of the run in progress whose trace is ``lines``."""
         notable = self._notable_lines(self._read(lines))
         needed = lines if Transactions(record).found else notable  # they refer to routine messages
-        return narrate(replace(record, lines=lambda: needed), is_over=False)
+        record = replace(record, lines=lambda: needed, all_lines=lambda: lines)
+        return narrate(record, is_over=False)
 
     def _narrate_trace(self, scan: _ResumableScan, end_us: int) -> Narration:
         last = self._lines[scan.notable[-1] + 1] if scan.notable else None
