@@ -14,7 +14,6 @@ from splitbrain.scenarios.checks import (
     leadership,
     recovers,
     training,
-    watched_logs,
 )
 from splitbrain.scenarios.checks.broadcast import check_reliable_broadcast, order_checker
 from splitbrain.scenarios.checks.checker_inputs import stable_from
@@ -43,6 +42,7 @@ from splitbrain.scenarios.checks.ordering import check_snapshots
 from splitbrain.scenarios.checks.own_liveness import check_eventually_always, check_finally
 from splitbrain.scenarios.checks.progress import check_progress
 from splitbrain.scenarios.checks.rumors import check_delivery
+from splitbrain.scenarios.checks.watched_logs import check_watched_logs
 from splitbrain.scenarios.process.class_loading import invariant_of
 from splitbrain.sim.check import (
     agreement,
@@ -56,12 +56,11 @@ from splitbrain.sim.check import (
     invariants,
     mutual_exclusion,
     snapshots,
+    watched_logs,
 )
 from splitbrain.sim.check.consistency_models import MODELS, weaker_models
 from splitbrain.sim.check.liveness import PROGRESS
 from splitbrain.sim.check.result import Obligation
-from splitbrain.sim.check.watched_logs import OBLIGATIONS as LOG_OBLIGATIONS
-from splitbrain.sim.check.watched_logs import LogRecord
 from splitbrain.sim.check.workloads import jobs
 from splitbrain.sim.units import parse_probability
 from splitbrain.sim.validation import parse_flag
@@ -308,9 +307,9 @@ BUNDLED_CHECKS: dict[str, Check] = {
             "the logs that `watch` reads satisfy Raft's Log Matching, Leader Completeness and "
             "State Machine Safety",
             {},
-            watched_logs.check_watched_logs,
-            lambda cluster, p: cluster.get_or_create_shared_state(LogRecord),
-            obligations=LOG_OBLIGATIONS,
+            check_watched_logs,
+            lambda cluster, p: cluster.get_or_create_shared_state(watched_logs.LogRecord),
+            obligations=watched_logs.OBLIGATIONS,
         ),
         Check(
             "atomic-commit",

@@ -39,6 +39,7 @@ COMPLETENESS = Obligation(
     standalone=True,
 )
 OBLIGATIONS = (MATCHING, SAFETY, COMPLETENESS)
+_UNREAD_SNAPSHOTS = "not tested: snapshots, and entries that a node commits and compacts at once"
 _COLUMNS, _AGREEING_COLUMNS = 5, 1
 
 
@@ -94,6 +95,7 @@ class _Checker:
         self._holders: dict[tuple[int, int], Reading] = {}  # by an entry's index and term
         self._committers: dict[int, Reading] = {}  # the first to commit each index
         self._leaders: dict[tuple[str, int], Reading] = {}  # the latest, by node and term
+        self.has_snapshots = False
         self.shared: set[str] = set()
         self.committed: set[str] = set()
         self.successors: set[tuple[str, int]] = set()
@@ -102,6 +104,7 @@ class _Checker:
         """Raise `_Conflict` if a reading contradicts an earlier one."""
         before, log = self._latest.get(now.node), now.log
         self._latest[now.node] = now
+        self.has_snapshots |= log.first > 1
         changed = log.first
         if before is not None and before.log.first == log.first:
             changed = log.shared_prefix(before.log) + 1
@@ -197,16 +200,17 @@ def check_logs(
         return evidence.undecided(MATCHING, doubt)
     if not checker.shared:
         return evidence.lacks(MATCHING, f"{MATCHING.if_none}: {why_unshared}")
+    facts = {"caveat": _UNREAD_SNAPSHOTS} if checker.has_snapshots else {}
     if not has_commit:
         evidence = Evidence(MATCHING)
         evidence.count(MATCHING, len(checker.shared))
         for rule in (SAFETY, COMPLETENESS):
             evidence.skip(rule, "the key `commit` of `watch`")
-        return evidence.verdict("the logs match")
+        return evidence.verdict("the logs match", facts)
     evidence.count(MATCHING, len(checker.shared))
     evidence.count(SAFETY, len(checker.committed))
     evidence.count(COMPLETENESS, len(checker.successors))
-    return evidence.verdict("the logs match, and no committed entry was lost")
+    return evidence.verdict("the logs match, and no committed entry was lost", facts)
 
 
 def _time_of(reading: Reading) -> str:

@@ -118,3 +118,17 @@ def test_repaired_example_holds_after_the_last_leader_overwrites_the_first_one_s
     assert run.passed and not run.checks[1][1].not_tested
     (first, _), _, (last, _) = [(node, o.term) for _, node, o in emitted(run, "BecameLeader")][:3]
     assert re.search(rf"{last} overwrites entries \d+–\d+ of term 1 at {first}", str(run.timeline))
+
+
+@pytest.mark.slow
+def test_launcher_of_the_guide_starts_the_example(project):
+    guide = (ROOT / "docs/test-your-raft.md").read_text()
+    (launcher,) = re.findall(r"```py\n(.*?)```", guide, re.DOTALL)
+    project.write({"launch.py": launcher, "raft.py": (EXAMPLES / "raft.py").read_text()})
+    changes = {
+        "parameters.directory": str(project.folder),
+        "parameters.command": "python launch.py {port} {peers:{port}| }",
+        "faults": None,
+        "duration": "4s",
+    }
+    assert run_scenario(scenario_of(EXAMPLES / "raft.yaml", changes), 1, trace=False).passed

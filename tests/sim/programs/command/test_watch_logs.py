@@ -9,6 +9,7 @@ from click.testing import CliRunner
 import splitbrain as sb
 from splitbrain.cli import main
 from splitbrain.report.explanation import explain
+from splitbrain.report.run_brief import brief_report
 from splitbrain.report.run_timeline.record import record_run
 from splitbrain.scenarios.loader import trust_commands
 from splitbrain.scenarios.runner import run_scenario
@@ -108,6 +109,7 @@ def test_correct_raft_is_never_convicted_under_random_faults(project, shape):
         ("match", "list-from-0", "log-matching"),
         ("commit", "placeholder", "state-machine-safety"),
         ("vote", "dict", "leader-completeness"),
+        ("vote", "list-snapshots-placeholder", "leader-completeness"),
     ],
 )
 def test_bug_violates_its_rule(project, bug, shape, rule):
@@ -117,7 +119,9 @@ def test_bug_violates_its_rule(project, bug, shape, rule):
             {"at": "0s", "for": "2s", "partition": {"isolate": "n3"}},
             {"at": "2s", "partition": {"isolate": "leader"}},
         ]
-    scenario = shaped_raft(project, {**SHAPES[shape], "BUG": bug}, faults=faults)
+    scenario = shaped_raft(
+        project, {**SHAPES[shape], "BUG": bug}, {"unhandled": "log"}, faults=faults
+    )
     assert rule in (run_scenario(scenario, seed, trace=False).verdict.rule for seed in range(1, 7))
 
 
@@ -184,7 +188,9 @@ def test_marks_are_found_in_protobuf_messages(project):
 def test_dict_may_keep_its_placeholder_beside_a_snapshot(project):
     append = "log |= {n: (1, f'cmd{n}x') for n in (1, 2, 3)}\ncommit = 3"
     start = START.replace("[]", "{0: None}")
-    assert scripted(project, append, "del log[1]", "del log[2], log[3]", start=start).passed
+    run = scripted(project, append, "del log[1]", "del log[2], log[3]", start=start)
+    assert run.passed and "  not tested: snapshots" in "".join(brief_report(run))
+    assert "snapshots" not in "".join(brief_report(scripted(project, append, start=start)))
 
 
 def test_entry_that_is_changed_in_place_is_read_again(project):
