@@ -6,7 +6,7 @@ import textwrap
 from collections.abc import Iterator, Sequence
 
 from splitbrain._runtime.text import join_nodes, truncate
-from splitbrain.report.explanation.model import Effect, Explanation, Location, Step
+from splitbrain.report.explanation.model import MAX_STEPS, Effect, Explanation, Location, Step
 from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.report.sanitize import one_line
 
@@ -108,9 +108,12 @@ def _step_lines(found: Explanation) -> Iterator[str]:
         rows.append(_Row(step, group, start, end))
     cramped = [row for row in rows if row.step is not failing and row.lacks_essentials()]
     cramped.sort(key=lambda row: row.step.kind == "start" or isinstance(row.step.main, int))
+    continued = (
+        cramped[-_MAX_CONTINUED:] if len(rows) < MAX_STEPS else cramped[1 - _MAX_CONTINUED :]
+    )
     for row in rows:
         is_failing = row.step is failing and (row.lacks_fields() or row.lacks_essentials())
-        yield from row.lines(is_continued=is_failing or row in cramped[-_MAX_CONTINUED:])
+        yield from row.lines(is_continued=is_failing or row in continued)
 
 
 class _Row:
