@@ -7,6 +7,7 @@ import threading
 from collections import deque
 from dataclasses import dataclass
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -206,3 +207,9 @@ def test_a_snapshot_of_deeply_nested_data_is_bounded():
 def test_long_texts_with_the_same_beginning_differ_by_their_length(unit):
     assert snapshot(unit * 600).endswith("(length 600)")
     assert snapshot(unit * 750).endswith("(length 750)")
+
+
+def test_times_do_not_make_a_nested_object_too_large_to_show():
+    times = {f"deadline{number}": 0.5 for number in range(8)}
+    app = SimpleNamespace(raft=SimpleNamespace(term=3, voted_for="n2", **times))
+    assert snapshot(app, {"raft", "term"})["raft"]["voted_for"] == "n2"

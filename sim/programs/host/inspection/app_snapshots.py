@@ -148,11 +148,12 @@ class AppSnapshots:
             attributes = value._variables()
         else:
             attributes = dict(_attributes(value, self._descriptors[cls] or []))
-        small = len(attributes) <= min(budget, _MAX_ATTRIBUTES if is_app else _MAX_ITEMS)
+        # A float that no invariant reads is usually a time, and changes in every step.
+        relevant = [n for n, part in attributes.items() if n in names or type(part) is not float]
+        small = len(relevant) <= min(budget, _MAX_ATTRIBUTES if is_app else _MAX_ITEMS)
         kept = [name for name in attributes if name in names]
         if small or (is_app and not kept):
-            # A float that no invariant reads is usually a time, and changes in every step.
-            kept = [n for n, part in attributes.items() if n in names or type(part) is not float]
+            kept = relevant
         copy = {}
         for name in kept[: min(budget, _MAX_ATTRIBUTES)]:
             share = (_NAMED_BUDGET if name in names else _BUDGET) if is_app else budget // len(kept)
