@@ -40,7 +40,7 @@ The codec hashes the old name, so that encoded data stays compatible.
 """
 FORMER_FIELD_COUNTS = {
     "protocols.assumptions.Assumptions": (6, 10),
-    "sim.programs.command.keys.Launch": (7,),
+    "sim.programs.command.keys.Launch": (7, 8),
 }
 """How many fields each class had before fields with defaults were appended to it.
 
