@@ -31,7 +31,9 @@ CHECKPOINT_EVENTS = 1024
 """The distance between the points at which a scan can resume."""
 MAX_VERSIONS = 256
 """How many versions a page can lag behind before it has to load everything."""
-FOLLOWED_FIELDS = frozenset({"role", "leader", *TERMS, "log", "commit_index", "voted_for"})
+FOLLOWED_FIELDS = frozenset(
+    {"role", "leader", *TERMS, "log", "raft_log", "commit_index", "voted_for"}
+)
 """The state fields that the narration and `LeaderTracker` read."""
 _ROUTINE_KINDS = frozenset({"message", "timer", "drop"})
 _SUMMARY_CHUNK_BYTES = 2048
