@@ -262,8 +262,10 @@ class _PredicateCheck:
             if self._half_updates.excuses(why, self.cluster.now):
                 self._was_excused = True
                 return None
-        if self._real_clock.problem:  # the answer means nothing, and `_evidence` says so
-            why, self._was_excused = None, True
+        # The answer means nothing, and `_evidence` says so. No later answer will count either, so
+        # a period of failure must end here, or it would seem to last until the end of the run.
+        if self._real_clock.problem:
+            why = None
         self._has_read |= state._received or state._missed
         if state._received or not state._missed:
             self._evaluations.append(self.cluster.engine.now)

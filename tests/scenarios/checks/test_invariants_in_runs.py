@@ -84,6 +84,16 @@ def test_an_invariant_that_fails_on_the_real_clock_is_inconclusive(check):
     assert "real clock" in run.verdict.why
 
 
+def holds_once_it_reads_the_time(state):
+    return all(p.app for p in state.processes) and time.time() > 0
+
+
+def test_a_failure_before_a_read_of_the_real_clock_does_not_last_until_the_end():
+    check = {"eventually-always": {"that": holds_once_it_reads_the_time, "bound": "50ms"}}
+    run = sb.run({}, protocol=serve, nodes=2, checks=[check], duration="100ms")
+    assert run.verdict.verdict == "unknown"
+
+
 def test_an_invariant_may_log_and_read_a_nodes_clock():
     assert run_leases(two_holders).passed
     assert run_leases(one_holder).verdict.verdict == "violated"
