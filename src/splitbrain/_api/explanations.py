@@ -18,9 +18,10 @@ def explain(
 ) -> Explanation | None:
     """Explain why a run failed: the property, the conflicting operations and the causal steps.
 
-    Explaining needs a trace, so a run that has none is first repeated with tracing on.
+    Explaining repeats the run once, to find the line that acted in each step. A run that has no
+    trace is first repeated with tracing on. Explaining a folder runs none of your code.
 
-    The repetition prints nothing, but other side effects of your code, such as writing a real file,
+    A repetition prints nothing, but other side effects of your code, such as writing a real file,
     happen again. A run that hung or delivered more than a million messages is too costly to repeat,
     so its explanation has no steps.
 

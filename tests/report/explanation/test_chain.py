@@ -187,6 +187,25 @@ def test_without_a_rerun_a_step_has_its_handlers_line():
 
 
 @sb.process
+class Computes:
+    total: int = sb.volatile(0)
+
+    def on_start(self, ctx):
+        for _ in range(15_000):
+            self.total += 1
+
+
+def has_no_total(state):
+    return not any(process.total for process in state.values())
+
+
+def test_a_step_that_is_too_long_to_trace_has_its_handlers_line():
+    checks = [{"always": {"that": has_no_total}}]
+    run = sb.run({"protocol": Computes, "nodes": 1, "duration": "1s", "checks": checks})
+    assert explain(run).steps[-1].location.line == Computes.on_start.__code__.co_firstlineno
+
+
+@sb.process
 class Trims:
     """Replays its journal at each start, but drops the last record first."""
 

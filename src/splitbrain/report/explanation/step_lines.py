@@ -20,6 +20,7 @@ from splitbrain.sim.cluster.recorder import SendEffect
 from splitbrain.sim.cluster.state_diff import has_changed
 
 _SEEDED_BUGS = "splitbrain/protocols/seeded_bugs/"
+_MAX_LINES = 20_000  # of one step; tracing is slow, and the watchdog would take it for a hang
 
 Lines = dict[str | int | None, SourceLine]
 """The line that last changed each field, and the line of each effect by its index in the trace.
@@ -89,6 +90,7 @@ class _Tracer:
         self._values, self._effects = flatten_snapshot(self._process, snapshot(self._process)), 0
         self._stack: list[_Call] = []
         self._own: SourceLine | None = None
+        self._count = 0
 
     def on_call(self, frame: FrameType, kind: str, _: object) -> Callable[..., Any] | None:
         if not is_user_frame(frame, self._process):
@@ -101,8 +103,11 @@ class _Tracer:
         return self._on_line
 
     def _on_line(self, frame: FrameType, kind: str, _: object) -> Callable[..., Any]:
-        self._attribute()
         call = self._stack[-1]
+        # From Python 3.12 on, each round of a comprehension is such an event too.
+        if kind != "line" or frame.f_lineno != call.line.line:
+            self._attribute()
+            self._count += 1
         if kind == "line":
             call.line = call.line._replace(line=frame.f_lineno)
             self._own = self._own if _is_bundled(call.line) else call.line
@@ -111,6 +116,9 @@ class _Tracer:
             if call.line.function == self._stack[0].line.function:
                 self._lines.setdefault(None, self._acting_line())
             self._stack.pop()
+        if self._count > _MAX_LINES:
+            self._lines.clear()
+            sys.settrace(None)
         return self._on_line
 
     def _attribute(self) -> None:
