@@ -46,6 +46,22 @@ def test_blocked_commit_names_the_coordinator_that_is_down():
     assert Explanation.from_json(explain(run).to_json()) == explain(run)
 
 
+def test_participant_that_has_not_voted_is_not_said_to_wait():
+    assert not explain(run_of(COMMIT, link="400ms", checks=NEVER_BLOCKS)).causes
+
+
+def test_coordinator_whose_decision_is_on_its_way_is_not_blamed_for_its_crash():
+    delay = {"at": "1015ms", "for": "10ms", "link": {"from": "n1", "to": "n2"}, "delay": "2s"}
+    faults = [delay, {"at": "1025ms", "crash": "n1"}]
+    assert not explain(run_of(COMMIT, faults=faults, checks=NEVER_BLOCKS)).causes
+
+
+def test_coordinator_is_not_blamed_for_the_acceptors_of_paxos_commit():
+    faults = [{"at": "1015ms", "crash": ["n1", "n3"]}]
+    checks = [{"atomic-commit": {"bound": "2s", "may_block": "never"}}]
+    assert not explain(run_of(COMMIT, protocol="paxos-commit", faults=faults, checks=checks)).causes
+
+
 @pytest.mark.parametrize("coordinator", ["n3", "n2"], ids=["remote", "its own coordinator"])
 def test_no_vote_names_the_lock_and_its_holder(coordinator):
     workload = [*COMMIT["workload"], write("2s", coordinator, "n2/w", "n2/x")]
@@ -85,6 +101,50 @@ def test_false_suspicion_has_its_gap_its_timeout_and_their_reason(fault, reason,
     run = run_of(HEARTBEATS, faults=faults, checks=["strong-accuracy"])
     (cause,) = explain(run).causes
     assert (cause.reason, cause.gap_us, cause.timeout_us) == (reason, gap_us, 2_500_000)
+
+
+DELAY = {"link": {"from": "n1", "to": "n2"}, "both": False, "delay": "2s"}
+
+
+@pytest.mark.parametrize("stall", [{"pause": "n2"}, {"slow": "n2", "factor": 2}])
+def test_short_stall_is_not_blamed_for_a_delayed_heartbeat(stall):
+    faults = [{"at": "5500ms", "for": "4s", **DELAY}, {"at": "5600ms", "for": "1ms", **stall}]
+    run = run_of(HEARTBEATS, faults=faults, service="10us", checks=["strong-accuracy"])
+    assert [one.reason for one in explain(run).causes] == ["in-transit"]
+
+
+def test_monitor_that_ignored_an_overtaken_heartbeat_did_hear_something():
+    loss = {"at": "5500ms", "for": "4s", "link": DELAY["link"], "both": False, "loss": "100%"}
+    faults = [{"at": "3500ms", "for": "1s", **DELAY}, loss]
+    (cause,) = explain(run_of(HEARTBEATS, faults=faults, checks=["strong-accuracy"])).causes
+    assert cause.text.endswith("arrived at 6.010s and did not renew the timer")
+
+
+def test_punctual_peer_is_not_blamed_for_the_clock_of_its_monitor():
+    faults = [{"at": "5500ms", "clock_drift": "n2", "ppm": 3_000_000}]
+    assert not explain(run_of(HEARTBEATS, faults=faults, checks=["strong-accuracy"])).causes
+
+
+@pytest.mark.parametrize(
+    "check", ["strong-accuracy", {"eventual-strong-accuracy": {"bound": "15s"}}]
+)
+def test_suspicion_that_swim_spreads_is_not_blamed_on_silence(check):
+    scenario = {"protocol": "swim", "nodes": 5, "duration": "16s", "link": {"loss": "35%"}}
+    assert not explain(run_of(scenario, seeds=[3], checks=[check])).causes
+
+
+@pytest.mark.parametrize("bound", ["240ms", "320ms"], ids=["a minority down", "a rival wins"])
+def test_missing_votes_that_prevent_no_election_are_not_its_cause(bound):
+    scenario = {"protocol": "raft", "nodes": 5, "link": "40ms", "duration": "1s"}
+    scenario["parameters"] = {"election_timeout": "150ms..300ms"}
+    faults, checks = [{"at": "0s", "crash": "n5"}], [{"eventual-leader": {"bound": bound}}]
+    notes = explain(run_of(scenario, faults=faults, checks=checks)).notes
+    assert not [note for note in notes if note.startswith("Cause")]
+
+
+def test_observation_that_is_no_object_is_no_vote():
+    step = {"id": 0, "node": "n1", "kind": "timer", "effects": [{"observe": "tick"}]}
+    assert find_refusals([step], [], dict) == {}
 
 
 def test_polling_detector_gets_a_gap_but_no_guessed_timeout():
@@ -130,8 +190,10 @@ def test_report_that_ends_at_a_violation_has_no_totals_that_the_table_contradict
 
 def test_partition_accounts_for_a_suspicion_only_if_it_dropped_the_heartbeats():
     healed = run_of(HEARTBEATS, faults=[{"at": "5500ms", "for": "1900ms", "partition": [["n1"]]}])
-    assert "n2 and n1 suspect each other, because the partition dropped messages" in texts(healed)
+    assert "n2 and n1 suspect each other, after the partition dropped messages" in texts(healed)
     faults = [{"at": "5500ms", "pause": "n1"}, {"at": "7500ms", "partition": [["n1"]]}]
+    assert "n2 wrongly suspects n1 until the end" in texts(run_of(HEARTBEATS, faults=faults))
+    faults[1] = {"at": "2s", "partition": {"from": ["n2"], "to": ["n1"]}}
     assert "n2 wrongly suspects n1 until the end" in texts(run_of(HEARTBEATS, faults=faults))
 
 
@@ -201,6 +263,11 @@ def forgetful_participant(rng):
     return 3000, COMMIT | {"protocol": NeverInquiresAfterARestart, "faults": faults}
 
 
+def lost_decision(rng):
+    loss = {"at": "1015ms", "for": "10ms", "link": DELAY["link"], "loss": "100%"}
+    return 3000, COMMIT | {"faults": [loss]}
+
+
 def lossy_gossip(rng):
     end_ms, scenario = generated.gossip(rng)
     return end_ms, scenario | {"link": {"loss": "40%"}}
@@ -209,6 +276,7 @@ def lossy_gossip(rng):
 CHECKS = [
     (generated.commit, {"atomic-commit": {"bound": "50ms", "may_block": "never"}}, 20),
     (crashed_coordinator, NEVER_BLOCKS[0], 2),
+    (lost_decision, NEVER_BLOCKS[0], 1),
     (patient_coordinator, NEVER_BLOCKS[0], 1),
     (partial(patient_coordinator, key="n3/x"), NEVER_BLOCKS[0], 1),
     (generated.detectors, "strong-accuracy", 12),
@@ -242,8 +310,8 @@ def test_causes_of_generated_violations_agree_with_the_trace():
                 if cause.kind != "no-vote":  # the timeline's oracle checks locks
                     met.add(check_cause(before, whole, cause.text, **facts))
     assert met >= {
-        *(("in doubt", why) for why in ("down", "arrived", "left", "was dropped", "restarted")),
-        *(("gap", why) for why in ("not sent", "left", "was dropped", "relayed", "ignored")),
+        *(("in doubt", why) for why in ("down", "arrived", "was sent", "was dropped", "restarted")),
+        *(("gap", why) for why in ("not sent", "was sent", "was dropped", "relayed", "ignored")),
         *((kind, answer) for kind in ("lacks a vote", "rumor") for answer in (False, True)),
         *(("client", "down"), ("counting", "down")),
         *(("refusal", "already voted"), ("still suspects", True)),

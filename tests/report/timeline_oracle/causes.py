@@ -3,12 +3,12 @@
 import re
 
 from tests.report.timeline_oracle.raft import refusals
-from tests.report.timeline_oracle.sentences import TIME, is_span
+from tests.report.timeline_oracle.sentences import TIME, is_span, nodes
 
 _AT = r"([\d.]+)s"
 _MESSAGE = (
-    rf"(\w+) from (\w+), (arrived|was dropped|left) at {_AT}"
-    r"(?: \(([\w ]+)\)| and was not yet handled)?"
+    rf"(\w+) from (\w+), (arrived|was dropped|was sent) at {_AT}"
+    r"(?: \(([\w ]+)\)| and not yet handled)?"
 )
 
 
@@ -28,7 +28,7 @@ def sent(run, *links):
 
 
 def fate_of(message):
-    return {None: "left", "message": "arrived", "drop": "was dropped"}[
+    return {None: "was sent", "message": "arrived", "drop": "was dropped"}[
         message[3] and message[3]["kind"]
     ]
 
@@ -94,7 +94,7 @@ def check_gap(run, whole, text, timeout_us):
     first = heard["cause"] + 1 if "src" in heard else heard["id"]
     missing = [one for one in sent(run, (peer, node)) if first <= one[0]["id"] < step["id"]]
     missing = [(*m[:3], m[3] if m[3] and m[3]["id"] < step["id"] else None) for m in missing]
-    why, _, stall = why.partition(": ")
+    why, _, stall = why.partition(", and ")
     if stall:
         assert stall.startswith(node if missing else peer)
         check_stall(run, stall, heard["t"])
@@ -109,9 +109,15 @@ def check_gap(run, whole, text, timeout_us):
 
 def check_cause(run, whole, text, tx=None, timeout_us=None):
     """Check a sentence, and name its kind. ``whole`` is the run until its end."""
-    if match := re.match(r"(\w+) voted yes and waits for the coordinator (\w+)(.*)", text):
-        node, peer, rest = match.groups()
-        assert run.observed("Voted", node=node, tx=tx, yes=True)
+    pattern = r"(\w+) voted yes and waits for (?:(.*) \(in doubt too\) or )?the coordinator (\w+)"
+    if match := re.match(f"{pattern}(.*)", text):
+        node, others, peer, rest = match.groups()
+        others = nodes(others) if others else set()
+        links = ((node, other) for other in run.servers if other not in (node, peer))
+        assert others == {one[1] for one in sent(run, *links) if one[2].get("tx") == tx}
+        for voter in (node, *others):
+            assert run.observed("Voted", node=voter, tx=tx, yes=True)
+            assert not run.observed("Decided", node=voter, tx=tx)
         assert run.observed("Began", node=peer, tx=tx)
         return "in doubt", check_wait(run, node, peer, rest, tx)
     if match := re.match(r"the coordinator (\w+) has counted no yes from (\w+)(.*)", text):

@@ -16,12 +16,12 @@ def partition_behind(run, row):
     pair, begun = (row["node"], row["peer"]), {e["fault"]: e["t"] for e in run.of_kind("fault")}
     if any(one["value"]["$"] == "Gossip" for one in run.of_kind("message")):  # news is relayed
         return 0 if run.is_cut(*pair, row["t"]) else None
-    since = None
+    since = None  # heartbeats answer nothing, so only the link from the suspect counts
     for event in reversed(run.events[: row["step"]["id"]]):
         link = event["node"], event.get("src")
         if event["kind"] == "message" and link == pair:
             break
-        if {*link} == {*pair} and (cut := re.match(r"partition \((\d+)", event.get("reason", ""))):
+        if link == pair and (cut := re.match(r"partition \((\d+)", event.get("reason", ""))):
             since = begun[int(cut[1])]
     return since
 
@@ -62,7 +62,7 @@ def suspicion_across_a_partition(run, line, pairs, order):
     check_order(order, check_pairs(pairs, rows))
 
 
-@sentence(rf"([^;]* suspects? [^;]*), because the partition dropped messages{_ORDER}")
+@sentence(rf"([^;]* suspects? [^;]*), after the partition dropped messages{_ORDER}")
 def suspicion_after_a_partition(run, line, pairs, order):
     rows = [s for s in suspicions(run, line, False) if s not in mistakes(run, line)]
     check_pairs(pairs, rows)
@@ -83,7 +83,7 @@ def partition_by_detector(run, line, clauses):
 
 @sentence(
     rf"(\d+) suspicions? of NODES"
-    rf"(, who \w+ down| across the partition|, because the partition [a-z ]+?){_ORDER}"
+    rf"(, who \w+ down| across the partition|, after the partition [a-z ]+?){_ORDER}"
 )
 def counted_suspicions(run, line, count, peers, circumstance, order):
     rows = suspicions(run, line, "down" in circumstance)

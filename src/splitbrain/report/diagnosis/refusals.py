@@ -71,8 +71,9 @@ def _refuses_sender(step: Event) -> bool:
 
 
 def _votes_no(step: Event) -> bool:
-    seen = (effect.get("observe", {}) for effect in step.get("effects", ()))
-    return any(one.get("$") == "Voted" and one.get("yes") is False for one in seen)
+    seen = (effect.get("observe") for effect in step.get("effects", ()))
+    votes = (one for one in seen if isinstance(one, dict) and one.get("$") == "Voted")
+    return any(vote.get("yes") is False for vote in votes)
 
 
 def _find_lock(step: Event, state: _Fields) -> Cause | None:

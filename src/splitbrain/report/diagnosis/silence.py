@@ -41,21 +41,19 @@ class Sent(NamedTuple):
         name, last = f"{self.name} from {self.step['node']}", self.fate or self.step
         at = format_timestamp(last["t"])
         if self.fate is None:
-            return Finding(
-                "in-transit", f"{name}, left at {at} and was not yet handled", last["id"]
-            )
+            text = f"{name}, was sent at {at} and not yet handled"  # it may still await an fsync
+            return Finding("in-transit", text, last["id"])
         if last["kind"] == "message":
             return Finding("received", f"{name}, arrived at {at}", last["id"])
         why = decode_drop_reason(last["reason"]).kind
         return Finding("dropped", f"{name}, was dropped at {at} ({why})", last["id"])
 
 
-def is_slowed(usage: Sequence[Usage], node: str, from_us: int, to_us: int) -> bool:
-    """Return whether a fault slowed a node's steps at any time in a period."""
+def is_slowed(usage: Sequence[Usage], node: str, at_us: int) -> bool:
+    """Return whether a fault slowed a node's steps at a time."""
     faults = (one.fault_with_actual_times for one in usage if node in one.targets)
     return any(
-        isinstance(one, Slow) and one.at_us <= to_us and from_us < (one.until_us or to_us + 1)
-        for one in faults
+        isinstance(one, Slow) and one.at_us <= at_us < (one.until_us or at_us + 1) for one in faults
     )
 
 

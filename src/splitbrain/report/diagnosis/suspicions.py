@@ -7,7 +7,7 @@ from itertools import chain, islice
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.report.diagnosis.model import Cause
-from splitbrain.report.diagnosis.silence import Finding, Past, is_slowed, mentions
+from splitbrain.report.diagnosis.silence import Finding, Past, Sent, is_slowed, mentions
 from splitbrain.report.number_format import duration, format_timestamp
 from splitbrain.sim.faults.usage import Usage
 from splitbrain.sim.trace.validate import Event
@@ -27,7 +27,10 @@ def explain_suspicion(
         timeout_us = timer_length_us(armed, step)
     heard = armed
     if timeout_us is None:
-        if not _exchanges_only_heartbeats(past, node, peer):
+        is_direct = _exchanges_only_heartbeats(past, node, peer) and not is_relayed(
+            past, node, peer
+        )
+        if not is_direct or past.last_of(node, "clock"):  # its clock may have made up the silence
             return None
         own = (
             one for one in past.backwards(node) if one["node"] == node and one["id"] < step["id"]
@@ -36,6 +39,8 @@ def explain_suspicion(
         heard = next((one for one in inputs if one.get("src", peer) == peer), armed)
     gap_us, src = step["t"] - heard["t"], heard.get("src", peer)
     if src != peer:  # the news is relayed, so the link from the peer proves nothing
+        if not _exchanges_only_heartbeats(past, node, src):  # SWIM's timer starts with bad news
+            return None
         found = _find_stall(past, usage, (peer, node), heard["t"]) or Finding("", "")
         text = f"{node} had no news of {peer} for {duration(gap_us)} (the last came from {src})"
     else:
@@ -52,6 +57,8 @@ def explain_suspicion(
                 if (e["kind"], e["node"], e.get("src")) == ("message", node, peer)
             )
             gap_us = next(ends, end_us) - heard["t"]
+            if gap_us < (timeout_us or 0):  # the timer ran fast, and the peer was in time
+                return None
             text = f"{node} heard nothing from {peer} for {duration(gap_us)}"
     text += "" if timeout_us is None else f", and its timeout was {duration(timeout_us)}"
     text += f"; {found.text}" if found.text else ""
@@ -62,6 +69,12 @@ def _exchanges_only_heartbeats(past: Past, node: str, peer: str) -> bool:
     """Return whether two nodes use one class of message. Between probes, silence is normal."""
     both = (islice(past.between(*link), _SAMPLED_MESSAGES) for link in ((node, peer), (peer, node)))
     return len({one.name for one in chain(*both)}) == 1
+
+
+def is_relayed(past: Past, node: str, peer: str) -> bool:
+    """Return whether third nodes have lately sent a node messages that name its peer."""
+    others = past.messages(node, lambda src, dst, _: dst == node and src not in (node, peer))
+    return any(mentions(one.value, peer) for one in islice(others, _SAMPLED_MESSAGES))
 
 
 def timer_length_us(armed: Event, fired: Event) -> int | None:
@@ -75,6 +88,13 @@ def _explain_gap(
 ) -> Finding:
     """Say what became of the peer's messages that followed the last one that was heard."""
     node, first = step["node"], heard["cause"] + 1 if "src" in heard else heard["id"]
+    for one in past.backwards(peer, heard["id"] + 1):  # it may be a duplicate, or overtaken
+        is_arrival = (one["kind"], one["node"], one.get("src")) == ("message", node, peer)
+        if is_arrival and one["id"] < step["id"]:
+            found = Sent(past.events[one["cause"]], node, one["value"], one).describe()
+            return found._replace(
+                text=f"the last message, {found.text} and did not renew the timer"
+            )
     sent = [*past.between(peer, node, first)]
     # What arrives in the same microsecond as the timer, but after it, is late too.
     sent = [
@@ -82,35 +102,40 @@ def _explain_gap(
         for one in sent
         if one.step["id"] < step["id"]
     ]
+    if any(one.describe().reason == "received" for one in sent):
+        return Finding("", "")  # it overtook the one that was heard last, so their order is no help
     if not sent:
         silent = f"{peer} sent it nothing more"
         if stall := _find_stall(past, usage, (peer,), heard["t"]):
-            return stall._replace(text=f"{silent}: {stall.text}")
+            return stall._replace(text=f"{silent}, and {stall.text}")
         return Finding("not-sent", silent)
-    if ignored := next((one for one in sent if one.describe().reason == "received"), None):
-        found = ignored.describe()
-        return found._replace(text=f"the last message, {found.text} and did not renew the timer")
     found = sent[-1].describe()
     text = f"the next message, {found.text}"
     if alike := sum(one.describe().reason == found.reason for one in sent[:-1]):
         text += f", like {pluralize(alike, 'later one')}"
     if found.reason == "in-transit" and (stall := _find_stall(past, usage, (node,), heard["t"])):
-        return stall._replace(text=f"{text}: {stall.text}")
+        return stall._replace(text=f"{text}, and {stall.text}")
     return found._replace(text=text)
 
 
 def _find_stall(
     past: Past, usage: Sequence[Usage], nodes: Sequence[str], since_us: int
 ) -> Finding | None:
-    """Find one of some nodes that was down, paused or slow after a time."""
+    """Find one of some nodes that was down after a time, or paused or slow until now.
+
+    A node catches up after a pause, so one that ended earlier does not account for the silence.
+    """
     for node in nodes:
-        for reason, start, end in (("down", "crash", "recover"), ("paused", "pause", "resume")):
+        for reason, start, end, after_us in (
+            ("down", "crash", "recover", since_us),
+            ("paused", "pause", "resume", past.until_us - 1),
+        ):
             events = past.events.of_kinds((start, end, "crash"), past.last)
             own = [one for one in events if one["node"] == node]
             for began, ended in zip(own, [*own[1:], None], strict=False):
-                if began["kind"] == start and (ended is None or ended["t"] > since_us):
+                if began["kind"] == start and (ended is None or ended["t"] > after_us):
                     text = f"{node} was {reason} from {format_timestamp(began['t'])}"
                     return Finding(reason, text, began["id"])
-        if is_slowed(usage, node, since_us, past.until_us):
+        if is_slowed(usage, node, past.until_us):
             return Finding("slow", f"{node} was slowed down")
     return None

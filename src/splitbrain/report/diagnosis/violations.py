@@ -14,18 +14,20 @@ from msgspec.structs import replace
 from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.diagnosis.refusals import find_refusals
 from splitbrain.report.diagnosis.silence import Finding, Past, mentions
-from splitbrain.report.diagnosis.suspicions import explain_suspicion
+from splitbrain.report.diagnosis.suspicions import explain_suspicion, is_relayed
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.scenarios.checks.leadership import ONE_LEADER
 from splitbrain.scenarios.runs.initial_states import initial_states
 from splitbrain.sim.check import commit, detector_timing, detectors, gossip
 from splitbrain.sim.check.evidence import to_trace_form
 from splitbrain.sim.check.liveness import PROGRESS
+from splitbrain.sim.node_lists import format_nodes
 
 if TYPE_CHECKING:
     from splitbrain.report.trace_index import LazyEvents
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Counterexample, Violated
+    from splitbrain.sim.trace.validate import Event
 
 _MAX_VOTERS = 3
 
@@ -50,18 +52,28 @@ def _waiting(node: str, peer: str, start: str, found: Finding) -> Cause:
     return Cause("waiting", found.reason, f"{start} {found.text}", node, peer, found.event)
 
 
+def _is_about(value: Any, tx: Any) -> bool:
+    if type(tx) is int:  # a number may as well be a round or an amount
+        return isinstance(value, dict) and value.get("tx") == tx
+    return tx is None or mentions(value, tx)
+
+
 def _wait_for(past: Past, node: str, peer: str, start: str, about: Any = None) -> Cause | None:
     """Say why ``peer`` does not answer: it does not run, or the exchange ended with a message."""
     if outage := past.outage(peer):
-        return _waiting(node, peer, f"{start}, which", outage)
+        last = next(past.between(peer, node), None)
+        is_answering = last is not None and last.fate is None  # it may have answered in time
+        return None if is_answering else _waiting(node, peer, f"{start}, which", outage)
 
     def matches(src: str, dst: str, value: Any) -> bool:
-        return {src, dst} == {node, peer} and (about is None or mentions(value, about))
+        return {src, dst} == {node, peer} and _is_about(value, about)
 
     if (last := next(past.messages(node, matches), None)) is None:
         return None
     found, subject = last.describe(), "" if about is None else " about it"
-    if found.reason == "received" and last.dst == peer:
+    if last.fate and found.reason == "received" and last.dst == peer:
+        if any(one.get("send") == node for one in last.fate.get("effects", ())):
+            return None  # the answer does not name the transaction
         found = found._replace(text=f"{found.text} and got no answer")
     if (restart := past.last_of(node, "recover")) and restart["id"] > last.step["id"]:
         since = f"{node} restarted at {format_timestamp(restart['t'])} and has not asked since"
@@ -76,13 +88,31 @@ def _undecided(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Ca
         if to_trace_form(one.tx) != tx:
             continue
         if node != one.coordinator:
-            peer, start = one.coordinator, f"{node} voted yes and waits for the coordinator"
+            peer, start = one.coordinator, _describe_doubt(past, node, one)
         elif one.counted and (missing := [p for p in one.participants if p not in one.counted]):
             peer, start = missing[0], f"the coordinator {node} has counted no yes from"
         else:
             return
-        if peer != node and (cause := _wait_for(past, node, peer, f"{start} {peer}", tx)):
+        if start and peer != node and (cause := _wait_for(past, node, peer, f"{start} {peer}", tx)):
             yield cause
+
+
+def _describe_doubt(past: Past, node: str, one: commit.Transaction) -> str:
+    """Say for whom a participant waits, or return "" if the coordinator may not be the cause."""
+    tx = to_trace_form(one.tx)
+    sent = past.messages(node, lambda src, _, value: src == node and _is_about(value, tx))
+    others = sorted({message.dst for message in sent} - {node, one.coordinator})
+    in_doubt = one.yes.keys() - {decider for _, decider, *_ in one.decided}
+    if node not in in_doubt:
+        return ""
+    if not others:
+        return f"{node} voted yes and waits for the coordinator"
+    # With cooperative termination or acceptors, any of these may be the one that holds it up.
+    are_blocked = in_doubt.issuperset(others) and not any(map(past.outage, others))
+    if are_blocked and past.outage(one.coordinator):
+        peers = f"{format_nodes(others)} (in doubt too)"
+        return f"{node} voted yes and waits for {peers} or the coordinator"
+    return ""
 
 
 def _unanswered(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Cause]:
@@ -113,19 +143,20 @@ def _uninformed(run: RunResult, shown: Counterexample, past: Past) -> Iterator[C
 
 
 def _leaderless(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Cause]:
-    """Explain the votes that the last candidate lacks, unless a node has been elected since."""
-    for step in past.backwards("last_log_term"):
-        effects = (one for one in step.get("effects", ()) if "send" in one)
-        if any(mentions(one["value"], "last_log_term") for one in effects):
-            break
-    else:
+    """Explain why the last candidate cannot win, unless a node wins before the next one stands."""
+    events = past.events
+    if (step := next(filter(_requests_votes, past.backwards("last_log_term")), None)) is None:
         return
+    later = (events[n] for n in events.containing("last_log_term", len(events), past.last + 1))
+    until = next((one["id"] for one in later if _requests_votes(one)), len(events))
     node, roles = step["node"], {}
-    for one in past.events.state_changes(run.scenario.nodes, past.last):
+    for one in events.state_changes(run.scenario.nodes, until):
         if "role" in (delta := one.get("delta", {})) or one["kind"] == "crash":
-            roles[one["node"]] = str(delta.get("role")).lower()
-            if roles[one["node"]] == "leader" and one["id"] >= step["id"]:
+            role = str(delta.get("role")).lower()
+            if role == "leader" and one["id"] >= step["id"]:
                 return
+            if one["id"] <= past.last:
+                roles[one["node"]] = role
     if not roles or "leader" in roles.values() or past.outage(node):
         return
     sent = past.messages(node, lambda src, *_: src == node, step["id"])
@@ -137,7 +168,13 @@ def _leaderless(run: RunResult, shown: Counterexample, past: Past) -> Iterator[C
             outage, start = past.outage(request.dst), f"{node} lacks the vote of {request.dst}"
             start += ", which" if outage else ": its request,"
             causes.append(_waiting(node, request.dst, start, outage or found))
-    yield from causes[:_MAX_VOTERS]
+    if 2 * len(causes) > len(requests):  # otherwise the rest and the candidate are a majority
+        yield from causes[:_MAX_VOTERS]
+
+
+def _requests_votes(step: Event) -> bool:
+    sends = (one for one in step.get("effects", ()) if "send" in one)
+    return any(mentions(one["value"], "last_log_term") for one in sends)
 
 
 def _suspected(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Cause]:
@@ -146,7 +183,7 @@ def _suspected(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Ca
         if step["t"] == shown.time_us:
             yield from filter(None, [explain_suspicion(past, step, peer, run.usage, run.end_us)])
         # An earlier suspicion may have been right. What matters is why it has not ended.
-        elif last := next(past.between(peer, node), None):
+        elif (last := next(past.between(peer, node), None)) and not is_relayed(past, node, peer):
             start = f"{node} still suspects {peer}, whose last message to it,"
             yield _waiting(node, peer, start, last.describe())
 

@@ -45,14 +45,17 @@ class Separations:
             peers_at.setdefault(number, []).append(peer)
         senders: dict[int | None, str] = {}
         broken: dict[tuple[str | None, str | None], Usage] = {}  # since the first heard the second
+        has_answers = False  # if so, a lost request silences the peer too
         lines = self._record.all_lines or self._record.lines
         for one in map(msgspec.json.Decoder(_Event).decode, islice(lines(), 1, None)):
+            has_answers |= one.src is not None and senders.get(one.cause, "") == one.node
             if one.kind == "message" and one.src:
                 senders[one.id] = one.src
                 broken.pop((one.node, one.src), None)
             elif one.kind == "drop" and (index := decode_drop_reason(one.reason).fault) in cuts:
-                for pair in ((one.node, one.src), (one.src, one.node)):  # an answer needs a request
-                    broken.setdefault(pair, cuts[index])
+                broken.setdefault((one.node, one.src), cuts[index])
+                if has_answers:
+                    broken.setdefault((one.src, one.node), cuts[index])
             for peer in peers_at.get(one.id, ()):
                 if senders.get(one.id, senders.get(one.cause, peer)) != peer:
                     self._is_direct = False  # a third node brought the news, as in gossip

@@ -89,7 +89,7 @@ def suspicion_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
                 fact.describe = _describe_after_partition if has_healed else _describe_apart
                 fact.data = at - cut.start_time_us
             else:
-                slow = [one for one in (node, peer) if is_slowed(record.usage, one, at, at)]
+                slow = [one for one in (node, peer) if is_slowed(record.usage, one, at)]
                 fact.is_period, fact.data = not detectors, _Mistake(detectors, faultless, slow)
                 false.setdefault(peer, []).append(fact)
             if stop is None and fact not in initial and detector in faultless:
@@ -204,7 +204,7 @@ def _describe_apart(facts: Sequence[Fact]) -> str:
 
 
 def _describe_after_partition(facts: Sequence[Fact]) -> str:
-    return _describe(", because the partition dropped messages", facts, by_name=True)
+    return _describe(", after the partition dropped messages", facts, by_name=True)
 
 
 def _describe(circumstance: str, facts: Sequence[Fact], by_name: bool) -> str:
