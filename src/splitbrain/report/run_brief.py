@@ -92,6 +92,8 @@ def _verdict(run: RunResult) -> Iterator[str]:
     ]
     yield from first_few(unknown, _MAX_LISTED, "unknown checks")
     if verdict.verdict != "ok" and (held := [n for n, f in run.checks if f.verdict == "ok"]):
+        failed = {name for name, found in run.checks if found.verdict != "ok"}
+        held = [f"another {name}" if name in failed else name for name in held]
         yield from wrapped(f"ok: {join_first(held, 2 * _MAX_LISTED)}")
 
 

@@ -40,6 +40,7 @@ def describe(old, new):
             {"first": 1, "entries": [7]},
             "x loses 3 entries [2, 3, 4]",
         ),
+        ([1, 2, 3, 4, 5, 6], [1, 2, 4, 3, 5, 6], "x[2:4] [3, 4] → [4, 3]"),
     ],
 )
 def test_a_long_value_is_shown_as_a_difference(old, new, text):
@@ -58,7 +59,10 @@ def test_the_words_of_a_difference_turn_the_old_list_into_the_new(old, start, st
         return
     text = describe(old, new)
     if "→" in text:
-        assert text == f"x {old} → {new}"
+        start, stop = map(int, re.findall(r"\d+", text)[:2]) if text[1] == "[" else (0, None)
+        name = "x" if stop is None else f"x[{start}:{stop}]"
+        assert text == f"{name} {old[start:stop]} → {new[start:stop]}"
+        assert stop is None or old[:start] + new[start:stop] + old[stop:] == new
         return
     edits = {"loses": [], "gains": []}
     for clause in text.removeprefix("x ").split(" and "):
@@ -352,3 +356,23 @@ def test_an_election_timeout_is_not_located_in_a_base_class_that_passes_it_on():
     timeouts = [step for step in found.steps if step.label == "ElectionTimeout"]
     assert timeouts
     assert not any(step.location.file.endswith("follower_reads.py") for step in timeouts)
+
+
+@sb.process
+class Journal:
+    me: sb.NodeId
+    journal: tuple[int, ...] = sb.durable(())
+
+    def on_start(self, ctx):
+        ctx.set_timer(Tick(), after=1000)
+
+    @sb.on_timer(Tick)
+    def fill(self, ctx, timer):
+        self.journal = tuple(n for n in range(100, 140) if (self.me, n) != ("n2", 103))
+
+
+def test_states_that_differ_only_in_an_elided_item_are_not_shown_as_equal():
+    checks = [{"converged": {"field": "journal"}}]
+    run = sb.run({"protocol": Journal, "nodes": 2, "duration": "1s", "checks": checks})
+    rows = dict(sb.explain(run).state)
+    assert rows["n1"].endswith("with [3]=103") and rows["n2"].endswith("with [3]=104")

@@ -148,7 +148,9 @@ class _Row:
             yield from wrapped(losses[0], indent)
         elif is_continued and self._effects:
             yield self._first_line(self._longest_action())
-            yield indent + _fit(self._effects, WIDTH - len(indent), is_filling=True)
+            room, first = WIDTH - len(indent), self._effects[0]
+            text = _fit(self._effects, room, is_filling=True)
+            yield indent + (text or truncate(first[min(first)], room))
         else:
             yield self._first_line(self._text)
 

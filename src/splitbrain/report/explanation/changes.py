@@ -90,8 +90,15 @@ def _shortened(change: Change) -> Change:
     if new and old[-common:] == new:
         return change._replace(old=old[:-common], new=[], part="first")
     removed, added = _without(old, new), _without(new, old)
-    if not (removed or added) or (common and len(removed) == len(old)):
-        return change  # only the order differs, or the two have nothing in common
+    if not (removed or added):  # only the order differs
+        moved = [n for n in range(common) if old[n] != new[n]]
+        span = slice(moved[0], moved[-1] + 1)
+        if span == slice(0, common):
+            return change
+        name = f"{change.name}[{span.start}:{span.stop}]"
+        return change._replace(name=name, old=old[span], new=new[span])
+    if common and len(removed) == len(old):  # the two have nothing in common
+        return change
     return change._replace(old=removed, new=added, part="items")
 
 

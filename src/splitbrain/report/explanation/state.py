@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from itertools import zip_longest
 from typing import Any
 
 from splitbrain._runtime.text import join_nodes
@@ -92,10 +93,11 @@ def offending_state(found: Candidates, state: StateReplay) -> tuple[tuple[str, s
     # Two leaders conflict because their terms agree, so show every field if there is room.
     all_fit = len(others) <= _MAX_CELLS and all(key is None for _, key in others)
     shown = [*keyed, *(others if all_fit else disputed or others)][:_MAX_CELLS]
+    hidden = {cell: _hidden_difference(found, cell, held) for cell in shown}
     groups: dict[str, list[str]] = {}
     for node, values in held.items():
         parts = [
-            f"{subscript(*cell)}={format_payload(values.get(cell, ABSENT), _WIDTH, found.subject)}"
+            _describe_cell(found, cell, values.get(cell, ABSENT), hidden[cell])
             for cell in shown
             if any(f"{cell[0]}.".startswith(f"{field}.") for field in state.fields(node))
         ]
@@ -103,6 +105,28 @@ def offending_state(found: Candidates, state: StateReplay) -> tuple[tuple[str, s
             text = ", ".join(parts) + ("" if state.is_up(node) else " (down)")
             groups.setdefault(text, []).append(node)
     return tuple((join_nodes(nodes), text) for text, nodes in groups.items())[:_MAX_GROUPS]
+
+
+def _hidden_difference(
+    found: Candidates, cell: Cell, held: Mapping[str, Mapping[Cell, Any]]
+) -> int | None:
+    """Return the first index at which two nodes' lists differ, if their short forms are equal."""
+    by_text: dict[str, list[Any]] = {}
+    for value in (values.get(cell) for values in held.values()):
+        if isinstance(value, list):
+            other = by_text.setdefault(format_payload(value, _WIDTH, found.subject), value)
+            if other != value:
+                pairs = enumerate(zip_longest(other, value, fillvalue=ABSENT))
+                return next(index for index, (one, two) in pairs if one != two)
+    return None
+
+
+def _describe_cell(found: Candidates, cell: Cell, value: Any, index: int | None) -> str:
+    text = f"{subscript(*cell)}={format_payload(value, _WIDTH, found.subject)}"
+    if index is None or not isinstance(value, list):
+        return text
+    item = value[index] if index < len(value) else ABSENT
+    return f"{text} with [{index}]={format_payload(item, _WIDTH, found.subject)}"
 
 
 def _cells(path: str, value: Any) -> Iterator[tuple[Cell, Any]]:
