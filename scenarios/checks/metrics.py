@@ -195,7 +195,8 @@ def _operations(run: RunResult) -> dict[str, Any]:
     * ``latency_us`` has ``p50``, ``p90``, ``p99``, ``p999`` and ``max`` of the successful
       operations. ``p90`` needs at least 10 samples, ``p99`` 100, and ``p999`` 1,000.
     * ``unavailable`` has ``windows`` (``from_us``, ``to_us``, ``waiting``), ``total_us``,
-      ``share``, ``longest_gap_us`` and ``threshold_us``.
+      ``share``, ``longest_gap_us`` and ``threshold_us``. A failure does not end a window, and
+      ``idle_us`` is the part of the total in which no operation was pending.
 
     Percentiles hide outages, because a blocked client sends no further requests. So the metric also
     reports when the service was unavailable: operations were pending, and none succeeded for longer

@@ -86,18 +86,21 @@ class Unavailability:
 
     An outage is a period longer than ``threshold_us`` in which operations were pending but none
     succeeded. ``asked_us`` is the time from the first invocation to the end of the last operation.
+    ``idle_us`` has, for each window, the time after failures in which no operation was pending.
     """
 
     windows: tuple[Gap, ...]
     threshold_us: int
     longest_gap_us: int
     asked_us: int
+    idle_us: tuple[int, ...] = ()
 
     def to_json(self) -> dict[str, Any]:
         """Return the outage metrics as a JSON-serializable dict, with times in µs."""
         total = sum(gap.length_us for gap in self.windows)
         return {
             "total_us": total,
+            "idle_us": sum(self.idle_us),
             "share": total / self.asked_us if self.asked_us else 0.0,
             "threshold_us": self.threshold_us,
             "longest_gap_us": self.longest_gap_us,
@@ -240,7 +243,24 @@ def find_outages(
     first = min((one.invoked_us for one in operations), default=0)
     last = max((one.end_us(end_us) for one in operations), default=0)
     longest = max((gap.length_us for gap in every), default=0)
-    return Unavailability(windows, threshold, longest, last - first)
+    idle = _idle_times_us(operations, end_us, windows)
+    return Unavailability(windows, threshold, longest, last - first, idle)
+
+
+def _idle_times_us(
+    operations: Sequence[ClientOperation], end_us: int, windows: Sequence[Gap]
+) -> tuple[int, ...]:
+    """Return for how long no operation was pending in each window.
+
+    A window begins and ends with a pending operation, so an idle period lies wholly inside it.
+    """
+    idle, starts, busy_us = [0] * len(windows), [gap.from_us for gap in windows], 0
+    for invoked_us, ended_us in sorted((one.invoked_us, one.end_us(end_us)) for one in operations):
+        number = bisect_right(starts, busy_us) - 1
+        if busy_us < invoked_us and number >= 0 and invoked_us <= windows[number].to_us:
+            idle[number] += invoked_us - busy_us
+        busy_us = max(busy_us, ended_us)
+    return tuple(idle)
 
 
 def _outage_threshold_us(operations: Sequence[ClientOperation], fault_us: int | None) -> int:
@@ -268,7 +288,11 @@ def _outage_threshold_us(operations: Sequence[ClientOperation], fault_us: int | 
         return _median(every[name])
 
     well_sampled = [name for name, values in every.items() if len(values) >= MIN_LATENCY_SAMPLES]
-    return round(OUTAGE_LATENCY_FACTOR * max(map(typical_us, well_sampled or every), default=0.0))
+    if well_sampled:
+        return round(OUTAGE_LATENCY_FACTOR * max(map(typical_us, well_sampled)))
+    # Among a few operations, one that a fault delayed may well be the median of its type.
+    medians = map(_median, (baseline or every).values())
+    return round(OUTAGE_LATENCY_FACTOR * max(medians, default=0.0))
 
 
 def _latencies_by_type(served: Iterable[ClientOperation]) -> dict[str, list[int]]:

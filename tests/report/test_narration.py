@@ -140,6 +140,14 @@ def slow_server(rng):
     return 3000, scenario | {"traffic": traffic, "faults": faults}
 
 
+def sparse_client(rng):
+    traffic = {"clients": 1, "think": "300ms", "mix": {"put": "100%"}}
+    traffic["client"] = {"timeout": "50ms", "deadline": "50ms"}
+    faults = [{"at": f"{rng.randrange(700, 900)}ms", "for": "800ms", "crash": "n1"}]
+    scenario = {"protocol": "single-copy", "nodes": 1, "link": "1ms"}
+    return 4000, scenario | {"traffic": traffic, "faults": faults}
+
+
 def clients_cut_off(rng):
     traffic = {"clients": 6, "think": "100ms", "mix": {"put": "100%"}}
     traffic["client"] = {"timeout": "80ms", "deadline": "80ms"}
@@ -214,7 +222,7 @@ def assert_stored_like_live(run):
 
 SEEDS = {raft: 11, detectors: 8, gossiped_heartbeats: 3, gossip: 10, commit: 40}
 SEEDS |= {unequal_stale_logs: 2, three_nodes_cut_off: 1}  # for sentences that are rare at random
-SEEDS |= {slow_server: 2, clients_cut_off: 6, overload: 2, short_partition: 2}
+SEEDS |= {slow_server: 2, sparse_client: 1, clients_cut_off: 6, overload: 2, short_partition: 2}
 SEEDS |= {old_entry_on_a_majority: 1, no_vote_before_a_crash: 1, stale_candidate: 2}
 
 

@@ -3,6 +3,8 @@
 import random
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 
 import splitbrain as sb
 from splitbrain.report.number_format import duration
@@ -138,3 +140,32 @@ def test_a_clients_outage_ends_with_its_request_and_not_with_its_next_success():
 def test_failures_with_idle_time_between_them_are_counted():
     run = run_with_a_rare_client([500, 1500, 3500])
     assert outage_lines(run) == ["2 requests in a row at n2 do not succeed, within 1.20s"]
+
+
+def test_one_delayed_operation_among_a_few_does_not_set_the_threshold():
+    operations = [*served("put", 0, 3, 5), *served("cas", 100, 1, 2000)]
+    assert find_outages(operations, 3000, first_fault_us=90).windows == ((100, 2100, 1),)
+
+
+@given(st.lists(st.tuples(st.integers(0, 60), st.integers(0, 8), st.sampled_from(["ok", "fail"]))))
+def test_the_idle_time_of_a_window_is_the_time_without_a_pending_operation(calls):
+    operations = [ClientOperation("c1", "put", at, at + took, kind) for at, took, kind in calls]
+    found = find_outages(operations, 100, 2)
+    busy = {moment for at, took, _ in calls for moment in range(at, at + took)}
+    assert found.idle_us == tuple(len({*range(g.from_us, g.to_us)} - busy) for g in found.windows)
+
+
+def test_an_outage_between_sparse_failures_says_that_the_client_was_idle():
+    traffic = {"clients": 1, "think": "500ms", "mix": {"put": "100%"}}
+    traffic["client"] = {"timeout": "50ms", "deadline": "50ms"}
+    run = sb.run(SERVER, traffic=traffic, faults=[{"at": "1200ms", "for": "1s", "crash": "n1"}])
+    assert outage_lines(run) == ["no request succeeds for 1.10s, but mostly none is pending"]
+    assert run.metrics["operations"]["unavailable"]["idle_us"] == 1_000_000
+
+
+def test_a_paused_coordinator_does_not_hide_the_doubt_that_it_causes():
+    add = {"at": "1s", "node": "n1", "invoke": "Transact", "with": {"add": {"n2/x": 1}}}
+    faults = [{"at": "1015ms", "for": "2s", "pause": "n1"}]
+    scenario = {"protocol": "2pc", "nodes": 2, "link": "10ms", "duration": "4s"}
+    run = sb.run(scenario, workload=[add], faults=faults)
+    assert any(entry.kind == "doubt" for entry in run.timeline.entries)

@@ -213,6 +213,8 @@ def _unavailable(found: Mapping[str, Any], ok: int) -> Iterator[str]:
     elif windows:
         total = f"{duration(found['total_us'])} ({found['share']:.2%} of the time under load)"
         yield f"  unavailable for {total}: no operation succeeded for more than {limit}"
+        if idle_us := found.get("idle_us"):
+            yield f"  no request was pending for {duration(idle_us)} of that time"
         rows = [
             [*_span(one), duration(one["to_us"] - one["from_us"]), count(one["waiting"])]
             for one in windows[:_MAX_ROWS]

@@ -112,7 +112,16 @@ def _operations(found: _Found) -> str:
     if found["open"] > 0:
         text += f", {found['open']:,} unfinished"
     outage_us = found["unavailable"]["total_us"]
-    return f"{text}; unavailable for {duration(outage_us)}" if outage_us else text
+    if not outage_us:
+        return text
+    return f"{text}; unavailable for {duration(outage_us)}{_idle_part(found['unavailable'])}"
+
+
+def _idle_part(outages: _Found) -> str:
+    """Say, as a suffix, how much of the outages no client observed, if that is a tenth or more."""
+    idle_us = outages.get("idle_us", 0)  # release 0.6 did not store it
+    is_notable = 10 * idle_us >= outages["total_us"]
+    return f", with no request pending for {duration(idle_us)} of that" if is_notable else ""
 
 
 def _elections(found: _Found) -> str:

@@ -53,6 +53,20 @@ def requests(run, name, names):
     return [one for one in own if not names or one["node"] in nodes(names)]
 
 
+IDLE = "(, but mostly none is pending)?"
+
+
+def mostly_idle(run, periods):
+    """Select the periods in which no request is pending at half of a hundred moments, or nearly."""
+    asked = [(one["t"], one["end"]) for one in run.replies()]
+
+    def idle_moments(start, end):
+        moments = (start + (end - start) * n / 100 for n in range(100))
+        return sum(not any(begin <= at < until for begin, until in asked) for at in moments)
+
+    return [(start, end) for start, end in periods if end < inf and idle_moments(start, end) > 45]
+
+
 def assert_lengths(lasting, periods):
     for length in re.findall(TIME, lasting):
         assert any(is_span(length, [end - start]) for start, end in periods)
@@ -60,17 +74,17 @@ def assert_lengths(lasting, periods):
         assert any(end == inf for _, end in periods)
 
 
-@sentence(r"no (\w+)(?: at NODES)? succeedsLASTING(?: \((\d+) times\))?")
-def outage(run, line, name, names, lasting, times):
+@sentence(r"no (\w+)(?: at NODES)? succeedsLASTING(?: \((\d+) times\))?" + IDLE)
+def outage(run, line, name, names, lasting, times, idle):
     periods = silences(line, requests(run, name, names))
-    assert_lengths(lasting, periods)
+    assert_lengths(lasting, mostly_idle(run, periods) if idle else periods)
     assert int(times or 1) <= len({start for start, _ in periods})
 
 
-@sentence(r"(\d+) outagesLASTING")
-def counted_outages(run, line, count, lasting):
+@sentence(r"(\d+) outagesLASTING" + IDLE)
+def counted_outages(run, line, count, lasting, idle):
     periods = silences(line, run.replies())
-    assert_lengths(lasting, periods)
+    assert_lengths(lasting, mostly_idle(run, periods) if idle else periods)
     assert int(count) <= len({start for start, _ in periods})
 
 

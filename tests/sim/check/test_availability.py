@@ -132,6 +132,7 @@ def test_without_operations_there_are_no_gaps() -> None:
         "share": 0.0,
         "threshold_us": 0,
         "longest_gap_us": 0,
+        "idle_us": 0,
         "windows": [],
     }
 

@@ -44,10 +44,11 @@ _MIN_LASTING_FAILURES = 3
 
 
 class _Extent(NamedTuple):
-    """When an outage began, and its ``failures`` if its client was idle between them."""
+    """When an outage began, and its ``failures`` if its one client was idle between them."""
 
     from_us: int
-    failures: int | None
+    failures: int | None = None
+    is_mostly_idle: bool = False
 
 
 def read_outages(record: RunRecord) -> Unavailability:
@@ -138,7 +139,7 @@ class _Outages:
                 if fact.until_us - gap.from_us <= self._whole.threshold_us:
                     continue
             self._claimed.update(failed)
-            yield self._after_fault(fact, gap, count)
+            yield self._after_fault(fact, gap, _Extent(gap.from_us, count))
 
     def _extent(
         self,
@@ -183,22 +184,29 @@ class _Outages:
         # If only a few clients asked, the others may have been able to get an answer.
         limit = min(_MAX_NAMED_CLIENTS, len({one.client for one in operations}) - 1)
         last_ok_us = max(served, default=-1)
+        idle_us = dict(zip(self._whole.windows, self._whole.idle_us, strict=True))
         for gap, clients in zip(gaps, waiting, strict=True):
             named = (*clients,) if len(clients) <= limit else ()
             fact = Fact(gap.from_us, "outage", _describe_total, named, "request", is_period=True)
             fact.until_us = gap.to_us if gap.to_us <= last_ok_us else None
-            yield self._after_fault(fact, gap)
+            is_idle = 2 * idle_us[gap] > gap.length_us
+            yield self._after_fault(fact, gap, _Extent(gap.from_us, is_mostly_idle=is_idle))
 
-    def _after_fault(self, fact: Fact, gap: Gap, failures: int | None = None) -> Fact:
+    def _after_fault(self, fact: Fact, gap: Gap, extent: _Extent) -> Fact:
         """List an outage after its fault, although it begins at the last success before it."""
         soon_us = gap.from_us + ((fact.until_us or gap.to_us) - gap.from_us) // 10
         first, last = (bisect_left(self._fault_times, at) for at in (gap.from_us, soon_us))
         at_us = self._fault_times[first] if first < last else gap.from_us
-        return replace(fact, at_us=at_us, data=_Extent(gap.from_us, failures))
+        return replace(fact, at_us=at_us, data=extent)
 
 
 def _lengths(facts: Sequence[Fact]) -> str:
     return format_lengths([replace(fact, at_us=fact.data.from_us) for fact in facts])
+
+
+def _idle(facts: Sequence[Fact]) -> str:
+    are_idle = all(fact.until_us is not None and fact.data.is_mostly_idle for fact in facts)
+    return ", but mostly none is pending" if are_idle else ""
 
 
 def _clauses(facts: Sequence[Fact]) -> str:
@@ -207,17 +215,17 @@ def _clauses(facts: Sequence[Fact]) -> str:
         where = f" at {format_nodes(nodes)}" if nodes else ""
         counted = [fact for fact in same if fact.until_us is not None and fact.data.failures]
         for fact in counted:
-            from_us, failures = fact.data
+            from_us, failures, _ = fact.data
             within = duration((fact.until_us or 0) - from_us)
             clauses.append(f"{failures:,} requests in a row{where} do not succeed, within {within}")
         if periods := [fact for fact in same if fact not in counted]:
             times = f" ({len(periods)} times)" if len(periods) > 1 else ""
-            clauses.append(f"no {name}{where} succeeds{_lengths(periods)}{times}")
+            clauses.append(f"no {name}{where} succeeds{_lengths(periods)}{times}{_idle(periods)}")
     return "; ".join(clauses)
 
 
 def _describe_total(facts: Sequence[Fact]) -> str:
-    return first_fitting(_clauses(facts), f"{len(facts)} outages{_lengths(facts)}")
+    return first_fitting(_clauses(facts), f"{len(facts)} outages{_lengths(facts)}{_idle(facts)}")
 
 
 def _describe_partial(facts: Sequence[Fact]) -> str:

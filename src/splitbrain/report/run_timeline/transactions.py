@@ -217,6 +217,8 @@ class Transactions:
                 continue
             counted += [at - one.began_us for n, at in one.counted.items() if n != one.coordinator]
             voted += [2 * (at - one.began_us) for n, at in one.yes.items() if n != one.coordinator]
+        if counted and voted:  # a paused coordinator counts votes late, and would hide the doubt
+            return min(median(counted), 2 * median(voted))
         return median(counted or voted or [0])
 
     def _find_silent_participants(self, steps: Mapping[int, Any]) -> dict[Any, list[str]]:
