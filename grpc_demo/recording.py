@@ -3,7 +3,7 @@
 A recording is JSONL. Each incarnation starts with a header that describes the recovered process;
 ``classes`` lists the value classes used in its parameters:
 
-    {"schema": "splitbrain.steps/3", "node": "n1", "pid": 7, "process": "module:Class", "at_us": 12,
+    {"schema": "splitbrain.steps/2", "node": "n1", "pid": 7, "process": "module:Class", "at_us": 12,
      "parameters": BYTES, "stored": BYTES, "classes": ["module:Class", …]}
 
 One line per step follows:
@@ -21,13 +21,11 @@ Each completed fsync adds a line; steps up to ``covers`` are then durable:
 
     {"sync": 1, "at_us": 90, "took_us": 70, "covers": 1}
 
-So does a change of the [senders, receivers] between which the node drops every message. A recording
-that has reached its size limit, if it has one, ends with a line that says so:
+A recording with a size limit, as ``cluster up --record`` makes, has schema 3 and two more kinds of
+line: a change of the [senders, receivers] between which the node drops every message, and the end.
 
     {"cut": [[["n1"], ["n2", "n3"]], [["n2", "n3"], ["n1"]]], "at_us": 95}
     {"limit": 32000000, "at_us": 99}
-
-Schema 2 lacks these two lines and ``pid``.
 """
 
 from __future__ import annotations
@@ -72,8 +70,8 @@ __all__ = [
     "replay",
 ]
 
-SCHEMA = "splitbrain.steps/3"
-_READABLE_SCHEMAS = ("splitbrain.steps/2", SCHEMA)
+SCHEMA = "splitbrain.steps/2"
+_LIMITED_SCHEMA = "splitbrain.steps/3"
 _LAST_LINE_BYTES = 64
 
 Cut = list[list[list[str]]]
@@ -132,7 +130,7 @@ class Recorder:
             f"{c.__module__}:{c.__qualname__}" for c in getattr(process, "custom_commands", ())
         ]
         self._line(
-            schema=SCHEMA,
+            schema=SCHEMA if self._limit_bytes is None else _LIMITED_SCHEMA,
             node=self._node,
             pid=os.getpid(),
             process=f"{type(process).__module__}:{type(process).__qualname__}",
@@ -147,6 +145,8 @@ class Recorder:
 
     def cut(self, cut: Cut) -> None:
         """Record between which nodes this one drops every message from now on."""
+        if self._limit_bytes is None:  # readers of schema 2 know no such line
+            return
         if cut != self._cut and self._process is not None:
             self._line(cut=cut, at_us=machine_us())
             self.flush()
@@ -346,7 +346,7 @@ class RecordDecoder:
         return StepRecord(self._number, *inputs, effects, line.get("state", {}))
 
     def _incarnation(self, line: Mapping[str, Any]) -> IncarnationRecord:
-        if line["schema"] not in _READABLE_SCHEMAS:
+        if line["schema"] not in (SCHEMA, _LIMITED_SCHEMA):
             raise ValueError(
                 f"{self._path}: unsupported schema {line['schema']!r}; expected {SCHEMA}"
             )
