@@ -10,7 +10,7 @@ from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.grpc_demo import recording
 from splitbrain.grpc_demo.codec import Codec
 from splitbrain.grpc_demo.persistent_cluster import recording_folder
-from splitbrain.grpc_demo.persistent_cluster.recording_folder import RecordingFolder
+from splitbrain.grpc_demo.persistent_cluster.recording_folder import LIMIT_BYTES, RecordingFolder
 from splitbrain.grpc_demo.recording import LineTail, Recorder, read
 from splitbrain.grpc_runner.observer import feed
 from splitbrain.grpc_runner.observer.clients import ObservedClients
@@ -18,20 +18,36 @@ from splitbrain.grpc_runner.observer.growing_trace import GrowingTrace
 from splitbrain.protocols.client import fail, info, ok
 from splitbrain.protocols.clients.messages import NOT_LEADER, Request, Response
 from splitbrain.protocols.consensus.raft.messages import RequestVote
-from splitbrain.protocols.machines.kv import Put
-from splitbrain.protocols.step import Fire, Receive, Send, SetTimer, Start, step
+from splitbrain.protocols.machines.kv import Get, Put
+from splitbrain.protocols.step import (
+    Fire,
+    Receive,
+    Send,
+    SetTimer,
+    Start,
+    durable_state,
+    recovered,
+    step,
+)
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.network_rules import Envelope
 from splitbrain.sim.cluster.recorder import Recorder as TraceRecorder
+from splitbrain.sim.faults.plan import serialize_plan
+from splitbrain.views.viewer.page_data import page_data
+from splitbrain.views.viewer.run_loading import Source
 
 SCENARIO = PLAYGROUNDS["raft"].scenario({"nodes": 3})
+ALONE = PLAYGROUNDS["raft"].scenario(
+    {"nodes": 1, "traffic.clients": 1, "checks": ["replicated-log", "linearizable"]}
+)
 LATENCY_US = 450_000
 
 
 class Nodes:
     """Takes the steps of three Raft servers, and records them on a clock that the test sets."""
 
-    def __init__(self, directory, monkeypatch):
+    def __init__(self, directory, monkeypatch, scenario=SCENARIO):
+        self.scenario = scenario
         self.now_us, self.folder = 1, RecordingFolder(directory)
         for module in (recording, recording_folder, feed):
             monkeypatch.setattr(module, "machine_us", lambda: self.now_us)
@@ -40,11 +56,13 @@ class Nodes:
         monkeypatch.setattr(feed, "process_state", lambda pid: "S")
         monkeypatch.setattr(feed, "_LOOK_US", 0)
         self.folder.begin()
-        self.trace = GrowingTrace(self.folder, SCENARIO, LATENCY_US)
+        self.trace = GrowingTrace(self.folder, scenario, LATENCY_US)
 
-    def start(self, *nodes, limit_bytes=None):
+    def start(self, *nodes, limit_bytes=LIMIT_BYTES, stored=None):
         for node in nodes:
-            process = self.processes[node] = SCENARIO.maker()(node)
+            if node in self.recorders:
+                self.recorders[node].close()
+            process = self.processes[node] = recovered(self.scenario.maker()(node), stored or {})
             path = self.folder.steps(node)
             self.recorders[node] = Recorder(path, Codec.of(process), node, limit_bytes)
             self.recorders[node].begin(process)
@@ -155,6 +173,8 @@ def test_the_trace_stops_at_a_step_that_differs_on_replay(nodes):
     nodes.time_out("n1")
     nodes.after(1)
     assert "differs on replay" in nodes.trace.stopped
+    nodes.trace.check()
+    assert "differs on replay" in nodes.trace.run.verdict.why
 
 
 @pytest.mark.parametrize("sign", ["lock", "message"])
@@ -167,17 +187,79 @@ def test_no_check_holds_if_a_node_runs_without_recording(nodes, sign):
     nodes.after(1)
     nodes.after(1)
     nodes.trace.check()
-    assert "n3 were not all recorded" in nodes.trace.run.verdict.why
+    assert "n3 ran without recording" in nodes.trace.run.verdict.why
     assert (nodes.trace.run.verdict.verdict, nodes.trace.stopped) == ("unknown", "")
 
 
-def test_a_recording_of_schema_2_still_opens(nodes):
+def stored_write(directory, monkeypatch):
+    """Return a cluster of one node that has stored x=1, and its disk from before the write."""
+    nodes = Nodes(directory, monkeypatch, ALONE)
     nodes.start("n1")
+    nodes.time_out("n1")
+    earlier = durable_state(nodes.processes["n1"])
+    answers = nodes.step("n1", Receive("alice", Request("alice", 1, 1, Put("x", 1), 0)))
+    assert answers["alice"].outcome == ok(None)
+    return nodes, earlier
+
+
+@pytest.mark.parametrize(("is_synced", "verdict"), [(True, "ok"), (False, "unknown")])
+def test_a_sole_voter_that_is_killed_before_its_fsync_violates_nothing(
+    is_synced, verdict, tmp_path, monkeypatch
+):
+    nodes, earlier = stored_write(tmp_path, monkeypatch)
+    nodes.start("n1", stored=durable_state(nodes.processes["n1"]) if is_synced else earlier)
+    nodes.time_out("n1")
+    nodes.step("n1", Receive("bob", Request("bob", 1, 1, Get("x"), 0)))
+    nodes.recorders["n1"].close()
+    nodes.after(1)
+    nodes.trace.check()
+    assert nodes.trace.run.verdict.verdict == verdict
+
+
+def test_a_read_of_data_from_before_the_recording_is_no_violation(tmp_path, monkeypatch):
+    old, _ = stored_write(tmp_path, monkeypatch)
+    old.recorders["n1"].close()
+    nodes = Nodes(tmp_path, monkeypatch, ALONE)
+    nodes.start("n1", stored=durable_state(old.processes["n1"]))
+    nodes.time_out("n1")
+    nodes.step("n1", Receive("bob", Request("bob", 1, 1, Get("x"), 0)))
+    nodes.recorders["n1"].close()
+    nodes.after(1)
+    nodes.trace.check()
+    assert [one.outcome for one in nodes.trace.run.history] == [ok(1)]
+    assert [name for name, _ in nodes.trace.run.checks] == ["replicated-log"]
+    trace = b"".join([*nodes.trace.lines(), b'{"end":{"t":1000000}}\n'])
+    assert page_data(Source(trace)).about["judged"] is None
+
+
+def test_the_plan_lists_every_fault(nodes):
+    nodes.start("n1", "n2")
+    for state in ("paused", "running", "dead"):
+        nodes.now_us += 1_000_000
+        nodes.folder.note("n1", nodes.pids["n1"], state)
+    nodes.now_us += 1_000_000
+    nodes.start("n1")
+    nodes.recorders["n2"].cut([[["n1"], ["n2", "n3"]], [["n2", "n3"], ["n1"]]])
+    nodes.after(1)
+    nodes.trace.check()
+    assert serialize_plan(nodes.trace.run.plan) == [
+        {"at": "4s", "partition": [["n1"], ["n2", "n3"]]},
+        {"at": "1s", "pause": "n1"},
+        {"at": "2s", "resume": "n1"},
+        {"at": "3s", "crash": "n1"},
+        {"at": "4s", "recover": "n1"},
+    ]
+
+
+def test_a_recording_without_a_limit_keeps_schema_2(nodes):
+    nodes.start("n1", limit_bytes=None)
+    nodes.recorders["n1"].cut([[["n1"], ["n2"]]])
     path = nodes.folder.steps("n1")
-    head, *steps = path.read_text().splitlines(keepends=True)
-    old = {**json.loads(head), "schema": "splitbrain.steps/2"}
-    del old["pid"]
-    path.write_text("".join([json.dumps(old), "\n", *steps]))
+    head, only_step = path.read_text().splitlines(keepends=True)
+    old = json.loads(head)
+    assert old["schema"] == "splitbrain.steps/2"
+    del old["pid"]  # as release 0.6 wrote it
+    path.write_text(f"{json.dumps(old)}\n{only_step}")
     assert recording.replay(path) == (1, [])
 
 

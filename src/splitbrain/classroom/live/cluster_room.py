@@ -112,7 +112,7 @@ class ClusterRoom(Room):
             self._observed.branch = Branch("", trace.run.scenario)
             self._about = {
                 "processes": trace.feed.latest_processes(),
-                "unrecorded": list(trace.unrecorded),
+                "doubt": trace.doubt,
                 "violation": self._violation,
             }
             if trace.stopped:

@@ -6,7 +6,7 @@ from splitbrain.grpc_demo.persistent_cluster.recording_folder import ProcessReco
 from splitbrain.grpc_demo.recording import CutRecord, IncarnationRecord, LimitRecord, StepRecord
 from splitbrain.grpc_runner.observer.clients import ObservedClients
 from splitbrain.grpc_runner.observer.feed import Feed
-from splitbrain.grpc_runner.observer.line_recorder import LineRecorder
+from splitbrain.grpc_runner.observer.line_recorder import HEADER, LineRecorder
 from splitbrain.grpc_runner.observer.network import ObservedNetwork
 from splitbrain.grpc_runner.recordings import with_drawn_delays
 from splitbrain.grpc_runner.replay import SAME_STEPS, RealRun
@@ -14,6 +14,7 @@ from splitbrain.protocols.clients.messages import Request, Response
 from splitbrain.protocols.step import Receive, Send, durable_state, recovered
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.registry import attach, evaluate_checks
+from splitbrain.scenarios.loader import parse_scenario_plan
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import header
 from splitbrain.sim.check.evidence import Evidence
@@ -24,23 +25,24 @@ from splitbrain.sim.cluster.replay import RecordedStep, Replayer
 from splitbrain.sim.faults.plan import Plan
 
 _LONGEST_FLIGHT_US = 10_000_000
+_UNRECORDED = "{} ran without recording, as nodes of earlier releases do"
 
 
 class GrowingTrace:
     """The run of the nodes of ``scenario`` that record themselves in ``folder``.
 
     Attributes:
-        run: The run so far. `check` sets its checks.
+        run: The run so far. `check` sets its plan and its checks.
         feed: The source of the records.
         stopped: Why the trace has stopped growing, or "".
-        unrecorded: The nodes that have run without recording. No check can be trusted then.
+        doubt: Why no check can be trusted, or "".
     """
 
     def __init__(self, folder: RecordingFolder, scenario: Scenario, latency_us: int) -> None:
         self.feed = Feed(folder, scenario.nodes)
-        self.stopped = ""
-        self.unrecorded: dict[str, None] = {}
-        self._folder, self._had_data = folder, False
+        self.stopped = self.doubt = ""
+        self._folder, self._has_all_writes = folder, True
+        self._signals: list[dict[str, str]] = []  # as the entries of a plan
         self._make = scenario.maker()
         self._cluster = cluster = Cluster(seed=0, topology=scenario.topology)
         cluster.kinds = scenario.kinds.named
@@ -72,15 +74,30 @@ class GrowingTrace:
     def check(self) -> None:
         """Evaluate the scenario's checks on the run so far."""
         run = self.run
+        partitions = (one.fault for one in run.usage)  # first, since the trace has their indexes
+        run.plan = Plan((*partitions, *parse_scenario_plan(self._signals, run.scenario)))
         # Nothing says when the faults of this run have ended, so it owes no recovery.
         omitted = {recovers.NAME}
-        if self._had_data or not run.history:  # a read might return a write that was not recorded
+        if not (self._has_all_writes and run.history):
             omitted.add("linearizable")
         run.checks = [one for one in evaluate_checks(run) if one[0] not in omitted]
         run.stall = ""
-        if self.unrecorded:
-            why = f"the steps of {', '.join(self.unrecorded)} were not all recorded"
+        if why := self.doubt:
             run.checks = [(name, Evidence().undecided(SAME_STEPS, why)) for name, _ in run.checks]
+
+    def _distrust(self, why: str) -> None:
+        self.doubt = self.doubt or why
+        self._omit_linearizability()
+
+    def _omit_linearizability(self) -> None:
+        """Note that a read may return a write that was not recorded.
+
+        The viewer checks the history again if the header asks for it, so that must change too.
+        """
+        if self._has_all_writes:
+            self._has_all_writes = False
+            scenario = {**self._recorder.header["scenario"], "checks": ["replicated-log"]}
+            self._recorder.amend_event(HEADER, scenario=scenario)
 
     def extend(self) -> None:
         """Extend the trace to almost the present."""
@@ -125,16 +142,24 @@ class GrowingTrace:
 
     def _boot(self, node: str, record: IncarnationRecord) -> None:
         self._crash(node)
-        self._had_data |= node not in self._incarnations and record.process.log.last_index > 0
+        before, stored = self._cluster.nodes[node].process, record.process.log.last_index
+        if node in self._incarnations:
+            self._add_to_plan("recover", node)
+            # Such a node commits and answers in the step that appends, and the fsync comes later.
+            if before.configuration.voters == (node,) and before.commit_index > stored:
+                self._distrust(f"{node}, the only voter, was killed before it had stored an entry")
+        elif stored:
+            self._omit_linearizability()
         # A reader of the trace knows neither the data from before the recording, nor the writes
         # that a kill has cut short.
-        assumed = recovered(self._make(node), durable_state(self._cluster.nodes[node].process))
+        assumed = recovered(self._make(node), durable_state(before))
         self._replayer.boot_node(node, record.process, self._cluster.now, baseline=assumed)
         self._incarnations[node] = record
 
     def _crash(self, node: str) -> None:
         if self._cluster.nodes[node].up:
             self._replayer.crash(node, self._cluster.now)
+            self._add_to_plan("crash", node)
             self._network.release(node)
             self._network.set_cut(node, [])
 
@@ -144,12 +169,17 @@ class GrowingTrace:
                 self._network.paused.add(node)
             else:
                 self._network.release(node)
-            self._cluster.trace_event(node, "pause" if is_paused else "resume")
+            kind = "pause" if is_paused else "resume"
+            self._cluster.trace_event(node, kind)
+            self._add_to_plan(kind, node)
+
+    def _add_to_plan(self, kind: str, node: str) -> None:
+        self._signals.append({"at": f"{self._cluster.now}us", kind: node})
 
     def _change_process(self, record: ProcessRecord) -> None:
         incarnation = self._incarnations.get(record.node)
         if record.state == "unrecorded":
-            self.unrecorded[record.node] = None
+            self._distrust(_UNRECORDED.format(record.node))
         elif incarnation is None or incarnation.pid != record.pid:
             return
         elif record.state == "dead":
@@ -170,12 +200,13 @@ class GrowingTrace:
             elif sent := self._network.take(event.src, node, event.message):
                 cause, index = sent.cause, sent.index
             elif event.src not in self._incarnations or self._has_been_down(event.src):
-                self.unrecorded[event.src] = None
+                self._distrust(_UNRECORDED.format(event.src))
         inputs = event, record.now_us, record.chosen, record.drawn, cause, index
         effects = self._replayer.replay_step(node, RecordedStep(self._cluster.now, *inputs))
         recorded = self._incarnations[node].codec.decode(record.effects)
         if effects != with_drawn_delays(recorded, record.drawn):
             self.stopped = f"a step of {node} differs on replay, so it may run another release"
+            self._distrust(self.stopped)
             return
         line = self._recorder.pending[-1]  # the step's event, which is not encoded yet
         if client is not None:

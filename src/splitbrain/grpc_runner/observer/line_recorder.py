@@ -11,6 +11,8 @@ import msgspec
 from splitbrain.sim.cluster.recorder import Recorder, encode_json
 from splitbrain.sim.cluster.trace_buffer import TraceBuffer
 
+HEADER = -1
+
 
 class _LineBuffer(TraceBuffer):
     def __init__(self) -> None:
@@ -37,7 +39,7 @@ class LineRecorder(Recorder):
         return self._kept.listed[:]
 
     def amend_event(self, number: int, **changes: Any) -> None:
-        """Change some keys of an earlier event."""
+        """Change some keys of an earlier event, or of the `HEADER`."""
         lines = self.lines()
         lines[number + 1] = encode_json(msgspec.json.decode(lines[number + 1]) | changes) + b"\n"
         trace = b"".join(lines)

@@ -11,7 +11,6 @@ from splitbrain.scenarios.loader import parse_scenario_plan
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.cluster.network_rules import Envelope
 from splitbrain.sim.faults.describe import describe_for_trace
-from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.faults.usage import Usage, groups_of_cut
 
 MARGIN_US = 50_000
@@ -116,7 +115,6 @@ class ObservedNetwork:
         sides = [senders for senders, _ in cut] if groups else {"from": cut[0][0], "to": cut[0][1]}
         entry = {"at": f"{now_us}us", "partition": sides}
         (fault,) = parse_scenario_plan([entry], run.scenario)
-        run.plan = Plan((*run.plan, fault))
         run.usage.append(Usage(index, fault, 1, is_injected=True, groups=groups))
         self._fault_entry, text = entry, describe_for_trace(fault)
         self._fault_event = self._recorder.record_event(
@@ -127,7 +125,6 @@ class ObservedNetwork:
         run, now_us, usage = self._run, self._run.cluster.now, self._run.usage[-1]
         entry = {**self._fault_entry, "for": f"{max(1, now_us - usage.start_time_us)}us"}
         (usage.fault,) = parse_scenario_plan([entry], run.scenario)
-        run.plan = Plan((*run.plan.faults[:-1], usage.fault))
         text = describe_for_trace(usage.fault)
         # Readers of a trace take a fault's end from its first event.
         self._recorder.amend_event(self._fault_event, text=text, entry=entry)

@@ -24,12 +24,12 @@ const goLive = () => {
 };
 
 const advice = () => {
-  const { violation, unrecorded } = about();
+  const { violation, doubt } = about();
   const wrong = (text) => el('b', { class: 'wrong', role: 'alert', title: text }, text);
   if (violation && sb.now >= violation.us) return [wrong(`✗ ${violation.text}`), ` ${saved} ${sb.live.state.error}`];
   if (saved) return saved;
   if (sb.live.state.error) return wrong(sb.live.state.error);
-  if (unrecorded.length) return wrong(`Checks are off: ${unrecorded.join(', ')} ran without recording, as nodes of earlier releases do.`);
+  if (doubt) return wrong(`Checks are off: ${doubt}.`);
   if (!live) return 'This is a replay. The cluster runs on.';
   return sb.live.acts ? 'Each circle is a process. Click one to signal it. Draw a line to split the network.' : 'Each circle is a real process.';
 };
