@@ -136,6 +136,10 @@ def test_a_kill_from_outside_appears_like_a_click(browser, tmp_path):
         presenter.press("Go live")
         student.page.get_by_role("button", name="● Live").wait_for()
 
+        served.cluster.forget(leader)
+        presenter.awaits(".state", "removed")
+        assert "crashed" not in presenter.reads(".state")
+
 
 def test_a_seeded_bug_breaks_a_real_cluster(browser, tmp_path):
     options = *OPTIONS, "--set", "nodes=3", "--mistake", "term-not-durable"

@@ -80,10 +80,13 @@ const request = (name) => {
   return [pinned ? 'Request' : 'Request from c1', { client: `c${number}`, put: ['x', value] }];
 };
 
+/** Says why a node is down. A real one may also be starting, or have been removed. */
+const absence = (name) => sb.playground.cluster()?.words(name, ['crashed'], false)[0] ?? 'crashed';
+
 const roles = () => grid(['role', 'term'], servers().map((name) => {
   const { role, term, up } = roleOf(name);
   const color = node(name).tone;
-  return [name, [cell(color ? 'solid' : '', color ?? 'ink', up ? role : 'crashed'), cell('', 'ink', term)]];
+  return [name, [cell(color ? 'solid' : '', color ?? 'ink', up ? role : absence(name)), cell('', 'ink', term)]];
 }));
 
 // -- logs ---------------------------------------------------------------------------------------
@@ -156,7 +159,7 @@ const logs = () => {
     rows.map((row) => [
       row.node,
       [...columns.map((index) => index && logCell(row, index, roomy, ems)), ...known.map((name) => el('b', { class: `index ${name}` }, row[name]))],
-      { leader: 'leader', down: 'crashed' }[row.role],
+      { leader: 'leader', down: absence(row.node) }[row.role],
     ]),
     { widths: [...columns.map((index) => (index === null ? '.9em' : 'minmax(0, 1fr)')), ...known.map((name) => `${Math.max(0.58 * name.length, 0.75 * String(indexes.at(-1)).length)}em`)], compact: !roomy },
   );
