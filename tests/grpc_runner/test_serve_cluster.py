@@ -105,8 +105,9 @@ def test_a_process_that_the_lock_file_names_by_mistake_gets_no_signal(word, fold
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("cluster")
-def test_the_next_server_adopts_the_cluster_of_one_that_was_killed(folder):
-    command = [*SPLITBRAIN, *SERVE, "--json", "--dir", "cluster", "--set", "nodes=1"]
+def test_the_next_server_adopts_the_cluster_of_one_that_was_killed(splitbrain, folder):
+    options = "--dir", "cluster", "--set", "nodes=1", "--mistake", "votes-twice"
+    command = [*SPLITBRAIN, *SERVE, "--json", *options]
     with subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, text=True) as killed:
         try:
             cluster = Served(folder, killed).cluster
@@ -115,6 +116,9 @@ def test_the_next_server_adopts_the_cluster_of_one_that_was_killed(folder):
     pid = cluster.process_of("n1")
     with serving_cluster(folder, stop=signal.SIGTERM) as served:
         assert served.state()["cluster"]["processes"] == {"n1": {"pid": pid, "state": "running"}}
+        assert "has the seeded bug votes-twice" in (folder / "stderr").read_text()
+        for words in (("up", "--detach"), ("put", "x", "1", "--timeout", "60")):
+            assert "deletes its data on exit" in splitbrain("cluster", *words).stderr
     assert not (folder / "cluster").exists()
     eventually(lambda: process_state(pid) in ("", "Z"))
 
@@ -175,6 +179,7 @@ def test_a_server_attaches_to_a_recorded_cluster_and_leaves_it_running(cluster, 
     (saved,) = (folder / "runs").iterdir()
     assert faults(read_trace(saved / "trace.jsonl.gz").events) == past
     assert json.loads((saved / "result.json").read_text())["verdict"] == "ok"
+    assert "a run that `serve` saved has none" in splitbrain("replay", str(saved)).stderr
 
     with serving_cluster(folder) as later:
         assert faults(later.events()) == past

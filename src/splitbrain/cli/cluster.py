@@ -12,6 +12,7 @@ import click
 
 from splitbrain._api.extras import require_grpc
 from splitbrain.cli.cluster_common import (
+    TEMPORARY,
     cluster_dir_option,
     followed_leader,
     interrupt_on_termination,
@@ -130,12 +131,14 @@ def _choose_recording(cluster: PersistentCluster, record: bool) -> None:
     """Begin or end the cluster's recording. One that is running or being watched goes on."""
     recording = cluster.recording
     if recording.is_watched:
+        if cluster.demonstration:
+            note(f"{TEMPORARY}; for a lasting one, choose another --dir")
         return
     if cluster.demonstration:
         raise CommandError(
             f"{cluster.directory} holds the temporary cluster of a `splitbrain serve raft --on "
             "grpc` that was killed; it is slowed down, and may have a seeded bug. Run that "
-            "command again, which deletes it on exit, or choose another --dir"
+            "command without --mistake and --set, which deletes it on exit, or choose another --dir"
         )
     if not any(map(cluster.process_of, cluster.nodes)):
         if record:

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
 
 FOLDER = "SPLITBRAIN_CLUSTER"
 """The environment variable that names the cluster's folder."""
+TEMPORARY = "this cluster is temporary, and `splitbrain serve` deletes its data on exit"
 F = TypeVar("F", bound=Callable[..., Any])
 T = TypeVar("T")
 

@@ -19,6 +19,7 @@ import click
 
 from splitbrain._api.extras import require_grpc
 from splitbrain.cli.cluster_common import (
+    TEMPORARY,
     cluster_dir_option,
     leader_of,
     note,
@@ -91,7 +92,8 @@ def _confirmation(cluster: PersistentCluster, leader: str) -> str:
     """Name the leader that acknowledged a write, and its term if it still leads."""
     status = statuses(cluster, leader)[leader] if leader in cluster.nodes else {}
     term = f", term {status['current_term']}" if status.get("role") == "leader" else ""
-    return f"ok (leader {leader}{term})"
+    fate = f"; {TEMPORARY}" if cluster.demonstration else ""
+    return f"ok (leader {leader}{term}){fate}"
 
 
 @with_examples("splitbrain cluster put greeting hello")

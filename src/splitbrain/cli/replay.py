@@ -282,7 +282,8 @@ def _recordings_folder(trace: Trace, path: Path) -> Path | None:
     if not folder.is_dir():
         raise CommandError(
             f"{path}: replaying a run on real processes needs its recordings, but the folder "
-            f"{folder} is missing; pass the run's original folder"
+            f"{folder} is missing. `run --on grpc` writes it in the run's folder; a run that "
+            "`serve` saved has none, and opens with `splitbrain view` and `splitbrain explain`"
         )
     return folder
 

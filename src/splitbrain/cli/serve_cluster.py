@@ -72,6 +72,8 @@ def cluster_room(folder: Path, changes: Mapping[str, Any], out: Path) -> Iterato
         else:
             fate = "deleted on exit" if is_own else "left running"
             note(f"attaching to the cluster in {folder}, which is {fate}")
+            if bug := cluster.demonstration.get("changes", {}).get("mistake"):
+                note(f"it has the seeded bug {bug}")
         actions = ClusterActions(folder)
         stack.callback(actions.close)
         room = ClusterRoom(PLAYGROUND, partial(_observe, cluster), actions.apply, out)
@@ -90,6 +92,7 @@ def _existing_cluster(folder: Path, changes: Mapping[str, Any]) -> PersistentClu
     cluster = open_cluster(folder)
     is_running = any(map(cluster.process_of, cluster.nodes))
     if cluster.demonstration and not is_running and not cluster.recording.is_watched:
+        note(f"deleting the temporary cluster that an earlier server left in {folder}")
         cluster.delete()
         return None
     another = f"for a new, temporary cluster, add --dir {quote(f'{folder}-demo')}"
