@@ -63,11 +63,13 @@ def test_readme_examples_run(installer, source, extras, tmp_path, tmp_path_facto
     assert __version__ in must(scripts / "splitbrain", "--version", cwd=folder)
     assert (scripts / "pytest").exists()
 
-    # `serve` runs until Ctrl-C, and `cluster` needs its extra.
-    skipped = ("splitbrain serve", *(() if "grpc" in extras else ("splitbrain cluster",)))
+    lines = readme_commands()
+    if "grpc" in extras:  # the README leaves a real cluster's terminal steps to the manual
+        (steps,) = (one for one in blocks("cluster", "console") if "cluster put greeting" in one)
+        lines += [line.removeprefix("$ ") for line in steps.splitlines()]
     try:
-        for line in readme_commands():
-            if line.startswith(skipped):
+        for line in lines:
+            if line.startswith("splitbrain serve"):  # it runs until Ctrl-C
                 continue
             print("$", line)
             done = run("sh", "-c", line, cwd=folder, **variables)
