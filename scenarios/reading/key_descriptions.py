@@ -29,7 +29,7 @@ SCENARIO = {
     "seeds": "The seeds to use by default: `[1, 2, 3]` or `1..20`. Default: `[1]`.",
     "unavailable_after": "A longer gap between successful operations counts as an outage. "
     "Default: ten times the median latency of the slowest type of operation, before the first "
-    "fault if ten of them succeeded by then.",
+    "fault if enough succeeded by then.",
     "random_ties": "Whether to randomize the order of simultaneous events. Default: false.",
     "mistake": "A seeded bug to enable in the protocol.",
     "sometimes": "Named coverage conditions, which some run of a campaign must reach.",

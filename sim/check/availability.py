@@ -34,6 +34,7 @@ OUTAGE_LATENCY_FACTOR = 10
 
 MIN_LATENCY_SAMPLES = 10
 """Successful operations of one type needed for their median to count as a typical latency."""
+_MIN_BASELINE_SAMPLES = 3
 
 
 class ClientOperation(NamedTuple):
@@ -276,13 +277,13 @@ def _outage_threshold_us(operations: Sequence[ClientOperation], fault_us: int | 
     baseline = _latencies_by_type(
         one for one in served if ready_us <= one.invoked_us and one.end_us(0) < (fault_us or 0)
     )
-    has_baseline = any(len(values) >= MIN_LATENCY_SAMPLES for values in baseline.values())
+    has_baseline = sum(map(len, baseline.values())) >= _MIN_BASELINE_SAMPLES
 
     def typical_us(name: str) -> float:
         before = baseline.get(name, [])
         if len(before) >= MIN_LATENCY_SAMPLES:
             return _median(before)
-        # A few samples may understate a latency, but then a well-sampled type sets the threshold.
+        # A few samples are a rough estimate, so they only cap what the fault has raised.
         if before and has_baseline:
             return min(_median(before), _median(every[name]))
         return _median(every[name])

@@ -38,7 +38,7 @@ def outage_lines(run):
 
 
 def random_traffic(rng):
-    loop = rng.choice([{"loop": "open", "rate": "40/s"}, {"think": "50ms"}])
+    loop = rng.choice([{"loop": "open", "rate": "40/s"}, {"think": "50ms"}, {"think": "150ms"}])
     mix = rng.choice([{"put": "100%"}, {"put": "50%", "get": "50%"}, {"put": "15%", "get": "85%"}])
     return {"clients": rng.choice([2, 4]), "mix": mix, "client": {"timeout": "5s"}, **loop}
 
@@ -64,7 +64,8 @@ def served(name, start, count, latency):
 def test_the_threshold_comes_from_before_the_first_fault_if_there_are_enough_samples():
     operations = [*served("put", 0, 11, 5), *served("put", 100, 30, 400)]
     assert find_outages(operations, 20_000, first_fault_us=100).threshold_us == 50
-    assert find_outages(operations, 20_000, first_fault_us=30).threshold_us == 4000
+    assert find_outages(operations, 20_000, first_fault_us=30).threshold_us == 50
+    assert find_outages(operations, 20_000, first_fault_us=16).threshold_us == 4000
     assert find_outages(operations, 20_000, 77, first_fault_us=100).threshold_us == 77
 
 
