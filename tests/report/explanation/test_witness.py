@@ -156,6 +156,8 @@ def test_every_check_gives_a_witness(check, monkeypatch, tmp_path):
     monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
     if check == "jobs":
         run = run_queue_that_drops_jobs(tmp_path)
+    elif check == "raft-logs":
+        run = sb.run(Path(__file__).parents[3] / "examples/scripts/raft_log.yaml")
     elif check == "recovers":
         run = sb.run(test_recovers.scenario(restart=test_recovers.FOREVER))
     else:
