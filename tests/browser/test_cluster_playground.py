@@ -148,8 +148,11 @@ def test_a_seeded_bug_breaks_a_real_cluster(browser, tmp_path):
         presenter.choose(leader, "Kill")
         presenter.awaits_node(leader, "crashed")
         assert "✗" not in presenter.reads(".advice")
+        presenter.awaits(".advice", "seeded bug term-not-durable")
         presenter.choose(leader, "Restart")
         presenter.awaits(".advice", f"✗ replicated-log: .*{leader}")
     (saved,) = (tmp_path / "runs").iterdir()  # on exit
     explained = CliRunner().invoke(main, ["explain", str(saved)])
     assert (explained.exit_code, leader in explained.output) == (0, True), explained.output
+    assert "No injected fault" not in explained.output
+    assert "violated: replicated-log" in (tmp_path / "stderr").read_text()

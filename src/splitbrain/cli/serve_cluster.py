@@ -72,8 +72,13 @@ def cluster_room(folder: Path, changes: Mapping[str, Any], out: Path) -> Iterato
         else:
             fate = "deleted on exit" if is_own else "left running"
             note(f"attaching to the cluster in {folder}, which is {fate}")
-            if bug := cluster.demonstration.get("changes", {}).get("mistake"):
-                note(f"it has the seeded bug {bug}")
+        bug = cluster.demonstration.get("changes", {}).get("mistake", "")
+        if bug:
+            note(f"it has the seeded bug {bug}")
+        if folder != Path("cluster"):
+            note(
+                f"in another terminal, `splitbrain cluster` commands need --dir {quote(str(folder))}"
+            )
         actions = ClusterActions(folder)
         stack.callback(actions.close)
         room = ClusterRoom(PLAYGROUND, partial(_observe, cluster), actions.apply, out)
@@ -84,7 +89,10 @@ def cluster_room(folder: Path, changes: Mapping[str, Any], out: Path) -> Iterato
             _ignore_interrupts()
             room.close()
     if is_own and room.is_eventful:  # its recording is gone
-        note(f"to see the run again: splitbrain view {quote(str(room.save()))}")
+        saved = quote(str(room.save()))
+        note(f"to see the run again: splitbrain view {saved}")
+        if room.violation:
+            note(f"violated: {room.violation}; to see why: splitbrain explain {saved}")
 
 
 def _existing_cluster(folder: Path, changes: Mapping[str, Any]) -> PersistentCluster | None:
@@ -103,8 +111,9 @@ def _existing_cluster(folder: Path, changes: Mapping[str, Any]) -> PersistentClu
     if not (cluster.demonstration or (is_running and cluster.recording.is_active)):
         there = f"--dir {quote(str(folder))}"
         stop = f"`splitbrain cluster down {there}` and " if is_running else ""
+        state = "not being recorded" if is_running else "stopped"
         raise CommandError(
-            f"the cluster in {folder} is not being recorded; {another}. To show this one, first "
+            f"the cluster in {folder} is {state}; {another}. To show this one, first "
             f"run {stop}`splitbrain cluster up {there} --record --detach`"
         )
     return cluster

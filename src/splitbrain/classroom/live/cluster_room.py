@@ -114,6 +114,7 @@ class ClusterRoom(Room):
                 "processes": trace.feed.latest_processes(),
                 "doubt": trace.doubt,
                 "violation": self._violation,
+                "bug": trace.run.scenario.mistake,
             }
             if trace.stopped:
                 self._stop(trace.stopped)
@@ -164,6 +165,11 @@ class ClusterRoom(Room):
         raise FieldError(command, allowed, path=("do",))
 
     @property
+    def violation(self) -> str:
+        """The first violation that was found, or ""."""
+        return self._violation["text"] if self._violation else ""
+
+    @property
     def is_eventful(self) -> bool:
         """Whether the run has a fault or an operation."""
         run = self._trace.run
@@ -172,7 +178,7 @@ class ClusterRoom(Room):
     def save(self) -> Path:
         """Write the run so far as a run folder, and return its path."""
         with self._tracing:
-            self._trace.check()
+            self._check()
             run = self._trace.run
             folder = free_folder(self._out / default_folder(run).name)
             write_run(run, folder, view=True)

@@ -266,5 +266,7 @@ def _caveats(
         yield f"{len(others)} earlier faults do not appear in these steps"
     elif others:
         yield f"Earlier faults that do not appear in these steps: {'; '.join(others)}"
-    elif not faults and not any(e["kind"] in WIRE or found.earlier_fates(e) for e in shown):
+    elif faults or found.faults.has_stopped_a_node:  # no fault event precedes a real kill
+        return
+    elif not any(e["kind"] in WIRE or found.earlier_fates(e) for e in shown):
         yield "No injected fault preceded the violation"

@@ -36,6 +36,11 @@ class FaultIndex:
         self._hits = events.of_kinds(("crash", "pause", "clock", "disk"), last)
         self._resumes = events.of_kinds(("resume",), last)
 
+    @property
+    def has_stopped_a_node(self) -> bool:
+        """Whether a node of a real cluster was killed or frozen."""
+        return bool(self._outages) and self._header.get("on", "simulator") != "simulator"
+
     def outage_before(self, event: Event) -> Event | None:
         """Return the crash or pause that kept a node's process from handling an event."""
         found = None

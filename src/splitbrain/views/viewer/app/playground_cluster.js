@@ -24,13 +24,14 @@ const goLive = () => {
 };
 
 const advice = () => {
-  const { violation, doubt } = about();
+  const { violation, doubt, bug } = about();
   const wrong = (text) => el('b', { class: 'wrong', role: 'alert', title: text }, text);
-  if (violation && sb.now >= violation.us) return [wrong(`✗ ${violation.text}`), ` ${saved} ${sb.live.state.error}`];
+  if (violation && sb.now >= violation.us) return [wrong(`✗ ${violation.text} (at ${(violation.us / 1e6).toFixed(1)} s)`), ` ${saved} ${sb.live.state.error}`];
   if (saved) return saved;
   if (sb.live.state.error) return wrong(sb.live.state.error);
   if (doubt) return wrong(`Checks are off: ${doubt}.`);
-  if (!live) return 'This is a replay. The cluster runs on.';
+  if (!live) return 'This is a replay. The cluster runs on: go live to act on it.';
+  if (bug) return `Each circle is a process, with the seeded bug ${bug}.`;
   return sb.live.acts ? 'Each circle is a process. Click one to signal it. Draw a line to split the network.' : 'Each circle is a real process.';
 };
 
@@ -66,7 +67,7 @@ const cluster = {
     if (ABSENCES[state]) return [ABSENCES[state], state === 'starting' && `pid ${pid}`];
     return sb.lane(name)[0] <= sb.cursor ? words : ['not started'];
   },
-  liveButton: () => !sb.live.state.over && el('button', { type: 'button', onclick: goLive, disabled: live, data: { key: 'live' } }, live ? '● Live' : 'Go live'),
+  liveButton: () => !sb.live.state.over && !sb.live.gone && el('button', { type: 'button', onclick: goLive, disabled: live, data: { key: 'live' } }, live ? '● Live' : 'Go live'),
 };
 
 /** Returns the controls of the real cluster, or null if the nodes are simulated. */
