@@ -82,6 +82,13 @@ def entry_at(log: Log[LogEntry], index: int) -> LogEntry | None:
     return log[index] if log.first <= index <= log.last_index else None
 
 
+def first_changed_index(before: Reading | None, now: Reading) -> int:
+    """Return the index from which a node's log may differ from its previous reading."""
+    if before is None or before.log.first != now.log.first:
+        return now.log.first
+    return now.log.shared_prefix(before.log) + 1
+
+
 class _Conflict(Exception):
     """Two readings, the earlier one first, that violate a rule at an index."""
 
@@ -94,6 +101,7 @@ class _Checker:
         self._latest: dict[str, Reading] = {}
         self._holders: dict[tuple[int, int], Reading] = {}  # by an entry's index and term
         self._committers: dict[int, Reading] = {}  # the first to commit each index
+        self._last_committed = 0
         self._leaders: dict[tuple[str, int], Reading] = {}  # the latest, by node and term
         self.has_snapshots = False
         self.shared: set[str] = set()
@@ -105,9 +113,7 @@ class _Checker:
         before, log = self._latest.get(now.node), now.log
         self._latest[now.node] = now
         self.has_snapshots |= log.first > 1
-        changed = log.first
-        if before is not None and before.log.first == log.first:
-            changed = log.shared_prefix(before.log) + 1
+        changed = first_changed_index(before, now)
         unchecked = changed if before is None else min(changed, before.commit_index + 1)
         for index in range(changed, log.last_index + 1):
             self._match(now, index)
@@ -116,8 +122,8 @@ class _Checker:
         if now.leads:
             is_known = before is not None and (before.leads, before.term) == (True, now.term)
             self._leaders[now.node, now.term] = now
-            for index in sorted(self._committers):
-                if index >= changed or not is_known:
+            for index in range(changed if is_known else 1, self._last_committed + 1):
+                if index in self._committers:
                     self._require(now, index)
 
     def _match(self, now: Reading, index: int) -> None:
@@ -147,6 +153,7 @@ class _Checker:
                 SAFETY, what + _describe_commit(committer, index), index, committer, now
             )
         if committer is now:
+            self._last_committed = max(self._last_committed, index)
             if entry.command:
                 self.committed.add(entry.command)
             for leader in self._leaders.values():  # a deposed leader may commit after an election

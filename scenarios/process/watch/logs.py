@@ -7,28 +7,39 @@ committed, which can hide a violation in the last entry but cannot invent one.
 An entry's index is its key in a dict, and its position in a list. A follower that appends in the
 wrong place looks like one that has installed a snapshot, so the entries' own indexes are believed
 only once some list has lost its front.
+
+A log is read after every step, so a reading examines only the entries that are new or uncommitted,
+and a few others in turn. A committed entry that is changed in place may thus be noticed late.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
+from itertools import chain, compress, count
+from operator import is_not
 from typing import NamedTuple
 
 from splitbrain.protocols.api import Log
 from splitbrain.scenarios.process.watch import entries
 from splitbrain.scenarios.process.watch.entries import Parsed
 from splitbrain.scenarios.process.watch.feeds import Evaluate, Feed, UnusableValue, describe_value
-from splitbrain.sim.check.watched_logs import LogRecord, Reading, entry_at
+from splitbrain.sim.check.watched_logs import LogRecord, Reading, entry_at, first_changed_index
 from splitbrain.sim.programs.command.watch import LogEntry
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.lifecycle import Checkpoint
 from splitbrain.sim.units import format_seconds
 
+_AUDITED_ENTRIES = 8
 _LOST_FRONT = (
     "lost its first entries, as to a snapshot, so the indexes of the rest are unknown; write "
     "dict(enumerate(LOG, FIRST)), where FIRST is the index of LOG[0], such as snapshot_index + 1, "
     "or 1 if the program takes no snapshots"
 )
+
+
+def _count_identical(one: Sequence[object], other: Sequence[object]) -> int:
+    """Return the length of the prefix in which two sequences hold the same objects."""
+    return next(compress(count(), map(is_not, one, other)), min(len(one), len(other)))
 
 
 class _State(NamedTuple):
@@ -65,7 +76,11 @@ class RaftLog(Feed):
         self._record = host.cluster.get_or_create_shared_state(LogRecord)
         self._numbering = host.cluster.get_or_create_shared_state(_Numbering)
         self._record.unread.pop(host.node.id, None)
-        self._parsed: list[tuple[object, Parsed]] = []
+        self._objects: list[object] = []  # the program's entries
+        self._contents: list[object] = []  # their fields when they were parsed
+        self._parsed: list[Parsed] = []
+        self._settled = self._next_audit = 0  # the entries before `_settled` are examined in turn
+        self._standardized: tuple[tuple[Parsed, ...], Log[LogEntry]] | None = None
         self._last: object = None
         self._before: Reading | None = None  # the previous reading of this incarnation
 
@@ -91,29 +106,41 @@ class RaftLog(Feed):
             raise UnusableValue(f"gave {describe_value(log)}; expected a list or dict of entries")
         if not isinstance(log, Mapping):
             return _State(self._parse(log), False, None, commit)
-        by_index = {entries.index_of_key(key): entry for key, entry in log.items()}
+        by_index = log
+        if {*map(type, log)} != {int}:
+            by_index = {entries.index_of_key(key): entry for key, entry in log.items()}
         indexes = sorted(by_index)
         if self._numbering.placeholders and len(indexes) > 1 and indexes[1] > indexes[0] + 1:
             del indexes[0]  # the placeholder has outlived a snapshot
-        if gaps := [index + 1 for index in indexes[:-1] if index + 1 not in by_index]:
-            raise UnusableValue(f"has no entry {gaps[0]}, but later ones; a Raft's log has no gaps")
+        if indexes and indexes[-1] - indexes[0] >= len(indexes):
+            gap = next(index + 1 for index in indexes if index + 1 not in by_index)
+            raise UnusableValue(f"has no entry {gap}, but later ones; a Raft's log has no gaps")
         first_key = indexes[0] if indexes else None
         return _State(self._parse(map(by_index.get, indexes)), True, first_key, commit)
 
     def _parse(self, log: Iterable[object]) -> tuple[Parsed, ...]:
         """Parse the entries whose fields have changed. A program may update one in place."""
-        known, parsed = self._parsed, []
-        for place, entry in enumerate(log):
+        objects = list(log)
+        settled = min(self._settled, _count_identical(objects, self._objects))
+        audited = range(self._next_audit, min(self._next_audit + _AUDITED_ENTRIES, settled))
+        del self._contents[len(objects) :], self._parsed[len(objects) :]
+        self._objects = []  # in case an entry raises an exception
+        for place in chain(audited, range(settled, len(objects))):
+            entry, slot = objects[place], slice(place, place + 1)
             content = entry if isinstance(entry, str | bytes) else entries.fields_of(entry)
-            is_known = place < len(known) and known[place][0] == content
-            parsed.append(known[place] if is_known else (content, entries.parse_entry(entry)))
-        self._parsed = parsed
-        return tuple(one for _, one in parsed)
+            if self._contents[slot] != [content]:
+                self._parsed[slot] = [entries.parse_entry(entry)]
+                self._contents[slot] = [content]
+        self._objects = objects
+        return tuple(self._parsed)
 
     def update(self, state: _State, checkpoint: Checkpoint) -> None:
         """Take a reading if the log, the commit index or the leadership has changed."""
         host, process, numbering = self._host, self._host.process, self._numbering
         self._record.unread.pop(host.node.id, None)
+        self._next_audit += _AUDITED_ENTRIES
+        if self._next_audit >= self._settled:
+            self._next_audit = 0
         leads = process.role == "leader"
         current = state, process.term if leads else None
         if current == self._last or numbering.is_lost:
@@ -136,6 +163,7 @@ class RaftLog(Feed):
         self._check_interpretation(now)
         self._record.readings.append(now)
         self._last = current
+        self._settled = max(0, min(commit, log.last_index) - log.first - _AUDITED_ENTRIES)
         self._before = numbering.latest[now.node] = now
         process.raft_log = log
         if "commit" in process._watched:
@@ -169,13 +197,18 @@ class RaftLog(Feed):
         # After a snapshot, the first entry may be a stand-in for it, with no command or with all.
         if parsed and (first < 1 or ((placeholders or first > 1) and len(parsed[0].marks) != 1)):
             parsed, first = parsed[1:], first + 1
-        first, log = max(first, 1), self._host.process.raft_log
-        log = log if log.first == first else Log(first=first)
-        new = [self._entry(one, index) for index, one in enumerate(parsed, first)]
+        first = max(first, 1)
+        known, log = self._standardized or ((), self._host.process.raft_log)
+        if log.first != first:
+            known, log = (), Log(first=first)
+        start = first + _count_identical(parsed, known)
+        new = [self._entry(one, index) for index, one in enumerate(parsed[start - first :], start)]
         kept = next(
-            (at for at, one in enumerate(new) if one != entry_at(log, first + at)), len(new)
+            (at for at, one in enumerate(new) if one != entry_at(log, start + at)), len(new)
         )
-        return log.truncate(first + kept).extend(new[kept:])
+        log = log.truncate(start + kept).extend(new[kept:])
+        self._standardized = parsed, log
+        return log
 
     def _entry(self, parsed: Parsed, index: int) -> LogEntry:
         if parsed.term is None:
@@ -195,8 +228,8 @@ class RaftLog(Feed):
         if (before := numbering.latest.get(self._host.node.id)) is None:
             return False
         old = before.log
-        index = next((at for at in range(1, len(old) + 1) if old[at] != entry_at(log, at)), None)
-        if index is None or any(entry.command for entry in old[:index]):
+        index = log.shared_prefix(old) + 1
+        if index > old.last_index or any(entry.command for entry in old[:index]):
             return False
         if (index, entry_at(log, index)) in numbering.seen:  # a leader has overwritten it
             return False
@@ -216,7 +249,8 @@ class RaftLog(Feed):
     def _check_interpretation(self, now: Reading) -> None:
         """Compare a leader's changes with what they must be if terms and indexes are read right."""
         before, log, seen = self._before, now.log, self._numbering.seen
-        added = [pair for pair in enumerate(log, log.first) if pair not in seen]
+        changed = first_changed_index(before, now)
+        added = [pair for pair in enumerate(log[changed:], changed) if pair not in seen]
         if before is not None and before.leads and now.leads and before.term == now.term:
             for _, entry in added:
                 if entry.command and entry.term != now.term:

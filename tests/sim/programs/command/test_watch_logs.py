@@ -12,6 +12,8 @@ from splitbrain.report.explanation import explain
 from splitbrain.report.run_brief import brief_report
 from splitbrain.report.run_timeline.record import record_run
 from splitbrain.scenarios.loader import trust_commands
+from splitbrain.scenarios.process.watch import entries as watched_entries
+from splitbrain.scenarios.process.watch.logs import RaftLog
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.search.shrinking.failing_cases import explicit_scenario
 from splitbrain.sim.programs.output import Output
@@ -197,6 +199,29 @@ def test_entry_that_is_changed_in_place_is_read_again(project):
     first = "log += [{'term': 1, 'op': f'cmd{n}x'} for n in (1, 2)]\ncommit = 2"
     run = scripted(project, first, "if me == 2: log[1].update(term=2, op='cmd3x')")
     assert run.verdict.rule == "state-machine-safety"
+
+
+LONG_LOG = "log += [{'term': 1, 'op': f'cmd{n}x'} for n in range(100)]\n"
+
+
+def test_committed_entry_that_is_changed_in_place_is_found_in_a_long_log(project):
+    change = "if me == 2: log[50]['op'] = 'cmd999x'\nfor _ in range(20): time.sleep(0.01)"
+    assert scripted(project, LONG_LOG + "commit = 100", change).verdict.rule == "log-matching"
+
+
+def test_uncommitted_entries_that_are_overwritten_in_place_are_read_at_once(project):
+    overwrite = "for entry in log[40:]: entry['term'] = 2\nrole, commit = 'follower', 100"
+    assert scripted(project, LONG_LOG + "commit = 40", overwrite).passed
+
+
+def test_reading_examines_few_entries_of_a_long_log(project, monkeypatch):
+    calls = []
+    for owner, name in ((watched_entries, "fields_of"), (RaftLog, "_entry")):
+        real = getattr(owner, name)
+        monkeypatch.setattr(owner, name, lambda *args, real=real: calls.append(1) or real(*args))
+    grow = "for n in range(400): log.append((1, f'cmd{n}x')); commit += 1; time.sleep(0.001)"
+    assert scripted(project, grow, nodes=2).passed
+    assert len(calls) < 2 * 400 * 50
 
 
 def test_log_is_not_read_while_a_thread_is_preempted(project):
