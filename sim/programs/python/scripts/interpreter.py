@@ -77,6 +77,14 @@ def interpreter_of(host: Host) -> Interpreter | None:
     return host.globals.interpreter if isinstance(host.globals, CommandState) else None
 
 
+def _follows_failed_assertion(error: BaseException) -> bool:
+    """Return whether an exception replaced an AssertionError, as one from ``finally`` does."""
+    chain = [error]
+    while (context := chain[-1].__context__) is not None and context not in chain:
+        chain.append(context)
+    return any(isinstance(one, AssertionError) for one in chain)
+
+
 class Interpreter:
     """The state that a real Python process would have to itself. Create it outside the host.
 
@@ -204,7 +212,7 @@ class Interpreter:
 
     def _note_network_error(self, error: BaseException) -> bool:
         """Return whether the program is ending with a network error, and tell the supervisor."""
-        if is_network := is_network_error(error):
+        if is_network := is_network_error(error) and not _follows_failed_assertion(error):
             self._supervisor.network_error = describe_exception(error)
         return is_network
 
@@ -214,7 +222,7 @@ class Interpreter:
         advice += "The command then exits, and `restart` applies."
         if is_unknown_address(error):
             return host.world.port_history.describe_foreign_attempt(host.name) or advice
-        return f"{advice} {ONE_SHOT_ADVICE}." if is_network_error(error) else advice
+        return f"{advice} {ONE_SHOT_ADVICE}." if self._supervisor.network_error else advice
 
     def _report_exception(self, error: Exception) -> None:
         """Fail the run for the main thread's exception, or print it and return, as Python would.

@@ -71,6 +71,7 @@ def test_command_that_timed_out_is_not_said_to_have_left_the_network_unused(proj
     [
         "request()\nassert False",
         "request()\nsys.exit(1)",
+        "request()\ntry:\n    assert False\nfinally:\n    request(('n1', 1))",
         "request(('192.0.2.7', 8000))",
         "try:\n    request(('n1', 1))\nexcept OSError:\n    misspelled",
     ],
