@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+import splitbrain as sb
 from splitbrain.cli import main
 from splitbrain.report.run_timeline.record import record_run
 from splitbrain.scenarios.loader import scenario_of
@@ -37,6 +38,25 @@ def test_two_leaders_of_one_term_are_narrated_drawn_and_replayed(open_page, tmp_
     write_run(run, tmp_path)
     replay = CliRunner().invoke(main, ["replay", str(tmp_path)])
     assert "IDENTICAL" in replay.output, replay.output
+
+
+def test_first_conflict_of_a_long_overwritten_suffix_is_shown(open_page, tmp_path, monkeypatch):
+    monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
+    (tmp_path / "server.py").write_text(
+        "import sys, time\n"
+        "role, term, log = 'follower' if int(sys.argv[1]) else 'leader', 1, []\n"
+        "time.sleep(0.1)\n"
+        "log += [(1, 'cmd1x'), (2, None), *[(3, None)] * 30]\n"
+        "time.sleep(0.1)\n"
+        "if role == 'follower': log[1:] = [(4, None)] * 31\n"
+        "time.sleep(9)\n"
+    )
+    watch = {name: name for name in ("role", "term", "log")}
+    parameters = {"command": "python server.py {index}", "directory": str(tmp_path), "watch": watch}
+    scenario = {"name": "test", "title": "Test", "protocol": "command", "nodes": 2}
+    page = show(open_page, sb.run({**scenario, "parameters": parameters, "duration": "1s"}))
+    page.evaluate(READ_PICTURE, 500_000)
+    assert page.locator(".state [data-key=n2] .old").all_inner_texts()[:1] == ["2"]
 
 
 def test_overwritten_entry_is_struck_out_in_the_picture(open_page, tmp_path, monkeypatch):

@@ -120,12 +120,13 @@ const removedEntries = (name) => {
   return new Map(recent.flatMap((event) => removals().get(event)));
 };
 
-/** Returns the indexes to draw: the latest, and those at which a log ends or the leader's knowledge does. */
+/** Returns the indexes to draw: the latest, and those at which a conflict begins, a log ends or the leader's knowledge does. */
 const shownIndexes = (rows) => {
   const top = Math.max(MIN_COLUMNS, ...rows.flatMap(({ last, removed }) => [last, ...removed.keys()]));
   const limit = MAX_COLUMNS[String(top).length] ?? MIN_COLUMNS;
   const ends = rows.map(({ last }) => last).sort((a, b) => a - b); // the follower that is furthest behind comes first
-  const wanted = [top, ...ends, ...rows.map(({ next }) => next)].filter((index) => index >= 1 && index <= top);
+  const conflicts = rows.map(({ removed }) => Math.min(...removed.keys()));
+  const wanted = [top, ...conflicts, ...ends, ...rows.map(({ next }) => next)].filter((index) => index >= 1 && index <= top);
   const shown = new Set([...new Set(wanted)].slice(0, limit));
   for (let index = top; index >= 1 && shown.size < limit; index -= 1) shown.add(index);
   return [...shown].sort((a, b) => a - b);
