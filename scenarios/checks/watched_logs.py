@@ -9,8 +9,15 @@ from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.api import SECOND
 from splitbrain.scenarios.checks.command_inputs import command_needs
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.result import Result
-from splitbrain.sim.check.watched_logs import MATCHING, NAME, LogRecord, Reading, check_logs
+from splitbrain.sim.check.result import Result, Violated
+from splitbrain.sim.check.watched_logs import (
+    MATCHING,
+    NAME,
+    LogRecord,
+    Reading,
+    check_logs,
+    first_changed_index,
+)
 from splitbrain.sim.programs.command.watch import GUIDE
 from splitbrain.sim.units import format_seconds
 
@@ -30,11 +37,39 @@ def check_watched_logs(run: RunResult, parameters: Mapping[str, Any]) -> Result:
     readings = [one for one in record.readings if one.node not in run.cluster.byzantine]
     if record.commit_doubt:
         readings = [one._replace(commit_index=0) for one in readings]
-    return check_logs(
+    result = check_logs(
         readings,
         has_commit="commit" in watched and not record.commit_doubt,
         doubt=record.commit_doubt or _why_unread(record) or _why_misplaced(readings),
         why_unshared=_why_unshared(run, record),
+    )
+    if isinstance(result, Violated) and (why := _why_separate(run, readings, result)):
+        return Evidence().undecided(MATCHING, why)
+    return result
+
+
+def _why_separate(run: RunResult, readings: list[Reading], violation: Violated) -> str:
+    """Describe a conflict between two kinds of node that may each be a Raft of its own."""
+    kinds = {
+        name: nodes
+        for name, nodes in run.cluster.kinds.items()
+        if len(nodes) > 1 and any(node in nodes for node in violation.counterexample.nodes)
+    }
+    if len(kinds) < 2:
+        return ""
+    commands: dict[str, set[str]] = {name: set() for name in kinds}
+    latest: dict[str, Reading] = {}
+    for now in readings:
+        added = now.log[first_changed_index(latest.get(now.node), now) :]
+        latest[now.node] = now
+        for name, nodes in kinds.items():
+            if now.node in nodes:
+                commands[name].update(entry.command for entry in added if entry.command)
+    if set.intersection(*commands.values()):
+        return ""
+    return (
+        f"{violation.detail}; but no command reached both {' and '.join(kinds)}, so these kinds "
+        "may be separate groups. Check one at a time, with `watch` and `submit` under its kind"
     )
 
 

@@ -59,6 +59,7 @@ class _Numbering:
         self.no_commit = 0  # the commit index that stands for "nothing"
         self.base: int | None = None  # the program's index of the first entry
         self.believes_indexes = False
+        self.may_compact = False  # whether some log may have lost entries to a snapshot
         self.is_lost = False
         self.latest: dict[str, Reading] = {}
         self.seen: set[tuple[int, LogEntry]] = set()
@@ -154,10 +155,10 @@ class RaftLog(Feed):
             if numbering.base is None or not all(indexed):
                 numbering.is_lost = True
                 raise UnusableValue(_LOST_FRONT)
-            numbering.believes_indexes = True
+            numbering.believes_indexes = numbering.may_compact = True
             log = self._standardize(state, commit)
         # Without an entry, nothing shows how much a snapshot covers.
-        is_placed = bool(log) or not (state.is_dict or numbering.believes_indexes)
+        is_placed = bool(log) or not numbering.may_compact
         position = host.cluster.now, host.node.id, host.node.step_cause
         now = Reading(*position, log, commit, process.term, leads and is_placed)
         self._check_interpretation(now)
@@ -191,9 +192,13 @@ class RaftLog(Feed):
         if numbering.base is None and stated is not None and len(parsed) > placeholders:
             numbering.base = stated + placeholders
         if state.is_dict or numbering.believes_indexes:
-            first = commit + 1 - len(parsed)
             if stated is not None and numbering.base is not None:
                 first = stated - numbering.base + 1
+            before = numbering.latest.get(self._host.node.id)
+            is_emptied = before is not None and bool(before.log) and len(parsed) <= placeholders
+            numbering.may_compact |= is_emptied or first > 1 - placeholders
+            if stated is None and numbering.may_compact:
+                first = commit + 1 - len(parsed)
         # After a snapshot, the first entry may be a stand-in for it, with no command or with all.
         if parsed and (first < 1 or ((placeholders or first > 1) and len(parsed[0].marks) != 1)):
             parsed, first = parsed[1:], first + 1
