@@ -45,7 +45,7 @@ from splitbrain.sim.validation import FieldError, FieldErrors, unknown_name_erro
 T = TypeVar("T")
 # Commands gained these keys after release 0.6. At the top of `parameters`, each is meant only for
 # a user's class that has a parameter of that name, if there is one.
-_YIELDING_KEYS = ("ip", "hostnames", "folders", "one_shot")
+_YIELDING_KEYS = ("ip", "hostnames", "folders", "one_shot", "submit")
 AUTOMATIC = ("me", "peers", "members", "nodes", "neighbours", "_kinds", "_informs_coordinator")
 """Process parameters supplied by the cluster, which a scenario cannot set."""
 _POSITIVE = ("interval_us", "period_us")
@@ -109,6 +109,10 @@ def has_custom_parser(protocol: Protocol) -> bool:
     return hook_of(protocol.cls, "scenario_parameters") is not None
 
 
+def _is_key_of_command(kind: Kind, key: str) -> bool:
+    return spec_of(kind.protocol.cls).aliases.get(key) == f"command_{key}"
+
+
 def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> list[T]:
     """Split a scenario's parameters by node kind (a group of nodes that run one protocol).
 
@@ -133,6 +137,11 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
     known = dict.fromkeys((*having, *chain(*having.values())))
     what = "a node kind or a parameter name"
     errors = [unknown_name_error(key, known, what, (key,)) for key in common if key not in known]
+    taken = [
+        key
+        for key in _YIELDING_KEYS
+        if any(key in having[kind.name] and not _is_key_of_command(kind, key) for kind in kinds)
+    ]
     made: list[T] = []
     for kind in kinds:
         own = {} if raw.get(kind.name) is None else raw[kind.name]
@@ -142,9 +151,10 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
         shared = {key: common[key] for key in common if key in having[kind.name]}
         if "watch" in spec_of(kind.protocol.cls).aliases and not kinds.shares_watch_with(kind):
             shared.pop("watch", None)
-        for key in _YIELDING_KEYS:
-            is_taken = any(key in spec_of(cls).params for cls in kinds.classes)
-            if is_taken and key in spec_of(kind.protocol.cls).aliases:
+            if _is_key_of_command(kind, "submit") and "watch" not in own:
+                shared.pop("submit", None)
+        for key in taken:
+            if _is_key_of_command(kind, key):
                 shared.pop(key, None)
         try:
             made.append(read(kind, override_parameters(kind.protocol.cls, shared, own)))

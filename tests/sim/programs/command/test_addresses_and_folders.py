@@ -105,6 +105,22 @@ def test_users_own_parameter_of_the_same_name_does_not_reach_a_command(project):
     assert project.output(project.run(parameters={"ip": 4}, **kinds)) == ["4"]
 
 
+@pytest.mark.parametrize(
+    ("key", "field", "more"),
+    [
+        ("submit", "submit", ""),
+        ("submit", "submit_us", ""),
+        ("ip", "bind", "__aliases__ = {'ip': 'bind'}"),
+    ],
+)
+def test_drivers_own_key_of_the_same_name_does_not_reach_a_command(project, key, field, more):
+    own = f"import splitbrain as sb\nclass Own(sb.Command):\n    {field}: int = 0\n    {more}"
+    project.write({"server.py": "print('up')", "own.py": own})
+    kinds = {"protocol": {"a": "own:Own", "b": "command"}, "nodes": {"a": 1, "b": 1}}
+    run = project.run(parameters={key: "4us" if field == "submit_us" else 4}, **kinds)
+    assert getattr(run.cluster.nodes["n1"].process, field) == 4
+
+
 def test_folders_exist_at_every_boot_but_not_on_the_real_disk(project, tmp_path):
     script = """
     import os, sys, time

@@ -195,6 +195,30 @@ def test_dict_may_keep_its_placeholder_beside_a_snapshot(project):
     assert "snapshots" not in "".join(brief_report(scripted(project, append, start=start)))
 
 
+def test_leader_with_an_empty_dict_lacks_the_committed_entries_unless_logs_are_compacted(project):
+    append, start = "if me < 2: log[1], commit = (1, 'cmd1x'), 1", START.replace("[]", "{}")
+    elect = "role, term = 'leader' if me == 2 else 'follower', 2"
+    assert scripted(project, append, elect, start=start).verdict.rule == "leader-completeness"
+    assert scripted(project, append, "log.clear()\ncommit = 1", elect, start=start).passed
+
+
+def test_commit_index_may_run_ahead_of_an_empty_dict(project):
+    steps = "if me < 2: log[1] = (1, 'cmd1x')", "commit = 1", "log[1] = (1, 'cmd1x')"
+    assert scripted(project, *steps, start=START.replace("[]", "{}")).passed
+
+
+def test_kinds_that_share_no_command_may_be_separate_groups(project):
+    kinds = {"protocol": {"east": "command", "west": "command"}, "nodes": {"east": 2, "west": 2}}
+    own = "log.append((1, f'cmd{KIND}x'))\ncommit = 1"
+    parameters = {"east": {"env": {"KIND": 1}}, "west": {"env": {"KIND": 2}}}
+    fields = {"start": START + "KIND = os.environ['KIND']\n", "parameters": parameters, **kinds}
+    test_watch.assert_unknown(scripted(project, own, **fields), "no command reached both east and")
+    shared = "log.append((1, 'cmd9x'))"
+    assert scripted(project, shared, own, **fields).verdict.rule == "log-matching"
+    fields["parameters"] = {**parameters, "east": {**parameters["east"], "watch": VARIABLES}}
+    assert scripted(project, own, watch=None, **fields).passed
+
+
 def test_entry_that_is_changed_in_place_is_read_again(project):
     first = "log += [{'term': 1, 'op': f'cmd{n}x'} for n in (1, 2)]\ncommit = 2"
     run = scripted(project, first, "if me == 2: log[1].update(term=2, op='cmd3x')")
@@ -333,6 +357,14 @@ def test_check_without_a_log_suggests_variables(project):
 def test_invalid_parameters_are_rejected(project, parameters, words):
     with pytest.raises(sb.ScenarioError, match=words):
         sb.load(test_watch.scenario(project, "", None, parameters=parameters))
+
+
+def test_common_submit_leaves_out_clients(project):
+    project.write({"client.py": "def connect(): pass\ndef put(c, k, v): pass\ndef get(c, k): pass"})
+    kinds = {"protocol": {"server": "command", "user": "client"}, "nodes": {"server": 2, "user": 1}}
+    parameters = {"submit": "print(value)", "user": {"command": "python client.py"}}
+    run = scripted(project, "log.append((1, 'cmd1x'))\ncommit = 1", parameters=parameters, **kinds)
+    assert run.passed and run.attached["raft-logs"].submitted
 
 
 def test_trust_covers_submit(project, monkeypatch):
