@@ -76,9 +76,7 @@ def cluster_room(folder: Path, changes: Mapping[str, Any], out: Path) -> Iterato
         if bug:
             note(f"it has the seeded bug {bug}")
         if folder != Path("cluster"):
-            note(
-                f"in another terminal, `splitbrain cluster` commands need --dir {quote(str(folder))}"
-            )
+            note(f"for this cluster, `splitbrain cluster` needs --dir {quote(str(folder))}")
         actions = ClusterActions(folder)
         stack.callback(actions.close)
         room = ClusterRoom(PLAYGROUND, partial(_observe, cluster), actions.apply, out)
