@@ -335,3 +335,17 @@ def test_each_refusal_of_generated_runs_has_the_rule_of_figure_2():
         "missing-entry",
         "conflicting-entry",
     }
+
+
+def test_the_request_that_got_no_answer_is_one_of_the_steps(tmp_path, monkeypatch):
+    source = (TEXTBOOK / "two_phase_commit.py").read_text()
+    answer = "ctx.send(src, Decision(m.tx, self.dt_log[m.tx]))"
+    assert source.count(answer) == 1
+    (tmp_path / "mute_coordinator.py").write_text(source.replace(answer, "pass"))
+    scenario = (TEXTBOOK / "two_phase_commit.yaml").read_text()
+    (tmp_path / "mute.yaml").write_text(scenario.replace("two_phase_commit:", "mute_coordinator:"))
+    monkeypatch.syspath_prepend(tmp_path)
+    found = explain(sb.run(tmp_path / "mute.yaml"))
+    (cause,) = found.causes
+    assert cause.text.endswith("got no answer")
+    assert cause.event in [step.event for step in found.steps]

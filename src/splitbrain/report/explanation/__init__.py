@@ -17,7 +17,7 @@ from splitbrain._user_warnings import warn_user
 from splitbrain.report.explanation.amnesia import describe_amnesia
 from splitbrain.report.explanation.app_state import with_app_state
 from splitbrain.report.explanation.candidates import Candidates
-from splitbrain.report.explanation.causes import with_causes
+from splitbrain.report.explanation.causes import ignored_messages, with_causes
 from splitbrain.report.explanation.chain import Chain
 from splitbrain.report.explanation.changed_defaults import describe_changed_defaults
 from splitbrain.report.explanation.clocks import describe_clocks, with_exact_clocks
@@ -93,7 +93,7 @@ def _witness_and_events(run: RunResult, kind: str) -> tuple[Witness, LazyEvents]
     found = next(result for name, result in failures(run) if name == kind)
     witness = witness_of(run, kind, found, events)
     add_printable_parts(events, witness.details)
-    return witness, events
+    return replace(witness, ignored=ignored_messages(run, kind, events)), events
 
 
 def _explain_recorded(run: RunResult, kind: str, rerun: bool) -> Explanation:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -13,6 +14,15 @@ if TYPE_CHECKING:
     from splitbrain.report.explanation.model import Explanation
     from splitbrain.report.trace_index import LazyEvents
     from splitbrain.scenarios.runs.result import RunResult
+
+
+def ignored_messages(run: RunResult, kind: str, events: LazyEvents) -> tuple[int, ...]:
+    """Return the deliveries that a cause names. Such a step did nothing, so no ranking finds it."""
+    violation = next(found for name, found in failures(run) if name == kind)
+    with suppress(Exception):  # `with_causes` meets the same error, and reports it
+        causes = find_causes(run, violation, events)
+        return tuple(one.event for one in causes if one.reason == "received" and one.event)
+    return ()
 
 
 def with_causes(known: Explanation, run: RunResult, events: LazyEvents, caveat: str) -> Explanation:

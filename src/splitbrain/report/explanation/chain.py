@@ -63,7 +63,9 @@ class Chain:
     def steps(self) -> list[int]:
         """All links, the most important first."""
         senders = (event["cause"] for event in self.messages)
-        return [*dict.fromkeys((*senders, *self.writes, *self.faults))]
+        return [
+            *dict.fromkeys((*self._found.witness.ignored, *senders, *self.writes, *self.faults))
+        ]
 
     def _results(self) -> Iterator[tuple[int, int]]:
         for operation in self._found.witness.operations:

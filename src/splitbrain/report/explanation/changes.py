@@ -122,7 +122,9 @@ def describe_change(change: Change, text: Callable[[Any], Phrase], is_aside: boo
         return Phrase.join([f"{name} ", Phrase.join(parts, " and ")])
     old, new = text(change.old), text(change.new)
     if change.spans_crash:
-        return Phrase.join([f"{name}=", new, " (", old, " before the crash)"])
+        both = Phrase.join([f"{name}=", new, " (", old, " before the crash)"])
+        is_vague = old.bare == new.bare  # two objects of one class, without their fields
+        return both._replace(bare=f"{name} is not as before the crash") if is_vague else both
     if change.old is ABSENT or (is_aside and len(old.full + new.full) > _SHORT_TEXT):
         whole = Phrase.join([f"{name}=", new])
     elif old.full == new.full:  # the difference is in a part that the texts omit

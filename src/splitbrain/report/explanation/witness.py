@@ -65,6 +65,7 @@ class Witness:
         clocks: If so, the clock errors that hold from the start, as text.
         queueing: The nodes whose steps may take time, so that their messages may queue.
         details: What the trace omits about programs.
+        ignored: The deliveries that, by the check's cause, should have ended a wait and did not.
     """
 
     check: str
@@ -85,6 +86,7 @@ class Witness:
     clocks: tuple[str, ...] = ()
     queueing: tuple[str, ...] = ()
     details: UntracedDetails = field(default_factory=UntracedDetails, compare=False)
+    ignored: tuple[int, ...] = ()
 
 
 def witness_of(run: RunResult, kind: str, found: Violated, events: LazyEvents) -> Witness:
