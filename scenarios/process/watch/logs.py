@@ -8,8 +8,9 @@ An entry's index is its key in a dict, and its position in a list. A follower th
 wrong place looks like one that has installed a snapshot, so the entries' own indexes are believed
 only once some list has lost its front.
 
-A log is read after every step, so a reading examines only the entries that are new or uncommitted,
-and a few others in turn. A committed entry that is changed in place may thus be noticed late.
+A log is read after every step. While it only grows, a reading examines the last and the uncommitted
+entries, and a few others in turn. Raft's overwrites reach the last entry, so they are seen at once;
+any other change in place may be noticed late.
 """
 
 from __future__ import annotations
@@ -121,15 +122,18 @@ class RaftLog(Feed):
 
     def _parse(self, log: Iterable[object]) -> tuple[Parsed, ...]:
         """Parse the entries whose fields have changed. A program may update one in place."""
-        objects = list(log)
-        settled = min(self._settled, _count_identical(objects, self._objects))
+        objects, known = list(log), len(self._objects)
+        has_only_grown = _count_identical(objects, self._objects) == known
+        settled = min(self._settled, known) if has_only_grown else 0
         audited = range(self._next_audit, min(self._next_audit + _AUDITED_ENTRIES, settled))
         del self._contents[len(objects) :], self._parsed[len(objects) :]
-        self._objects = []  # in case an entry raises an exception
+        self._objects = []  # so that a call after an early exit examines every entry
         for place in chain(audited, range(settled, len(objects))):
             entry, slot = objects[place], slice(place, place + 1)
             content = entry if isinstance(entry, str | bytes) else entries.fields_of(entry)
             if self._contents[slot] != [content]:
+                if settled and place < known:  # others may have changed with it
+                    return self._parse(objects)
                 self._parsed[slot] = [entries.parse_entry(entry)]
                 self._contents[slot] = [content]
         self._objects = objects
@@ -164,7 +168,8 @@ class RaftLog(Feed):
         self._check_interpretation(now)
         self._record.readings.append(now)
         self._last = current
-        self._settled = max(0, min(commit, log.last_index) - log.first - _AUDITED_ENTRIES)
+        stable = log.last_index if state.commit is None else min(commit, log.last_index)
+        self._settled = max(0, stable - log.first - _AUDITED_ENTRIES)
         self._before = numbering.latest[now.node] = now
         process.raft_log = log
         if "commit" in process._watched:

@@ -238,13 +238,24 @@ def test_uncommitted_entries_that_are_overwritten_in_place_are_read_at_once(proj
     assert scripted(project, LONG_LOG + "commit = 40", overwrite).passed
 
 
-def test_reading_examines_few_entries_of_a_long_log(project, monkeypatch):
+WITHOUT_COMMIT = {name: name for name in ("role", "term", "log")}
+
+
+@pytest.mark.parametrize("rest", ["", "del log[60:]"])
+def test_suffix_that_is_overwritten_in_place_is_read_at_once_without_commit(project, rest):
+    overwrite = f"role = 'follower'\nfor entry in log[40:]: entry['term'] = 2\n{rest}"
+    run = scripted(project, LONG_LOG, overwrite, watch=WITHOUT_COMMIT)
+    assert run.passed and run.attached["raft-logs"].readings[-1].log[41].term == 2
+
+
+@pytest.mark.parametrize("watch", [VARIABLES, WITHOUT_COMMIT])
+def test_reading_examines_few_entries_of_a_long_log(project, monkeypatch, watch):
     calls = []
     for owner, name in ((watched_entries, "fields_of"), (RaftLog, "_entry")):
         real = getattr(owner, name)
         monkeypatch.setattr(owner, name, lambda *args, real=real: calls.append(1) or real(*args))
     grow = "for n in range(400): log.append((1, f'cmd{n}x')); commit += 1; time.sleep(0.001)"
-    assert scripted(project, grow, nodes=2).passed
+    assert scripted(project, grow, watch=watch, nodes=2).passed
     assert len(calls) < 2 * 400 * 50
 
 
