@@ -93,8 +93,8 @@ class Feed(ABC):
     def update(self, state: Any, checkpoint: Checkpoint) -> None:
         """Report what has changed."""
 
-    def postpone(self) -> None:  # noqa: B027
-        """Note that a step has ended without the rest that this feed needs."""
+    def postpone(self, peek: Callable[[], Any]) -> None:  # noqa: B027
+        """Note that a step has ended without the rest that this feed needs. ``peek`` reads now."""
 
 
 class Election(Feed):

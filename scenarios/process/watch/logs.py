@@ -15,7 +15,7 @@ any other change in place may be noticed late.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import chain, compress, count
 from operator import is_not
 from typing import NamedTuple
@@ -61,7 +61,8 @@ class _Numbering:
         self.base: int | None = None  # the program's index of the first entry
         self.believes_indexes = False
         self.may_compact = False  # whether some log may have lost entries to a snapshot
-        self.is_lost = False
+        self.is_lost = self.has_led = False
+        self.before_election: _State | None = None  # stands in for a first reading that is late
         self.latest: dict[str, Reading] = {}
         self.seen: set[tuple[int, LogEntry]] = set()
         self.commands: dict[tuple[int, int], tuple[int, ...]] = {}  # by term and mark
@@ -84,6 +85,7 @@ class RaftLog(Feed):
         self._settled = self._next_audit = 0  # the entries before `_settled` are examined in turn
         self._standardized: tuple[tuple[Parsed, ...], Log[LogEntry]] | None = None
         self._last: object = None
+        self._peeked: _State | None = None
         self._before: Reading | None = None  # the previous reading of this incarnation
 
     def show_previous_log(self) -> None:
@@ -91,11 +93,20 @@ class RaftLog(Feed):
         if before := self._numbering.latest.get(self._host.node.id):
             self._host.process.raft_log = before.log
 
-    def postpone(self) -> None:
+    def postpone(self, peek: Callable[[], object]) -> None:
         """Note that the node is still in the middle of an update."""
         now_us, unread = self._host.cluster.now, self._record.unread
         since_us, _ = unread.get(self._host.node.id, (now_us, 0))
         unread[self._host.node.id] = since_us, now_us
+        # Busy threads may put off the first reading until there are entries. The first leader's
+        # state just before its election is complete, and still has none.
+        numbering = self._numbering
+        if numbering.placeholders is not None or numbering.has_led:
+            return
+        if self._host.process.role == "leader":
+            numbering.has_led, numbering.before_election = True, self._peeked
+        elif isinstance(state := peek(), _State):
+            self._peeked = state
 
     def read(self, evaluate: Evaluate) -> _State | None:
         """Return the entries and the commit index."""
@@ -151,7 +162,7 @@ class RaftLog(Feed):
         if current == self._last or numbering.is_lost:
             return
         if numbering.placeholders is None:
-            self._learn_numbering(state)
+            self._learn_numbering(numbering.before_election or state)
         commit = 0 if state.commit is None else max(0, state.commit - numbering.no_commit)
         log = self._standardize(state, commit)
         if not (state.is_dict or numbering.believes_indexes) and self._has_lost_front(log, commit):

@@ -8,6 +8,7 @@ changed its state has not yet waited for anything.
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any, NamedTuple
 
 from splitbrain._runtime.error_attribution import describe_error, is_external_stop
@@ -147,7 +148,7 @@ class Watcher:
             if source.feed.needs_rest and checkpoint is not Checkpoint.STEP_END:
                 continue
             if source.feed.needs_rest and host.threads.is_busy:
-                source.feed.postpone()
+                source.feed.postpone(partial(self._read, source.feed))
                 continue
             state = self._read(source.feed)
             if state != source.last:

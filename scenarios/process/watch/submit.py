@@ -22,6 +22,7 @@ from splitbrain.sim.programs.python.scripts.interpreter import Interpreter
 _COMMANDS_PER_TIME_SCALE = 3
 _MIN_INTERVAL_US = 20 * MS
 _MAX_ESTIMATE_US = 1500 * MS  # a later first election is often due to a sleep at the start
+_MAX_COMMANDS_PER_AGE = 100  # so that a wrong estimate cannot flood a long run
 _MAX_PENDING = 3  # calls that wait for a commit must not use up the server's workers
 _MAX_RESULT = 80
 
@@ -46,6 +47,8 @@ class Submitter:
         given_us = host.cluster.get_or_create_shared_state(HostModel).time_scale_us
         scale_us = given_us or min(record.first_election_us, _MAX_ESTIMATE_US)
         mean_us = max(scale_us // _COMMANDS_PER_TIME_SCALE, _MIN_INTERVAL_US)
+        if not given_us:  # a node that leads from its start says nothing about the time scale
+            mean_us = max(mean_us, host.cluster.now // _MAX_COMMANDS_PER_AGE)
         delay_us = 1 + int(2 * mean_us * host.cluster.streams["submit"].random())
         host.loop.call_later(delay_us / SECOND, self._start_thread, context=Context())
 

@@ -342,6 +342,25 @@ def test_submit_can_run_a_callback_on_the_program_s_loop(project):
     test_watch.assert_unknown(scripted(project, script, parameters=submit), "n1 appended one")
 
 
+def test_a_first_reading_that_busy_threads_delay_is_not_taken_for_an_old_log(project):
+    start = """
+role, term, log, commit = 'follower', 1, [], 0
+def spin():
+    while len(log) < 2:
+        pass
+threading.Thread(target=spin).start()
+time.sleep(0.1)
+"""
+    elect, append = "role = 'follower' if me else 'leader'", "log += [(1, 'cmd1x'), (1, 'cmd2x')]"
+    busy = {"preemption": 1}
+    assert scripted(project, elect, append, "commit = 2", start=start, parameters=busy).passed
+
+
+def test_a_leader_from_the_start_does_not_flood_a_long_run(project):
+    run = scripted(project, parameters={"submit": "value"}, duration="60s")
+    assert 200 < run.attached["raft-logs"].submitted < 600
+
+
 def test_rate_follows_the_time_scale_which_shrinking_keeps(project):
     submit = {"submit": "log.append((term, value))"}
     fast, slow = (scripted(project, parameters=submit, time_scale=s) for s in ("100ms", "1s"))
