@@ -83,7 +83,8 @@ def check_stall(run, text, since_us):
 
 
 def check_gap(run, whole, text, timeout_us):
-    pattern = rf"(\w+) heard nothing from (\w+) for ({TIME}), and its timeout was ({TIME}); (.*)"
+    pattern = rf"(\w+) heard nothing from (\w+) for ({TIME}) in all, "
+    pattern += rf"and its timeout was ({TIME}); (.*)"
     node, peer, gap, timeout, why = re.fullmatch(pattern, text).groups()
     step = run.observed("Suspect", node=node, peer=peer, t=run.now)[0]["step"]
     own = [e for e in whole.events if e["node"] == node and e["kind"] in ("message", "start")]
@@ -99,7 +100,7 @@ def check_gap(run, whole, text, timeout_us):
         assert stall.startswith(node if missing else peer)
         check_stall(run, stall, heard["t"])
     if not missing:
-        assert why == f"{peer} sent it nothing more"
+        assert why == f"{peer} sent it nothing more before the suspicion"
         return "not sent"
     rest = check_message(why.removeprefix("the next message, "), missing[0])
     alike = sum(fate_of(one) == fate_of(missing[0]) for one in missing[1:])

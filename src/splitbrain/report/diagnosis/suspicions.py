@@ -59,7 +59,7 @@ def explain_suspicion(
             gap_us = next(ends, end_us) - heard["t"]
             if gap_us < (timeout_us or 0):  # the timer ran fast, and the peer was in time
                 return None
-            text = f"{node} heard nothing from {peer} for {duration(gap_us)}"
+            text = f"{node} heard nothing from {peer} for {duration(gap_us)} in all"
     text += "" if timeout_us is None else f", and its timeout was {duration(timeout_us)}"
     text += f"; {found.text}" if found.text else ""
     return Cause("false-suspicion", found.reason, text, node, peer, found.event, gap_us, timeout_us)
@@ -105,14 +105,14 @@ def _explain_gap(
     if any(one.describe().reason == "received" for one in sent):
         return Finding("", "")  # it overtook the one that was heard last, so their order is no help
     if not sent:
-        silent = f"{peer} sent it nothing more"
+        silent = f"{peer} sent it nothing more before the suspicion"
         if stall := _find_stall(past, usage, (peer,), heard["t"]):
             return stall._replace(text=f"{silent}, and {stall.text}")
         return Finding("not-sent", silent)
     found = sent[-1].describe()
     text = f"the next message, {found.text}"
     if alike := sum(one.describe().reason == found.reason for one in sent[:-1]):
-        text += f", like {pluralize(alike, 'later one')}"
+        text += f", like {pluralize(alike, 'later one')} before the suspicion"
     if found.reason == "in-transit" and (stall := _find_stall(past, usage, (node,), heard["t"])):
         return stall._replace(text=f"{text}, and {stall.text}")
     return found._replace(text=text)
