@@ -15,6 +15,12 @@ from urllib.request import ProxyHandler, Request, build_opener
 
 SPLITBRAIN = [sys.executable, "-m", "splitbrain"]
 OPENER = build_opener(ProxyHandler({}))
+# Under nohup, or in a shell's background job, the server would inherit that a signal is ignored.
+WITH_DEFAULT_ACTION = """
+import os, signal, sys
+signal.signal(int(sys.argv[1]), signal.SIG_DFL)
+os.execv(sys.argv[2], sys.argv[2:])
+"""
 
 
 class Served:
@@ -74,6 +80,7 @@ def serving_cluster(folder, *options, stop=signal.SIGINT):
     is_temporary = not cluster.exists()
     places = "--dir", "cluster", "--out", "runs"
     command = [*SPLITBRAIN, "serve", "raft", "--on", "grpc", "--json", *places, *options]
+    command = [sys.executable, "-c", WITH_DEFAULT_ACTION, str(int(stop)), *command]
     with (
         open(folder / "stderr", "w") as errors,
         subprocess.Popen(
@@ -85,7 +92,10 @@ def serving_cluster(folder, *options, stop=signal.SIGINT):
             notes = (cluster / "recording/processes.jsonl").read_text().splitlines()
         finally:
             process.send_signal(stop)
-            process.wait(60)
+            try:
+                process.wait(60)
+            finally:
+                process.kill()  # a server that ignores the signal must fail the test, not hang it
             if is_left := is_temporary and PersistentCluster.is_in(cluster):
                 PersistentCluster.find(cluster).down()
     assert "Traceback" not in (folder / "stderr").read_text()
