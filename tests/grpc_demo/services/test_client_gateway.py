@@ -84,7 +84,21 @@ def test_batching_delay_is_bounded_by_response_latency() -> None:
         assert timer.after_s == waits_s
         timer.ring()
         assert host.taken == [4]
-        assert put(5) == [5]  # and the next one not at all
+        assert put(5) == []  # call 4 has no answer yet, and may never get one
+        (timer,) = host.timers
+        assert timer.after_s == waits_s
+        timer.ring()
+        assert host.taken == [5]
+
+
+def test_a_single_client_never_waits() -> None:
+    host = Host()
+    gateway = Gateway(host, "n1")
+    for number in range(1, 4):
+        gateway.submit(("c", 1, number), Put("x", 1), 0, lambda o, n: None, gather=True)
+        assert (host.taken[-1], host.timers) == (number, [])
+        host.now += 0.005
+        assert gateway.answer("c", Response(1, number, ok(None), "n1"))
 
 
 def test_idle_clients_do_not_delay_a_batch() -> None:
