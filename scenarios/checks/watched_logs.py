@@ -1,4 +1,4 @@
-"""The check ``raft-logs``: what a run has read of its logs, and why that may be too little."""
+"""The check ``raft-logs``: checks the watched logs, or says why the run is inconclusive."""
 
 from __future__ import annotations
 

@@ -76,8 +76,8 @@ def test_vote_timeout_is_not_the_time_that_a_paused_coordinator_took():
         {"at": "1005ms", "for": "100ms", "partition": [["n3"]]},
         {"at": "1200ms", "for": "2s", "pause": "n1"},
     ]
-    told = texts(run_of(COMMIT, faults=faults, checks=[]))
-    assert "T1 aborts: no vote from n3 within the vote timeout (500ms)" in told
+    lines = texts(run_of(COMMIT, faults=faults, checks=[]))
+    assert "T1 aborts: no vote from n3 within the vote timeout (500ms)" in lines
 
 
 def test_open_doubt_is_kept_apart_from_a_longer_one_that_ended():

@@ -52,7 +52,7 @@ def fields_of(value: Any) -> list[tuple[object, object]]:
 
 
 def parse_entry(entry: object) -> Parsed:
-    """Find an entry's term, index and marks."""
+    """Extract an entry's term, its index, and the numbers of the submitted commands in it."""
     numbers = {
         name: int(part)
         for name, part in fields_of(entry)

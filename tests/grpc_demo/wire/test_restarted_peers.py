@@ -47,7 +47,7 @@ class Pair:
             await node.stop(grace_s=0)
 
     def send_and_wait_an_hour(self, message: str) -> None:
-        """The hour makes the order of events independent of how long a handshake takes."""
+        """Queue a message and advance the clock, so that no handshake can reorder events."""
         self.link.put(CODEC.encode(message))
         self.skipped_s += 3600
 

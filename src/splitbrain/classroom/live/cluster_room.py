@@ -29,7 +29,7 @@ _CHECK_SHARE = 0.02  # of the time, at most, goes to the checks
 
 @dataclass
 class _Progress:
-    """What `Room` reads of a run."""
+    """Stands in for a simulated run, with only the fields that `Room` reads."""
 
     until_us: int = 0
     over: bool = False
@@ -38,7 +38,7 @@ class _Progress:
 
 @dataclass
 class _ObservedSession:
-    """What `Room` reads of a session."""
+    """Stands in for a `Session`, with only the fields that `Room` reads."""
 
     branch: Branch
     branches: dict[str, Branch] = field(default_factory=dict)

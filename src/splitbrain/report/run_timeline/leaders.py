@@ -106,7 +106,7 @@ def election_facts(
     """Yield the candidacies in terms that nobody won, and in detail the others too."""
     group_of = record.group_of
     won = {(group_of.get(one.node), one.term) for own in groups for one in own}
-    candidacies, told = [], set()
+    candidacies, listed = [], set()
     for own in group_by(record.states.roles, lambda one: one.node).values():
         for one, after in zip(own, [*own[1:], None], strict=True):
             if one.role == "candidate" and one.term:
@@ -124,8 +124,8 @@ def election_facts(
             yield replace(fact, describe=_describe_candidacies, key=one.term)
         else:
             continue
-        told.add((one.node, one.term))
-    yield from _refusal_facts(record, told) if told else ()
+        listed.add((one.node, one.term))
+    yield from _refusal_facts(record, listed) if listed else ()
 
 
 def _refusal_facts(record: RunRecord, candidacies: Container[tuple[str, int]]) -> Iterator[Fact]:

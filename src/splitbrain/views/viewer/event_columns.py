@@ -100,7 +100,7 @@ class Columns:
 
     @property
     def sizes(self) -> tuple[int, ...]:
-        """What `truncate` needs to undo later additions."""
+        """A checkpoint of the index, to which `truncate` can roll back."""
         return len(self.t), self._last, len(self.nodes), len(self.kinds), len(self.types)
 
     def truncate(self, sizes: tuple[int, ...]) -> None:

@@ -126,7 +126,7 @@ def caused(error, cause):
         (EOFError(), False),
     ],
 )
-def test_network_errors_are_told_from_others(error, is_network):
+def test_network_errors_are_distinguished_from_others(error, is_network):
     assert is_network_error(error) == is_network
 
 
