@@ -8,7 +8,6 @@ const LOOKAHEAD_S = 20; // these three are seconds of playback
 const REWIND_S = 5;
 const SLIDER_S = 30;
 const MAX_LINES = 100;
-const MAX_NODES = 12; // must agree with network.py
 
 const given = () => sb.extra?.live?.offers.playground;
 const cluster = () => sb.playground.cluster();
@@ -34,7 +33,7 @@ const fits = () => fitting;
 // run may show its family only in later events, so the choice can change.
 sb.on('load', () => {
   const [before, wasShown] = [fitting, sb.playground.isShown()];
-  fitting = sb.recorded() && sb.run.header.nodes?.length <= MAX_NODES && Boolean(sb.playground.view());
+  fitting = sb.recorded() && sb.playground.hasRoom() && Boolean(sb.playground.view());
   if (fitting === before) return;
   if (wasShown) sb.playground.open();
   else sb.openPanels(sb.openPanels()); // adds or removes the tab
@@ -72,6 +71,7 @@ const change = (make) => {
   return queue;
 };
 
+sb.playground.change = change;
 sb.playground.act = (act) => cluster()?.act(act) ?? change(() => ({ do: 'act', act, us: sb.playground.nextTick(), until: given() && lookahead(sb.now), run: sb.live.state.run }));
 
 /** Simulates further once playback comes close to the end of what is known. */
@@ -92,6 +92,7 @@ const seek = (us) => {
   sought = us > sb.run.end_us && given() && sb.mayAct() && !sb.live.state.over ? us : null;
   sb.goTime(us);
 };
+sb.playground.seek = seek;
 sb.on('load', () => sought !== null && queueMicrotask(() => seek(sought)));
 sb.on('cursor', () => sb.playground.isShown() && extend(sought ?? sb.now));
 

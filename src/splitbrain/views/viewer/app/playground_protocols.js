@@ -10,6 +10,10 @@
 
 // A consensus or commit protocol may embed a failure detector, and a detector may spread rumors.
 const FAMILIES = ['raft', 'commit', 'detector', 'gossip'];
+const MAX_NODES = 12; // must agree with network.py
+
+/** Returns whether the picture has room for the run's nodes. */
+sb.playground.hasRoom = () => sb.run.header.nodes?.length <= MAX_NODES;
 
 /** Returns the view that fits the run, or undefined if none does. */
 sb.playground.view = sb.viewParts.perRun(() => {
