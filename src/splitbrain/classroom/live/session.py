@@ -15,6 +15,7 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from itertools import islice
@@ -26,6 +27,7 @@ from splitbrain.classroom.live.scenario_descriptions import DescribedFaults
 from splitbrain.classroom.live.user_actions import ActionContext, apply_action
 from splitbrain.scenarios.loader import from_bytes, from_value, scenario_of
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.releases import KEY, Release
 from splitbrain.scenarios.runner import build, full_plan, run_scenario
@@ -203,19 +205,24 @@ class Session:
         self._cache(self.current, created)
         return act
 
-    def set_parameter(self, path: str, value: object) -> None:
+    def set_parameter(self, path: str, value: object) -> tuple[Act, ...]:
         """Start a branch with the same actions, in which the setting at ``path`` has ``value``.
 
-        Raises FieldError or ScenarioError if that is not possible. The session is then unchanged.
+        An action may become invalid, as when its node no longer exists. It is dropped with all
+        later ones, which may depend on it. Returns the dropped actions.
+
+        Raises FieldError or ScenarioError if the value is invalid. The session is then unchanged.
         """
         branch, change = self.branch, {path: value}
-        setting = Act(0, f"{path.rpartition('.')[2]} = {value}", branch.origin)
         start = branch.before(0)  # earlier settings
-        if start:
-            setting = replace(setting, scenario=start[-1].scenario)
-        changed = (setting, *branch.acts[len(start) :])
-        acts = (*start, *(replace(a, scenario=scenario_of(a.scenario, change)) for a in changed))
-        self._add(branch, acts[:-1], acts[-1], fork=True, name=setting.text)
+        changed = scenario_of(start[-1].scenario if start else branch.origin, change)
+        setting = Act(0, f"{path.rpartition('.')[2]} = {value}", changed)
+        acts = [*start, setting]
+        with suppress(ScenarioError):
+            for act in branch.acts[len(start) :]:
+                acts.append(replace(act, scenario=scenario_of(act.scenario, change)))
+        self._add(branch, tuple(acts[:-1]), acts[-1], fork=True, name=setting.text)
+        return branch.acts[len(acts) - 1 :]
 
     def start_from(self, name: str, changes: Mapping[str, Any]) -> None:
         """Start a branch without actions, with ``changes`` by dotted path to the original scenario.

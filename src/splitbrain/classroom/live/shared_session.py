@@ -333,8 +333,12 @@ class Room:
         if value not in offered[path]:
             raise FieldError(value, f"one of {', '.join(map(str, offered[path]))}", path=("value",))
         with self._slow_command():
-            self.session.set_parameter(path, value)
-            return self._show_branch()
+            dropped = self.session.set_parameter(path, value)
+            state = self._show_branch()
+        if not dropped:
+            return state
+        later = ", so it and the later actions are" if len(dropped) > 1 else ", so it is"
+        return {"text": f"“{dropped[0].text}” is no longer possible{later} dropped.", **state}
 
     def _do_start(self, label: Any) -> dict[str, Any]:
         offered = {one.label: one for one in self._playground.starts} if self._playground else {}
