@@ -130,7 +130,7 @@ def test_split_vote_takes_two_actions_and_elects_nobody(browser):
         assert teacher.reads(".menu .fields").split()[-4:] == ["term", "2", "granted", "True"]
         teacher.page.keyboard.press("Escape")
         teacher.slide("Time", 560)
-        teacher.choose("n5", "Time out: ElectionTimeout")
+        teacher.choose("n5", "Time out: start an election")
         teacher.slide("Time", 620)
         assert teacher.sees("n5") == "n5: leader, term 3"
         assert [seen["term"] for _, seen in saved(teacher).observed("BecameLeader")] == [1, 3]

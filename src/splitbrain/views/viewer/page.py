@@ -38,7 +38,7 @@ _ORDER = """
     svg picture print export compare
     live answers join cut room inbox
     playground playground_time playground_space playground_network playground_picture
-    playground_parts playground_messages playground_marks
+    playground_parts playground_messages playground_timeouts playground_marks
     playground_guarantees
     playground_raft playground_commit playground_detectors playground_gossip playground_protocols
     playground_opening playground_cluster follow

@@ -8,7 +8,6 @@ const LABEL_FONT = 15;
 const CLIENT_MARGIN = 26;
 const PASSAGE_MARGIN = 22;
 const BADGE_MARGIN = 16;
-const MAX_TIMEOUTS = 3;
 const MAX_FIELDS = 12;
 const FEW_MESSAGES = 4; // if there are more, equal labels are written only once
 const LOST_RADIUS = 13;
@@ -23,7 +22,10 @@ const FAR = sidesteps(120); // enough to pass a badge
 /** Returns the attributes that make a shape work as a button. */
 const pressable = (key, label, press, enabled = true) => ({
   data: { key }, role: 'button', tabindex: 0, 'aria-label': label, 'aria-disabled': String(!enabled),
-  onclick: (event) => enabled && press(event.currentTarget),
+  onclick: (event) => {
+    if (event.detail) event.currentTarget.blur(); // after a click with the mouse, Space should play again
+    if (enabled) press(event.currentTarget);
+  },
   onkeydown: (event) => {
     if (!['Enter', ' '].includes(event.key)) return;
     event.preventDefault();
@@ -66,15 +68,9 @@ const pill = ({ x, y, texts, scale }, tone, more) => {
 
 // -- nodes --------------------------------------------------------------------------------------
 
-/** Offers to fire the next timer of each class. */
-const timeouts = (name) => {
-  const next = [...Map.groupBy(sb.timers(name, sb.cursor), ({ timer }) => timer.$).values()].map(([{ timer }]) => timer);
-  return next.slice(0, MAX_TIMEOUTS).map((timer) => [`Time out: ${unwrap(timer).$}`, { fire: name, type: timer.$ }]);
-};
-
 const nodeMenu = (name) => {
   const [view, { up, paused }, state] = [playground.view(), sb.life(name, sb.cursor), sb.viewParts.fields(name)];
-  const steps = up && !paused ? [...(view.actions?.(name) ?? []), ...timeouts(name), ...(view.timeouts?.(name) ?? [])] : [];
+  const steps = up && !paused ? [...(view.actions?.(name) ?? []), ...playground.timeouts(name), ...(view.timeouts?.(name) ?? [])] : [];
   const isSet = (field) => field in state && !['{}', '[]'].includes(sb.short(state[field]));
   return {
     name,

@@ -2,7 +2,7 @@
 
 const { el } = sb;
 const { nodes, setting } = sb.playground;
-const { perRun, kindOf, classOf, nextTimer, fields, tone, grid, cell } = sb.viewParts;
+const { perRun, kindOf, classOf, nextTimer, fields, grid, cell } = sb.viewParts;
 const MIN_COLUMNS = 6;
 const MAX_COLUMNS = { 1: 9, 2: 13, 3: 8 }; // by the digits of an index
 const RECENT_EVENTS = 200; // for so many of its events, a node shows the entries that it has removed
@@ -58,7 +58,7 @@ const node = (name) => {
   if (!servers().includes(name)) return { lines: [] };
   const { role, term } = roleOf(name);
   const lines = [role?.replace('_', '-'), term !== null && `term ${term}`];
-  const color = role === 'leader' ? tone(term ?? 0) : isCandidate(role) ? 'crash' : null;
+  const color = role === 'leader' ? termTone(term) : isCandidate(role) ? 'crash' : null;
   return { lines, tone: color, badge: voteBadge(name, { role, term }), badgeTone: role === 'candidate' ? 'ink' : 'muted' };
 };
 
@@ -144,12 +144,13 @@ const logCell = (row, index, roomy, ems) => {
   const isCommitted = [entry, row.beforeCrash?.cell(index)].some((known) => known?.title === entry.title && known.kinds.includes('committed'));
   const [main, ...details] = roomy ? [entryText(entry, ems), `term ${entry.title}`, was].filter(Boolean) : [entry.title, was ?? entryText(entry, ems)];
   const onclick = (event) => showEntry(event.currentTarget, row.node, index, entry);
-  return cell(`${isCommitted ? 'solid' : 'open'} ${next}`, tone(Number(entry.title) || 0), main, details, { title: entry.told, onclick });
+  return cell(`${isCommitted ? 'solid' : 'open'} ${next}`, termTone(entry.title), main, details, { title: entry.told, onclick });
 };
 
+const logRows = () => sb.logsAt(sb.cursor).rows.map((row) => ({ ...row, removed: removedEntries(row.node), beforeCrash: rowBeforeCrash(row) }));
+
 const logs = () => {
-  const { rows: held, leader } = sb.logsAt(sb.cursor);
-  const rows = held.map((row) => ({ ...row, removed: removedEntries(row.node), beforeCrash: rowBeforeCrash(row) }));
+  const [{ leader }, rows] = [sb.logsAt(sb.cursor), logRows()];
   const indexes = shownIndexes(rows);
   const roomy = !sb.narrow.matches && Math.max(indexes.at(-1), rows.length) <= ROOMY;
   const columns = indexes.flatMap((index, at) => (index > (indexes[at - 1] ?? 0) + 1 ? [null, index] : [index])); // null for omitted indexes
@@ -165,6 +166,39 @@ const logs = () => {
     { widths: [...columns.map((index) => (index === null ? '.9em' : 'minmax(0, 1fr)')), ...known.map((name) => `${Math.max(0.58 * name.length, 0.75 * String(indexes.at(-1)).length)}em`)], compact: !roomy },
   );
 };
+
+// -- colours of terms ---------------------------------------------------------------------------
+
+const hasLogs = perRun(() => sb.logNames().some(sb.isRaftLog));
+const termNumber = (term) => Math.abs(Math.trunc(Number(term))) || 0;
+
+/** Returns the terms that are drawn in colour: those of the leaders, and of the entries on screen. */
+const shownTerms = () => {
+  const rows = hasLogs() ? logRows() : [];
+  const indexes = shownIndexes(rows);
+  const entries = rows.flatMap((row) => indexes.filter((index) => index <= row.last).map((index) => row.cell(index)));
+  const leaders = servers().map(roleOf).filter(({ role }) => role === 'leader');
+  const terms = [...entries.filter((entry) => entry?.title).map(({ title }) => title), ...leaders.map(({ term }) => term)];
+  return [...new Set(terms.map(termNumber))].sort((a, b) => a - b);
+};
+
+/** Gives each term its usual colour, or the next free one if an earlier term on screen has that. */
+const colorTerms = () => {
+  const colors = new Map();
+  for (const term of shownTerms()) {
+    const choices = Array.from({ length: sb.termColors }, (_, step) => (term + step) % sb.termColors);
+    colors.set(term, choices.find((color) => ![...colors.values()].includes(color)) ?? choices[0]);
+  }
+  return colors;
+};
+
+const colored = perRun(() => ({})); // the colours at the latest cursor
+const termTone = (term) => {
+  if (colored().cursor !== sb.cursor) Object.assign(colored(), { cursor: sb.cursor, colors: colorTerms() });
+  return `term/${colored().colors.get(termNumber(term)) ?? 0}`;
+};
+
+// -- messages -----------------------------------------------------------------------------------
 
 /** Names the write that a message carries if that is short, or else counts its entries. */
 const messageDetail = (value) => {
@@ -200,13 +234,12 @@ sb.views.raft = () => {
   const hasTerm = ([event, name, role]) => role && ['current_term', 'term'].some((field) => field in (sb.state(name, event) ?? sb.run.beginnings[name]?.fields ?? {}));
   const named = sb.run.leaders.find(([, , role, term]) => role && term !== null);
   if (!named || !hasTerm(named)) return undefined;
-  const hasLogs = sb.logNames().some(sb.isRaftLog);
   return {
-    title: hasLogs ? 'Logs' : 'Roles',
+    title: hasLogs() ? 'Logs' : 'Roles',
     get note() {
       if (servers().some((name) => roleOf(name).up && ignoredCandidate(name))) return 'A server that just heard from a leader may ignore a candidate.';
       if (servers().some((name) => roleOf(name).role === 'candidate' && fields(name).voted_for)) return 'A vote counts here once it is cast, before its reply arrives.';
-      if (!hasLogs) return 'Each row is what that node believes.';
+      if (!hasLogs()) return 'Each row is what that node believes.';
       const { leader } = sb.logsAt(sb.cursor); // of two leaders, the one whose indexes are shown
       return `An entry shows its term. Solid: committed.${leader ? ` ▲ ${leader}'s next index.` : ''}`;
     },
@@ -219,6 +252,6 @@ sb.views.raft = () => {
     timeouts: (name) => [splitVote(name)],
     message: (value) => ({ detail: messageDetail(value) }),
     refusal,
-    state: hasLogs ? logs : roles,
+    state: hasLogs() ? logs : roles,
   };
 };

@@ -5,12 +5,14 @@ const BRIGHT = {
   accent: '#0b62a8', select: '#fff1c9', mark: '#c2410c', ok: '#00734f', fail: '#b8430a', info: '#7a5d00', cut: '#a2307f', crash: '#4a5160', pause: '#7a6a2b',
   red: '#c81e1e', blue: '#0b57d0',
   nodes: ['#0072b2', '#b87400', '#00875f', '#b04b86', '#cc4f00', '#3a8fc4', '#7d7600', '#5c6470'],
+  terms: ['#0b5cad', '#0a6b3d', '#a3246c', '#a84300', '#6236b5', '#00697a', '#666100', '#b3151b', '#3f4650', '#6b4423', '#1c2a80', '#6e1a5e'],
 };
 const DARK = {
   paper: '#12151a', panel: '#191d24', raised: '#20252e', ink: '#e9ecf1', muted: '#a3acb9', faint: '#323945', line: '#77818f',
   accent: '#74b9f2', select: '#4a3d12', mark: '#ff9a5c', ok: '#4fd3a4', fail: '#ff9568', info: '#e8c95a', cut: '#eda0cd', crash: '#9aa4b3', pause: '#d3c27a',
   red: '#ff7b72', blue: '#6cb0ff',
   nodes: ['#5aa9e6', '#eba92e', '#2fc394', '#e296c1', '#ff8647', '#9bd3f5', '#ece067', '#b6bdc8'],
+  terms: ['#74b9f2', '#5fd68a', '#f09bcb', '#ffa45c', '#bda2ff', '#4fd6dc', '#e5dc62', '#ff8580', '#c3cad4', '#cfa884', '#9aa5ff', '#e58cf0'],
 };
 const PALETTES = {
   light: BRIGHT,
@@ -33,6 +35,8 @@ let palette = 'light'; // the one in use
 let factor = 1; // of pixels
 const known = new Map(); // colours by their names: they are asked for at each line that is drawn
 
+sb.termColors = BRIGHT.terms.length;
+
 /** The name of the palette in use. */
 sb.palette = () => palette;
 
@@ -44,7 +48,7 @@ const chosen = () => {
 /** Whether things should move by themselves. */
 sb.calm = () => prefersCalm.matches;
 
-/** A colour by its name: 'ink', 'cut', 'node/3' (a number or a name), 'owner/n4', 'text/n4' to write in. */
+/** A colour by its name: 'ink', 'cut', 'node/3' (a number or a name), 'owner/n4', 'text/n4' to write in, 'term/3'. */
 sb.color = (name) => {
   if (!known.has(name)) known.set(name, colorOf(name));
   return known.get(name);
@@ -55,6 +59,7 @@ const colorOf = (name) => {
   const colors = PALETTES[palette];
   const [kind, of] = name.split('/');
   if (of === undefined) return colors[kind] ?? colors.ink;
+  if (kind === 'term') return colors.terms[of];
   const number = /^\d+$/.test(of) ? Number(of) : sb.index(of);
   const found = number < 0 ? colors.muted : colors[sb.proposerColor(number)] ?? colors.nodes[number % colors.nodes.length];
   return kind === 'text' ? mixed(found, colors.ink, 0.36) : found;
