@@ -42,6 +42,7 @@ Observed = tuple[int, str, Any, int]
 
 T = TypeVar("T")
 _decode = msgspec.json.Decoder().decode
+_LINES_PER_BATCH = 1024
 
 
 class Untraced(msgspec.Struct, omit_defaults=True):
@@ -97,6 +98,7 @@ class RunRecord:
         byzantine: The nodes that have a twin, and their twins.
         is_bundled: Whether all protocols are bundled ones, which report every step-down.
         all_lines: Returns the whole trace, if ``lines`` leaves out the routine events.
+        known: A cache that all records of one run share.
     """
 
     scenario: Mapping[str, Any]
@@ -113,6 +115,7 @@ class RunRecord:
     byzantine: Collection[str] = ()
     is_bundled: bool = False
     all_lines: Callable[[], Iterable[bytes]] | None = None
+    known: dict[Any, Any] = field(default_factory=dict, repr=False)
 
     @cached_property
     def honest(self) -> list[Observed]:
@@ -133,8 +136,12 @@ class RunRecord:
     @cached_property
     def states(self) -> States:
         """The changes of the documented fields; none without a trace."""
-        groups = {node: n for node, n in self.group_of.items() if node not in self.byzantine}
-        return read_states(islice(self.lines(), 1, None), groups, self.initial_states)
+        if States not in self.known:
+            groups = {node: n for node, n in self.group_of.items() if node not in self.byzantine}
+            events = islice(self.lines(), 1, None)
+            self.known[States] = read_states(events, groups, self.initial_states)
+        states: States = self.known[States]
+        return states
 
     @property
     def unavailable_after_us(self) -> int | None:
@@ -153,11 +160,16 @@ class RunRecord:
 
     def events_with(self, *texts: bytes) -> Iterator[dict[str, Any]]:
         """Yield the events whose JSON contains any of the texts."""
-        for line in islice(self.lines(), 1, None):
-            for text in texts:  # any() would take twice as long
-                if text in line:
-                    yield _decode(line)
-                    break
+        lines = islice(self.lines(), 1, None)
+        while batch := [*islice(lines, _LINES_PER_BATCH)]:
+            # Most texts are rare, and one search of a batch costs far less than one of each line.
+            joined = b"\n".join(batch)
+            present = [text for text in texts if text in joined]
+            for line in batch:
+                for text in present:  # any() would take twice as long
+                    if text in line:
+                        yield _decode(line)
+                        break
 
 
 def record_run(run: RunResult) -> RunRecord:
@@ -177,11 +189,19 @@ def record_run(run: RunResult) -> RunRecord:
         programs=cluster.get_or_create_shared_state(UntracedDetails),
         byzantine=cluster.byzantine,
         is_bundled=is_bundled(run.scenario),
+        known=run.known,
     )
 
 
 def untraced_of(run: RunResult) -> Untraced:
-    """Collect what the trace of a run does not show."""
+    """Return what the trace of a run does not show. It is collected once, as it reads the trace."""
+    if Untraced not in run.known:
+        run.known[Untraced] = _collect_untraced(run)
+    untraced: Untraced = run.known[Untraced]
+    return untraced
+
+
+def _collect_untraced(run: RunResult) -> Untraced:
     cluster, kinds = run.cluster, [*run.scenario.kinds]
     found = Untraced(run.startup_us, needs_began="decisions" not in run.scenario.kinds.watched)
     if run.end_us > (planned_us := run.startup_us + run.scenario.duration_us):
