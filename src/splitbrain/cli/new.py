@@ -109,7 +109,8 @@ def protocol(name: str, folder: Path, force: bool) -> None:
     written, or none.
     """
     _check_name(name)
-    _write_starter(name, skeleton(name), folder, force)
+    _write_starter(skeleton(name), folder, force)
+    _print_next_steps(name, folder)
 
 
 @with_examples(*_PROGRAM_EXAMPLES)
@@ -136,11 +137,12 @@ def program(name: str, folder: Path, force: bool, threads: bool = False) -> None
         f"test_{name}.py": _fill(f"{kind}_check", filled),
         f"{name}.yaml": _fill(f"{kind}_scenario", filled),
     }
-    _write_starter(name, contents, folder, force)
+    _write_starter(contents, folder, force)
     if threads:
         from splitbrain.scenarios.loader import trust_commands  # slow to import
 
         trust_commands(folder / f"{name}.yaml")
+    _print_next_steps(name, folder)
 
 
 @with_examples(*_SERVER_EXAMPLES)
@@ -159,8 +161,9 @@ def server(name: str, folder: Path, force: bool) -> None:
         f"test_{name}.py": "check",
     }
     contents = {file: _fill(f"{name}_{part}", {}) for file, part in templates.items()}
-    _write_starter(name, contents, folder, force, f"splitbrain fuzz {name}.yaml")
+    _write_starter(contents, folder, force)
     _trust_and_list_missing(folder / f"{name}.yaml", _CLIENT_LIBRARIES[name])
+    _print_next_steps(name, folder, f"splitbrain fuzz {name}.yaml")
 
 
 @with_examples(*_QUEUE_EXAMPLES)
@@ -178,27 +181,27 @@ def queue(name: str, folder: Path, force: bool) -> None:
         **{f"{name}_{part}.py": _fill(f"{name}_{part}", {}) for part in ("tasks", "client")},
         f"test_{name}.py": _fill("queue_check", {"name": name, "kind": _QUEUES[name]}),
     }
-    _write_starter(name, contents, folder, force, f"splitbrain run {name}.yaml")
+    _write_starter(contents, folder, force)
     _trust_and_list_missing(folder / f"{name}.yaml", name, "redis")
+    _print_next_steps(name, folder, f"splitbrain run {name}.yaml")
 
 
 def _trust_and_list_missing(scenario: Path, *libraries: str) -> None:
     from splitbrain.scenarios.loader import trust_commands  # slow to import
     from splitbrain.scenarios.reading.errors import ScenarioError
 
-    for library in libraries:
-        if find_spec(library) is None:
-            note(f"The client needs {library}: {install_command(library)}")
+    missing = [library for library in libraries if find_spec(library) is None]
+    if missing:
+        note(f"\nThe client needs {' and '.join(missing)}: {install_command(*missing)}")
     try:
         trust_commands(scenario)
     except ScenarioError as error:
         for problem in error.problems:
-            note(f"The server cannot run yet: {problem.hint or problem}")
+            if problem.given not in missing:  # a queue's library also installs its worker's command
+                note(f"\nThe server cannot run yet: {problem.hint or problem}")
 
 
-def _write_starter(
-    name: str, contents: Mapping[str, str], folder: Path, force: bool, next_command: str = ""
-) -> None:
+def _write_starter(contents: Mapping[str, str], folder: Path, force: bool) -> None:
     taken = [file for file in contents if os.path.lexists(folder / file)]
     if taken and not force:
         raise CommandError(
@@ -207,14 +210,17 @@ def _write_starter(
     write_all(folder, contents)
     for file in contents:
         print_text(str(folder / file))
+
+
+def _print_next_steps(name: str, folder: Path, next_command: str = "") -> None:
+    if find_spec("pytest") is None:
+        note(f"\nThe test needs pytest; {how_to_install('testing')}")
     where = "" if folder == Path() else f"cd {shell.quote(str(folder))} && "
     test = f"python -m pytest test_{name}.py"
     if next_command:
         note(f"\nNext: {where}{next_command}\nAs a test: {test}")
     else:
         note(f"\nNext: {where}{test} && splitbrain run {name}.yaml")
-    if find_spec("pytest") is None:
-        note(f"The test needs pytest; {how_to_install('testing')}")
 
 
 command.add_command(scenario)
