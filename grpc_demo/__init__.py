@@ -1,16 +1,6 @@
 """The gRPC runtime: runs process classes on a real network, with durable state on disk.
 
-node, config, parameters         the node executable and its settings
-host, timers, clock              event loop, timers and local clock of a process
-recording                        step recordings for replay
-local, persistent_cluster/       temporary and persistent clusters on this machine
-client, clients/                 key-value clients
-channels, credentials            connections and authentication; see also certificates
-codec/, messages/                serialization and protobuf conversion
-disk/, wire/                     write-ahead log and peer transport, with fault injection
-services/, interceptors/         gRPC services and server interceptors
-protos/, generate                protobuf definitions and code generation
-examples/                        runnable examples of gRPC features
+README.md, beside this file, lists the modules in reading order.
 
 Stable: the gRPC services, the wire and disk formats, and the names that the manual or an earlier
 manual documents, such as `Node`, `Host`, `Codec`, `Store`, `Peers`, `WireRule`, `Gateway`,

@@ -1,9 +1,6 @@
 """Distributed protocols, written as event handlers over immutable state, without I/O.
 
-Protocol authors use :mod:`splitbrain.protocols.api` (decorators and the handler context),
-:mod:`splitbrain.protocols.values` (time units, logs and maps) and
-:mod:`splitbrain.protocols.client` (operation outcomes). Runtimes and unit tests use
-:mod:`splitbrain.protocols.step`.
+README.md, beside this file, lists the modules in reading order.
 
 Stable: what docs/api.md lists, and the protocols as the manual describes them.
 Everything else is internal.

@@ -283,6 +283,7 @@ def anchors(page: Path) -> list[str]:
 
 def test_links_and_anchors_exist() -> None:
     others = [*ROOT.glob("C*.md"), *ROOT.glob("benchmarks/*.md"), ROOT / "tests/README.md"]
+    others += [ROOT / name / "README.md" for name in ("protocols", "sim", "scenarios", "grpc_demo")]
     for page in (*pages(), *others, EXTENSIONS):
         for link in re.findall(r"\]\(([^):]*)\)", FENCE.sub("", page.read_text("utf-8"))):
             assert link, page.name
