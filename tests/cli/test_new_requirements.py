@@ -74,7 +74,7 @@ def test_each_missing_import_has_an_install_command_before_the_next_step(
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="elsewhere, the advice is to use Linux")
-def test_a_missing_queue_gets_one_command_for_its_library_and_its_worker(
+def test_a_missing_queue_gets_one_install_command_and_a_next_step_that_trusts_its_worker(
     splitbrain: Splitbrain, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     from splitbrain.sim.programs.linux.tracer import executable
@@ -87,3 +87,4 @@ def test_a_missing_queue_gets_one_command_for_its_library_and_its_worker(
     assert advice.count("pip install") == 1
     assert packages_to_install(advice) == {"rq", "redis"}
     assert "redis-server" in advice
+    assert "Next: splitbrain run rq.yaml --trust\n" in advice

@@ -183,7 +183,10 @@ def queue(name: str, folder: Path, force: bool) -> None:
     }
     _write_starter(contents, folder, force)
     _trust_and_list_missing(folder / f"{name}.yaml", name, "redis")
-    _print_next_steps(name, folder, f"splitbrain run {name}.yaml")
+    # Trust covers the function that the worker's command calls, which is unknown until the queue's
+    # library is installed.
+    trust = " --trust" if find_spec(name) is None else ""
+    _print_next_steps(name, folder, f"splitbrain run {name}.yaml{trust}")
 
 
 def _trust_and_list_missing(scenario: Path, *libraries: str) -> None:
