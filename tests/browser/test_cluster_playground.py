@@ -147,10 +147,10 @@ def test_a_seeded_bug_breaks_a_real_cluster(browser, tmp_path):
         (leader,) = presenter.leaders()
         presenter.choose(leader, "Kill")
         presenter.awaits_node(leader, "crashed")
-        assert "✗" not in presenter.reads(".advice")
+        assert "✗" not in presenter.reads(".checks")
         presenter.awaits(".advice", "seeded bug term-not-durable")
         presenter.choose(leader, "Restart")
-        presenter.awaits(".advice", f"✗ replicated-log: .*{leader}")
+        presenter.awaits(".playground .violation p", leader)
     (saved,) = (tmp_path / "runs").iterdir()  # on exit
     explained = CliRunner().invoke(main, ["explain", str(saved)])
     assert (explained.exit_code, leader in explained.output) == (0, True), explained.output

@@ -194,7 +194,7 @@ def test_failing_run_shows_its_decisive_moment_after_one_click(open_page):
     }
     nodes = page.evaluate(READ_PICTURE, None)["nodes"]
     assert all(role in nodes[name] for name, role in roles.items()) and "leader" in roles.values()
-    assert explanation["happened"] in page.locator(".advice").inner_text()
+    assert explanation["happened"] in page.locator(".playground .violation").inner_text()
     page.get_by_role("button", name="Explanation").click()
     assert page.locator("section.violation").is_visible()
     page.get_by_role("button", name="Whole run").click()

@@ -13,10 +13,12 @@ from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.report.run_timeline import states
 from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.record import record_run, record_trace
+from splitbrain.scenarios.checks.guarantees import check_so_far
 from splitbrain.sim.validation import FieldError
 from splitbrain.views.viewer import growing_page
 from splitbrain.views.viewer.event_columns import Columns
 from splitbrain.views.viewer.growing_page import GrowingPage
+from splitbrain.views.viewer.guarantees import guarantees_so_far
 from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import Source
 from tests.classroom.live.test_playgrounds import act, room_of
@@ -57,9 +59,10 @@ def small_blocks(monkeypatch):
     monkeypatch.setattr(growing_page, "CHECKPOINT_EVENTS", 8)
 
 
-def full_load(lines, end_us, narration):
+def full_load(lines, end_us, narration, guarantees=None):
     trace = b"".join((*lines, b'{"end":{"t":%d}}\n' % end_us))
-    return Page().update(page_data(Source(trace, narration=narration), quick=True))
+    source = Source(trace, narration=narration, guarantees=guarantees)
+    return Page().update(page_data(source, quick=True))
 
 
 def run_until(room, us):
@@ -101,7 +104,8 @@ def test_patched_data_equals_a_full_load_after_actions_heals_and_rewinds(name):
         done.append(command)
         course = room.session.course
         narration = narrate(record_run(course.result(checked=False)), is_over=False)
-        expected = full_load(course.recorder.lines(), course.until_us - 1, narration)
+        guarantees = guarantees_so_far(check_so_far(course.result(checked=False)))
+        expected = full_load(course.recorder.lines(), course.until_us - 1, narration, guarantees)
         assert eager.update(room.data().page) == expected, done
         if len(done) % 4 == 0:
             assert lagging.update(room.data().page) == expected, done

@@ -13,11 +13,11 @@ from splitbrain.classroom.live.page_data import LivePayload
 from splitbrain.classroom.live.playgrounds import Playground
 from splitbrain.classroom.live.session import Branch, Session
 from splitbrain.classroom.live.shared_session import Room
-from splitbrain.report.explanation import explain
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runs.run_directory import default_folder
 from splitbrain.sim.validation import FieldError
 from splitbrain.views.artifacts import free_folder, write_run
+from splitbrain.views.viewer.guarantees import Guarantees, guarantees_so_far
 
 if TYPE_CHECKING:
     from splitbrain.grpc_runner.observer.growing_trace import GrowingTrace
@@ -73,6 +73,7 @@ class ClusterRoom(Room):
         self._lines: list[bytes] = []
         self._about: dict[str, Any] = {}
         self._violation: dict[str, Any] | None = None
+        self._guarantees: Guarantees | None = None
         self._next_check_s = 0.0
         shown = replace(playground, speed=1, parameters=(), starts=())
         super().__init__(cast(Session, self._observed), playground=shown)
@@ -101,7 +102,8 @@ class ClusterRoom(Room):
         with self._tracing:
             self._trace.extend()
             if self._trace.lacks_nodes():  # a trace lists its nodes first, so begin again
-                self._trace, self._violation = self._observe(), None
+                self._trace, self._violation, self._guarantees = self._observe(), None, None
+                self._next_check_s = 0.0
                 self._trace.extend()
             trace = self._trace
             if self._violation is None and (trace.stopped or time.monotonic() > self._next_check_s):
@@ -123,8 +125,11 @@ class ClusterRoom(Room):
     def _check(self) -> None:
         began_s = time.thread_time()
         self._trace.check()
-        if found := explain(self._trace.run):
-            self._violation = {"us": found.time_us, "text": f"{found.check}: {found.happened}"}
+        if self._violation is None:  # the first one stays, also when a save checks again
+            self._guarantees = guarantees_so_far(self._trace.run)
+            if found := self._guarantees["violation"]:
+                text = f"{found['check']}: {found['happened']}"
+                self._violation = {"us": found["us"], "text": text}
         self._next_check_s = time.monotonic() + (time.thread_time() - began_s) / _CHECK_SHARE
 
     # -- queries and commands ---------------------------------------------------------------
@@ -144,7 +149,7 @@ class ClusterRoom(Room):
             with self._lock:
                 version, lines, end_us = self._version, self._lines, self._observed.course.until_us
             if self._packed is None or self._packed.version != version:
-                page = self._growing.update(lines, end_us)
+                page = self._growing.update(lines, end_us, guarantees=self._guarantees)
                 self._packed = LivePayload(version, 0, page, None, None)
             return self._packed
 

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import nullcontext, suppress
 from typing import Any, NamedTuple
 
 from splitbrain.classroom.live.branch_simulation import BranchRun
 from splitbrain.classroom.live.session import Branch, Session
 from splitbrain.report.run_timeline.record import record_run
+from splitbrain.scenarios.checks.guarantees import check_so_far
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.views.viewer.growing_page import GrowingPage
+from splitbrain.views.viewer.guarantees import Guarantees, guarantees_so_far
 from splitbrain.views.viewer.guide import Finding, Guide
 from splitbrain.views.viewer.page_data import PageData, page_data
 from splitbrain.views.viewer.page_versions import PageVersion
@@ -41,6 +44,7 @@ class RunSnapshot(NamedTuple):
     until_us: int
     whole: bool
     narration: Sequence[Mapping[str, Any]] | None = None
+    guarantees: Guarantees | None = None
 
     @classmethod
     def of(cls, session: Session, growing: GrowingPage) -> RunSnapshot:
@@ -48,23 +52,28 @@ class RunSnapshot(NamedTuple):
         course = session.course
         lines = (next(iter(course.recorder.lines())), *course.lines())
         whole = course.over and not course.error
-        narration = None  # a completed run is narrated from its trace and result
+        narration = guarantees = None  # a completed run has these from its trace and result
         if not whole:
-            narration = growing.narrate(lines, record_run(course.result(checked=False)))
-        return cls(session.branch, course, lines, course.until_us, whole, narration)
+            run = course.result(checked=False)
+            narration = growing.narrate(lines, record_run(run))
+            # An error may have left the nodes in a state that the checks cannot read.
+            with suppress(Exception) if course.error else nullcontext():
+                guarantees = guarantees_so_far(check_so_far(run))
+        return cls(session.branch, course, lines, course.until_us, whole, narration, guarantees)
 
     def payload(
         self, version: int, run: int, guiding: GuideFactory | None, growing: GrowingPage
     ) -> LivePayload:
-        """Build the viewer data. Only a completed run gets verdicts and a lesson guide."""
+        """Build the viewer data. Only a completed run gets a verdict and a lesson guide."""
         page: PageData | PageVersion
         if not self.whole:
             end_us = max(0, self.until_us - 1)
             if self.course.error:  # the run ends here, so check its history
                 trace = b"".join((*self.lines, b'{"end":{"t":%d}}\n' % end_us))
-                page = page_data(Source(trace, narration=self.narration))
+                source = Source(trace, narration=self.narration, guarantees=self.guarantees)
+                page = page_data(source)
             else:
-                page = growing.update(self.lines, end_us, self.narration)
+                page = growing.update(self.lines, end_us, self.narration, self.guarantees)
             return LivePayload(version, run, page, None, None)
         result = self.course.result(checked=True)
         guide, finding = (None, None) if guiding is None else guiding(self.branch, result)

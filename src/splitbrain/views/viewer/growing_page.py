@@ -18,6 +18,7 @@ from splitbrain.report.run_timeline.record import RunRecord, record_trace
 from splitbrain.report.run_timeline.transactions import Transactions
 from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.views.viewer.event_columns import CHANGES, OBSERVES, REPLIES, Line
+from splitbrain.views.viewer.guarantees import Guarantees
 from splitbrain.views.viewer.in_flight_messages import InFlightTracker
 from splitbrain.views.viewer.leaders import TERMS
 from splitbrain.views.viewer.page_data import PageData, TraceScan, page_data
@@ -97,11 +98,13 @@ class _ResumableScan(TraceScan):
         self._leaders.add(event, number)
         self._collect(event, line, number, self.columns.marks[number])
 
-    def about_until(self, end_us: int, narration: Narration) -> dict[str, Any]:
+    def about_until(
+        self, end_us: int, narration: Narration, guarantees: Guarantees | None
+    ) -> dict[str, Any]:
         """Return `about` for the events read so far."""
         count = len(self.columns.t)
         self.end, self.part = {"t": end_us, "events": count}, TraceWindow(0, count, 0, end_us)
-        self.source = replace(self.source, narration=narration)
+        self.source = replace(self.source, narration=narration, guarantees=guarantees)
         return {**self.about(check_history=False), "columns": self.columns.layout}
 
 
@@ -121,7 +124,11 @@ class GrowingPage:
         self._versions: dict[str, Mapping[str, Layout]] = {}
 
     def update(
-        self, lines: Sequence[bytes], end_us: int, narration: Narration | None = None
+        self,
+        lines: Sequence[bytes],
+        end_us: int,
+        narration: Narration | None = None,
+        guarantees: Guarantees | None = None,
     ) -> PageVersion | PageData:
         """Return the next version. Without a ``narration``, narrate the run from its trace."""
         scan = self._read(lines)
@@ -130,8 +137,8 @@ class GrowingPage:
         if len(lines) - 1 > MAX_PAGE_EVENTS:  # the page shows a window of the run
             trace = b"".join((*lines, b'{"end":{"t":%d}}\n' % end_us))
             source = Source(trace, beginnings=self._beginnings, narration=narration)
-            return page_data(source, quick=True)
-        about = scan.about_until(end_us, narration)
+            return page_data(replace(source, guarantees=guarantees), quick=True)
+        about = scan.about_until(end_us, narration, guarantees)
         blocks = [self._block(scan, first) for first in range(0, len(lines) - 1, BLOCK_EVENTS)]
         columns = [block[1 + place] for place in range(len(about["columns"])) for block in blocks]
         parts = {

@@ -26,6 +26,7 @@ from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
 from splitbrain.views.viewer.chart_series import LIFECYCLE_KINDS, SeriesCollector
 from splitbrain.views.viewer.event_columns import OBSERVES, REPLIES, Columns, Line, event_flags
+from splitbrain.views.viewer.guarantees import guarantees_data
 from splitbrain.views.viewer.in_flight_messages import InFlightTracker
 from splitbrain.views.viewer.initial_state import StateReplayer, build_initial_states
 from splitbrain.views.viewer.leaders import LeaderTracker
@@ -233,11 +234,13 @@ class TraceScan:
         whole = len(columns.t) == self.end["events"]
         operations = collector.operations if whole else collector.operations_since(part.from_us)
         contracts = (self.source.result or {}).get("contracts", {})
+        checks = (self.source.result or {}).get("checks", ())
         return {
             "header": self.header,
             "result": self.source.result,
             **self._narration(),
             "explanation": self.explanation and self.explanation.to_json(),
+            "guarantees": self.source.guarantees or guarantees_data(checks, self.explanation),
             "story": "" if self.explanation else self.source.story,
             "nodes": columns.nodes.listed,
             "kinds": columns.kinds.listed,

@@ -88,6 +88,7 @@ class Source:
         beginnings: Stored initial node states (:mod:`splitbrain.views.viewer.initial_state`).
         file: The path of the trace, for error messages.
         narration: The narration of a run in progress, which has no result to derive it from.
+        guarantees: Likewise, its guarantees (:mod:`splitbrain.views.viewer.guarantees`).
     """
 
     trace: bytes | TraceLines
@@ -97,6 +98,7 @@ class Source:
     beginnings: Mapping[str, Any] = field(default_factory=dict)
     file: str = ""
     narration: Sequence[Mapping[str, Any]] | None = None
+    guarantees: Mapping[str, Any] | None = None
 
     def header(self) -> dict[str, Any]:
         """Parse the trace header, which is its first line."""

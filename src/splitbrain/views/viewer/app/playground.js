@@ -215,13 +215,15 @@ const speedSlider = () => {
 };
 
 const controls = () => {
-  const end = sliderEnd();
+  const [end, violatedUs] = [sliderEnd(), sb.playground.guarantees.moment()];
+  const place = (us) => ({ left: `${(100 * (us - sb.from_us)) / (end - sb.from_us)}%` });
   return [
     button('Rewind', rewind), button(sb.playing() ? 'Pause' : '▶ Play', togglePlay, { class: 'primary', data: { key: 'play' } }), button('Step', step),
     el(
       'div', { class: 'track' },
       el('input', { type: 'range', min: sb.from_us / 1000, max: Math.ceil(end / 1000), value: Math.round(sb.now / 1000), 'aria-label': 'Time', 'aria-valuetext': clock(sb.now), oninput: (event) => seek(event.target.value * 1000) }),
-      (cluster()?.marks() ?? marks()).filter((us) => us > sb.from_us && us <= end).map((us) => el('i', { style: { left: `${(100 * (us - sb.from_us)) / (end - sb.from_us)}%` } })),
+      (cluster()?.marks() ?? marks()).filter((us) => us > sb.from_us && us <= end).map((us) => el('i', { style: place(us) })),
+      violatedUs !== null && violatedUs >= sb.from_us && violatedUs <= end && el('b', { class: 'moment', style: place(violatedUs), title: `Violation at ${sb.time(violatedUs)}` }, '✗'),
     ),
     el('b', { class: 'now' }, clock(sb.now)),
     speedSlider(),
@@ -229,15 +231,14 @@ const controls = () => {
   ];
 };
 
-/** Returns the line under the picture: a problem, a violation that has happened, or what to do. */
+/** Returns the line under the picture: a problem, or what to do. */
 const advice = () => {
-  const { explanation, result } = sb.run;
+  const { result } = sb.run;
   const problem = sb.refused || sb.live?.state.error;
   const ending = !sb.refused && sb.playground.ending?.();
   if (ending) return ending;
   if (cluster() && !sb.refused) return cluster().advice();
   if (problem) return el('b', { class: 'wrong', role: 'alert' }, problem);
-  if (explanation && !given() && sb.now >= explanation.time_us) return el('b', { class: 'wrong', title: explanation.happened }, `✗ ${explanation.check}: ${explanation.happened}`);
   if (sb.live?.acts) return 'Click a node or a message to act on it. Draw a line to split the network.';
   if (result?.verdict === 'unknown' && !given()) return el('span', { title: result.why }, `Inconclusive: ${result.why}`);
   return !given() && 'Idle time is skipped. Click a line of “What happened” to go there.';
@@ -271,6 +272,7 @@ const draw = () => {
   parts.stage.parentElement.classList.toggle('crowded', sb.playground.nodes().length > 5);
   parts.stage.setAttribute('aria-busy', pending > 0 || sought !== null);
   sb.playground.drawPicture(parts.picture);
+  sb.playground.guarantees.draw(parts.checks, parts.picture);
   sb.renew(parts.bar, bar());
   sb.renew(parts.key, view.legend.map(([text, tone]) => el('span', { style: { color: sb.color(tone) } }, text)));
   sb.renew(parts.advice, advice());
@@ -287,7 +289,7 @@ const mount = (element) => {
     part('bar'), part('stage'), part('state', 'section'),
     el('section', { class: 'narration' }, el('h2', {}, 'What happened'), part('lines', 'ul', { tabindex: 0 })), part('controls'),
   );
-  parts.stage.append(part('picture', 'svg', { role: 'group', 'aria-label': 'Nodes and messages' }), part('key', 'p'), part('advice', 'p'));
+  parts.stage.append(part('checks'), part('picture', 'svg', { role: 'group', 'aria-label': 'Nodes and messages' }), part('key', 'p'), part('advice', 'p'));
   sb.playground.attachPicture(parts.picture);
 };
 

@@ -24,9 +24,8 @@ const goLive = () => {
 };
 
 const advice = () => {
-  const { violation, doubt, bug } = about();
+  const { doubt, bug } = about();
   const wrong = (text) => el('b', { class: 'wrong', role: 'alert', title: text }, text);
-  if (violation && sb.now >= violation.us) return [wrong(`✗ ${violation.text} (at ${(violation.us / 1e6).toFixed(1)} s)`), ` ${saved} ${sb.live.state.error}`];
   if (saved) return saved;
   if (sb.live.state.error) return wrong(sb.live.state.error);
   if (doubt) return wrong(`Checks are off: ${doubt}.`);

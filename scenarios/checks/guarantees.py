@@ -1,0 +1,84 @@
+"""The guarantees that checks verify, in a few plain words each, and the checks of a partial run."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
+from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.checks.registry import evaluate_checks
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+_DETECTOR = {
+    "strong-completeness": "crashed nodes get suspected",
+    "eventual-strong-accuracy": "false suspicions end",
+}
+MAIN_RULES: Mapping[str, Mapping[str, str]] = {
+    "eventually-perfect": _DETECTOR,
+    "timely-detection": {
+        "detection-time": "crashed nodes are suspected in time",
+        "trust-time": "live nodes are trusted in time",
+    },
+    "replicated-log": {
+        "election safety": "one leader per term",
+        "log matching": "logs match",
+        "leader completeness": "leaders have all commits",
+        "state machine safety": "one command per index",
+        "one value per slot": "one value per slot",
+    },
+    "raft-logs": {
+        "log-matching": "logs match",
+        "leader-completeness": "leaders have all commits",
+        "state-machine-safety": "one command per index",
+    },
+    "atomic-commit": {
+        "AC1": "all commit or all abort",
+        "AC3": "commit only if all voted yes",
+        "AC5": "all decide in time",
+    },
+}
+"""For a check that combines several guarantees, the words for each by the id of its rule."""
+_OTHER_RULES = {"AC2": "decisions are final", "AC4": "commit if all vote yes and nothing fails"}
+_CHECKS = {
+    **_DETECTOR,
+    "strong-accuracy": "no live node is suspected",
+    "delivered-to-all": "every live node gets the rumor in time",
+    "replicated-log": "all apply the same commands",
+    "atomic-commit": "all commit or all abort",
+    "eventual-leader": "one leader emerges",
+    "progress": "operations succeed in time",
+    recovers.NAME: "service resumes after faults",
+}
+_CHECKS_OF_THE_END = frozenset(
+    {"finally", "converged", "eventual", "jobs", "training-goodput", "maelstrom", recovers.NAME}
+)
+
+
+def name_guarantee(check: str, rule: str = "") -> str:
+    """Name what a check, or one of its rules, guarantees. ``check`` is the name of its result."""
+    name = CheckName.parse(check)
+    if name.id not in BUNDLED_CHECKS:
+        return name.id
+    if "that" in BUNDLED_CHECKS[name.id].parameters:
+        return name.function or check
+    if rule and name.id in MAIN_RULES:  # the other rules of a replicated log have readable ids
+        return MAIN_RULES[name.id].get(rule) or _OTHER_RULES.get(rule, rule)
+    return _CHECKS.get(name.id, name.id.replace("-", " "))
+
+
+def needs_whole_run(check: str) -> bool:
+    """Return whether a check may fail only because a run is not over, as a user's function may."""
+    return check in _CHECKS_OF_THE_END or check not in BUNDLED_CHECKS
+
+
+def check_so_far(run: RunResult) -> RunResult:
+    """Return a run in progress with the results of the checks that do not need the whole run."""
+    specs = tuple(spec for spec in run.scenario.checks if not needs_whole_run(spec.id))
+    partial = replace(run, scenario=replace(run.scenario, checks=specs))
+    # Only an extension of the run can confirm what the implicit `recovers` suspects.
+    return replace(run, checks=[one for one in evaluate_checks(partial) if one[0] != recovers.NAME])
