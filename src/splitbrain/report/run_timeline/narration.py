@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from splitbrain.report.run_timeline import read_facts, summarize
+from splitbrain.report.run_timeline import progress, read_facts, summarize
 from splitbrain.report.run_timeline.facts import Fact, group_by
 from splitbrain.report.run_timeline.record import RunRecord
 
@@ -33,11 +33,7 @@ def narrate(record: RunRecord, *, is_over: bool = True) -> list[dict[str, Any]]:
     # Each wording reads its whole line, so one long line would take minutes.
     size = max(_FACTS_PER_LINE, len(facts) // MAX_LINES + 1)
     places = {fact: place for place, fact in enumerate(facts)}
-    lines = [
-        line[start : start + size]
-        for line in summarize(facts, MAX_LINES)
-        for start in range(0, len(line), size)
-    ]
+    lines = [part for line in summarize(facts, MAX_LINES) for part in _split(line, size)]
     lines.sort(key=lambda line: places[line[0]])
     times = [
         sorted({us for fact in line for us in (fact.at_us, fact.until_us) if us is not None})
@@ -52,6 +48,12 @@ def narrate(record: RunRecord, *, is_over: bool = True) -> list[dict[str, Any]]:
     ]
 
 
+def _split(line: list[Fact], size: int) -> list[list[Fact]]:
+    if progress.is_running_count(line):
+        return [line]
+    return [line[start : start + size] for start in range(0, len(line), size)]
+
+
 def _sample(times: Sequence[int], limit: int) -> Sequence[int]:
     """Choose at most ``limit`` of the times evenly, including the first and the last."""
     if len(times) <= limit:
@@ -60,6 +62,10 @@ def _sample(times: Sequence[int], limit: int) -> Sequence[int]:
 
 
 def _word(facts: Sequence[Fact], times: Sequence[int]) -> Iterator[tuple[int, int, str]]:
+    if progress.is_running_count(facts):
+        latest = {fact.at_us: fact.text for fact in facts}
+        yield from ((now, now, latest[now]) for now in times)
+        return
     unfinished = [replace(fact, until_us=None, is_ongoing=True) for fact in facts]
     previous = None
     for now in times:

@@ -77,6 +77,11 @@ def spread_facts(record: RunRecord) -> Iterator[Fact]:
             yield fact
 
 
+def is_running_count(facts: Sequence[Fact]) -> bool:
+    """Return whether the facts tell of one update's spread, so that each replaces the last."""
+    return all(one.describe is _describe_spread and one.label == facts[0].label for one in facts)
+
+
 def find_origins(record: RunRecord) -> list[tuple[int, str]]:
     """Return when and where each rumor started."""
     learned = (one for one in record.honest if documented_kind(one[2]) == "Learned")
