@@ -214,7 +214,7 @@ def test_other_protocol_opens_in_panels_with_large_text(open_page):
 
 
 def test_playground_of_thirteen_nodes_falls_back_and_keeps_running(browser):
-    playground = PLAYGROUNDS["gossip"]
+    playground = PLAYGROUNDS["heartbeat"]
     room = Room(Session(playground.scenario({"nodes": 13})), playground=playground)
     for server in serving(room):
         page = browser.new_page()
@@ -235,7 +235,7 @@ def test_starter_is_drawn_as_its_trace_says(open_page, name, tmp_path):
     result = run(next(tmp_path.glob("*.yaml")))
     page = show(open_page, result)
     if len(result.scenario.nodes) > 12:
-        assert "topology" in panels(page)
+        assert page.locator(".dots").is_visible()  # test_dots.py compares them with the trace
     else:
         assert_picture_shows_trace(page, events_of(result))
     page.close()

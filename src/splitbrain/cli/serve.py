@@ -232,6 +232,8 @@ def with_server(
         try:
             server = _server(room, keeper, address, port)
             stays = stays or out is not None
+            if guiding is None and not as_json:
+                _note_size(room)
             yours = _announce(server, folder, as_json=as_json)
             with _open_in_browser(yours, folder) if opens else nullcontext():
                 _until_stopped(server)
@@ -247,6 +249,14 @@ def with_server(
             print_text(f"{file}  {name}")
         print_text(with_trust(f"run again: splitbrain run {quote(str(file))}"))
         note(f"To resume this session, repeat the command with --out {quote(str(folder))}")
+
+
+def _note_size(room: Room) -> None:
+    from splitbrain.views.viewer.network import MAX_NODES, size_notice
+
+    is_large = len(room.session.branch.scenario.nodes) > MAX_NODES  # building the page takes time
+    if is_large and (notice := size_notice(room.data().page.about)):
+        note(notice)
 
 
 @contextmanager

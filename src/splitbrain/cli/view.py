@@ -83,6 +83,7 @@ def command(
     --set and --mistake apply only to a scenario.
     """
     from splitbrain.scenarios.runs.manifest import check_file
+    from splitbrain.views.viewer.network import size_notice
 
     place, span = parse_position(at), read_window(window)
     if out is not None:
@@ -108,6 +109,8 @@ def command(
     print_result(as_json, found, [str(page)])
     if not (as_json or quiet):
         note(_size(data.about, size))
+        if notice := size_notice(data.about):
+            note(notice)
     if opens:
         show_page(page)
     if stopped is not None:

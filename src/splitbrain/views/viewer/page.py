@@ -40,7 +40,8 @@ _ORDER = """
     playground playground_time playground_space playground_network playground_picture
     playground_parts playground_messages playground_timeouts playground_marks
     playground_guarantees
-    playground_raft playground_commit playground_detectors playground_gossip playground_protocols
+    playground_raft playground_commit playground_detectors playground_gossip
+    playground_dots playground_protocols
     playground_opening playground_cluster follow
     explanation_bars explanation_diagram explanation
     page

@@ -81,6 +81,7 @@ _GOSSIP_TIMEOUT = Parameter(
 )
 _MODE = Parameter("Mode", "parameters.mode", ("push", "pull", "push-pull"))
 _FANOUT = Parameter("Fanout", "parameters.fanout", (1, 2, 3))
+_NODES = Parameter("Nodes", "nodes", (10, 20, 50, 100, 200, 500, 1000))
 _PRE_VOTE = Parameter("PreVote", "parameters.pre_vote", (False, True))
 _CHECK_QUORUM = Parameter("CheckQuorum", "parameters.check_quorum", (False, True))
 _COOPERATIVE = Parameter("Cooperative termination", "parameters.cooperative", (False, True))
@@ -114,7 +115,7 @@ PLAYGROUNDS = {
     for one in (
         Playground("heartbeat", "Heartbeat", 0.5, (_TIMEOUT, _LOSS)),
         Playground("phi-accrual", "Phi accrual", 0.5, (_THRESHOLD, _LOSS, _JITTER)),
-        Playground("gossip", "Gossip", 0.5, (_MODE, _FANOUT)),
+        Playground("gossip", "Gossip", 0.5, (_MODE, _FANOUT, _NODES)),
         Playground("raft", "Raft", 0.05, (_PRE_VOTE, _CHECK_QUORUM), (_FIGURE_7,)),
         Playground("two-phase-commit", "Two-phase commit", 0.05, (_COOPERATIVE,)),
         Playground("gossip-heartbeat", "Gossip heartbeat", 0.5, (_GOSSIP_TIMEOUT, _FANOUT)),

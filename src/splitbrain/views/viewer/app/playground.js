@@ -14,7 +14,7 @@ const cluster = () => sb.playground.cluster();
 const isOpen = () => sb.openPanels().includes('playground');
 const button = (label, onclick, more = {}) => el('button', { type: 'button', onclick, data: { key: label }, ...more }, label);
 const playbackUs = (seconds, speed = sb.speed) => Math.round(seconds * speed * 1e6);
-const lookahead = (us) => `${Math.round(us) + playbackUs(LOOKAHEAD_S)}us`;
+const lookahead = (us) => `${Math.round(us) + sb.playground.affordable(playbackUs(LOOKAHEAD_S))}us`;
 
 const parts = {};
 const part = (name, tag = 'div', more = {}) => (parts[name] = el(tag, { class: name, ...more }));
@@ -78,7 +78,7 @@ sb.playground.act = (act) => cluster()?.act(act) ?? change(() => ({ do: 'act', a
 const extend = (us = sb.now) => {
   if (!given() || cluster() || !sb.mayAct()) return;
   const { stop_us: stop, duration_us: end } = sb.live.state;
-  if (extending || stop >= end || us + playbackUs(LOOKAHEAD_S / 4) < stop) return;
+  if (extending || stop >= end || us + sb.playground.affordable(playbackUs(LOOKAHEAD_S)) / 4 < stop) return;
   extending = true;
   sb.tell({ do: 'run', until: lookahead(us) }).finally(() => {
     extending = false;
@@ -178,7 +178,7 @@ const slider = (label, values, current, words, choose, enabled = sb.mayAct()) =>
 const parameter = ({ label, path, values, words }) => {
   const current = sb.playground.setting(path);
   const shown = words[values.indexOf(current)] ?? { true: 'on', false: 'off' }[current] ?? String(current);
-  return slider(label, values, current, shown, (value) => change(() => ({ do: 'set', path, value })));
+  return slider(label, values, current, shown, (value) => sb.playground.set(path, value));
 };
 
 // Another start may have other nodes than the page was served with.
@@ -239,7 +239,7 @@ const advice = () => {
   if (ending) return ending;
   if (cluster() && !sb.refused) return cluster().advice();
   if (problem) return el('b', { class: 'wrong', role: 'alert' }, problem);
-  if (sb.live?.acts) return 'Click a node or a message to act on it. Draw a line to split the network.';
+  if (sb.live?.acts) return `Click a node${sb.playground.isDots() ? '' : ' or a message'} to act on it. Draw a line to split the network.`;
   if (result?.verdict === 'unknown' && !given()) return el('span', { title: result.why }, `Inconclusive: ${result.why}`);
   return !given() && 'Idle time is skipped. Click a line of “What happened” to go there.';
 };

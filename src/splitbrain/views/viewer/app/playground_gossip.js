@@ -1,8 +1,10 @@
 // The view of rumor spreading, from the observation Learned.
 
-const { nodes } = sb.playground;
+const { el } = sb;
+const { nodes, setting } = sb.playground;
 const { nextTimer, sendingTimers, isQuietRunOf, tone, chart, accepts } = sb.viewParts;
 const MAX_NAMES = 7; // characters of rumor names that fit in a node
+const KEPT_LOOKS = [['text/0', '9 5'], ['text/4', '2 6'], ['text/3', '14 5 2 5']]; // a tone and dashes for each kept curve
 
 const rumors = () => (sb.run.series.coverage?.rumors ?? []).map((one, at) => ({ ...one, tone: tone(at + 1), count: sb.lastAtMost(one.t, sb.now) + 1 })).filter(({ count }) => count);
 const rumorName = (number) => String.fromCharCode(65 + (number % 26)) + (Math.floor(number / 26) || '');
@@ -26,6 +28,80 @@ const curves = (from) => rumors().slice(-3).map(({ rumor, tone: color, t, count 
   return [rumor, color, steps.slice(Math.max(0, steps.findLastIndex(([us]) => us < from)))];
 });
 
+// -- the S-curve --------------------------------------------------------------------------------
+
+let shown = null; // the latest rumor's curve, as far as it has been drawn
+let kept = []; // such curves of earlier settings
+
+const settings = () => [setting('parameters.mode'), setting('parameters.fanout') && `fanout ${setting('parameters.fanout')}`, `${nodes().length.toLocaleString('en')} nodes`].filter(Boolean).join(', ');
+
+sb.on('load', () => {
+  if (!shown || shown.settings === settings()) return;
+  const others = kept.filter((curve) => ![shown.settings, settings()].includes(curve.settings)).slice(1 - KEPT_LOOKS.length);
+  const [color, dashes] = KEPT_LOOKS.find(([free]) => !others.some((curve) => curve.color === free));
+  [kept, shown] = [[...others, { ...shown, run: null, label: shown.settings, color, dashes }], null];
+});
+
+/** Returns a rumor's curve so far. Its `times` count from the rumor's start. */
+const spread = ({ rumor, tone: color, t, count }) => ({
+  settings: settings(), label: kept.length ? settings() : `“${sb.short(rumor, 20)}”`, color,
+  times: t.slice(0, count).map((us) => us - t[0]), age: sb.now - t[0], total: sb.run.series.coverage.nodes,
+});
+
+const seconds = (us) => `${+(us / 1e6).toPrecision(3)} s`;
+
+/** Draws the share of the nodes against a rumor's age, so that any two curves can be compared. The bands are the latest rumor's partitions. */
+const sCurves = (all) => {
+  const longest = Math.max(20 * sb.playground.beat(), ...all.map(({ times }) => 1.05 * times.at(-1)));
+  const power = 10 ** Math.floor(Math.log10(longest / 5));
+  const step = [1, 2, 3, 4, 5, 6, 8, 10].find((digit) => 5 * digit * power >= longest) * power;
+  const x = (us) => +(50 + 90 * Math.max(0, Math.min(5, us / step))).toFixed(1);
+  const y = (share) => +(205 - 185 * share).toFixed(1);
+  const start = rumors().at(-1)?.t[0] ?? sb.now;
+  const bands = sb.run.faults.filter(({ cut }) => cut.length).map((fault) => [fault.from_us, fault.until_us ?? Infinity].map((us) => x(Math.min(us, sb.now) - start))).filter(([from, until]) => from < until);
+  const line = ({ times, age, total, color, dashes }) => {
+    const points = [...times.flatMap((us, at) => [[us, at], [us, at + 1]]), [age, times.length]].map(([us, count]) => [x(us), y(count / total)]);
+    return el('g', { class: 'curve', style: { color: sb.color(color) } }, el('polyline', { points: points.join(' '), 'stroke-dasharray': dashes }));
+  };
+  return el(
+    'svg', { class: 'chart', viewBox: '0 0 530 250', role: 'img', 'aria-label': 'Chart' },
+    el('g', { class: 'bands' }, bands.map(([from, until]) => el('rect', { x: from, y: y(1), width: until - from, height: y(0) - y(1) }))),
+    bands.slice(-1).map(([from]) => el('text', { class: 'band', x: Math.min(440, from), y: 14 }, 'partition')),
+    [0, 0.5, 1].map((share) => [el('path', { class: 'grid', d: `M50,${y(share)}h450` }), el('text', { x: 46, y: y(share) + 5, 'text-anchor': 'end' }, `${100 * share}%`)]),
+    [0, 1, 2, 3, 4, 5].map((at) => el('text', { x: x(at * step), y: 224, 'text-anchor': 'middle' }, seconds(at * step))),
+    el('text', { x: 275, y: 244, 'text-anchor': 'middle' }, 'time since the rumor started'), all.map(line),
+  );
+};
+
+const curveKey = ({ label, color, dashes, times, total }) => el(
+  'li', { style: { color: sb.color(color) } }, el('svg', { viewBox: '0 0 30 10', 'aria-hidden': 'true' }, el('path', { d: 'M0,5h30', 'stroke-dasharray': dashes })),
+  `${label}: ${times.length === total ? 'all' : `${times.length} of ${total}`} in ${seconds(times.at(-1))}`,
+);
+
+const forget = () => {
+  kept = [];
+  sb.draw();
+};
+
+/** Says so if the page ends before the run does. */
+const pageLimit = () => {
+  const { whole, count, end_us: end, all } = sb.run;
+  if (whole || end >= all.end_us) return null;
+  const remedy = sb.live ? 'Start over, or choose fewer nodes.' : 'splitbrain view --window shows another part.';
+  return el('p', { class: sb.now >= end ? 'limit wrong' : 'limit hint', role: 'status' }, `This page ends at ${seconds(end)}, after ${count.toLocaleString('en')} events. ${remedy}`);
+};
+
+const state = () => {
+  const current = rumors().slice(kept.length ? -1 : -3).map(spread);
+  const isRewound = shown?.run === sb.run && sb.now < shown.now;
+  if (current.length && !isRewound) shown = { ...current.at(-1), run: sb.run, now: sb.now };
+  if (!sb.playground.isDots() && !kept.length) return chart({ maxSpan: 40e6, ticks: [0, Math.round(nodes().length / 2), nodes().length], curves });
+  const [all, rewound] = [[...kept, ...current], sb.playground.rewindNotice()];
+  return [sCurves(all), el('ul', { class: 'curves' }, all.map(curveKey), kept.length > 0 && el('li', {}, el('button', { type: 'button', onclick: forget }, 'Clear'))), rewound && el('p', { role: 'status' }, rewound), pageLimit()];
+};
+
+sb.playground.rumors = rumors;
+
 sb.views.gossip = () => (sb.run.series.coverage || isQuietRunOf('delivered-to-all') ? {
   title: 'How many nodes have the rumor',
   note: 'Push: a node tells random partners. Pull: it asks them.',
@@ -36,5 +112,5 @@ sb.views.gossip = () => (sb.run.series.coverage || isQuietRunOf('delivered-to-al
   node,
   actions: (name) => [accepts('Publish') && ['Start a rumor', { invoke: 'Publish', node: name, with: { rumor: rumorName(rumors().length) } }]],
   message,
-  state: () => chart({ maxSpan: 40e6, ticks: [0, Math.round(nodes().length / 2), nodes().length], curves }),
+  state,
 } : undefined);

@@ -231,4 +231,4 @@ const draw = (labels, messages, drawn) => {
   return [stems, nodes.map(({ shapes }) => shapes), pills, packets(messages, room)];
 };
 
-playground.marks = { draw, pressable, openMenu };
+playground.marks = { draw, pressable, openMenu, nodeMenu };

@@ -44,7 +44,8 @@ const isFirstScreen = () => {
   const { guide, compare, at, decided, picture, whole, live, result } = sb.run;
   const hasFailed = !live && result?.verdict === 'violated';
   if (playground.preset()) return !sb.linksToView();
-  return sb.recorded() && whole && picture !== false && !(guide || compare || at || decided || hasFailed || sb.linksToView());
+  const hasStart = whole || (playground.isDots() && sb.run.first === 0); // many nodes fill a page with events, long after the rumor has spread
+  return sb.recorded() && hasStart && picture !== false && !(guide || compare || at || decided || hasFailed || sb.linksToView());
 };
 
 let speed = null; // the default speed, once the picture has been shown

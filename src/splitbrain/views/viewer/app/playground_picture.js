@@ -41,7 +41,9 @@ const partitionLabel = ({ index }) => {
   return { text: '✕ Heal', attributes };
 };
 
-playground.drawPicture = (svg) => {
+playground.partitionLabel = partitionLabel;
+
+const drawRing = (svg) => {
   const { viewBox, links, clientBoxes } = playground.network;
   const [partitions, inFlight, arrows] = [playground.network.partitions(), playground.inFlight(), suspicions()];
   svg.setAttribute('viewBox', viewBox());
@@ -53,9 +55,11 @@ playground.drawPicture = (svg) => {
   sb.renew(svg, layers.map((layer) => el('g', {}, layer)));
 };
 
+playground.drawPicture = (svg) => (playground.isDots() ? playground.dots.draw : drawRing)(svg);
+
 playground.attachPicture = (svg) => {
   const onScreen = (name) => {
-    const { x, y } = new DOMPoint(...position(name)).matrixTransform(svg.getScreenCTM());
+    const { x, y } = new DOMPoint(...(playground.isDots() ? playground.dots.position : position)(name)).matrixTransform(svg.getScreenCTM());
     return [name, [x, y]];
   };
   sb.drawCut(svg, () => nodes().map(onScreen), (names) => playground.act({ partition: [names] }));

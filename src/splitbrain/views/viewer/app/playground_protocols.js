@@ -10,13 +10,20 @@
 
 // A consensus or commit protocol may embed a failure detector, and a detector may spread rumors.
 const FAMILIES = ['raft', 'commit', 'detector', 'gossip'];
-const MAX_NODES = 12; // must agree with network.py
+const MAX_NODES = 12; // these two must agree with network.py
+const MAX_DOTS = 1000;
+
+const isLarge = () => sb.run.header.nodes?.length > MAX_NODES;
+
+/** Returns whether the nodes are drawn as dots, which only the view of gossip can do. */
+sb.playground.isDots = sb.viewParts.perRun(() => isLarge() && sb.run.header.nodes.length <= MAX_DOTS && Boolean(sb.views.gossip()));
 
 /** Returns whether the picture has room for the run's nodes. */
-sb.playground.hasRoom = () => sb.run.header.nodes?.length <= MAX_NODES;
+sb.playground.hasRoom = () => sb.run.header.nodes?.length <= MAX_NODES || sb.playground.isDots();
 
 /** Returns the view that fits the run, or undefined if none does. */
 sb.playground.view = sb.viewParts.perRun(() => {
+  if (sb.playground.isDots()) return { ...sb.views.gossip(), legend: sb.playground.dots.legend };
   const view = FAMILIES.reduce((found, family) => found ?? sb.views[family](), undefined);
   if (!view) return undefined;
   const messages = view.messageKey ?? sb.playground.messageKey();

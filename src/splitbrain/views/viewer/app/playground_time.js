@@ -5,6 +5,10 @@ const HOP_S = 0.6; // seconds of playback that the median message takes
 const IDLE_HOPS = 2.5; // a quiet period plays no longer than this many messages in a row
 const LOSS_HOPS = 0.3; // how long the mark of a lost message stays
 const DEFAULT_LATENCY_US = 1e4; // of a run without messages
+const HALF_SPREAD_BEATS = 15; // among dots, a rumor gets half of its way in this many beats
+const LOOKAHEAD_NODE_US = 5e9; // the cost of simulating is the time multiplied by the nodes: 5 s of 1,000 nodes
+const RERUN_NODE_US = 4e10;
+const NOTICE_US = 2e6;
 const MAX_MESSAGES = 300;
 const OBSERVES = 4; // a flag of event_columns.py
 
@@ -29,6 +33,9 @@ const activeTimes = () => {
   return sb.t.filter((_, i) => isActive[i]);
 };
 
+/** Among dots, only the news and the faults can be seen. */
+const visibleTimes = () => Float64Array.from([...(sb.run.series.coverage?.rumors ?? []).flatMap(({ t }) => t), ...sb.run.faults.flatMap((fault) => [fault.from_us, fault.until_us ?? fault.from_us])]).sort();
+
 const measures = new WeakMap(); // by run
 const measured = () => measures.get(sb.run) ?? measures.set(sb.run, {}).get(sb.run);
 
@@ -38,10 +45,16 @@ playground.latency = () => {
   return measured().latency;
 };
 
+/** Returns the time that plays in `HOP_S`. The ring follows messages, whereas dots follow a rumor through its rounds. */
+playground.beat = () => {
+  const times = playground.isDots() && !playground.preset() && sb.run.series.coverage?.rumors[0].t;
+  return Math.max(playground.latency(), times ? (times[times.length >> 1] - times[0]) / HALF_SPREAD_BEATS : 0);
+};
+
 /** Returns the default speed in simulated seconds per second: 1, 2 or 5 times a power of ten. */
 playground.speed = () => {
   if (playground.preset()) return playground.preset().speed;
-  const exact = playground.latency() / 1e6 / HOP_S;
+  const exact = playground.beat() / 1e6 / HOP_S;
   const power = 10 ** Math.floor(Math.log10(exact));
   const rounded = [1, 2, 5, 10].find((digit) => exact / power < 1.5 * digit) * power;
   return Math.max(1e-4, Math.min(2, Number(rounded.toPrecision(1))));
@@ -53,17 +66,47 @@ playground.skipsIdle = () => playground.isShown() && !playground.preset();
 /** Returns the time that playback reaches when it has `budget` µs to spend. Idle time costs less. */
 sb.advance = (budget) => {
   if (!playground.skipsIdle()) return sb.now + budget;
-  measured().active ??= activeTimes();
+  measured().active ??= playground.isDots() ? visibleTimes() : activeTimes();
   const { active } = measured();
   let [now, left] = [sb.now, budget];
   for (let at = sb.lastAtMost(active, now); at < active.length; at += 1) {
     const [from, until] = [active[at] ?? sb.from_us, active[at + 1] ?? sb.run.end_us];
-    const rate = Math.max(1, (until - from) / (IDLE_HOPS * playground.latency()));
+    const rate = Math.max(1, (until - from) / (IDLE_HOPS * playground.beat()));
     if (now + left * rate <= until) return now + left * rate;
     left -= (until - now) / rate;
     now = until;
   }
   return now;
+};
+
+// -- the cost of many nodes ---------------------------------------------------------------------
+
+let nextCount = 0; // the number of nodes, while a change of it is under way
+
+/** Limits a time to simulate in advance, because every action waits for it. */
+playground.affordable = (us) => Math.min(us, Math.round(LOOKAHEAD_NODE_US / Math.max(nextCount, sb.run.header.nodes.length)));
+
+let wentBack = null; // the time to which a change of a setting last went back
+
+/** Returns why the time has jumped, for a while after it has. */
+playground.rewindNotice = () => {
+  if (Math.abs(sb.now - wentBack) > NOTICE_US) wentBack = null;
+  return wentBack !== null && `Back at ${sb.time(wentBack, 1)}: the whole run would take too long to repeat.`;
+};
+
+/** Changes a setting, which repeats the run. Minutes of many nodes would take too long, so that run resumes at its first rumor, or at 0. */
+playground.set = async (path, value) => {
+  wentBack = null;
+  if (path === 'nodes' || playground.isDots()) {
+    nextCount = path === 'nodes' ? value : sb.run.header.nodes.length;
+    const us = [sb.now, sb.run.series.coverage?.rumors[0].t[0], 0].find((one) => one * nextCount <= RERUN_NODE_US);
+    if (us < sb.now) wentBack = us;
+    sb.goTime(us);
+    const until = `${Math.round(us) + playground.affordable(1e7)}us`;
+    playground.change(() => ({ do: 'run', until }));
+  }
+  await playground.change(() => ({ do: 'set', path, value }));
+  nextCount = 0;
 };
 
 // -- messages -----------------------------------------------------------------------------------
