@@ -10,6 +10,7 @@ from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.registry import evaluate_checks
+from splitbrain.scenarios.checks.violation_kinds import NO_EXCEPTION
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -27,13 +28,13 @@ MAIN_RULES: Mapping[str, Mapping[str, str]] = {
     "replicated-log": {
         "election safety": "one leader per term",
         "log matching": "logs match",
-        "leader completeness": "leaders have all commits",
+        "leader completeness": "no commit is lost",
         "state machine safety": "one command per index",
         "one value per slot": "one value per slot",
     },
     "raft-logs": {
         "log-matching": "logs match",
-        "leader-completeness": "leaders have all commits",
+        "leader-completeness": "no commit is lost",
         "state-machine-safety": "one command per index",
     },
     "atomic-commit": {
@@ -43,7 +44,12 @@ MAIN_RULES: Mapping[str, Mapping[str, str]] = {
     },
 }
 """For a check that combines several guarantees, the words for each by the id of its rule."""
-_OTHER_RULES = {"AC2": "decisions are final", "AC4": "commit if all vote yes and nothing fails"}
+_OTHER_RULES = {
+    "AC2": "decisions are final",
+    "AC4": "commit if all vote yes and nothing fails",
+    "terms are monotone": "terms never decrease",
+    "commit is monotone": "commit indexes never decrease",
+}
 _CHECKS = {
     **_DETECTOR,
     "strong-accuracy": "no live node is suspected",
@@ -62,6 +68,8 @@ _CHECKS_OF_THE_END = frozenset(
 def name_guarantee(check: str, rule: str = "") -> str:
     """Name what a check, or one of its rules, guarantees. ``check`` is the name of its result."""
     name = CheckName.parse(check)
+    if rule == NO_EXCEPTION.id:
+        return "the code runs without errors"
     if name.id not in BUNDLED_CHECKS:
         return name.id
     if "that" in BUNDLED_CHECKS[name.id].parameters:

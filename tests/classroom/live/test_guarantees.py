@@ -13,8 +13,10 @@ from splitbrain.classroom.site.offline_classroom import TabRoom
 from splitbrain.report.explanation import explain
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.guarantees import MAIN_RULES
+from splitbrain.scenarios.checks.violation_kinds import error_as_violation
 from splitbrain.scenarios.loader import from_bytes
 from splitbrain.scenarios.runner import run_scenario
+from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.validation import FieldError
 from splitbrain.views.viewer.guarantees import guarantees_data
 from splitbrain.views.viewer.page_data import page_data
@@ -138,3 +140,9 @@ def test_guarantee_of_several_rumors_holds_only_if_it_does_for_each():
     verdicts = {"a": "unknown", "b": "ok"}
     checks = [{"check": f"delivered-to-all[{r}]", "verdict": one} for r, one in verdicts.items()]
     assert [one["held"] for one in guarantees_data(checks, None)["listed"]] == [False]
+
+
+def test_exception_of_a_stored_run_is_not_listed_as_something_that_must_hold():
+    kind, found = error_as_violation(RunError("n1 failed"), 5)
+    (listed,) = guarantees_data([{"check": kind, **found.to_json()}], None)["listed"]
+    assert (listed["text"], listed["violated_us"]) == ("the code runs without errors", 5)

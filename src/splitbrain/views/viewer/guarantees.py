@@ -65,11 +65,7 @@ def _guarantees_of(check: CheckJson) -> Iterator[tuple[str, bool, int | None]]:
     main = MAIN_RULES.get(CheckName.parse(name).id, ())
     rules = [rule for rule in main if rule in counts and rule not in skipped]
     for rule in rules:
-        is_violated = rule == check.get("rule")
-        yield (
-            name_guarantee(name, rule),
-            is_ok and counts[rule] > 0,
-            violated_us if is_violated else None,
-        )
+        held = is_ok and counts[rule] > 0
+        yield name_guarantee(name, rule), held, violated_us if rule == check.get("rule") else None
     if not rules:
-        yield name_guarantee(name), is_ok, violated_us
+        yield name_guarantee(name, "" if main else check.get("rule", "")), is_ok, violated_us

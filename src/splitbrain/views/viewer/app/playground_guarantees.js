@@ -30,8 +30,8 @@ const line = () => {
 const banner = ({ text, check, us, happened }) => el(
   'div', { class: 'violation', role: 'alert' },
   el('b', { title: `The check ${check}` }, `✗ Violated: ${text}`),
-  el('button', { type: 'button', onclick: () => playground.seek(us) }, `Rewind to ${sb.time(us)}`),
   el('p', { title: happened }, happened),
+  el('button', { type: 'button', onclick: () => playground.seek(us) }, `Rewind to ${sb.time(us)}`),
 );
 
 /** Adds a halo and a sign to the violators. Drawing the picture again removes them. */
