@@ -36,7 +36,7 @@ PLACEHOLDER = re.compile(
     r"RUN|NAME|LINK|mine\.lab|my-scenario|bug-report|jepsen|store/|\| source|--on grpc"
 )
 """Matches commands that need the reader's files or shell, or that tests/grpc_runner covers."""
-TOO_LONG = re.compile(r"--num-seeds 10000|--symmetry|nodes=10,40,70,100")
+TOO_LONG = re.compile(r"--num-seeds 10000|nodes=10,40,70,100")
 NOT_RUN = ("benchmarks", "classic-bugs", "cluster", "reproduce", "servers", "tune")
 """Pages whose commands serve, download or take minutes; only their options are checked here.
 
@@ -220,13 +220,6 @@ def test_shown_exit_code_matches_the_scenario_verdict(line: str, name: str) -> N
 @pytest.mark.parametrize(("line", "name"), LIBRARY_RUNS)
 def test_library_scenario_exits_as_shown(line: str, name: str, tmp_path: Path) -> None:
     check_command(line, "", tmp_path)
-
-
-@pytest.mark.slow
-@pytest.mark.long
-def test_symmetry_example_passes(tmp_path: Path) -> None:
-    ((line, output),) = [pair for pair in commands("model-checking") if "--symmetry" in pair[0]]
-    check_command(line, output, tmp_path)
 
 
 def shown_exit_code(line: str) -> int:
