@@ -42,6 +42,7 @@ def _record_vote(s: Step) -> str | None:
     """
     if s.now.voted_for is not None:
         s.known.votes.setdefault(s.now.term, {})[s.node.id] = s.now.voted_for
+        s.known.votes_cast.add((s.now.term, s.node.id, s.now.voted_for))
     return None
 
 
@@ -82,6 +83,9 @@ def _check_elected_by_majority(s: Step) -> str | None:
     if is_quorum(s.now.configuration, voters | unmonitored):
         return None
     s.supporters = voters | unmonitored
+    for voter, candidate in votes.items():
+        if candidate != me and (term, voter, me) in s.known.votes_cast:
+            return f"leads term {term}, but its voter {voter} has also voted for {candidate}"
     return f"leads term {term} with the votes of {', '.join(sorted(voters)) or 'nobody'}"
 
 

@@ -73,6 +73,7 @@ class ClusterRecord:
         leaders: The leader of each term.
         elected_in: The event that made each term's leader.
         votes: Term → voter → candidate.
+        votes_cast: Every (term, voter, candidate), including votes that were later changed.
         committed: Committed entries by index.
         highest: The highest committed index.
         committed_in: The highest index first committed in each term.
@@ -89,6 +90,7 @@ class ClusterRecord:
         self.leaders: dict[int, str] = {}
         self.elected_in: dict[int, int] = {}
         self.votes: dict[int, dict[str, str]] = {}
+        self.votes_cast: set[tuple[int, str, str]] = set()
         self.committed: dict[int, Any] = {}
         self.highest = 0
         self.committed_in: dict[int, int] = {}

@@ -21,6 +21,8 @@ from splitbrain.protocols.consensus.raft.options import RaftOptions
 from splitbrain.protocols.consensus.raft.server import RaftServer, Role
 from splitbrain.protocols.machines.kv import Append
 from splitbrain.protocols.values import Log, Map
+from splitbrain.scenarios.loader import from_value
+from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.check.replicated_log import RULES, ReplicatedLogInvariants, Rule
 from splitbrain.sim.check.replicated_log.state import Step
 from splitbrain.sim.cluster import Cluster
@@ -497,3 +499,24 @@ def test_every_rule_is_checked_at_each_boot_although_its_field_is_unchanged() ->
     cluster.recover("n2")
     cluster.run_until(500 * MS)
     assert len(checked) == len(NODES) + 1
+
+
+def test_a_leader_whose_voter_changed_its_vote_is_not_said_to_lack_that_vote() -> None:
+    scenario = {
+        "protocol": "raft",
+        "mistake": "vote-not-durable",
+        "parameters": {"pre_vote": False, "sticky_leader": False},
+        "nodes": 3,
+        "link": {"latency": "10ms"},
+        "disk": {"sync": "10us"},  # with a disk, the loss of a vote is no violation by itself
+        "faults": [
+            {"at": "1ms", "fire": "n1", "type": "ElectionTimeout"},
+            {"at": "5ms", "fire": "n2", "type": "ElectionTimeout"},
+            {"at": "12ms", "for": "1ms", "crash": "n3"},  # between the two requests
+        ],
+        "checks": ["replicated-log"],
+        "duration": "100ms",
+    }
+    verdict = run_scenario(from_value(scenario), 1).verdict
+    assert verdict.verdict == "violated"
+    assert "n1 leads term 1, but its voter n3 has also voted for n2" in verdict.why
