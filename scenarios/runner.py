@@ -8,7 +8,7 @@ from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from random import Random
-from typing import Any, Protocol, runtime_checkable
+from typing import Any
 
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain.protocols.contract import kind_of
@@ -25,6 +25,7 @@ from splitbrain.scenarios.checks.violation_kinds import error_as_violation
 from splitbrain.scenarios.model import Scenario, failure_domains
 from splitbrain.scenarios.process.nondeterminism import NondeterminismMonitor
 from splitbrain.scenarios.recovery_probe import Probing, RecoveryProbe
+from splitbrain.scenarios.run_status import announce_if_slow
 from splitbrain.scenarios.runs.fault_targets import target_rules
 from splitbrain.scenarios.runs.result import Observation, RunResult, header
 from splitbrain.scenarios.simpy_processes import attach_simpy_processes
@@ -70,14 +71,6 @@ SLICES = 200
 _STARTUP_SLICE_US = 100_000
 
 Progress = Callable[[int, int], None]
-
-
-@runtime_checkable
-class StartupProgress(Protocol):
-    """A `Progress` callback that also follows start-up, whose length is not known in advance."""
-
-    def starting(self, now_us: int, awaited: Sequence[NodeId]) -> None:
-        """Take the simulated time, and the nodes that are not ready yet."""
 
 
 def full_plan(scenario: Scenario, cluster: Cluster) -> Plan:
@@ -166,11 +159,9 @@ class ActiveRun:
         """The time at which the run ends. During start-up, this is a lower bound."""
         return self.cluster.startup.earliest_end_us(self.scenario.duration_us)
 
-    def finish_startup(self, progress: object = None) -> None:
+    def finish_startup(self) -> None:
         """Simulate until the nodes are ready or out of time, so that `end_us` is exact."""
         while self.cluster.startup.awaited and self.cluster.now < self.end_us:
-            if isinstance(progress, StartupProgress):
-                progress.starting(self.cluster.now, self.cluster.startup.awaited)
             self.cluster.run_until(min(self.end_us, self.cluster.now + _STARTUP_SLICE_US))
 
     def branch(self, name: str, *, faults: bool = True) -> None:
@@ -296,6 +287,7 @@ def begin(
         attach_simpy_processes(scenario, injector)
     if prepare is not None:
         prepare(cluster)
+    announce_if_slow(cluster, scenario, seed)
     if start:
         try:
             cluster.start()
@@ -506,7 +498,7 @@ def _additional_runs(
 
 def _advance(run: ActiveRun, progress: Progress | None, work_us: int) -> None:
     cluster, startup = run.cluster, run.cluster.startup
-    run.finish_startup(progress)
+    run.finish_startup()
     if progress is None or startup.awaited:
         cluster.run_until(run.end_us)
         return

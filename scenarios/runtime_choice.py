@@ -23,6 +23,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any, NamedTuple, NoReturn, TypeVar
 
+from splitbrain._runtime.heartbeat import heartbeat
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.checks.sometimes_assertions import KEY, activate_coverage_conditions
 from splitbrain.scenarios.loader import ScenarioError, scenario_of
@@ -187,6 +188,7 @@ def _report_trial(scenario: Scenario, writer: int) -> NoReturn:
     try:
         gc.freeze()  # the parent's finalizers may wait for threads that a child lacks
         sys.stdout = sys.stderr = open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115
+        heartbeat.descriptor = os.dup(heartbeat.descriptor)  # a slow trial still shows progress
         for fd in (1, 2):
             os.dup2(sys.stdout.fileno(), fd)
         os.write(writer, pickle.dumps(_first_refusal(scenario)))

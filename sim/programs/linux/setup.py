@@ -15,6 +15,7 @@ from collections.abc import Callable, Mapping
 from contextlib import closing
 from zlib import crc32
 
+from splitbrain._runtime.heartbeat import heartbeat
 from splitbrain.sim.programs.command.keys import Launch
 from splitbrain.sim.programs.linux.disk.file_mirror import Mirror
 from splitbrain.sim.programs.linux.disk.file_storage import EPOCH_NS, Storage
@@ -44,14 +45,16 @@ def initial_storage(
     if key not in _cache:
         storage, refused = Storage.from_templates(*contents), list[str]()
         for index, executable in enumerate(executables):
+            heartbeat.setup = command = shlex.join(launch.setup[index])
             try:
                 _run_command(executable, hostname, hosts, index, storage, refused)
             except Unsupported as reason:
                 for what in refused:
                     on_refusal(what)
-                command = shlex.join(launch.setup[index])
                 reason.args = (f"was not started: its setup `{command}` {reason}",)
                 raise
+            finally:
+                heartbeat.setup = ""
         if len(_cache) >= _MAX_CACHED:
             del _cache[next(iter(_cache))]
         _cache[key] = storage, refused

@@ -14,6 +14,7 @@ from typing import IO, TYPE_CHECKING, Any, TypeVar
 
 import click
 
+from splitbrain._runtime.heartbeat import heartbeat
 from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain.cli.early_restart import pin_for_argument
 from splitbrain.report.sanitize import echo, printable_json
@@ -23,6 +24,7 @@ if TYPE_CHECKING:
 
     from splitbrain.scenarios.runs.run_directory import StoredRun
 
+_HEARTBEAT_S = 5.0
 F = TypeVar("F", bound=Callable[..., Any])
 FOLDERS = ("library", "incidents", "hunts", "lessons")
 """The folders of bundled scenarios. Duplicated here because the loader is slow to import."""
@@ -72,6 +74,18 @@ def override_options(function: F) -> F:
         return function(changes=(*changes, *seeded_bug), **given)
 
     return set_option(mistake_option(merged))  # type: ignore[return-value]
+
+
+def quiet_option(function: F) -> F:
+    """Add ``--quiet``. Without it or ``--json``, a slow run of programs says what it is doing."""
+
+    @wraps(function)
+    def announced(*args: Any, **given: Any) -> Any:
+        is_silent = given["quiet"] or given.get("as_json")
+        with nullcontext() if is_silent else heartbeat.every(_HEARTBEAT_S):
+            return function(*args, **given)
+
+    return _quiet_flag(announced)  # type: ignore[return-value]
 
 
 def json_option(function: F) -> F:
@@ -143,7 +157,7 @@ def trust_option(stored_code: str | None = None) -> Callable[[F], F]:
     )
 
 
-quiet_option = click.option(
+_quiet_flag = click.option(
     "-q", "--quiet", is_flag=True, help="Do not print progress or informational messages."
 )
 verbose_option = click.option(

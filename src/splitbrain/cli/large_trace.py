@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from splitbrain.cli.common import note
@@ -26,14 +25,6 @@ class LargeTraceNotice:
     def watch(self, cluster: Cluster) -> None:
         """Follow the run of this cluster."""
         self._cluster = cluster
-
-    def starting(self, now_us: int, awaited: Sequence[str]) -> None:
-        """Pass on the progress of the servers' start-up."""
-        from splitbrain.scenarios.runner import StartupProgress  # slow to import
-
-        report: object = self._report
-        if isinstance(report, StartupProgress):
-            report.starting(now_us, awaited)
 
     def __call__(self, done_us: int, total_us: int) -> None:
         self._report(done_us, total_us)

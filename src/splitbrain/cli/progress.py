@@ -6,12 +6,13 @@ import os
 import shutil
 import sys
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from importlib.util import find_spec
 
 import click
 
+from splitbrain._runtime.heartbeat import heartbeat
 from splitbrain.cli.common import note
 from splitbrain.report.sanitize import printable
 
@@ -19,7 +20,6 @@ Report = Callable[[int, int], None]
 """A progress callback. It receives the current and the final simulated time, in µs."""
 
 _SILENT_S = 1.0
-_STARTUP_INTERVAL_S = 5.0
 
 
 @contextmanager
@@ -32,26 +32,9 @@ def progress(label: str, *, quiet: bool, what: str = "simulated") -> Iterator[Re
         yield None
     elif _bar_possible():
         with _bar(label) as report:
-            yield _WithStartup(report, label)
+            yield report
     else:
-        yield _WithStartup(_lines(label, what=what), label)
-
-
-class _WithStartup:
-    """A progress callback that also prints a line every few seconds while servers start."""
-
-    def __init__(self, report: Report, label: str) -> None:
-        self._report, self._label, self._shown_s = report, label, time.monotonic()
-
-    def __call__(self, now: int, end: int) -> None:
-        self._report(now, end)
-
-    def starting(self, now_us: int, awaited: Sequence[str]) -> None:
-        from splitbrain.sim.units import format_duration
-
-        if time.monotonic() - self._shown_s >= _STARTUP_INTERVAL_S:
-            self._shown_s, waiting = time.monotonic(), ", ".join(awaited)
-            note(f"{self._label}: {format_duration(now_us)} of start-up, waiting for {waiting}")
+        yield _lines(label, what=what)
 
 
 @contextmanager
@@ -81,7 +64,12 @@ def _bar(label: str) -> Iterator[Report]:
     )
     with rich.Progress(*columns, console=Console(stderr=True), transient=True) as shown:
         task = shown.add_task(label, total=None)
-        yield lambda now, end: shown.update(task, completed=now, total=end)
+
+        def report(now: int, end: int) -> None:
+            heartbeat.postpone()
+            shown.update(task, completed=now, total=end)
+
+        yield report
 
 
 def _lines(
@@ -101,6 +89,7 @@ def _lines(
 
             shown = now - now % max(1, end // 100)  # round down to a whole percent
             done = f"{format_duration(shown)} of {format_duration(end)} {what}"
+            heartbeat.postpone()
             left_s = round((clock() - start) * (end - now) / now)
             note(f"{label}: {25 * quarters}% ({done})" + (f", {left_s} s left" if left_s else ""))
         reported = max(reported, quarters)
@@ -113,6 +102,7 @@ def _lines(
 
 def status(text: str) -> None:
     """Print a status line. On a terminal, it overwrites the previous one."""
+    heartbeat.postpone()
     if sys.stderr.isatty():
         width = shutil.get_terminal_size().columns - 1
         click.echo(f"\r{printable(text)[:width]:<{width}}", err=True, nl=False)

@@ -16,6 +16,7 @@ from functools import partial
 from math import inf
 from pathlib import Path
 
+from splitbrain._runtime.heartbeat import heartbeat
 from splitbrain._runtime.watchdog import progress
 from splitbrain.sim.programs.host.net.stack import Net
 from splitbrain.sim.programs.linux.disk.file_mirror import Mirror
@@ -42,7 +43,7 @@ from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS, name_of_cal
 from splitbrain.sim.programs.linux.tracer.child import ChildSetup
 from splitbrain.sim.programs.linux.tracer.core_calls import Handler, SystemCalls, Thread
 from splitbrain.sim.programs.linux.tracer.executable import Executable, is_built_by_go
-from splitbrain.sim.programs.linux.tracer.monitor import MONITOR, HangDetector
+from splitbrain.sim.programs.linux.tracer.monitor import MONITOR, HangDetector, Task
 from splitbrain.sim.programs.linux.tracer.scheduler import LAST_CALLS, Tracer
 from splitbrain.sim.programs.program import Unsupported
 
@@ -294,9 +295,20 @@ class Container:
             self._main.started_ns = now_ns
         if jump_ns := wall_offset_ns - self.tracer.wall_offset_ns:
             self._timers.follow_clock_jump(self.tracer.threads, jump_ns)
-        wake_ns = self._hangs.run_until_idle(now_ns, wall_offset_ns)
+        heartbeat.traced_command = self._running_command
+        try:
+            wake_ns = self._hangs.run_until_idle(now_ns, wall_offset_ns)
+        finally:
+            heartbeat.traced_command = None
         wake_ns = min(wake_ns, self._timers.next_deadline_ns())
         return None if wake_ns == inf or self.exit_status is not None else int(wake_ns)
+
+    def _running_command(self) -> str:
+        """Return the command line of the running process, or "". Any thread may call this."""
+        with suppress(OSError):  # it has just exited
+            if (thread := self.tracer.running) is not None:
+                return Task.of(thread.id).command
+        return ""
 
     def describe_culprit(self) -> tuple[str, str]:
         """Say what was running when a step failed, whether by a refused call or by a hang.

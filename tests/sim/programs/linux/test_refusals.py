@@ -1,7 +1,8 @@
-"""Calls that fail softly, yields, and what a user sees of a long start-up."""
+"""Calls that fail softly, yields, and Ctrl-C during a long start-up."""
 
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -11,9 +12,8 @@ import pytest
 from click.testing import CliRunner
 
 import splitbrain as sb
-from splitbrain.cli import main, progress
+from splitbrain.cli import main
 from splitbrain.report.explanation import explain
-from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.linux import incarnation
 from splitbrain.sim.programs.linux.syscalls import table
@@ -137,25 +137,12 @@ def test_replay_that_differs_names_rdrand(traced, monkeypatch, tmp_path):
     assert "DIFFERENT" in replayed.stdout and "RDRAND" in replayed.stdout
 
 
-def test_start_up_reports_the_nodes_that_it_waits_for(traced, monkeypatch, capsys):
-
-    monkeypatch.setattr(progress, "_STARTUP_INTERVAL_S", 0)
-    traced.write({"main.sh": "sleep 0.$1; echo up; sleep 9"})
-    scenario = sb.load(traced.scenario("sh main.sh {number}5", {"ready": "up"}, nodes=2))
-    with progress.progress("boot", quiet=False) as report:
-        run_scenario(scenario, 1, progress=report)
-    lines = [line for line in capsys.readouterr().err.splitlines() if "start-up" in line]
-    assert lines[1:] == [
-        "boot: 100ms of start-up, waiting for n1, n2",
-        "boot: 200ms of start-up, waiting for n2",
-    ]
-
-
 @pytest.mark.long
 def test_ctrl_c_during_start_up_stores_the_logs(traced, tmp_path):
     traced.write({"main.sh": "echo recovering; while :; do sleep 0.01; done"})
     traced.write({"a.yaml": json.dumps(traced.scenario("sh main.sh", {"ready": "up"}))})
-    code = "from splitbrain.cli import main, progress; progress._STARTUP_INTERVAL_S = 0; main()"
+    code = "from splitbrain.cli import common, main; from splitbrain._runtime import watchdog; "
+    code += "common._HEARTBEAT_S = 0; watchdog._TICK_S = 0.01; main()"
     command = [sys.executable, "-c", code, "run", "a.yaml", "--out", str(tmp_path / "run")]
     with subprocess.Popen(
         command,
@@ -165,7 +152,7 @@ def test_ctrl_c_during_start_up_stores_the_logs(traced, tmp_path):
         text=True,
         preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
     ) as child:
-        next(line for line in child.stderr if "100ms of start-up" in line)
+        next(line for line in child.stderr if re.search(r"(\d{3}ms|[1-9]s) of start-up", line))
         child.send_signal(signal.SIGINT)
         said = child.stderr.read()
     assert child.returncode == 130
