@@ -23,6 +23,8 @@ from splitbrain.protocols.machines import MACHINES, Machine, grow_only_set, tran
 from splitbrain.protocols.spec import spec_of
 
 MOVED = {
+    "protocols.consensus.pbft.state.PrimaryLate": "protocols.consensus.pbft.replica.PrimaryLate",
+    "protocols.consensus.pbft.state.StatusDue": "protocols.consensus.pbft.replica.StatusDue",
     "protocols.spec.FieldDeclaration": "protocols.api.Declared",
     "sim.programs.python.handle.RecordedCall": "sim.programs.aio.handle.RecordedCall",
     "sim.programs.host.machine_host.Wake": "sim.programs.aio.host.Wake",

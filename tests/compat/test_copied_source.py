@@ -14,6 +14,7 @@ from importlib.util import find_spec
 import pytest
 
 import splitbrain as sb
+from splitbrain.protocols.consensus.pbft.replica import Pbft as BundledPbft
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 from tests.compat.support import HERE
 
@@ -56,6 +57,24 @@ def test_the_imports_of_a_saved_lab_draft_resolve(old_protocols):
         names = names_that_copies_import(ast.parse(file.read_bytes()))
         missing += [f"{path} {name}" for name in names if not hasattr(import_module(path), name)]
     assert not missing, "\n".join(missing)
+
+
+def test_a_lab_draft_of_pbft_from_before_its_split_overrides_without_a_warning(recwarn):
+    """The draft is one class, named like the bundled one, whose bases now define the methods."""
+
+    @sb.process
+    class Pbft:
+        def has_view_change_quorum(self, views):
+            return True
+
+        def join_or_advance_view_change(self, ctx):
+            self.has_view_change_quorum([])
+
+    class ModifiedPbft(Pbft, BundledPbft):
+        pass
+
+    assert [str(one.message) for one in recwarn] == []
+    assert ModifiedPbft(me="n1", members=("n1",)).quorum_has_left([])
 
 
 def events(scenario, bug):

@@ -25,6 +25,7 @@ from splitbrain._compat.inspection import (
 from splitbrain._user_warnings import warn_user
 
 _GUESSES = "__override_guesses__"  # on a user's class: the warnings about it
+_SPLIT_CLASSES = ("Pbft",)  # up to release 0.6, each defined all the methods that it now inherits
 
 
 def is_own_member(
@@ -65,7 +66,8 @@ def is_own_member(
     ):
         return True
 
-    if any(cls.__name__ == owner.__name__ and name in vars(cls) for cls in bundled_classes):
+    namesakes = (cls for cls in bundled_classes if cls.__name__ == owner.__name__)
+    if any(name in vars(cls) or cls.__name__ in _SPLIT_CLASSES for cls in namesakes):
         return False  # a copy of the bundled class, as the browser lab makes
     declared = {one for cls in user_classes for one in declared_names(cls)}
     inherited = {used for _, one in members for used in _methods_used(one)} - declared

@@ -30,7 +30,8 @@ from splitbrain.protocols.consensus.pbft.messages import (
     ViewChange,
     Vote,
 )
-from splitbrain.protocols.consensus.pbft.replica import Pbft, PrimaryLate, check_parameters
+from splitbrain.protocols.consensus.pbft.replica import Pbft, check_parameters
+from splitbrain.protocols.consensus.pbft.state import PrimaryLate
 from splitbrain.protocols.machines.kv import Put
 from splitbrain.protocols.step import Fire, Receive, Send, SetTimer, Start, step
 from splitbrain.protocols.values import make_signed
