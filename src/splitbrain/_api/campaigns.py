@@ -26,7 +26,7 @@ from splitbrain._api.multi_run_results import BatchResult
 from splitbrain.report.campaign import MAX_EXPLAINED_KINDS
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.checks.violation_kinds import SeedsByKind, current_kind
-from splitbrain.scenarios.loader import find
+from splitbrain.scenarios.loader import ScenarioLike, find
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import validate_coverage_conditions
@@ -185,18 +185,9 @@ def campaign(
         >>> result.passed, result.failing_seeds
         (False, (1, 2))
     """
-    if resume and out is None:
-        raise ArgumentError("resume=True needs out, the folder of the campaign to continue")
-    if stop_after is not None and stop_after < 1:
-        raise ArgumentError(
-            f"stop_after: expected at least 1, got {stop_after!r}; it is the number of "
-            "failures after which the campaign stops"
-        )
+    _validate_options(stop_after, out, resume)
     stop, seed_s = Stop(stop_after, seconds(time)), seconds(seed_time)
-    overrides = dotted(changes)
-    scenario = load_with(wanted, overrides)
-    if runtimes := choose_runtimes(scenario, seed_s or 0):
-        scenario, overrides = load_with(scenario, runtimes), {**overrides, **runtimes}
+    scenario, overrides = _load_with_runtimes(wanted, dotted(changes), seed_s)
     source: Path | Scenario
     if isinstance(wanted, str | Path):
         source, name = find(wanted).absolute(), str(wanted)
@@ -208,23 +199,10 @@ def campaign(
         folder, chosen = open_campaign(plan, path, seed_list(seeds), resume=resume)
         pool = pool_for(scenario, workers, on)
         if source is scenario:
-            with folder:  # the summary's commands, and `fixed`, need a scenario file
-                (path / SCENARIO).write_text(yaml_text(dict(scenario.raw)), encoding="utf-8")
-        try:
-            complete = run_on_pool(
-                plan,
-                chosen,
-                folder,
-                pool,
-                stop=stop,
-                seed_s=seed_s,
-                explains=True,
-                resumable=out is not None,
-                announce=lambda line: print(line, file=sys.stderr),
-            )
-        finally:
-            summary = folder.finish()
-        folder.add_explanations(summary, seed_s or 0)
+            _store_scenario(scenario, folder, path)
+        summary, complete = _run_and_explain(
+            plan, chosen, folder, pool, stop=stop, seed_s=seed_s, resumable=out is not None
+        )
         many = read_multi_run_folder(path)
         rates = {kind: known_failure(path, kind) for kind in folder.kinds}
     reissue(summary["warnings"])
@@ -237,6 +215,61 @@ def campaign(
         scenario=scenario,
         _baseline=Baseline(source, overrides, rates, interactive_code(scenario.raw)),
     )
+
+
+def _validate_options(stop_after: int | None, out: str | Path | None, resume: bool) -> None:
+    if resume and out is None:
+        raise ArgumentError("resume=True needs out, the folder of the campaign to continue")
+    if stop_after is not None and stop_after < 1:
+        raise ArgumentError(
+            f"stop_after: expected at least 1, got {stop_after!r}; it is the number of "
+            "failures after which the campaign stops"
+        )
+
+
+def _load_with_runtimes(
+    wanted: ScenarioLike, overrides: Mapping[str, Any], seed_s: float | None
+) -> tuple[Scenario, Mapping[str, Any]]:
+    """Load a scenario and choose its runtimes. Return it, and the overrides with that choice."""
+    scenario = load_with(wanted, overrides)
+    if runtimes := choose_runtimes(scenario, seed_s or 0):
+        return load_with(scenario, runtimes), {**overrides, **runtimes}
+    return scenario, overrides
+
+
+def _store_scenario(scenario: Scenario, folder: Folder, path: Path) -> None:
+    """Write a scenario that has no file, because the summary's commands and `fixed` need one."""
+    with folder:
+        (path / SCENARIO).write_text(yaml_text(dict(scenario.raw)), encoding="utf-8")
+
+
+def _run_and_explain(
+    plan: Campaign,
+    seeds: Sequence[int],
+    folder: Folder,
+    pool: pools.Pool,
+    *,
+    stop: Stop,
+    seed_s: float | None,
+    resumable: bool,
+) -> tuple[dict[str, Any], bool]:
+    """Run the seeds and explain the failures. Return the summary, and whether all seeds ran."""
+    try:
+        complete = run_on_pool(
+            plan,
+            seeds,
+            folder,
+            pool,
+            stop=stop,
+            seed_s=seed_s,
+            explains=True,
+            resumable=resumable,
+            announce=lambda line: print(line, file=sys.stderr),
+        )
+    finally:
+        summary = folder.finish()  # an interrupted campaign also stores its summary
+    folder.add_explanations(summary, seed_s or 0)
+    return summary, complete
 
 
 def first_failing_seed(result: CampaignResult, kind: str | None = None) -> int:

@@ -40,9 +40,19 @@ Invariant = str | Callable[[State], object] | Property
 """A predicate on global states, its ``module:function`` reference, or a named property."""
 
 MODEL_OPTIONS: Mapping[str, object] = {
-    **dict.fromkeys(("crashes", "drops", "duplicates", "partitions", "lose_unsynced"), 0),
-    **{"timeouts": None, "messages": None, "network": None, "clock": "still"},
-    **{"calls": None, "clients": 2, "seed": 1, "twins": ()},
+    "crashes": 0,
+    "drops": 0,
+    "duplicates": 0,
+    "partitions": 0,
+    "lose_unsynced": 0,
+    "timeouts": None,
+    "messages": None,
+    "network": None,
+    "clock": "still",
+    "calls": None,
+    "clients": 2,
+    "seed": 1,
+    "twins": (),
 }
 """The options that derive a model from a scenario, with defaults, in the trace header's order."""
 
@@ -182,20 +192,22 @@ def explore(
     """
     options: dict[str, object] = {
         **MODEL_OPTIONS,
-        **{"crashes": crashes, "drops": drops, "duplicates": duplicates, "partitions": partitions},
-        **{"lose_unsynced": lose_unsynced, "timeouts": timeouts, "messages": messages},
-        **{"network": network, "clock": clock, "calls": calls, "clients": clients},
+        "crashes": crashes,
+        "drops": drops,
+        "duplicates": duplicates,
+        "partitions": partitions,
+        "lose_unsynced": lose_unsynced,
+        "timeouts": timeouts,
+        "messages": messages,
+        "network": network,
+        "clock": clock,
+        "calls": calls,
+        "clients": clients,
         "twins": tuple(twins),
     }
     if isinstance(system, Model):
-        has_bounds = options not in (MODEL_OPTIONS, {**MODEL_OPTIONS, "network": "multiset"})
-        if has_bounds or limits or ignore or changes or out is not None:
-            raise ArgumentError(
-                "search bounds, scenario overrides and `out` cannot be passed together "
-                "with a Model; set bounds on the model itself, as in "
-                "model.but(crashes=1)"
-            )
-        checker = ModelChecker(system)
+        has_other_options = bool(limits or ignore or changes) or out is not None
+        checker = _checker_of_model(system, options, has_other_options)
     else:
         if out is not None:
             check_run_folder(Path(out))
@@ -214,10 +226,30 @@ def explore(
         bug_depth=bug_depth,
     )
     result.exploration.warn_if_pass_is_partial()
-    if out is None or result.run is None:
+    return result if out is None else _save_counterexample(result, Path(out))
+
+
+def _checker_of_model(
+    model: Model, options: Mapping[str, object], has_other_options: bool
+) -> ModelChecker:
+    """Return a checker for a hand-built model, unless options for a scenario were given too."""
+    # "multiset" is what the default network, None, means unless the links are FIFO.
+    has_bounds = options not in (MODEL_OPTIONS, {**MODEL_OPTIONS, "network": "multiset"})
+    if has_bounds or has_other_options:
+        raise ArgumentError(
+            "search bounds, scenario overrides and `out` cannot be passed together "
+            "with a Model; set bounds on the model itself, as in "
+            "model.but(crashes=1)"
+        )
+    return ModelChecker(model)
+
+
+def _save_counterexample(result: ExploreResult, folder: Path) -> ExploreResult:
+    """Store the counterexample, if there is one, and return the result with its folder."""
+    if result.run is None:
         return result
-    save_run(result.run, Path(out))
-    return replace(result, folder=Path(out))
+    save_run(result.run, folder)
+    return replace(result, folder=folder)
 
 
 @dataclass(frozen=True, slots=True)
