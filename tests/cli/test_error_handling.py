@@ -63,6 +63,20 @@ def test_ctrl_c_wrapped_in_an_import_error_exits_with_130(monkeypatch: pytest.Mo
     assert codes == [130]
 
 
+def test_an_internal_error_is_reported_if_explaining_it_imports_the_broken_module(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    broken = "splitbrain.views.plots.errors"  # the error handler needs it too
+
+    def report() -> None:
+        __import__(broken)
+
+    with monkeypatch.context() as patch:
+        patch.setitem(sys.modules, broken, None)
+        assert guard.exit_code_of(report, lambda: False) == 3
+    assert f"internal error: ModuleNotFoundError: import of {broken}" in capsys.readouterr().err
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "args",

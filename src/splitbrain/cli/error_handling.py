@@ -71,7 +71,9 @@ def exit_code_of(run: Callable[[], None], traceback_wanted: Callable[[], bool]) 
             return _exit_code_of(run, traceback_wanted)
     except KeyboardInterrupt:  # a moment before or after the command
         return interrupted()
-    except BaseException:  # reporting failed: stderr is closed, or memory is exhausted
+    except BaseException as error:  # reporting failed, as when it imports a broken module again
+        with contextlib.suppress(BaseException):  # stderr is closed, or memory is exhausted
+            _report_internal_error(error, show=traceback_wanted())
         return INTERNAL
 
 
