@@ -93,9 +93,16 @@ def test_only_a_learner_may_drop_its_accepted_value_and_not_in_a_crash(
 
 
 @pytest.mark.parametrize("name", ["read-your-writes", "monotonic-reads"])
-@pytest.mark.parametrize(("readers", "verdict"), [("bc", "unknown"), ("aa", "ok")])
+@pytest.mark.parametrize(
+    ("readers", "verdict"),
+    [
+        pytest.param(["bob", "carol"], "unknown", id="two other clients read once each"),
+        pytest.param(["alice", "alice"], "ok", id="the writer reads twice"),
+    ],
+)
 def test_session_guarantee_needs_an_instance_although_values_repeat(name, readers, verdict) -> None:
-    calls = [("a", "write"), ("a", "write"), *((client, "read") for client in readers)]
+    """Alice writes 7 twice. A guarantee is tested only if a client reads after its own call."""
+    calls = [("alice", "write"), ("alice", "write"), *((client, "read") for client in readers)]
     history = [
         Operation(
             id=n,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 from splitbrain.protocols.api import MS, SECOND, Map
@@ -35,137 +36,153 @@ from tests.protocols.consensus.raft.single_server import (
 )
 
 
-def ask(sequence: int, *, session: int = 1, acked: int = 0, text: str = "a") -> Request:
-    return Request("c1", session, sequence, Append("x", text), acked)
-
-
-def alone(**options: Any) -> Any:
-    return elected(server(n=1, **options))
-
-
-def answer(s: Any, request: Request, now_us: int = 0) -> Any:
-    (message,) = sent(hear(s, "c1", request, now_us=now_us))
-    return message.outcome
+def outcome_of(leader: RaftServer, request: Request) -> Any:
+    """Deliver a request to a leader that answers at once, and return the outcome."""
+    (response,) = sent(hear(leader, request.client, request))
+    return response.outcome
 
 
 def test_a_repeated_request_has_one_effect_and_one_answer() -> None:
     """§6.3: a number that was executed is answered and not executed again."""
-    s = alone()
-    assert answer(s, ask(1)) == answer(s, ask(1)) == ok("a")
-    assert answer(s, ask(2, acked=1)) == ok("aa")
-    assert len(s.log) == 3  # a no-op and two commands: the copy was answered from memory
+    leader = elected(server(n=1))
+    first = Request("c1", session=1, sequence=1, command=Append("x", "a"), acked=0)
+    second = Request("c1", session=1, sequence=2, command=Append("x", "a"), acked=1)
+    assert outcome_of(leader, first) == ok("a")
+    assert outcome_of(leader, first) == ok("a")
+    assert outcome_of(leader, second) == ok("aa")
+    assert len(leader.log) == 3  # a no-op and two commands: the copy was answered from memory
 
 
 def test_two_copies_in_the_log_have_one_effect() -> None:
-    s = elected(server())
-    accept(s, "n2", 1)
-    hear(s, "c1", ask(1))
-    hear(s, "c1", ask(1))
-    assert len(s.log) == 3
-    twice = accept(s, "n2", 3)
-    assert twice == (Send("c1", Response(1, 1, ok("a"), "n1")),) * 2
-    assert s.machine.items["x"] == "a"
+    leader = elected(server())
+    accept(leader, "n2", index=1)
+    request = Request("c1", session=1, sequence=1, command=Append("x", "a"), acked=0)
+    hear(leader, "c1", request)
+    hear(leader, "c1", request)
+    assert len(leader.log) == 3
+    response = Send("c1", Response(session=1, sequence=1, outcome=ok("a"), leader="n1"))
+    assert accept(leader, "n2", index=3) == (response, response)
+    assert leader.machine.items["x"] == "a"
 
 
 def test_a_new_leader_answers_a_retry_from_the_replicated_sessions() -> None:
     """§8: committed, the reply lost, the leader dead: the next one knows the answer."""
+    request = Request("c1", session=1, sequence=1, command=Append("x", "a"), acked=0)
     old = elected(server())
-    accept(old, "n2", 1)
-    hear(old, "c1", ask(1))
+    accept(old, "n2", index=1)
+    hear(old, "c1", request)
     new = server(me="n2")
-    hear(new, "n1", append(1, (0, 0)))
+    hear(new, "n1", append(term=1, prev=(0, 0)))
     new.log = old.log
-    hear(new, "n1", append(1, (2, 1), commit=2))
+    hear(new, "n1", append(term=1, prev=(2, 1), commit=2))
     elected(new)
-    accept(new, "n3", 3)
-    assert sent(hear(new, "c1", ask(1))) == [Response(1, 1, ok("a"), "n2")]
+    accept(new, "n3", index=3)
+    response = Response(session=1, sequence=1, outcome=ok("a"), leader="n2")
+    assert sent(hear(new, "c1", request)) == [response]
     assert new.machine.items["x"] == "a"
 
 
 def test_acknowledged_answers_are_forgotten_and_their_requests_refused() -> None:
     """A client acknowledges responses up to a sequence number (§6.3)."""
-    s = alone()
-    for sequence in (1, 2, 3):
-        answer(s, ask(sequence, acked=sequence - 1))
-    assert dict(s.sessions["c1"].answers) == {3: ok("aaa").value}
-    assert hear(s, "c1", ask(2)) == ()
-    assert s.machine.items["x"] == "aaa"
+    leader = elected(server(n=1))
+    outcome_of(leader, Request("c1", session=1, sequence=1, command=Append("x", "a"), acked=0))
+    outcome_of(leader, Request("c1", session=1, sequence=2, command=Append("x", "a"), acked=1))
+    outcome_of(leader, Request("c1", session=1, sequence=3, command=Append("x", "a"), acked=2))
+    assert dict(leader.sessions["c1"].answers) == {3: "aaa"}
+    delayed = Request("c1", session=1, sequence=2, command=Append("x", "a"), acked=0)
+    assert hear(leader, "c1", delayed) == ()
+    assert leader.machine.items["x"] == "aaa"
 
 
 def test_numbers_may_have_gaps_and_come_late() -> None:
-    s = alone()
-    assert answer(s, ask(5)) == ok("a")
-    assert answer(s, ask(2)) == ok("aa")
-    assert answer(s, ask(5)) == ok("a")
+    leader = elected(server(n=1))
+    fifth = Request("c1", session=1, sequence=5, command=Append("x", "a"), acked=0)
+    second = Request("c1", session=1, sequence=2, command=Append("x", "a"), acked=0)
+    assert outcome_of(leader, fifth) == ok("a")
+    assert outcome_of(leader, second) == ok("aa")
+    assert outcome_of(leader, fifth) == ok("a")
 
 
 def test_a_newer_session_replaces_the_older_one() -> None:
-    s = alone()
-    answer(s, ask(1))
-    assert answer(s, ask(1, session=2)) == ok("aa")
-    assert answer(s, ask(1, session=1)) == fail("session-expired")
-    assert s.sessions["c1"].number == 2
+    leader = elected(server(n=1))
+    older = Request("c1", session=1, sequence=1, command=Append("x", "a"), acked=0)
+    newer = Request("c1", session=2, sequence=1, command=Append("x", "a"), acked=0)
+    outcome_of(leader, older)
+    assert outcome_of(leader, newer) == ok("aa")
+    assert outcome_of(leader, older) == fail("session-expired")
+    assert leader.sessions["c1"].number == 2
 
 
 def test_sessions_expire_by_the_time_in_the_log() -> None:
     """Expiry uses the timestamps in the log, so that all servers agree (§6.3)."""
-    s = alone(session_lifetime_us=10 * SECOND)
-    answer(s, ask(1))
+    leader = elected(server(n=1, session_lifetime_us=10 * SECOND))
+    request = Request("c1", session=1, sequence=1, command=Append("x", "a"), acked=0)
+    outcome_of(leader, request)
     for _ in range(201):  # heartbeats, 50 ms apart
-        fire(s, HeartbeatDue())
-    assert answer(s, ask(1)) == ok("a")  # no entry says that time passed
-    hear(s, "c2", Request("c2", 1, 1, Append("y", "b"), 0))
-    assert answer(s, ask(1)) == fail("session-expired")
-    assert answer(s, ask(2)) == fail("session-expired")
-    assert answer(s, ask(1, session=2)) == ok("aa")
+        fire(leader, HeartbeatDue())
+    assert outcome_of(leader, request) == ok("a")  # no entry says that time passed
+    hear(leader, "c2", Request("c2", session=1, sequence=1, command=Append("y", "b"), acked=0))
+    assert outcome_of(leader, request) == fail("session-expired")
+    assert outcome_of(leader, replace(request, sequence=2)) == fail("session-expired")
+    assert outcome_of(leader, replace(request, session=2)) == ok("aa")
 
 
 def test_time_in_the_log_passes_with_the_heartbeats_whatever_the_clock_shows() -> None:
     """Between heartbeats, log time follows the clock for at most two intervals."""
-    s = elected(server(n=1), now_us=SECOND)
-    hear(s, "c1", ask(1), now_us=SECOND + 20 * MS)
-    hear(s, "c1", ask(2), now_us=3600 * SECOND)
-    fire(s, HeartbeatDue(), now_us=3600 * SECOND)
-    fire(s, HeartbeatDue(), now_us=5)
-    hear(s, "c1", ask(3), now_us=5 + 10 * MS)
-    hear(s, "c1", ask(4), now_us=0)
-    times = [entry.time_us - SECOND for entry in s.log]
+    leader = elected(server(n=1), now_us=SECOND)
+    request = Request("c1", session=1, sequence=1, command=Append("x", "a"), acked=0)
+    hear(leader, "c1", request, now_us=SECOND + 20 * MS)
+    hear(leader, "c1", replace(request, sequence=2), now_us=3600 * SECOND)
+    fire(leader, HeartbeatDue(), now_us=3600 * SECOND)
+    fire(leader, HeartbeatDue(), now_us=5)
+    hear(leader, "c1", replace(request, sequence=3), now_us=5 + 10 * MS)
+    hear(leader, "c1", replace(request, sequence=4), now_us=0)
+    times = [entry.time_us - SECOND for entry in leader.log]
     assert times == [0, 20 * MS, 100 * MS, 160 * MS, 160 * MS]
 
 
 def test_log_time_from_a_clock_stops_when_that_is_set_back() -> None:
+    request = Request("c1", session=1, sequence=1, command=Append("x", "a"), acked=0)
     for kind, passed_us in ((RaftServer, 500 * MS), (LogTimeFromClock, 0)):
-        s = elected(server(n=1, kind=kind), now_us=3600 * SECOND)
+        leader = elected(server(n=1, kind=kind), now_us=3600 * SECOND)
         for _ in range(10):
-            fire(s, HeartbeatDue())
-        hear(s, "c1", ask(1))
-        assert s.log[2].time_us - s.log[1].time_us == passed_us
+            fire(leader, HeartbeatDue())
+        hear(leader, "c1", request)
+        assert leader.log[2].time_us - leader.log[1].time_us == passed_us
 
 
 def test_a_new_leader_goes_on_from_the_time_of_the_last_entry() -> None:
     """Log time is independent of the new leader's clock offset."""
-    s = elected(server(1, n=1), now_us=SECOND)
-    s.log = s.log.append(Entry(1, NOOP, 7 * SECOND))
-    assert elected(crashed(s), now_us=3600 * SECOND).log[4].time_us == 7 * SECOND
+    leader = elected(server(1, n=1), now_us=SECOND)
+    leader.log = leader.log.append(Entry(1, NOOP, 7 * SECOND))
+    assert elected(crashed(leader), now_us=3600 * SECOND).log[4].time_us == 7 * SECOND
 
 
 def test_a_sweep_frees_memory_and_changes_no_verdict() -> None:
-    sessions = cache_response(cache_response(Map(), ask(1), "a", 0), ask(3), "aa", 5)
+    first = Request("c1", session=1, sequence=1, command=Append("x", "a"), acked=0)
+    sessions = cache_response(Map(), first, "a", 0)
+    sessions = cache_response(sessions, replace(first, sequence=3), "aa", 5)
     now, lifetime = 20, 10
     swept = expire_sessions(sessions, now, lifetime)
     assert swept["c1"] == Session(1, active_us=5, closed=True)
-    for request in (ask(1), ask(2), ask(9), ask(1, session=2)):
-        assert classify_request(sessions, request, now, lifetime) is classify_request(
-            swept, request, now, lifetime
-        )
+    for session, sequence in ((1, 1), (1, 2), (1, 9), (2, 1)):
+        request = replace(first, session=session, sequence=sequence)
+        before = classify_request(sessions, request, now, lifetime)
+        assert classify_request(swept, request, now, lifetime) is before
     assert expire_sessions(sessions, 15, lifetime) == sessions
 
 
 def test_requests_are_classified_by_session_state() -> None:
-    sessions = cache_response(Map(), ask(4, session=3, acked=2), "a", 0)
-    assert classify_request(sessions, ask(4, session=3), 0, 0) == Verdict("known", "a")
-    assert classify_request(sessions, ask(3, session=3), 0, 0) is FRESH
-    assert classify_request(sessions, ask(2, session=3), 0, 0) is STALE
-    assert classify_request(sessions, ask(1, session=4), 0, 0) is FRESH
-    assert classify_request(sessions, ask(9, session=2), 0, 0) is EXPIRED
-    assert classify_request(sessions, ask(9, session=3), 10**12, 0) is FRESH  # lifetime 0: never
+    executed = Request("c1", session=3, sequence=4, command=Append("x", "a"), acked=2)
+    sessions = cache_response(Map(), executed, "a", 0)
+
+    def classify(*, session: int, sequence: int, now_us: int = 0) -> Verdict:
+        request = Request("c1", session, sequence, command=Append("x", "a"), acked=0)
+        return classify_request(sessions, request, now_us, 0)
+
+    assert classify(session=3, sequence=4) == Verdict("known", "a")
+    assert classify(session=3, sequence=3) is FRESH
+    assert classify(session=3, sequence=2) is STALE
+    assert classify(session=4, sequence=1) is FRESH
+    assert classify(session=2, sequence=9) is EXPIRED
+    assert classify(session=3, sequence=9, now_us=10**12) is FRESH  # lifetime 0: never
