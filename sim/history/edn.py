@@ -121,44 +121,48 @@ def parse_top_level_forms(text: str) -> Iterator[Form]:
 
     A file with one map per line therefore parses the same as one vector of maps.
     """
-    return _iter_top_level_values(text, opened=True)
+    return _iter_top_level_values(text, may_unwrap=True)
 
 
 def parse_first_value(text: str) -> Any:
     """Parse the first EDN value and ignore the rest; raise HistoryError if there is none."""
-    form = next(_iter_top_level_values(text, opened=False), None)
+    form = next(_iter_top_level_values(text, may_unwrap=False), None)
     if form is None:
         raise HistoryError("a value is missing: the text contains no EDN value")
     return form.value
 
 
-def _iter_top_level_values(text: str, opened: bool) -> Iterator[Form]:
+def _iter_top_level_values(text: str, may_unwrap: bool) -> Iterator[Form]:
     """Yield the top-level EDN values.
 
-    If ``opened`` is true and one list encloses the whole input, yield that list's elements instead.
+    With ``may_unwrap``, a first collection that is a list or vector is a wrapper: its elements are
+    yielded instead of it, and nothing may follow it.
     """
-    levels, top, over = [_OpenCollection("", 0)], 0, False
-    counted, line = 0, 1
+    levels = [_OpenCollection("", 0)]  # the text itself, then each collection that is still open
+    yield_depth = 1  # the length of `levels` at which values are yielded; 2 inside a wrapper
+    is_wrapper_closed = False
+    line, counted_to = 1, 0  # `line` is the line number at the offset `counted_to`
     for kind, token, at in _tokenize(text):
-        level, began = levels[-1], at
+        level = levels[-1]
         try:
-            if over:
+            if is_wrapper_closed:
                 raise HistoryError(
                     "unexpected data after the top-level list", "one history per file"
                 )
+            if may_unwrap and kind in ("open", "map") and len(levels) == 1 and not level.discard:
+                may_unwrap = False  # this is the first collection, so no later one is a wrapper
+                if token in ("(", "["):
+                    yield_depth = 2
+                    level.tag = ""
             if kind == "open":
-                alone = opened and len(levels) == 1 and not level.discard
-                if alone and token in "([":
-                    top, level.tag = 1, ""
-                opened = opened and not alone
                 _open_collection(levels, token, at)
                 continue
             if kind == "close":
                 closed = _close_collection(levels, token, text)
-                began = at = closed.began
+                at = closed.began  # a value and its errors are reported at its first line
                 value = closed.build_collection()
-                if len(levels) == top:
-                    over = True
+                if len(levels) < yield_depth:
+                    is_wrapper_closed = True
                     continue
                 level = levels[-1]
             elif kind == "discard":
@@ -168,14 +172,14 @@ def _iter_top_level_values(text: str, opened: bool) -> Iterator[Form]:
                 level.tag = token
                 continue
             elif kind == "map":
-                value, opened = token, opened and (len(levels) > 1 or level.discard > 0)
+                value = token  # the tokenizer has already parsed it
             else:
                 value = _SCALARS[kind](token)
         except HistoryError as error:
             raise error.with_line(_line_number_at(text, at)) from None
-        if level.add_unless_discarded(value) and len(levels) == top + 1:
-            line += text.count("\n", counted, began)
-            counted = began
+        if level.add_unless_discarded(value) and len(levels) == yield_depth:
+            line += text.count("\n", counted_to, at)
+            counted_to = at
             yield Form(level.items.pop(), line)
     if len(levels) > 1:
         opener, line = levels[-1].opener, _line_number_at(text, levels[-1].began)

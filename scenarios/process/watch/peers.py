@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 from typing import Any
 
 from splitbrain.sim.cluster import Cluster
@@ -48,17 +49,30 @@ class Peers:
         return self._found_hosts[entry]
 
     def _read_ids(self) -> dict[str, str]:
-        """Map to its node each argument or environment variable that differs on every node."""
-        columns: dict[object, dict[str, str]] = {}
+        """Return the node that each id stands for, such as n2 for the ``7`` in ``--id=7``.
+
+        A value that stands for several nodes, in different settings, is left out.
+        """
+        nodes_by_id: dict[str, set[str]] = {}
+        for node_by_value in self._read_settings():
+            if self._is_id_setting(node_by_value):
+                for value, node in node_by_value.items():
+                    nodes_by_id.setdefault(value, set()).add(node)
+        return {id: nodes.pop() for id, nodes in nodes_by_id.items() if len(nodes) == 1}
+
+    def _read_settings(self) -> list[dict[str, str]]:
+        """Return, for each argument position and environment variable, a node by its value."""
+        settings: dict[object, dict[str, str]] = {}
         for node in self.watchers:
             process: Any = self._nodes[node].process
             launch = launch_of(process, lambda n: self._nodes[n].process, self._world.ip_of, node)
-            for place, word in (*enumerate(launch.words), *launch.env.items()):
-                columns.setdefault(place, {})[word.rpartition("=")[2]] = node
-        owners: dict[str, set[str]] = {}
-        for column in columns.values():
-            # A column of host names may give each node's successor, and needs no translation.
-            if len(column) == len(self.watchers) > 1 and not all(map(self._find_host, column)):
-                for word, node in column.items():
-                    owners.setdefault(word, set()).add(node)
-        return {word: nodes.pop() for word, nodes in owners.items() if len(nodes) == 1}
+            for position_or_name, text in (*enumerate(launch.words), *launch.env.items()):
+                value = text.rpartition("=")[2]
+                settings.setdefault(position_or_name, {})[value] = node
+        return list(settings.values())
+
+    def _is_id_setting(self, values: Collection[str]) -> bool:
+        """Return whether a setting with these distinct values tells each node its own id."""
+        differs_on_every_node = len(self.watchers) > 1 and len(values) == len(self.watchers)
+        # Host names are no ids: they may name each node's successor, and `find` resolves them.
+        return differs_on_every_node and not all(self._find_host(value) for value in values)

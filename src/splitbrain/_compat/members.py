@@ -246,7 +246,12 @@ class _MovedMethod(_MethodAlias):
 
 
 class _SharedName:
-    """A name that means the user's own member, except in the methods of bundled base classes."""
+    """A name that means the user's own member, except in the methods of bundled base classes.
+
+    Suppose that a subclass had its own ``become_leader`` when the bundled method was still called
+    ``lead``. Since the rename, both classes call ``self.become_leader``, and each means its own
+    method. The two lookups differ only in who makes them, so this descriptor inspects its caller.
+    """
 
     def __init__(self, cls: type, old: str, name: str, member: object) -> None:
         self.cls, self.old, self.name, self.member = cls, old, name, member
@@ -254,8 +259,9 @@ class _SharedName:
     def __get__(self, instance: object, owner: type) -> object:
         if instance is None:
             return _bind(self.member, None, owner)
-        caller = sys._getframe(1).f_globals.get("__name__")
-        if any(base.__module__ == caller and _is_bundled(base) for base in owner.__mro__):
+        calling_module = sys._getframe(1).f_globals.get("__name__")
+        bundled_modules = [base.__module__ for base in owner.__mro__ if _is_bundled(base)]
+        if calling_module in bundled_modules:
             return self._bundled_meaning(instance, owner)
         if self.name in vars(instance):
             return vars(instance)[self.name]

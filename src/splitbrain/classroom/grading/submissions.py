@@ -1,8 +1,8 @@
-"""Find the students in a folder or an LMS export, and the files that each submitted.
+"""Find each student's files in a folder, or in an export of a learning management system (LMS).
 
 A zip that did not come from an LMS is a single submission. If it holds several solutions, or a
-solution and another zip, the score stays blank and the note names the folder to pass after
-unpacking. A single copy in a subfolder of the solution's own folder is taken for a backup.
+solution and another zip, it gets no score, and its note names the folder to grade after unpacking.
+A single copy in a subfolder of the solution's own folder is taken for a backup, and ignored.
 
 Each student or group of an LMS export gets one grade, under the name ``NAME_ID``, so that namesakes
 have separate feedback folders. The id is the ``ID`` column of Canvas's gradebook export, or the
@@ -15,7 +15,7 @@ from __future__ import annotations
 import re
 import unicodedata
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
 
@@ -26,6 +26,7 @@ from splitbrain.classroom.grading.source_file import is_hidden, read_source
 
 _NOT_IN_FOLDER_NAMES = re.compile(r'[\x00-\x1f/\\:*?"<>|]')
 _MAX_NAME_BYTES = 200
+_MAX_ID_CHARS = 20
 
 
 @dataclass(frozen=True)
@@ -40,13 +41,13 @@ class Submission:
 
 def collect_submissions(path: Path, file_name: str, out: Path) -> list[Submission]:
     """List the submissions in a file, a folder, or an LMS export that may still be zipped."""
-    if path.is_file():
-        is_zip = path.suffix.lower() == ".zip"
-        entries = _top_level(list_archive(path, PurePosixPath())) if is_zip else {}
-        if not parse_export(entries):
-            return [Submission(_plain_name(path.stem.lstrip(".")), tuple(list_files(path)))]
-    else:
+    if not path.is_file():
         entries = {one.name: list_files(one) for one in _entries(path, file_name, out)}
+    else:
+        entries = _zip_entries(path) if path.suffix.lower() == ".zip" else {}
+        is_export = bool(parse_export(entries))
+        if not is_export:
+            return [Submission(_plain_name(path.stem.lstrip(".")), tuple(list_files(path)))]
     submissions = list(_group_by_student(entries))
     names = _unique_names((one.name, one.id) for one in submissions)
     return [replace(one, name=name) for one, name in zip(submissions, names, strict=True)]
@@ -67,56 +68,79 @@ def read_submission(path: Path, file_name: str) -> bytes:
 
 
 def _entries(folder: Path, file_name: str, out: Path) -> list[Path]:
+    """List the files and folders in ``folder`` that may be submissions."""
     if not folder.is_dir():
         raise GradingError(f"{folder} does not exist; expected a Python file, a folder or a zip")
-    if (folder / file_name).is_file() and (folder / SPEC_FILE).is_file():  # a handout
+    is_handout = (folder / file_name).is_file() and (folder / SPEC_FILE).is_file()
+    if is_handout:
         return [folder / file_name]
-    entries = [
-        one for one in sorted(folder.iterdir()) if not out.resolve().is_relative_to(one.resolve())
+    # The grader's own output may be inside the folder.
+    names = [
+        one.name
+        for one in sorted(folder.iterdir())
+        if not out.resolve().is_relative_to(one.resolve())
     ]
-    exported = parse_export(one.name for one in entries)  # a student's name may start with a dot
-    entries = [one for one in entries if one.name in exported or not is_hidden(one.name)]
+    entries = [folder / name for name in _visible_names(names)]
     if not entries:
         raise GradingError(f"{folder} is empty; expected a Python file or a folder per student")
     return entries
 
 
-def _top_level(files: list[File]) -> dict[str, list[File]]:
-    """Group an archive's files by their first name, below a folder that wraps a repacked export."""
-    entries: dict[str, list[File]] = {}
-    for depth in (0, 1):
-        entries = defaultdict(list)
-        for file in files:
-            if parts := file.path.parts[depth:]:
-                entries[parts[0]].append(replace(file, path=PurePosixPath(*parts)))
-        exported = parse_export(entries)
-        entries = {n: one for n, one in entries.items() if n in exported or not is_hidden(n)}
-        if exported or len(entries) != 1:
-            break
+def _visible_names(names: Collection[str]) -> list[str]:
+    """Drop hidden names, except those that an LMS gave: a student's name may start with a dot."""
+    exported = parse_export(names)
+    return [name for name in names if name in exported or not is_hidden(name)]
+
+
+def _zip_entries(path: Path) -> dict[str, list[File]]:
+    """Return the files under each top-level name of a zip.
+
+    An export that was unpacked and zipped again has a single folder at the top. The names inside
+    that folder are used instead.
+    """
+    files = list_archive(path, PurePosixPath())
+    entries = _group_by_path_part(files, depth=0)
+    if len(entries) == 1 and not parse_export(entries):
+        return _group_by_path_part(files, depth=1)
     return entries
 
 
+def _group_by_path_part(files: list[File], depth: int) -> dict[str, list[File]]:
+    """Remove ``depth`` folders from the start of each path, and group by the name that follows."""
+    groups: dict[str, list[File]] = defaultdict(list)
+    for file in files:
+        if parts := file.path.parts[depth:]:
+            groups[parts[0]].append(replace(file, path=PurePosixPath(*parts)))
+    return {name: groups[name] for name in _visible_names(groups)}
+
+
 def _group_by_student(entries: Mapping[str, list[File]]) -> Iterator[Submission]:
+    """Merge the entries that an LMS exported for one student. Any other entry stands alone."""
     exported = parse_export(entries)
-    students: dict[tuple[str, str], list[str]] = defaultdict(list)
-    for name in entries:
-        entry = exported.get(name)
-        students[(entry.name, entry.id) if entry else ("", name)].append(name)
-    for names in students.values():
-        if (student := exported.get(names[0])) is None:
-            name = _plain_name(names[0])
-            yield Submission(_folder_name(name) if exported else name, tuple(entries[names[0]]))
+    entries_by_student: dict[tuple[str, str], list[str]] = defaultdict(list)
+    for entry in entries:
+        student = exported.get(entry)
+        key = (student.name, student.id) if student else ("", entry)
+        entries_by_student[key].append(entry)
+    for own_entries in entries_by_student.values():
+        first = own_entries[0]
+        student = exported.get(first)
+        if student is None:
+            name = _plain_name(first)
+            yield Submission(_folder_name(name) if exported else name, tuple(entries[first]))
             continue
-        files = tuple(
-            replace(file, name=exported[name].file) if len(file.path.parts) == 1 else file
-            for name in names
-            for file in entries[name]
-        )
-        late = any(exported[name].late for name in names)
-        yield Submission(_folder_name(student.name), files, student.id[:20], late)
+        files = []
+        for entry in own_entries:
+            for file in entries[entry]:
+                # The LMS has renamed a file that is itself an entry; restore the name it had.
+                is_entry = len(file.path.parts) == 1
+                files.append(replace(file, name=exported[entry].file) if is_entry else file)
+        late = any(exported[entry].late for entry in own_entries)
+        yield Submission(_folder_name(student.name), tuple(files), student.id[:_MAX_ID_CHARS], late)
 
 
 def _plain_name(entry: str) -> str:
+    """Return an entry's name without ``.py`` or ``.zip``, unless that is the whole name."""
     name = unicodedata.normalize("NFC", valid_text(entry))
     return re.sub(r"(?<=.)\.(py|zip)\Z", "", name)
 
@@ -128,12 +152,20 @@ def _folder_name(name: str) -> str:
 
 
 def _unique_names(students: Iterable[tuple[str, str]]) -> Iterator[str]:
-    """Number the names whose feedback folders would collide, possibly only by case."""
-    uses = Counter[str]()
-    for stem, id in students:
-        name, suffix = stem, id and f"_{id}"
-        while uses[(name + suffix).casefold()]:
-            uses[(stem + suffix).casefold()] += 1
-            name = f"{stem} ({uses[(stem + suffix).casefold()]})"
-        uses[(name + suffix).casefold()] += 1
-        yield name
+    """Yield a name for each (name, id), such as ``Ann (2)`` if Ann's feedback folder is taken.
+
+    Folders that differ only in case collide, because some file systems ignore case.
+    """
+
+    def folder_of(name: str, id: str) -> str:
+        return (f"{name}_{id}" if id else name).casefold()
+
+    claims = Counter[str]()  # how often each folder has been asked for
+    for name, id in students:
+        wanted = folder_of(name, id)
+        unique = name
+        while folder_of(unique, id) in claims:
+            claims[wanted] += 1
+            unique = f"{name} ({claims[wanted]})"
+        claims[folder_of(unique, id)] = 1
+        yield unique

@@ -243,14 +243,15 @@ class _Reader:
             kept_from = start
             if new[: len(entries)] == entries and start == first:
                 return
-        lost = []
+        lost = []  # of each removed entry: its index, its term, and the entry now in its place
         for index in range(max(start, first, kept_from), first + len(entries)):
             term = _entry_term(entries[index - first])
             successor = new[index - start] if index - start < len(new) else None
             if term is not None and term != _entry_term(successor):
                 lost.append((index, term, successor))
-        # Compaction may shift a tuple's indexes, so only the sender's entry proves a conflict.
-        first_successor = lost[0][2] if lost else None
+        # A log that is a tuple may be compacted by slicing, which shifts its entries and so looks
+        # like an overwrite. It is one only if the message brought the first replacing entry.
+        first_successor = next((successor for _, _, successor in lost), None)
         if isinstance(change, list) and not _message_carries(step, first_successor):
             self._sliced.add(node)
             self.states.has_sliced_logs = True
