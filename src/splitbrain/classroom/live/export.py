@@ -99,7 +99,9 @@ class SessionStore:
             with suppress(OSError, ValueError):  # most have no release, and any may be invalid
                 added.add(parse_release(read_raw(file).get(KEY)))
         possible = [one for one in _UNRECORDED if matching_origin(session, saved, one)]
-        if any(json.dumps(name) in json.dumps(saved) for name in _NEW_IN_0_6):
+        # A rule's run names its own release, so it says nothing about the folder's.
+        acts = [act for act in saved["acts"] if KEY not in act["then"]]
+        if any(json.dumps(name) in json.dumps(saved | {"acts": acts}) for name in _NEW_IN_0_6):
             possible = possible[-1:]
         for known in (added & {*possible}, possible):
             if len(known) == 1:

@@ -33,6 +33,7 @@ def to_data(session: Session) -> dict[str, Any]:
             if id(act) not in numbers:
                 numbers[id(act)] = len(acts)
                 changed = {key: value for key, value in now.items() if raw.get(key) != value}
+                changed |= {key: None for key in raw if key not in now}
                 acts.append({"at_us": act.at_us, "text": act.text, "to": before, "then": changed})
             before, raw = numbers[id(act)], now
         branches.append({"name": branch.name, "last": before, "named": branch.named})

@@ -33,7 +33,7 @@ from splitbrain.scenarios.releases import KEY, Release
 from splitbrain.scenarios.runner import build, full_plan, run_scenario
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.faults.plan import serialize_plan
-from splitbrain.sim.units import format_duration
+from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import FieldError, unknown_name_error
 
 __all__ = ["Act", "Branch", "Replay", "Session"]
@@ -205,18 +205,18 @@ class Session:
         self._cache(self.current, created)
         return act
 
-    def set_parameter(self, path: str, value: object) -> tuple[Act, ...]:
+    def set_parameter(self, path: str, value: object, text: str = "") -> tuple[Act, ...]:
         """Start a branch with the same actions, in which the setting at ``path`` has ``value``.
 
         An action may become invalid, as when its node no longer exists. It is dropped with all
-        later ones, which may depend on it. Returns the dropped actions.
+        later ones, which may depend on it. Returns the dropped actions. ``text`` names the branch.
 
         Raises FieldError or ScenarioError if the value is invalid. The session is then unchanged.
         """
         branch, change = self.branch, {path: value}
         start = branch.before(0)  # earlier settings
         changed = scenario_of(start[-1].scenario if start else branch.origin, change)
-        setting = Act(0, f"{path.rpartition('.')[2]} = {value}", changed)
+        setting = Act(0, text or f"{path.rpartition('.')[2]} = {value}", changed)
         acts = [*start, setting]
         with suppress(ScenarioError):
             for act in branch.acts[len(start) :]:
@@ -227,10 +227,28 @@ class Session:
     def start_from(self, name: str, changes: Mapping[str, Any]) -> None:
         """Start a branch without actions, with ``changes`` by dotted path to the original scenario.
 
+        If they name a ``protocol``, they are a whole scenario, and nothing of the original remains.
+
         Raises FieldError or ScenarioError if that is not possible. The session is then unchanged.
         """
         branch = self.branch
-        self._add(branch, (), Act(0, name, scenario_of(branch.origin, changes)), fork=True)
+        if "protocol" in changes:
+            alone = pin_scenario(from_value(changes), self.seed).raw
+            # The keys keep their order, as in a resumed session, whose files must be the same.
+            scenario = from_value({**dict.fromkeys(branch.origin.raw), **alone})
+        else:
+            scenario = scenario_of(branch.origin, changes)
+        self._add(branch, (), Act(0, name, scenario), fork=True)
+
+    def extend(self, duration_us: int) -> None:
+        """Let the current branch's run continue beyond its end, until ``duration_us``."""
+        branch, duration = self.branch, format_duration(duration_us)
+        end_us = branch.scenario.duration_us
+        scenario = scenario_of(branch.scenario, {"duration": duration})
+        course = self.course
+        act = Act(end_us, f"the run continues until {duration}", scenario)
+        self._add(branch, branch.acts, act, fork=False)
+        self._cache(self.current, BranchRun(scenario, self.seed, course, end_us))
 
     def _scene(self, scenario: Scenario, at_us: int) -> ActionContext:
         course = self.course
@@ -336,7 +354,9 @@ class Session:
         """Return the current branch as scenario YAML that ends at time ``us``."""
         acts = self.branch.before(us)
         scenario = acts[-1].scenario if acts else self.branch.origin
-        return yaml_text({**scenario.raw, "duration": format_duration(us)})
+        is_cut = us < scenario.duration_us
+        raw = _without_later_entries(scenario.raw, us) if is_cut else scenario.raw
+        return yaml_text({**raw, "duration": format_duration(us)})
 
     def replay(self) -> Replay:
         """Rerun the current branch from its exported YAML and compare it with the live run."""
@@ -349,6 +369,17 @@ class Session:
         affect it.
         """
         return partial(replay_headless, self.text(), self.seed, self.course.lines())
+
+
+def _without_later_entries(raw: Mapping[str, Any], us: int) -> dict[str, Any]:
+    """Omit the scripted faults and operations after time ``us``, which a shorter run refuses."""
+    kept = dict(raw)
+    for key in ("faults", "workload", "also"):
+        if isinstance(raw.get(key), list):
+            kept[key] = [one for one in raw[key] if parse_duration(one["at"]) <= us]
+    if isinstance(raw.get("traffic"), Mapping):
+        kept["traffic"] = _without_later_entries(raw["traffic"], us)
+    return kept
 
 
 def _with_parents(branches: Mapping[str, Branch]) -> dict[str, Branch]:

@@ -16,6 +16,7 @@ from typing import Any
 from splitbrain.classroom.live.export import branch_summary
 from splitbrain.classroom.live.page_data import GuideFactory, LivePayload, RunSnapshot
 from splitbrain.classroom.live.playgrounds import Playground
+from splitbrain.classroom.live.playgrounds.rules import rules_of
 from splitbrain.classroom.live.quiz_answers import Answers, Disclosures
 from splitbrain.classroom.live.session import Session
 from splitbrain.protocols.spec import spec_of
@@ -26,6 +27,7 @@ from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import FieldError, Fields, unknown_name_error
 from splitbrain.views.viewer.growing_page import GrowingPage
 from splitbrain.views.viewer.guide import MAX_CHAPTERS
+from splitbrain.views.viewer.trace_window import MAX_PAGE_EVENTS
 
 __all__ = ["Room", "StaleRunError"]
 
@@ -34,6 +36,8 @@ MAX_VIEW_LENGTH = 2000
 """Maximum length of the encoded view state (panels, time range, selection) sent by a browser."""
 AHEAD_US = 2 * SECOND
 """Simulated time that is run synchronously after an action. The rest runs in the background."""
+MAX_PLAYGROUND_EVENTS = MAX_PAGE_EVENTS * 9 // 10
+"""A playground's run ends here. The rest of the page's limit is room for the last time slice."""
 LOCK_YIELD_S = 0.001  # sleep that lets a waiting thread acquire the lock
 
 
@@ -78,6 +82,9 @@ class Room:
     ) -> None:
         self.session, self._changed = session, changed or (lambda session: None)
         self._guiding, self._playground = guiding, playground
+        # A real cluster has a playground's picture, but no rules to remove and no end to extend.
+        self._simulated = playground if isinstance(session, Session) else None
+        self._rules = rules_of(self._simulated.name) if self._simulated else ()
         if playground is not None and stop_us is None:
             stop_us = round(session.look.get("us", 0)) + playground.lookahead_us
         self._lock = threading.Condition()
@@ -115,15 +122,39 @@ class Room:
         last_us = min(self._stop_us, self.session.branch.scenario.duration_us - 1)
         if self._playground is None:
             last_us = min(from_us + AHEAD_US, last_us)
-        self.session.run_to(max(from_us + 1, last_us))
+        self.session.run_to(from_us + 1)
+        course = self.session.course
+        while course.until_us < last_us and not self._is_over():
+            course.run_to(min(last_us, course.until_us + SLICE_US))
 
     def _stop_at(self, until: Any) -> None:
         end_us = self.session.branch.scenario.duration_us
         self._stop_us = end_us if until is None else min(parse_duration(until), end_us)
 
     def _unfinished(self) -> bool:
+        return not self._is_over() and self.session.course.until_us < self._stop_us
+
+    def _is_over(self) -> bool:
         course = self.session.course
-        return not course.over and course.until_us < self._stop_us
+        if self._simulated and course.recorder.next_id > MAX_PLAYGROUND_EVENTS:
+            return True
+        return course.over
+
+    def _next_end_us(self) -> int | None:
+        """Return how far a playground can continue beyond its end, if the page has room for it."""
+        course, branch = self.session.course, self.session.branch
+        if not self._simulated or not course.over or course.error:
+            return None
+        end_us = branch.scenario.duration_us
+        next_end_us = end_us + branch.origin.duration_us
+        expected_events = course.recorder.next_id * next_end_us // end_us
+        return next_end_us if expected_events <= MAX_PLAYGROUND_EVENTS else None
+
+    def _rewind_stop(self) -> None:
+        """Simulate only the beginning of the next run, however far the last one has been played."""
+        assert self._playground is not None
+        self._stop_us = self._playground.lookahead_us
+        self.session.look = {**self.session.look, "us": 0}
 
     def _work(self) -> None:
         while True:
@@ -208,7 +239,8 @@ class Room:
                 "until_us": min(course.until_us, scenario.duration_us),
                 "stop_us": self._stop_us,
                 "duration_us": scenario.duration_us,
-                "over": course.over,
+                "over": self._is_over(),
+                "next_end_us": self._next_end_us(),
                 "error": course.error,
                 "working": self._working > 0,
             }
@@ -241,6 +273,7 @@ class Room:
             "commands": {c.__name__.lower(): _names(c) for c in commands},
             "operations": {operation.__name__: _names(operation) for operation in operations},
             "playground": self._playground and asdict(self._playground),
+            "rules": [asdict(rule) for rule in self._rules],
         }
 
     def data(self) -> LivePayload:
@@ -268,7 +301,9 @@ class Room:
           are as in `Session.act`, and ``run`` identifies the run that the client displays. A
           playground gives the time ``us`` instead, and the time ``until`` which to simulate.
         * ``set``: repeat the actions with the setting at ``path`` changed to ``value``.
-        * ``start``: drop the actions, and begin with the playground's situation ``label``.
+        * ``start``: drop the actions, and begin with the playground's situation or rule ``label``.
+        * ``restore``: repeat the actions without the seeded bug, which restores a removed rule.
+        * ``continue``: extend a playground's run that has reached its end.
         * ``save``: return the ``text`` of the scenario up to time ``us``.
         * ``run``: continue until time ``until``, or to the end if it is null.
         * ``switch``: make ``branch`` the current branch.
@@ -315,6 +350,12 @@ class Room:
             if run != self._run:
                 here = f"the classroom's current run ({self.session.current}); reload it first"
                 raise StaleRunError(run, here, path=("run",))
+            if (
+                self._simulated
+                and type(us) is int
+                and us >= self.session.branch.scenario.duration_us
+            ):
+                self._continue("an action at the end of the run")
             if until is not None:
                 self._stop_at(until)
             done = self.session.act(act, after, seen, at_us=None if us is None else self._time(us))
@@ -341,12 +382,37 @@ class Room:
         return {"text": f"“{dropped[0].text}” is no longer possible{later} dropped.", **state}
 
     def _do_start(self, label: Any) -> dict[str, Any]:
-        offered = {one.label: one for one in self._playground.starts} if self._playground else {}
+        starts = self._playground.starts if self._playground else ()
+        offered = {one.label: one for one in (*starts, *self._rules)}
         if not isinstance(label, str) or label not in offered:
             raise unknown_name_error(label, offered, "a start of the playground", ("label",))
         with self._slow_command():
             self.session.start_from(label, offered[label].changes)
+            self._rewind_stop()
             return self._show_branch()
+
+    def _do_restore(self) -> dict[str, Any]:
+        with self._slow_command():
+            mistake = self.session.branch.scenario.raw.get("mistake")
+            if mistake not in (rule.mistake for rule in self._rules):
+                raise FieldError("restore", "a run in which a rule is removed", path=("do",))
+            self.session.set_parameter("mistake", None, "rule restored")
+            self._rewind_stop()
+            return self._show_branch()
+
+    def _do_continue(self) -> dict[str, Any]:
+        with self._slow_command():
+            return self._continue("continue")
+
+    def _continue(self, given: str) -> dict[str, Any]:
+        end_us = self.session.branch.scenario.duration_us
+        next_end_us = self._next_end_us()
+        if next_end_us is None or self._simulated is None:
+            allowed = "more time only at the end of a playground, if its page has room for it"
+            raise FieldError(given, allowed, hint="rewind, or start over")
+        self.session.extend(next_end_us)
+        self._stop_us = end_us + self._simulated.lookahead_us
+        return self._show_branch()
 
     def _do_save(self, us: Any) -> dict[str, Any]:
         with self._lock:
@@ -417,6 +483,8 @@ _KEYS: Mapping[str, tuple[str, ...]] = {
     "reveal": ("title", "show"),
     "set": ("path", "value"),
     "start": ("label",),
+    "restore": (),
+    "continue": (),
     "save": ("us",),
 }
 

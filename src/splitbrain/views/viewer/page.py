@@ -42,6 +42,7 @@ _ORDER = """
     playground_guarantees
     playground_raft playground_commit playground_detectors playground_gossip
     playground_dots playground_protocols
+    playground_rules playground_end
     playground_opening playground_cluster follow
     explanation_bars explanation_diagram explanation
     page
@@ -50,6 +51,7 @@ SCRIPTS = tuple(_ORDER.split())
 """The viewer's scripts in load order. ``page`` is the entry point and must be last."""
 STYLES = (
     *("style", "panels", "guide", "logs", "live"),
+    "playground_rules",
     *("playground", "playground_views", "explanation", "print"),
 )
 

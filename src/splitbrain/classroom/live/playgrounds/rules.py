@@ -1,0 +1,55 @@
+"""The rules that a playground offers to remove, each with a short run that shows why it is there.
+
+Removing a rule enables a seeded bug. ``rule_runs/NAME.yaml`` lists a playground's ``rules``. Their
+``changes``, and the ``common`` ones, apply by dotted path to the playground's scenario. The runs
+are scripted so that they do not depend on the seed.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from splitbrain.classroom.live.playgrounds import PLAYGROUNDS, Start
+from splitbrain.scenarios.loader import read_raw
+from splitbrain.scenarios.reading.overrides import with_overrides
+from splitbrain.scenarios.releases import CURRENT, KEY
+
+
+@dataclass(frozen=True, slots=True)
+class Rule(Start):
+    """A start without one rule of the protocol. ``label`` states the rule.
+
+    Attributes:
+        mistake: The seeded bug that lacks the rule.
+        removed: What to watch for without the rule.
+        restored: What happens instead with the rule.
+    """
+
+    mistake: str
+    removed: str
+    restored: str
+
+
+@cache
+def rules_of(name: str) -> tuple[Rule, ...]:
+    """Return a playground's rules, whose ``changes`` are whole scenarios."""
+    if name not in PLAYGROUNDS:
+        return ()
+    folder = Path(__file__).parent
+    data = read_raw(folder / "rule_runs" / f"{name}.yaml", inline=False)
+    base = with_overrides(read_raw(folder / f"{name}.yaml"), data["common"])
+    return tuple(_rule(name, base, **one) for one in data["rules"])
+
+
+def _rule(name: str, base: dict[str, Any], changes: dict[str, Any], **words: str) -> Rule:
+    about = {
+        "name": "-".join(re.findall(r"[a-z0-9]+", f"{name} {words['label']}".lower())),
+        "title": f"A run that needs the rule “{words['label']}”",
+        "mistake": words["mistake"],
+        KEY: str(CURRENT),
+    }
+    return Rule(changes=with_overrides(base, changes) | about, **words)

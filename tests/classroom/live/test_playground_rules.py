@@ -1,0 +1,107 @@
+"""Tests for removing and restoring a playground's rules. tests/browser tests the picture."""
+
+from __future__ import annotations
+
+import pytest
+from click.testing import CliRunner
+
+from splitbrain.classroom.live.export import SessionStore
+from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
+from splitbrain.classroom.live.playgrounds.rules import rules_of
+from splitbrain.classroom.live.session import Session
+from splitbrain.classroom.site.offline_classroom import TabRoom
+from splitbrain.cli import main
+from splitbrain.scenarios.loader import from_bytes
+from splitbrain.scenarios.runner import run_scenario
+from splitbrain.sim.validation import FieldError
+from tests.classroom.live.test_playgrounds import act, room_of
+
+PLAYBACK_S = 40
+VOTE_ONCE = {"do": "start", "label": "Vote only once per term"}
+EVERY_RULE = [
+    pytest.param(name, rule, id=f"{name}-{rule.mistake}")
+    for name in PLAYGROUNDS
+    for rule in rules_of(name)
+]
+
+
+def saved_run(room, us):
+    scenario = from_bytes(room.do({"do": "save", "us": us})["text"].encode())
+    return run_scenario(scenario, scenario.seeds[0])
+
+
+@pytest.mark.parametrize("name", PLAYGROUNDS)
+def test_playground_offers_one_to_five_rules(name):
+    least = 3 if name in ("raft", "two-phase-commit") else 1
+    assert least <= len(room_of(name).offers()["rules"]) <= 5
+
+
+@pytest.mark.parametrize(("name", "rule"), EVERY_RULE)
+def test_removed_rule_is_violated_and_the_same_faults_hold_with_it(name, rule):
+    room, us = room_of(name), round(PLAYBACK_S * PLAYGROUNDS[name].speed * 1e6)
+    room.do({"do": "start", "label": rule.label})
+    removed = saved_run(room, us)
+    room.do({"do": "restore"})
+    restored = saved_run(room, us)
+    assert (removed.verdict.verdict, restored.verdict.verdict) == ("violated", "ok")
+    assert removed.scenario.raw == {**restored.scenario.raw, "mistake": rule.mistake}
+
+
+@pytest.mark.parametrize(
+    "served",
+    [
+        {"nodes": 7},
+        {"mistake": "wins-by-half"},
+        {"parameters.pre_vote": True, "clocks": {"n5": {"ppm": 50}}, "random_ties": True},
+        {"release": "0.5"},
+    ],
+    ids=str,
+)
+def test_rule_ignores_the_served_settings_and_survives_a_restart(served, tmp_path):
+    raft, plain = PLAYGROUNDS["raft"], room_of("raft")
+    room = TabRoom(Session(raft.scenario(served)), playground=raft)
+    for one in (room, plain):
+        one.do(VOTE_ONCE)
+        act(one, {"crash": "n3"}, 500_000)
+    assert room.session.course.lines() == plain.session.course.lines()
+    SessionStore(tmp_path).write(room.session)
+    resumed = Session(raft.scenario(served))
+    assert SessionStore(tmp_path).take_up(resumed)
+    assert resumed.text() == room.session.text()
+
+
+def test_saved_file_gives_the_same_verdict_without_trust(tmp_path):
+    room, file = room_of("raft"), tmp_path / "saved.yaml"
+    for command, verdict in ((VOTE_ONCE, "VIOLATED"), ({"do": "restore"}, "HOLDS")):
+        room.do(command)
+        file.write_text(room.do({"do": "save", "us": 600_000})["text"], encoding="utf-8")
+        result = CliRunner().invoke(main, ["run", str(file), "--out", str(tmp_path / verdict)])
+        assert verdict in result.output
+
+
+@pytest.mark.parametrize(
+    ("name", "label"),
+    [("raft", "Vote only for an up-to-date log"), ("two-phase-commit", "Force the vote to disk")],
+)
+def test_run_saved_before_its_script_has_ended_is_valid(name, label):
+    room = room_of(name)
+    room.do({"do": "start", "label": label})
+    run = saved_run(room, 100_000)
+    assert [fault.at_us for fault in run.scenario.faults] == ([40_000] if name == "raft" else [])
+
+
+def test_restoring_keeps_the_users_actions_and_needs_a_removed_rule():
+    raft = PLAYGROUNDS["raft"]
+    room = TabRoom(Session(raft.scenario({"mistake": "votes-twice"})), playground=raft)
+    act(room, {"crash": "n2"}, 1000)
+    room.do({"do": "restore"})
+    raw = room.session.branch.scenario.raw
+    assert "mistake" not in raw and [fault["crash"] for fault in raw["faults"]] == ["n2"]
+    with pytest.raises(FieldError, match="a rule is removed"):
+        room.do({"do": "restore"})
+
+
+def test_rule_is_simulated_only_briefly_after_a_long_run():
+    room = room_of("raft")
+    room.do({"do": "run", "until": "2m"})
+    assert room.do(VOTE_ONCE)["until_us"] == PLAYGROUNDS["raft"].lookahead_us
