@@ -37,7 +37,7 @@ const banner = ({ text, check, us, happened }) => el(
 /** Adds a halo and a sign to the violators. Drawing the picture again removes them. */
 const markNodes = (picture) => {
   const violators = playground.violators();
-  if (!violators.size || playground.isDots?.()) return;
+  if (!violators.size || playground.isDots()) return;
   const r = playground.network.radius();
   const offset = (r + HALO / 2) * Math.SQRT1_2;
   for (const node of picture.querySelectorAll('.node')) {
