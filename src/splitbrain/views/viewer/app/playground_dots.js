@@ -6,6 +6,7 @@ const { nodes } = playground;
 const { perRun, observations, tone } = sb.viewParts;
 const [WIDTH, HEIGHT, STRIP] = [640, 480, 48]; // the count is in a strip above the grid, and the partitions' labels below
 const MIN_NAMED_GAP = 45; // a smaller dot has no room for its name
+const MIN_MARK_RADIUS = 18; // a violator must stand out among a thousand
 const MAX_LABELS = 3; // of partitions; the others get theirs as these heal
 
 /** Returns the possible grids. The best has large dots, but may give up a little size for a full last row. */
@@ -43,7 +44,7 @@ const nodeLayers = () => {
     [...Map.groupBy(live, (dot) => dot.tone)].map(([color, chosen]) => path(color ? 'informed' : 'uninformed', chosen, circle(r), color)),
     path('crashed', states.filter(({ up }) => !up), cross(0.75 * r)),
     ['backing', 'paused'].map((look) => path(look, live.filter(({ paused }) => paused), bars(0.45 * r))),
-    path('violators', states.filter((dot) => violators.has(dot.name)), square(0.46 * gap)),
+    path('violators', states.filter((dot) => violators.has(dot.name)), circle(Math.max(0.46 * gap, MIN_MARK_RADIUS))),
     gap >= MIN_NAMED_GAP && live.filter(({ paused }) => !paused).map(name),
   ];
 };

@@ -75,7 +75,7 @@ const sCurves = (all) => {
 
 const curveKey = ({ label, color, dashes, times, total }) => el(
   'li', { style: { color: sb.color(color) } }, el('svg', { viewBox: '0 0 30 10', 'aria-hidden': 'true' }, el('path', { d: 'M0,5h30', 'stroke-dasharray': dashes })),
-  `${label}: ${times.length === total ? 'all' : `${times.length} of ${total}`} in ${seconds(times.at(-1))}`,
+  `${label}: ${times.length === total ? 'all' : `${Math.floor((1000 * times.length) / total) / 10}%`} in ${seconds(times.at(-1))}`,
 );
 
 const forget = () => {
