@@ -121,3 +121,15 @@ def test_worker_and_its_folder_end_with_a_killed_grader(tmp_path):
         (marker,) = temporary.glob("*/pid-*")
         grader.send_signal(signal.SIGKILL)
     wait_until(lambda: not is_running(marker.name[4:]) and not any(temporary.iterdir()))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_allowed", [True, False])
+def test_an_allowed_class_brings_its_bases_from_other_modules(is_allowed):
+    module = "splitbrain.protocols.consensus.pbft.replica"
+    assignment = load(
+        SPEC.replace("[os]", f"[importlib, {module}]" if is_allowed else "[importlib]")
+    )
+    source = f"import importlib\nclass Mine(importlib.import_module({module!r}).Pbft): pass\n"
+    outcome = run_submission(assignment, source.encode(), Event())["only"]
+    assert (outcome.property == "allowed imports") != is_allowed, outcome

@@ -123,8 +123,11 @@ def _import_submission(spec: Spec) -> Outcome | None:
         return Outcome("rejected", "allowed imports", reason)
     if not isinstance(cls, type):
         return Outcome("rejected", "interface", f"expected a class {name}, as in the skeleton")
+    # An allowed class brings its own bases, which may move to other modules between releases.
+    allowed = [base for base in cls.__mro__[1:] if base.__module__ in spec.imports]
     for base in cls.__mro__:
-        if base.__module__.startswith("splitbrain.") and base.__module__ not in spec.imports:
+        is_allowed = base.__module__ in spec.imports or any(base in one.__mro__ for one in allowed)
+        if base.__module__.startswith("splitbrain.") and not is_allowed:
             return Outcome("rejected", "allowed imports", f"{name} reuses {base.__module__}")
     return None
 
