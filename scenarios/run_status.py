@@ -1,8 +1,8 @@
-"""Describes a run of programs in progress, for the `heartbeat`: its phase and its busy process."""
+"""Describes a slow run of programs for the `slow_run_notice`: its phase and its busy process."""
 
 from __future__ import annotations
 
-from splitbrain._runtime.heartbeat import heartbeat
+from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain._runtime.text import truncate
 from splitbrain.scenarios.model import Scenario
 from splitbrain.sim.cluster import Cluster
@@ -13,26 +13,26 @@ _MAX_COMMAND = 80  # characters
 
 
 def announce_if_slow(cluster: Cluster, scenario: Scenario, seed: int) -> None:
-    """Let the heartbeat describe a run of programs until its cluster is closed."""
-    if heartbeat.interval_s is None or not scenario.kinds.has_programs:
+    """Let the notice describe a run of programs until its cluster is closed."""
+    if slow_run_notice.interval_s is None or not scenario.kinds.has_programs:
         return
-    began_s = heartbeat.clock()
+    began_s = slow_run_notice.clock()
 
     def describe(is_stepping: bool) -> str:
-        line = f"{scenario.name} seed {seed}, after {heartbeat.clock() - began_s:.0f} s: "
+        line = f"{scenario.name} seed {seed}, after {slow_run_notice.clock() - began_s:.0f} s: "
         line += _phase(cluster, scenario.duration_us)
-        if is_stepping and (node := heartbeat.node):
+        if is_stepping and (node := slow_run_notice.node):
             command = _busy_command(cluster, node)
             line += f"; {node} is busy in `{command}`" if command else f"; {node} is busy"
         return "".join(char if char.isprintable() else " " for char in line)
 
-    heartbeat.node = ""
-    heartbeat.runs.append(describe)
-    cluster.cleanup.callback(heartbeat.runs.remove, describe)
+    slow_run_notice.node = ""
+    slow_run_notice.runs.append(describe)
+    cluster.cleanup.callback(slow_run_notice.runs.remove, describe)
 
 
 def _phase(cluster: Cluster, duration_us: int) -> str:
-    if setup := heartbeat.setup:
+    if setup := slow_run_notice.setup:
         return f"setup `{truncate(setup, _MAX_COMMAND)}`"
     if awaited := ", ".join(cluster.startup.awaited):
         return f"{_rounded(cluster.now)} of start-up, waiting for {awaited}"
@@ -48,10 +48,10 @@ def _rounded(time_us: int) -> str:
 
 def _busy_command(cluster: Cluster, node: str) -> str:
     """Return the command line of the traced process that is running, or else the node's own."""
-    read_traced = heartbeat.traced_command
+    read_traced = slow_run_notice.traced_command
     command = read_traced() if read_traced else ""
     process = getattr(cluster.nodes.get(node), "process", None)
     if not command and isinstance(process, CommandKeys):
-        own = heartbeat.setup or process.command
+        own = slow_run_notice.setup or process.command
         command = own if isinstance(own, str) else " ".join(map(str, own))
     return truncate(command, _MAX_COMMAND)

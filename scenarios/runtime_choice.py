@@ -23,7 +23,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any, NamedTuple, NoReturn, TypeVar
 
-from splitbrain._runtime.heartbeat import heartbeat
+from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.checks.sometimes_assertions import KEY, activate_coverage_conditions
 from splitbrain.scenarios.loader import ScenarioError, scenario_of
@@ -188,7 +188,8 @@ def _report_trial(scenario: Scenario, writer: int) -> NoReturn:
     try:
         gc.freeze()  # the parent's finalizers may wait for threads that a child lacks
         sys.stdout = sys.stderr = open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115
-        heartbeat.descriptor = os.dup(heartbeat.descriptor)  # a slow trial still shows progress
+        # Keep the real stderr, so that a slow trial still shows progress.
+        slow_run_notice.descriptor = os.dup(slow_run_notice.descriptor)
         for fd in (1, 2):
             os.dup2(sys.stdout.fileno(), fd)
         os.write(writer, pickle.dumps(_first_refusal(scenario)))

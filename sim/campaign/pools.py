@@ -19,7 +19,7 @@ from multiprocessing.process import BaseProcess
 from typing import Any, Protocol, TypeAlias
 
 from splitbrain._runtime.fast_exit import is_command_without_foreign_code
-from splitbrain._runtime.heartbeat import heartbeat
+from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain._runtime.watchdog import deferred_interrupt, stop_watchdog
 
@@ -41,7 +41,7 @@ ChunkResult: TypeAlias = tuple[list[Any], float]
 """The result of a chunk: the job's value for each key, and the elapsed seconds."""
 
 _TRIES = 3
-_HEARTBEAT_FACTOR = 4  # many workers share stderr, and a seed of real servers may well take 10 s
+_NOTICE_FACTOR = 4  # many workers share stderr, and a seed of real servers may well take 10 s
 _THREAD_POLLS = 100
 _EXIT_GRACE_S = 5.0
 """Seconds that a worker has to exit after SIGTERM before it is killed."""
@@ -89,7 +89,7 @@ def run_chunk(job: Job, keys: Sequence[int]) -> ChunkResult:
     """
     if multiprocessing.parent_process() is not None:
         sys.stdout = STDOUT_TO_STDERR
-    heartbeat.postpone()
+    slow_run_notice.postpone()
     began = time.perf_counter()
     return [job(key) for key in keys], time.perf_counter() - began
 
@@ -179,7 +179,10 @@ class ProcessPool:
         if self._executor is None:
             context = multiprocessing.get_context("fork" if _is_safe_to_fork() else "spawn")
             self._executor = ProcessPoolExecutor(
-                self._workers, context, initializer=_init_worker, initargs=(heartbeat.interval_s,)
+                self._workers,
+                context,
+                initializer=_init_worker,
+                initargs=(slow_run_notice.interval_s,),
             )
             if sys.version_info < (3, 12, 1):
                 # These executors start workers on demand, unsynchronized with the thread that
@@ -229,9 +232,9 @@ def _block_interrupts(is_blocked: bool) -> None:
         signal.pthread_sigmask(how, [signal.SIGINT])
 
 
-def _init_worker(heartbeat_s: float | None) -> None:
+def _init_worker(notice_s: float | None) -> None:
     """Set up a worker to report a slow seed, ignore Ctrl-C and exit when its parent does."""
-    heartbeat.interval_s = None if heartbeat_s is None else _HEARTBEAT_FACTOR * heartbeat_s
+    slow_run_notice.interval_s = None if notice_s is None else _NOTICE_FACTOR * notice_s
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     _block_interrupts(False)
     signal.signal(signal.SIGTERM, signal.SIG_DFL)  # a forked worker has its parent's handler

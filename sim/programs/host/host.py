@@ -12,7 +12,7 @@ from types import TracebackType
 from typing import Any, NoReturn, TypeVar, cast
 
 from splitbrain._runtime.error_attribution import error_location, library_lines, mark_unhandled
-from splitbrain._runtime.heartbeat import heartbeat
+from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain._runtime.watchdog import progress
 from splitbrain.protocols.api import Context
 from splitbrain.sim.programs.host.clock import Clock
@@ -155,7 +155,7 @@ class Host:
             return
         self.ctx = ctx
         progress.has_stepped = True  # for the watchdog
-        heartbeat.node = self.node.id
+        slow_run_notice.node = self.node.id
         due_us = NEVER
         step = self.node.step_cause
         is_traced = step in self._acting.wanted

@@ -15,7 +15,7 @@ from collections.abc import Callable, Mapping
 from contextlib import closing
 from zlib import crc32
 
-from splitbrain._runtime.heartbeat import heartbeat
+from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain.sim.programs.command.keys import Launch
 from splitbrain.sim.programs.linux.disk.file_mirror import Mirror
 from splitbrain.sim.programs.linux.disk.file_storage import EPOCH_NS, Storage
@@ -45,7 +45,7 @@ def initial_storage(
     if key not in _cache:
         storage, refused = Storage.from_templates(*contents), list[str]()
         for index, executable in enumerate(executables):
-            heartbeat.setup = command = shlex.join(launch.setup[index])
+            slow_run_notice.setup = command = shlex.join(launch.setup[index])
             try:
                 _run_command(executable, hostname, hosts, index, storage, refused)
             except Unsupported as reason:
@@ -54,7 +54,7 @@ def initial_storage(
                 reason.args = (f"was not started: its setup `{command}` {reason}",)
                 raise
             finally:
-                heartbeat.setup = ""
+                slow_run_notice.setup = ""
         if len(_cache) >= _MAX_CACHED:
             del _cache[next(iter(_cache))]
         _cache[key] = storage, refused

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 
 from splitbrain._runtime import shell
-from splitbrain._runtime.heartbeat import heartbeat
+from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain.protocols.api import Context, assumes, on, on_timer, process, timer, volatile
 from splitbrain.protocols.values import MS, SECOND, NodeId
 from splitbrain.sim.programs.lifecycle import CannotRun, ProgramNode, get_or_create_guest
@@ -189,7 +189,7 @@ class MaelstromNode(ProgramNode):
 
     def _step_program(self, ctx: Context, line: str) -> None:
         guest, now = self._get_or_create_guest(ctx), ctx.now()
-        heartbeat.node = self.me
+        slow_run_notice.node = self.me
         stdout, stderr, wake_us = guest.step(now, line)
         for text in stderr:
             ctx.observe(Output("stderr", text))

@@ -2,7 +2,7 @@
 
 A background thread periodically samples the stacks of all threads, and raises :class:`Overrun` in
 any that stays in one step for longer than :func:`splitbrain._runtime.limits.handler_s`. This adds
-no overhead to the steps themselves. The same thread prints the `heartbeat` of a slow run.
+no overhead to the steps themselves. The same thread prints the `slow_run_notice`.
 """
 
 from __future__ import annotations
@@ -20,8 +20,8 @@ from typing import IO, Any, TypeVar
 
 from splitbrain._runtime import memory_limit
 from splitbrain._runtime.gc_tuning import call_without_gc
-from splitbrain._runtime.heartbeat import heartbeat
 from splitbrain._runtime.limits import HANDLER_S, handler_s
+from splitbrain._runtime.slow_run_notice import slow_run_notice
 
 F = TypeVar("F", bound=Callable[..., Any])
 T = TypeVar("T")
@@ -207,7 +207,7 @@ if hasattr(os, "register_at_fork"):
 def _monitor() -> None:
     steps: dict[int, _Deadline] = {}
     sampled = time.monotonic()
-    heartbeat.print_if_due(is_stepping=True)  # frequent forks may leave no time for a sample
+    slow_run_notice.print_if_due(is_stepping=True)  # frequent forks may leave no time for a sample
     while not _wait_for_stop(min(_TICK_S, _limit_s() / 4)):
         _reset_kill_timer()
         now = time.monotonic()
@@ -221,7 +221,7 @@ def _monitor() -> None:
                     deadline.left_s -= max(0, min(passed_s, now - deadline.started))
                     if deadline.left_s <= 0:
                         _interrupt(deadline, thread, error)
-        heartbeat.print_if_due(is_stepping=has_stepped or bool(steps))
+        slow_run_notice.print_if_due(is_stepping=has_stepped or bool(steps))
 
 
 def _wait_for_stop(seconds: float) -> bool:

@@ -14,7 +14,7 @@ from typing import IO, TYPE_CHECKING, Any, TypeVar
 
 import click
 
-from splitbrain._runtime.heartbeat import heartbeat
+from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain.cli.early_restart import pin_for_argument
 from splitbrain.report.sanitize import echo, printable_json
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
     from splitbrain.scenarios.runs.run_directory import StoredRun
 
-_HEARTBEAT_S = 5.0
+_NOTICE_S = 5.0
 F = TypeVar("F", bound=Callable[..., Any])
 FOLDERS = ("library", "incidents", "hunts", "lessons")
 """The folders of bundled scenarios. Duplicated here because the loader is slow to import."""
@@ -82,7 +82,7 @@ def quiet_option(function: F) -> F:
     @wraps(function)
     def announced(*args: Any, **given: Any) -> Any:
         is_silent = given["quiet"] or given.get("as_json")
-        with nullcontext() if is_silent else heartbeat.every(_HEARTBEAT_S):
+        with nullcontext() if is_silent else slow_run_notice.every(_NOTICE_S):
             return function(*args, **given)
 
     return _quiet_flag(announced)  # type: ignore[return-value]

@@ -12,7 +12,7 @@ from importlib.util import find_spec
 
 import click
 
-from splitbrain._runtime.heartbeat import heartbeat
+from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain.cli.common import note
 from splitbrain.report.sanitize import printable
 
@@ -66,7 +66,7 @@ def _bar(label: str) -> Iterator[Report]:
         task = shown.add_task(label, total=None)
 
         def report(now: int, end: int) -> None:
-            heartbeat.postpone()
+            slow_run_notice.postpone()
             shown.update(task, completed=now, total=end)
 
         yield report
@@ -89,7 +89,7 @@ def _lines(
 
             shown = now - now % max(1, end // 100)  # round down to a whole percent
             done = f"{format_duration(shown)} of {format_duration(end)} {what}"
-            heartbeat.postpone()
+            slow_run_notice.postpone()
             left_s = round((clock() - start) * (end - now) / now)
             note(f"{label}: {25 * quarters}% ({done})" + (f", {left_s} s left" if left_s else ""))
         reported = max(reported, quarters)
@@ -102,7 +102,7 @@ def _lines(
 
 def status(text: str) -> None:
     """Print a status line. On a terminal, it overwrites the previous one."""
-    heartbeat.postpone()
+    slow_run_notice.postpone()
     if sys.stderr.isatty():
         width = shutil.get_terminal_size().columns - 1
         click.echo(f"\r{printable(text)[:width]:<{width}}", err=True, nl=False)

@@ -16,7 +16,7 @@ from functools import partial
 from math import inf
 from pathlib import Path
 
-from splitbrain._runtime.heartbeat import heartbeat
+from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain._runtime.watchdog import progress
 from splitbrain.sim.programs.host.net.stack import Net
 from splitbrain.sim.programs.linux.disk.file_mirror import Mirror
@@ -295,11 +295,11 @@ class Container:
             self._main.started_ns = now_ns
         if jump_ns := wall_offset_ns - self.tracer.wall_offset_ns:
             self._timers.follow_clock_jump(self.tracer.threads, jump_ns)
-        heartbeat.traced_command = self._running_command
+        slow_run_notice.traced_command = self._running_command
         try:
             wake_ns = self._hangs.run_until_idle(now_ns, wall_offset_ns)
         finally:
-            heartbeat.traced_command = None
+            slow_run_notice.traced_command = None
         wake_ns = min(wake_ns, self._timers.next_deadline_ns())
         return None if wake_ns == inf or self.exit_status is not None else int(wake_ns)
 

@@ -1,10 +1,10 @@
-"""What the heartbeat says of a run of programs. The tests sample it at each line of output."""
+"""What the notice says of a run of programs. The tests sample it at each line of output."""
 
 import pytest
 
 import splitbrain as sb
 from splitbrain._runtime import watchdog
-from splitbrain._runtime.heartbeat import heartbeat
+from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain.scenarios.runner import begin, run_scenario
 from splitbrain.sim.programs.linux.syscalls.container import Container
 
@@ -14,8 +14,8 @@ pytestmark = pytest.mark.slow
 @pytest.fixture
 def enabled(monkeypatch):
     """Describe runs, with a clock that stands still so that no line is ever due."""
-    monkeypatch.setattr(heartbeat, "clock", lambda: 0.0)
-    with heartbeat.every(1):
+    monkeypatch.setattr(slow_run_notice, "clock", lambda: 0.0)
+    with slow_run_notice.every(1):
         yield
 
 
@@ -26,7 +26,7 @@ def samples(enabled, monkeypatch):
 
     def create_with_sampling(self, executable, hostname, hosts, seed, on_line, *rest):
         def sample(stream, line):
-            found[line] = heartbeat.runs[-1](True).partition(", after 0 s: ")[2]
+            found[line] = slow_run_notice.runs[-1](True).partition(", after 0 s: ")[2]
             on_line(stream, line)
 
         create(self, executable, hostname, hosts, seed, sample, *rest)
@@ -42,7 +42,7 @@ def test_start_up_names_the_awaited_nodes_and_the_busy_one(traced, samples):
         "ms of start-up, waiting for n1, n2; n1 is busy in `sh /project/main.sh 15`"
     )
     assert samples["a25"].endswith("waiting for n2; n2 is busy in `sh /project/main.sh 25`")
-    assert heartbeat.runs == []
+    assert slow_run_notice.runs == []
 
 
 def test_setup_names_its_command_and_the_child_that_is_running(traced, samples):
@@ -56,7 +56,7 @@ def test_an_extension_counts_from_the_end_of_the_duration(traced, enabled):
     traced.write({"main.py": "import time\nwhile True: time.sleep(0.1)"})
     run = begin(sb.load(traced.scenario("python main.py", duration="1s", name="idle")), 3)
     try:
-        [describe] = heartbeat.runs
+        [describe] = slow_run_notice.runs
         run.cluster.run_until(500_000)
         assert describe(False) == "idle seed 3, after 0 s: 500ms of 1s simulated"
         run.cluster.run_until(3_000_000)
@@ -73,11 +73,11 @@ def test_runs_are_described_only_if_asked_for_and_only_with_programs(traced):
     open_runs = []
 
     def look(cluster):
-        cluster.engine.call_at(1, lambda _: open_runs.append(len(heartbeat.runs)), None)
+        cluster.engine.call_at(1, lambda _: open_runs.append(len(slow_run_notice.runs)), None)
 
     program = sb.load(traced.scenario("python main.py"))
     run_scenario(program, 1, prepare=look)
-    with heartbeat.every(3600):
+    with slow_run_notice.every(3600):
         run_scenario(program, 1, prepare=look)
         run_scenario(sb.load("two-phase-participant-crash"), 1, prepare=look)
     assert open_runs == [0, 1, 0]
@@ -89,7 +89,7 @@ def test_printing_at_every_sample_changes_no_event(traced, monkeypatch, capfd):
     silent = sb.run(scenario)
     assert capfd.readouterr() == ("", "")
     monkeypatch.setattr(watchdog, "_TICK_S", 0.001)
-    with heartbeat.every(0):
+    with slow_run_notice.every(0):
         announced = sb.run(scenario)
     assert announced.digest == silent.digest
     printed = capfd.readouterr()  # each node's fork restarts the watchdog, which then samples

@@ -17,7 +17,7 @@ _CLEAR_LINE = "\r\x1b[K"  # a progress bar or a status line then redraws itself 
 
 
 @dataclass(slots=True)
-class Heartbeat:
+class SlowRunNotice:
     """What the simulator is doing, and when to say so.
 
     Attributes:
@@ -69,4 +69,4 @@ class Heartbeat:
                 os.write(self.descriptor, line.encode(errors="backslashreplace"))
 
 
-heartbeat = Heartbeat()
+slow_run_notice = SlowRunNotice()
