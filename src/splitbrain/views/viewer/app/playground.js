@@ -235,7 +235,7 @@ const controls = () => {
 const advice = () => {
   const { result } = sb.run;
   const problem = sb.refused || sb.live?.state.error;
-  const ending = !sb.refused && sb.playground.ending?.();
+  const ending = !sb.refused && sb.playground.ending();
   if (ending) return ending;
   if (cluster() && !sb.refused) return cluster().advice();
   if (problem) return el('b', { class: 'wrong', role: 'alert' }, problem);
@@ -276,7 +276,7 @@ const draw = () => {
   sb.renew(parts.bar, bar());
   sb.renew(parts.key, view.legend.map(([text, tone]) => el('span', { style: { color: sb.color(tone) } }, text)));
   sb.renew(parts.advice, advice());
-  sb.renew(parts.state, el('h2', {}, view.title), sb.mayAct() && given()?.starts.map(startButton), view.state(), el('p', { class: 'hint' }, view.note), given() && sb.playground.rules?.(), given() && el('div', { class: 'parameters' }, given().parameters.map(parameter)));
+  sb.renew(parts.state, el('h2', {}, view.title), sb.mayAct() && given()?.starts.map(startButton), view.state(), el('p', { class: 'hint' }, view.note), given() && sb.playground.rules(), given() && el('div', { class: 'parameters' }, given().parameters.map(parameter)));
   sb.renew(parts.lines, narration());
   revealLatest(parts.lines);
   sb.renew(parts.controls, controls());
