@@ -54,6 +54,8 @@ def _instrument(code: CodeType, path: str, text: str, is_rewritten: bool) -> Ins
         # Within a class, the compiler would rename private names.
         if any(name.startswith("_") and "__" in name.strip("_") for name in _all_names(code)):
             return None
+        if "locals" in _all_names(code):  # in a copy, its result would include `PROBES`
+            return None
         try:
             # A file may have been edited since its import. A notebook's cell cannot.
             if os.path.isfile(path) and code not in _compile_file(path, text, is_rewritten):

@@ -314,3 +314,10 @@ def holds(state):
     monkeypatch.setitem(linecache.cache, "cell", (0, None, source.splitlines(True), "cell"))
     exec(compile(source, "cell", "exec"), namespace := {})
     assert coverage_of(namespace["holds"]).mismatches()
+
+
+def test_a_predicate_that_calls_locals_sees_only_its_own_variables():
+    def holds(state):
+        return sorted(locals()) == ["state"]
+
+    assert ProbedPredicate(holds).function(cluster()) is True
