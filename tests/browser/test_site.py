@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
+from splitbrain import __version__
 from splitbrain.classroom.lessons.catalogue import NAMES, lesson
 from splitbrain.classroom.lessons.exercise import exercise_of
 from splitbrain.classroom.lessons.runner import play
@@ -135,11 +136,16 @@ def test_shared_link_restores_sources_and_shows_code_first(browser: Any, tmp_pat
         held = read_shared_run(link)
         assert held is not None and link.startswith(f"{address}#")
         assert (held.name, held.scenario, held.protocol, held.seed) == ("mine", *own.values(), 7)
+        assert held.version == __version__
         other = context.new_page()
         other.goto(link)
         other.locator(PYTHON).wait_for()  # the code is what is shown
         assert other.input_value(PYTHON) == own["protocol"] and other.input_value("#seed") == "7"
         assert "#lab=" not in other.url and not other.evaluate("lab.session.state.running")
+        older = context.new_page()  # up to release 0.6, a link has no version
+        older.goto(page.evaluate("own => lab.sharedLink({name: 'older', ...own})", own))
+        older.locator(PYTHON).wait_for()
+        assert older.evaluate("lab.session.shared()")["version"] == "0.6"
     context.close()
 
 

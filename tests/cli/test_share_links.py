@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from splitbrain import __version__
 from splitbrain.classroom.site.browser_backend import Lab
 from splitbrain.classroom.site.sharing import SCHEMA
 from splitbrain.cli.new import skeleton
@@ -21,8 +22,9 @@ FILES = {"scenario": OWN["mine.yaml"], "protocol": OWN["mine.py"]}
 RUMOR = {"scenario": (LIBRARY / "rumor-push.yaml").read_text(encoding="utf-8")}
 
 
-def made(files: dict[str, str], seed: int) -> dict[str, Any]:
+def made(files: dict[str, str], seed: int, version: str = __version__) -> dict[str, Any]:
     """Run a scenario in the lab's backend, and return the data that the page would share."""
+    files = {**files, "version": version}
     done = json.loads(Lab().answer(json.dumps({"do": "run", **files, "seed": seed})))
     about = {"schema": SCHEMA, "name": done["name"], "seed": seed, "digest": done["digest"]}
     return {**about, **files}
@@ -39,6 +41,25 @@ def test_a_shared_link_reproduces_the_browser_run(splitbrain: Splitbrain) -> Non
     )
     broken = splitbrain("run", link[:-40])
     assert broken.exit_code == 2 and "a run shared from" in broken.stderr
+
+
+def test_a_run_shared_by_release_0_6_keeps_its_faults(splitbrain: Splitbrain) -> None:
+    text = (
+        "name: x\nprotocol: raft\nnodes: 3\nnemesis: auto\nchecks: [replicated-log]\nduration: 2s"
+    )
+    data = made({"scenario": text}, 3, version="0.6")
+    del data["version"]  # that release did not write it
+    Path("old.lab.json").write_text(json.dumps(data))
+    Path("x.yaml").write_text(text)
+
+    def run(*arguments: str) -> Any:
+        return json.loads(splitbrain("run", *arguments, "--seed", "3", "--json").stdout)
+
+    shared = run("old.lab.json")
+    assert shared["faults"] == run("x.yaml", "--set", "release=0.6")["faults"]
+    assert shared["faults"] != run("x.yaml")["faults"]
+    assert shared["digest"] == data["digest"]
+    assert splitbrain("replay", "old.lab.json").exit_code == 0
 
 
 def test_shared_code_is_shown_and_runs_only_with_trust(

@@ -15,6 +15,7 @@ import msgspec
 
 from splitbrain._api.extras import require_grpc_extra
 from splitbrain._runtime import shell
+from splitbrain._version import __version__
 from splitbrain.cli.common import (
     announce_file,
     json_option,
@@ -27,7 +28,7 @@ from splitbrain.cli.common import (
 from splitbrain.cli.early_restart import pin_for_argument
 from splitbrain.cli.error_handling import CommandError, RunStopped
 from splitbrain.cli.progress import progress
-from splitbrain.cli.share_links import unpack_shared
+from splitbrain.cli.share_links import release_changes, unpack_shared
 from splitbrain.report.table import coloured
 
 if TYPE_CHECKING:
@@ -204,7 +205,7 @@ def _replay_shared(path: Path, shared: SharedRun, *, as_json: bool, quiet: bool)
             f"{shared.name} was shared before it was run, so there is no recorded run to "
             "replay; use `splitbrain run` instead"
         )
-    scenario = replace(load_scenario(str(path)), metrics=())
+    scenario = replace(load_scenario(str(path), release_changes(path, shared)), metrics=())
     seed = scenario.seeds[0] if shared.seed is None else shared.seed
     settings = Settings(name=str(path), changes=(), as_json=as_json, quiet=quiet)
     again = run_one(scenario, seed, settings)
@@ -219,7 +220,9 @@ def _replay_shared(path: Path, shared: SharedRun, *, as_json: bool, quiet: bool)
     }
     word = coloured("ok", "IDENTICAL") if same else coloured("violated", "DIFFERENT")
     digests = f"digest {again.digest}" if same else f"{again.digest}, and not {shared.digest}"
-    lines = (f"{word}: {scenario.name} seed {seed}, {digests}", f"verdict: {again.verdict.why}")
+    lines = [f"{word}: {scenario.name} seed {seed}, {digests}", f"verdict: {again.verdict.why}"]
+    if not same and shared.version != __version__:
+        lines.append("another release shared this run, so the digests differ even if no event does")
     print_result(as_json, data, lines)
     return 0 if same else 1
 

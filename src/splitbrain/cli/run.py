@@ -38,7 +38,7 @@ from splitbrain.cli.large_trace import LargeTraceNotice
 from splitbrain.cli.options import out_option, time_option
 from splitbrain.cli.progress import progress
 from splitbrain.cli.seed_options import given_seed_option, seed_option, seeds_option
-from splitbrain.cli.share_links import unpack_shared
+from splitbrain.cli.share_links import release_changes, unpack_shared
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
@@ -160,7 +160,8 @@ def command(
     if machine is not None and settings.on == "grpc":
         ctx.fail("--machine describes a machine to simulate; --on grpc runs on this one")
     if (shared := unpack_shared(settings.name, trust=trust)) is not None:
-        settings = replace(settings, name=str(shared[0]))
+        changes = (*release_changes(*shared), *settings.changes)
+        settings = replace(settings, name=str(shared[0]), changes=changes)
         seed = shared[1].seed if seed is None and seeds is None else seed
     scenario = _load(settings)
     if machine is not None:

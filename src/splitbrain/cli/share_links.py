@@ -50,6 +50,16 @@ def unpack_shared(name: str, *, trust: bool) -> tuple[Path, SharedRun] | None:
     return folder / "scenario.yaml", found
 
 
+def release_changes(path: Path, shared: SharedRun) -> tuple[str, ...]:
+    """Return the ``--set`` values with which an unpacked scenario runs as it did in the lab."""
+    from splitbrain.scenarios.loader import read_raw
+    from splitbrain.scenarios.releases import KEY, release_overrides
+
+    if KEY in read_raw(path):
+        return ()
+    return tuple(f'{key}="{value}"' for key, value in release_overrides({}, shared.version).items())
+
+
 def _confirm_code(found: SharedRun, file: str, *, trust: bool) -> None:
     """Show the code in a shared scenario and ask the user for permission to run it.
 

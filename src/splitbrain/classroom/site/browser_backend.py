@@ -23,10 +23,11 @@ from splitbrain.classroom.site.protocol_source import editable_copy, source_file
 from splitbrain.classroom.site.sharing import module_name
 from splitbrain.report.run_summary import report
 from splitbrain.scenarios.checks.metrics import further_seeds, measure
-from splitbrain.scenarios.loader import from_bytes, from_value
+from splitbrain.scenarios.loader import from_bytes, from_value, scenario_of
 from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.yaml import yaml_text
+from splitbrain.scenarios.releases import KEY, release_overrides
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.code_shipping import install_sources
 from splitbrain.sim.cluster.node import RunError
@@ -109,13 +110,15 @@ class Lab:
             read = load_user_scenario(scenario, protocol)
         return {"name": read.name, "seed": read.seeds[0]}
 
-    def do_run(self, scenario: str, protocol: str = "", seed: int | None = None) -> dict[str, Any]:
+    def do_run(
+        self, scenario: str, protocol: str = "", seed: int | None = None, version: str = ""
+    ) -> dict[str, Any]:
         """Run and check the user's scenario.
 
         Without a ``seed``, a scenario with ``nemesis: auto`` is searched for one that fails. The
         verdict is sent to the page first, before the metrics and the viewer are ready.
         """
-        read, searched = load_user_scenario(scenario, protocol), ""
+        read, searched = load_user_scenario(scenario, protocol, version), ""
         if read.nemesis == AUTO:
             # The pilot's output shows while it runs, since it may never end, and is then removed.
             read.for_seed(read.seeds[0])
@@ -201,12 +204,14 @@ class Lab:
 
     # -- interactive sessions -------------------------------------------------------------
 
-    def do_live(self, scenario: str, protocol: str = "", seed: int | None = None) -> dict[str, Any]:
+    def do_live(
+        self, scenario: str, protocol: str = "", seed: int | None = None, version: str = ""
+    ) -> dict[str, Any]:
         """Start an interactive session and return its viewer page."""
         from splitbrain.classroom.live.session import Session
         from splitbrain.classroom.site.offline_classroom import TabRoom
 
-        self._room = TabRoom(Session(load_user_scenario(scenario, protocol), seed))
+        self._room = TabRoom(Session(load_user_scenario(scenario, protocol, version), seed))
         return {"page": self._room.page()}
 
     def do_play(self, name: str) -> dict[str, Any]:
@@ -226,12 +231,12 @@ class Lab:
         from splitbrain.classroom.lessons.catalogue import lesson
         from splitbrain.classroom.lessons.exercise import read_attempt
         from splitbrain.classroom.lessons.live_mode import LiveExercise, LiveLesson
-        from splitbrain.classroom.lessons.runner import scenario_of
+        from splitbrain.classroom.lessons.runner import scenario_of as of_lesson
         from splitbrain.classroom.live.session import Session
         from splitbrain.classroom.site.offline_classroom import TabRoom
 
         one = lesson(name)
-        scenario = from_value(read_attempt(one, attempt.encode())) if exercise else scenario_of(one)
+        scenario = from_value(read_attempt(one, attempt.encode())) if exercise else of_lesson(one)
         session = Session(scenario, one.exercise_seed if exercise else one.seed)
         session.run_to(session.branch.scenario.duration_us)
         run = session.course.result(checked=True)
@@ -259,16 +264,18 @@ class Lab:
 # -- user input ---------------------------------------------------------------------------------
 
 
-def load_user_scenario(scenario: str, protocol: str = "") -> Scenario:
+def load_user_scenario(scenario: str, protocol: str = "", version: str = "") -> Scenario:
     """Parse scenario YAML, first importing its custom protocol from the source ``protocol``.
 
-    Raises LabInputError with the location of each error.
+    ``version`` is the one that shared the scenario, if any. Raises LabInputError with the location
+    of each error.
     """
     module = module_name(scenario)
     if module and protocol.strip():
         _import(module, protocol)
     try:
-        return from_bytes(scenario.encode())
+        read = from_bytes(scenario.encode())
+        return read if KEY in read.raw else scenario_of(read, release_overrides({}, version))
     except ScenarioError as error:
         raise LabInputError(*_scenario_diagnostics(error)) from error
 

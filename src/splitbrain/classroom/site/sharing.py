@@ -1,8 +1,8 @@
 """Reads runs shared from the browser lab as a ``.lab.json`` file or as a link.
 
-The JSON has ``scenario`` (YAML source), ``protocol`` (optional module source), ``seed`` and an
-optional trace ``digest``. A link carries the same JSON in its fragment, gzipped and
-base64url-encoded.
+The JSON has ``scenario`` (YAML source), ``protocol`` (optional module source), ``seed``, an
+optional trace ``digest``, and the ``version`` whose defaults and random draws the run has. A link
+carries the same JSON in its fragment, gzipped and base64url-encoded.
 
 A browser never sends the fragment to the server, and the command line does not fetch the URL. Given
 the same scenario, seed and version, the lab and ``splitbrain run`` produce the same trace, unless
@@ -44,6 +44,7 @@ class SharedRun(msgspec.Struct, frozen=True, kw_only=True):
     protocol: str = ""
     seed: Annotated[int, msgspec.Meta(ge=0, le=2**63 - 1)] | None = None
     digest: str | None = None
+    version: str = "0.6"  # the last release that did not record it; session.js must agree
 
 
 def module_name(scenario: str) -> str:

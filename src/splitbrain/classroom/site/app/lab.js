@@ -24,9 +24,9 @@ const nextTheme = () => {
 };
 
 /** Opens a shared run. Its code is shown first, and is not even imported before Run. */
-const openShared = ({ name: title, scenario, protocol, seed, digest, exercise }) => {
+const openShared = ({ name: title, scenario, protocol, seed, digest, version, exercise }) => {
   const name = `shared/${title}`;
-  const item = { ...sb.item(`exercise/${exercise}`), group: 'Shared', name, title: title ?? 'A shared run', scenario, protocol, seed, digest, code: Boolean(protocol) };
+  const item = { ...sb.item(`exercise/${exercise}`), group: 'Shared', name, title: title ?? 'A shared run', scenario, protocol, seed, digest, version, code: Boolean(protocol) };
   saved.others = [...saved.others.filter((old) => old.name !== name), item];
   delete saved.drafts[name];
   sb.navigate(name);

@@ -17,6 +17,8 @@ const update = (changes) => {
 
 const sources = () => ({ scenario: editors.scenario.text, protocol: editors.protocol.text });
 const seed = () => (state.seed === '' ? null : Number(state.seed));
+/** Returns the version whose defaults and random draws apply. Up to 0.6, a shared run did not name one. */
+const version = () => (state.item.group === 'Shared' ? state.item.version ?? '0.6' : sb.given.version);
 
 /** Returns the name of the scenario's custom module, or ''. Must agree with sharing.py. */
 const moduleName = () => {
@@ -146,12 +148,12 @@ const run = () => {
   const { lesson, exerciseOf } = state.item;
   if (lesson) return start({ do: 'lesson', name: lesson, minutes: state.minutes });
   if (exerciseOf) return start({ do: 'grade', name: exerciseOf, attempt: editors.scenario.text });
-  return start({ do: 'run', ...sources(), seed: seed() });
+  return start({ do: 'run', ...sources(), seed: seed(), version: version() });
 };
 
 const interact = () => {
   const { exerciseOf } = state.item;
-  return start(exerciseOf ? { do: 'lesson', name: exerciseOf, exercise: true, attempt: editors.scenario.text } : { do: 'live', ...sources(), seed: seed() });
+  return start(exerciseOf ? { do: 'lesson', name: exerciseOf, exercise: true, attempt: editors.scenario.text } : { do: 'live', ...sources(), seed: seed(), version: version() });
 };
 
 /** Opens an item. Drafts and shared runs wait for Run, since they may loop forever or be untrusted. */
@@ -201,7 +203,7 @@ const shared = async () => {
     ? { scenario: (await sb.ask({ do: 'ask', path: '/scenario' })).told, seed: null, digest: (viewer.live.state.over && viewer.run.digest) || null }
     : { scenario: current.complete ?? scenario, seed: current.seed ?? seed(), digest: current.digest ?? null };
   const name = item.exerciseOf ?? /^name:\s*["']?([\w.-]+)/m.exec(result.scenario)?.[1] ?? 'scenario';
-  return { name, ...result, protocol: moduleName() ? protocol : '', exercise: item.exerciseOf };
+  return { name, ...result, version: version(), protocol: moduleName() ? protocol : '', exercise: item.exerciseOf };
 };
 
 sb.session = { state, editors, update, moduleName, open, run, interact, showProtocol, showFile, copyProtocol, replace, shared };

@@ -5,7 +5,7 @@ const MARK = '#lab=';
 
 const through = async (data, stream) => new Uint8Array(await new Response(new Blob([data]).stream().pipeThrough(stream)).arrayBuffer());
 
-/** Saves `shared` ({name, scenario, protocol, seed, digest}) as a file. */
+/** Saves `shared` ({name, scenario, protocol, seed, digest, version}) as a file. */
 sb.saveShared = (shared) => {
   const text = JSON.stringify({ schema: SCHEMA, ...shared }, null, 2);
   const link = sb.el('a', { href: URL.createObjectURL(new Blob([text], { type: 'application/json' })), download: `${shared.name}.lab.json` });
