@@ -5,6 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+from hypothesis.control import current_build_context
 
 from splitbrain.protocols.process_state import snapshot
 from splitbrain.scenarios import runner
@@ -81,3 +84,17 @@ def test_the_final_state_survives_a_change_of_the_code(monkeypatch: pytest.Monke
     assert found.cluster.now == 1_000_000
     for name, node in expected.cluster.nodes.items():
         assert snapshot(found.cluster.nodes[name].process) == snapshot(node.process)
+
+
+def test_a_late_simulation_does_not_count_towards_the_deadline() -> None:
+    @settings(max_examples=1, database=None, deadline=None)
+    @given(st.none())
+    def read_one_example(_: None) -> None:
+        checked(1)
+        found = checked(2)
+        exempt = current_build_context().data.draw_times
+        before = exempt["simulate"]
+        assert found.cluster.now == 1_000_000
+        assert exempt["simulate"] > before
+
+    read_one_example()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Mapping
-from contextlib import AbstractContextManager, nullcontext, suppress
+from contextlib import suppress
 from dataclasses import replace
 from hashlib import sha256
 from pathlib import Path
@@ -31,7 +31,7 @@ from splitbrain.search.campaign.tally import check_label, rule_fields
 from splitbrain.sim.check.evidence import untested_required_rules
 from splitbrain.sim.check.protocol_assertions import protocol_can_fail
 from splitbrain.sim.programs.command.keys import remembering_trust
-from splitbrain.testing.examples import run_example
+from splitbrain.testing.examples import outside_deadline, run_example
 from splitbrain.testing.lazy_runs import CallSite, LazyRun
 from splitbrain.testing.local_code import local_names, stable_labels
 from splitbrain.testing.messages import (
@@ -69,19 +69,11 @@ def run(scenario: Mapping[str, Any], seed: int | None = None) -> RunResult:
         ScenarioError: If the scenario is invalid.
         RunError: If the protocol raises an exception.
     """
-    with _simulating():
+    with outside_deadline():
         result = run_example(scenario, seed)
         if result.error is not None:
             raise explained_error(result)
     return result
-
-
-def _simulating() -> AbstractContextManager[None]:
-    if not under_hypothesis():
-        return nullcontext()
-    from splitbrain.sim.testing.hypothesis_internals import simulating
-
-    return simulating()
 
 
 def check(
@@ -139,7 +131,7 @@ def check(
     site = tally.call_sites.setdefault(place, CallSite())
     probing: Probing = "copy" if target == "divergence" else site.choose_probing()
     try:
-        with _simulating():
+        with outside_deadline():
             result = _run_and_assert(scenario, seed, target, tally, probing)
     except Exception:
         tally.add()  # the test either fails, or expects this

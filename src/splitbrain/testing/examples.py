@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import AbstractContextManager, nullcontext
 from functools import partial
 from typing import Any
 
@@ -12,6 +13,7 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
 from splitbrain.testing.local_code import load
+from splitbrain.testing.messages import under_hypothesis
 
 
 def with_seed(raw: Mapping[str, Any], seed: int) -> dict[str, Any]:
@@ -33,3 +35,12 @@ def run_example(
         seed = loaded.seeds[0] if {"seeds", releases.KEY} <= loaded.raw.keys() else 0
     run = partial(run_scenario, trace=False, raises=False, probing=probing)
     return run_with_chosen_runtimes(loaded, seed, run)
+
+
+def outside_deadline() -> AbstractContextManager[None]:
+    """Exempt a simulation from Hypothesis's deadline and explain phase, if an example runs."""
+    if not under_hypothesis():
+        return nullcontext()
+    from splitbrain.sim.testing.hypothesis_internals import simulating
+
+    return simulating()

@@ -16,6 +16,7 @@ from splitbrain.protocols.process_state import snapshot
 from splitbrain.scenarios.recovery_probe import Probing, silence
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.testing.examples import outside_deadline
 
 _FINAL_STATE = ("cluster", "attached")
 _IN_SNAPSHOT = ("verdict", "history", "digest", "startup_us")
@@ -63,7 +64,7 @@ class LazyRun(RunResult):
 
 def _repeat_to_end(run: RunResult) -> RunResult:
     """Return the whole run up to the scenario's end, or the snapshot if the code has changed."""
-    with silence():
+    with silence(), outside_deadline():
         again = run_scenario(run.scenario, run.seed, trace=False, raises=False, probing="never")
     return again if _fingerprint(again) == _fingerprint(run) else run
 
