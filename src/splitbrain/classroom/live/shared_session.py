@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import asdict, fields
-from typing import Any
+from typing import Any, cast
 
 from splitbrain.classroom.live.export import branch_summary
 from splitbrain.classroom.live.page_data import GuideFactory, LivePayload, RunSnapshot
@@ -83,7 +83,7 @@ class Room:
         self.session, self._changed = session, changed or (lambda session: None)
         self._guiding, self._playground = guiding, playground
         # A real cluster has a playground's picture, but no rules to remove and no end to extend.
-        self._simulated = playground if isinstance(session, Session) else None
+        self._simulated = playground if isinstance(cast(object, session), Session) else None
         self._rules = rules_of(self._simulated.name) if self._simulated else ()
         if playground is not None and stop_us is None:
             stop_us = round(session.look.get("us", 0)) + playground.lookahead_us
@@ -394,7 +394,7 @@ class Room:
     def _do_restore(self) -> dict[str, Any]:
         with self._slow_command():
             mistake = self.session.branch.scenario.raw.get("mistake")
-            if mistake not in (rule.mistake for rule in self._rules):
+            if not any(rule.mistake == mistake for rule in self._rules):
                 raise FieldError("restore", "a run in which a rule is removed", path=("do",))
             self.session.set_parameter("mistake", None, "rule restored")
             self._rewind_stop()
