@@ -33,6 +33,7 @@ def test_timers_are_offered_by_what_they_do(browser):
         [peer] = re.findall(r"suspect (n\d)", " ".join(timeouts))
         teacher.choose("n1", f"Time out: suspect {peer}")
         go(teacher, 2_510_000)
+        assert "n1 times out early" in teacher.reads()
         assert f"n1 wrongly suspects {peer}" in teacher.reads()
 
 

@@ -204,6 +204,9 @@ def _describe_fault(usage: Usage, name: Callable[[Sequence[str]], str]) -> str:
         senders = [node for nodes, _ in usage.blocked for node in nodes]
         receivers = [node for node in usage.blocked[0][1] if [node] != senders]
         return f"nothing gets from {name(senders)} to {name(receivers)}"
+    if isinstance(fault, f.Fire) and fault.type and not fault.skip and usage.targets:
+        times_out = "times out" if len(usage.targets) == 1 else "time out"
+        return f"{format_nodes(usage.targets)} {times_out} early ({fault.type})"
     chosen = ""
     if usage.has_failed_write:  # a traced command needs no option for that
         fault = replace(fault, enospc=True)
