@@ -111,11 +111,18 @@ const togglePlay = async () => {
 };
 const step = () => seek(sb.t[sb.cursor + 1] ?? sb.now + playbackUs(1));
 const rewind = () => seek(sb.now - playbackUs(REWIND_S));
+
+/** Goes to the start of a new run, whose slider is short again. */
+const toStart = () => {
+  seek(0);
+  furthest = 0;
+};
 const startOver = async () => {
   await change(() => ({ do: 'switch', branch: sb.live.state.branches[0].name }));
   furthest = 0;
   sb.goTime(0);
 };
+Object.assign(sb.playground, { toStart, startOver });
 
 const save = async () => {
   const answer = await sb.tell({ do: 'save', us: given() ? Math.max(1, Math.ceil(sb.now / tickUs())) * tickUs() : sb.live.state.duration_us });

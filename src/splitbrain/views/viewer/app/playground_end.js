@@ -9,8 +9,6 @@ const goOn = async () => {
   if (!sb.refused) sb.play(true);
 };
 
-const startOver = () => document.querySelector('.playground .bar [data-key="Start over"]').click();
-
 /** Returns the notice, if playback has reached the end of the run. */
 playground.ending = () => {
   if (!playground.preset() || playground.cluster() || !sb.live) return null;
@@ -19,6 +17,6 @@ playground.ending = () => {
   return el(
     'span', { class: 'ending', role: 'status' },
     el('b', {}, nextEndUs ? 'The run has reached its end.' : 'The run has ended: the page has no room for more events.'),
-    sb.mayAct() && [nextEndUs && button('Continue', goOn), button('Start over', startOver)],
+    sb.mayAct() && [nextEndUs && button('Continue', goOn), button('Start over', playground.startOver)],
   );
 };

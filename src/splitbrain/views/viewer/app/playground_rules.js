@@ -9,7 +9,7 @@ const replay = async (command) => {
   playground.seek(0);
   await playground.change(() => command);
   if (sb.refused) return;
-  playground.seek(0);
+  playground.toStart();
   sb.setSpeed(playground.speed());
   sb.play(true);
 };
