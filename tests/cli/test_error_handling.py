@@ -202,6 +202,22 @@ def test_closed_stdout_and_stderr_do_not_corrupt_the_trace(
     assert CliRunner().invoke(main, ["replay", "there"]).exit_code == 0
 
 
+def test_no_file_takes_the_descriptor_of_a_closed_stderr_if_stdin_is_closed_too(
+    environment: dict[str, str], tmp_path: Path
+) -> None:
+    script = tmp_path / "writes.py"
+    script.write_text(
+        "import os, sys\n"
+        "from splitbrain.cli.error_handling import _open_streams\n"
+        "_open_streams()\n"
+        "with open(sys.argv[1], 'w'):\n"
+        "    os.write(2, b'a notice about a slow run')\n"
+    )
+    command = ["sh", "-c", '"$@" <&- 2>&-', "sh", sys.executable, script, tmp_path / "data"]
+    assert subprocess.run(command, env=environment).returncode == 0
+    assert (tmp_path / "data").read_text() == ""
+
+
 LONG: tuple[str, ...] = ("campaign", "sweep", "reproduce", "plot", "site")
 LONG += ("cluster", "compare", "calibrate", "serve")  # with processes or a server of their own
 COMMANDS = [name for name in group.COMMANDS if name not in LONG]

@@ -179,9 +179,10 @@ def _open_streams() -> None:
 
     Otherwise a file opened later could take over the stream's file descriptor.
     """
-    for name in ("stdout", "stderr"):
+    # Each takes the lowest free descriptor, so in this order each gets its own.
+    for name, mode in (("stdin", "r"), ("stdout", "w"), ("stderr", "w")):
         if getattr(sys, name) is None:
-            setattr(sys, name, open(os.devnull, "w", encoding="utf-8"))  # noqa: SIM115
+            setattr(sys, name, open(os.devnull, mode, encoding="utf-8"))  # noqa: SIM115
 
 
 def _set_encodings() -> None:
