@@ -110,9 +110,8 @@ class Participant(CommitNode):
         if m.tx not in self.outcomes:
             self.log_and_apply_outcome(ctx, m.tx, m.commit)
         if self.decision_needs_ack(m.commit):
-            self.send_or_handle_locally(
-                ctx, m.tx[0], Ack(m.tx)
-            )  # to the coordinator, whoever sent the decision
+            coordinator = m.tx[0]  # not `src`, which may be another participant
+            self.send_or_handle_locally(ctx, coordinator, Ack(m.tx))
 
     def log_and_apply_outcome(self, ctx: Context, tx: Tx, commit: bool) -> None:
         """Commit or abort locally, and log the outcome."""

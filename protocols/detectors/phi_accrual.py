@@ -3,7 +3,8 @@
 Algorithm
   1. Keep the intervals between the last heartbeats in a sliding window (`PhiAccrual.heartbeat`).
   2. Take them to be normally distributed, with the window's mean and standard deviation.
-  3. At a time t after the last heartbeat, φ = -log10(P(an interval is longer than t)) (`phi`).
+  3. At a time t after the last heartbeat, φ = -log10(P(an interval is longer than t))
+     (`normal_phi`).
   4. Suspect the peer while φ ≥ threshold (`PhiAccrual.is_peer_suspected`).
 Claim
   If the assumed distribution is right, the false positive probability is 10 % at φ = 1 and 0.1 % at
@@ -89,8 +90,8 @@ def phi(form: Form, t: float, location: float, scale: float) -> float:
 def normal_phi(y: float) -> float:
     """Return the suspicion level φ for normally distributed heartbeat intervals.
 
-    ``y`` is the time since the last heartbeat, in standard deviations above the mean interval. φ =
-    -log10(Q(y)), where Q is the normal upper tail (Hayashibara et al. 2004, §3.3).
+    φ = -log10(Q(y)), where Q is the normal upper tail (Hayashibara et al. 2004, §3.3). ``y`` is the
+    time since the last heartbeat, in standard deviations above the mean interval.
     """
     # Q(y) = erfc(y/√2)/2. The first and last cases compute the same value where Q is too close to 1
     # or to 0 for floating point.

@@ -7,6 +7,8 @@ index are identical up to that index (Log Matching).
 The leader probes a follower with one message at a time until it finds where their logs match. From
 then on it pipelines: it advances next_index when it sends, not when the reply arrives (dissertation
 §10.2). A follower that missed a message rejects the next one, and is probed again.
+
+The leader commits an entry of its own term once a majority stores it (`advance_commit_index`).
 """
 
 from __future__ import annotations
