@@ -100,15 +100,16 @@ class Host:
         self._failed = failed
         self._rng = rng or Random()
         self._recorder = recorder
-        self._chosen: list[int] = []
+        self._chosen: list[int] = []  # the position of each option that this step has chosen
         self._draws: list[int] = []  # delays drawn for randomized timers
         self._timers = TimerSet(self.loop, self._enqueue)
         self._inbox: deque[Event | PendingTimer] = deque()
-        self._woken = False
-        self._durable = self._durable_values()
+        self._woken = False  # whether a call of `_work` is scheduled
+        self._durable = self._durable_values()  # as last staged in the store
         self.after_steps: list[Callable[[], None]] = []
         self.after_sync: list[Callable[[], None]] = []
         self._outbox: list[Outgoing] = []
+        # Batches of output, each with the sequence number up to which the store must be synced.
         self._waiting: deque[tuple[int, list[Outgoing]]] = deque()
         self.syncing = False  # the disk is busy
         self._pool = ThreadPoolExecutor(1, "disk")
@@ -127,9 +128,8 @@ class Host:
 
     def deliver(self, src: NodeId, message: Any) -> bool:
         """Queue an incoming message; drop it and return False if the process has no handler."""
-        if type(message) not in self.spec.handlers and not can_handle_message(
-            self.process, message
-        ):
+        has_own_handler = type(message) in self.spec.handlers
+        if not has_own_handler and not can_handle_message(self.process, message):
             self.unhandled += 1
             return False
         self._enqueue(Receive(src, message))
@@ -250,13 +250,14 @@ class Host:
         if self._recorder is not None:
             self._recorder.flush()
         if self.store.compaction_due and not self.store.dirty:
-            # New changes and their output wait for the first record after the snapshot.
+            # Compaction needs every staged record to be synced, so stage nothing until it is done.
+            # New changes stay in the process meanwhile, and their output stays in the outbox.
             if not self.syncing:
                 self._in_thread(self.store.sequence, self.store.compact)
             return
-        now = self._durable_values()
-        if any(a is not b for a, b in zip(now, self._durable)):  # noqa: B905 (same fields)
-            self._durable = now
+        values = self._durable_values()  # they are immutable, so a change replaces the object
+        if any(new is not old for new, old in zip(values, self._durable)):  # noqa: B905 (same fields)
+            self._durable = values
             self.store.stage(durable_state(self.process))
         if self._outbox:
             self._waiting.append((self.store.sequence, self._outbox))
@@ -269,6 +270,7 @@ class Host:
             self._release(self.store.sequence)
 
     def _in_thread(self, upto: int, work: Callable[..., None], *args: Any) -> None:
+        """Run ``work`` on the disk's thread. Once it ends, the records to ``upto`` are durable."""
         self.syncing = True
         if self._recorder is not None:
             self._recorder.sync_begins()
@@ -291,6 +293,7 @@ class Host:
         self._work()
 
     def _release(self, upto: int) -> None:
+        """Send the output that waits for no record after the sequence number ``upto``."""
         waiting = self._waiting
         while waiting and waiting[0][0] <= upto:
             for effect in waiting.popleft()[1]:

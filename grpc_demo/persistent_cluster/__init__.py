@@ -162,7 +162,8 @@ class PersistentCluster(LocalCluster):
             raise NoCluster(f"{path} is damaged: it lacks nodes, voters or parameters")
         cluster = cls(directory, described)
         if cluster._is_copy():
-            # The recorded addresses are the original's, which accepts the copy's certificates.
+            # The manifest still has the original cluster's addresses, and the two share their
+            # certificates. Without new ports, requests for the copy would reach the original.
             cluster._assign_ports([n for n in cluster.nodes if cluster.process_of(n) is None])
         return cluster
 
@@ -269,11 +270,11 @@ class PersistentCluster(LocalCluster):
             self.recording.note(node, pid, "running")
 
     def _signal_node(self, node: str, pid: int, number: int) -> None:
-        """Signal ``pid``, unless it is not the node's process: a lock file's text can be wrong."""
+        """Signal a node's process. Raise WrongProcess if its lock file names another process."""
         lock = self.directory / node / "LOCK"
         if not _is_other_process(pid, node, lock):
             _signal(pid, number)
-        elif self.process_of(node) == pid:  # or else the node has just exited
+        elif self.process_of(node) == pid:  # otherwise the node has just exited, which is no error
             raise WrongProcess(
                 f"{lock} names process {pid}, which is not {node}, so no signal was sent; "
                 f"`fuser {lock}` shows the process that holds the lock"
@@ -325,14 +326,14 @@ class PersistentCluster(LocalCluster):
         chosen = nodes or self.nodes
         for node in chosen:
             if node in self._started and self.process_of(node) is None:
-                _signal(
-                    self._started.pop(node), signal.SIGKILL
-                )  # still starting; holds no lock yet
+                # The node is still starting, so no lock file has its pid yet.
+                _signal(self._started.pop(node), signal.SIGKILL)
         running = {node: pid for node in chosen if (pid := self.process_of(node))}
         for node, pid in running.items():
             self._signal_node(node, pid, signal.SIGTERM)
             self._signal_node(node, pid, signal.SIGCONT)
-        self._kill(self._wait_for_exit(running, patience_s), killed_s)
+        survivors = self._wait_for_exit(running, patience_s)
+        self._kill(survivors, killed_s)
         for node, pid in running.items():
             self.recording.note(node, pid, "dead")
         return list(running)
@@ -448,7 +449,11 @@ def process_state(pid: int) -> str:
 
 
 def _is_other_process(pid: int, node: str, lock: Path) -> bool:
-    """Return whether ``pid`` is a live process other than ``node``, which has ``lock`` open."""
+    """Return whether ``pid`` is alive but is not the process of ``node``.
+
+    On Linux, the node's process is the one that has ``lock`` open. Elsewhere, its command line
+    identifies it.
+    """
     if sys.platform != "linux":
         command = ["ps", "-ww", "-o", "command=", "-p", str(pid)]
         words = subprocess.run(command, capture_output=True, text=True, check=False).stdout

@@ -53,10 +53,11 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     """
     byzantine = [name for name in run.scenario.nodes if name in run.cluster.byzantine]
     bound_us = parameters["bound_us"] or None
-    down = [name for name in crashed_nodes(run) if name in run.scenario.nodes]
-    given = parameters.get("may_block")
-    may_block = given or _promised_blocking(run, frozenset(down))
-    crashed = {node for _, node, kind in run.cluster.lifecycle if kind == "crash"}
+    down_at_end = [name for name in crashed_nodes(run) if name in run.scenario.nodes]
+    ever_crashed = {node for _, node, kind in run.cluster.lifecycle if kind == "crash"}
+    given_may_block = parameters.get("may_block")
+    may_block = given_may_block or _promised_blocking(run, frozenset(down_at_end))
+    # A program emits no observations of its own, so `watch` reads the decisions from its state.
     is_watched = "decisions" in run.scenario.kinds.watched
     found = collect_transactions(run.stream, run.cluster.byzantine, needs_began=not is_watched)
     failure_free = not run.plan.faults and not run.cluster.network.drop_counts_by_reason()
@@ -67,17 +68,18 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
         if bound_us and found and not any(one.yes for one in found.values()):
             why = "no node's `decisions` showed 'prepared', so none is known to await a decision"
             evidence.undecided(AC5, f"{why}; translate the state after a yes vote, or drop `bound`")
-    if given and given != "any-crash" and not bound_us:
+    if given_may_block and given_may_block != "any-crash" and not bound_us:
         why = "add one, such as bound: 3s, to say how long a node may take to decide"
         evidence.undecided(AC5, f"may_block: {may_block} needs a deadline; {why}")
     if byzantine and bound_us:
         why = f"{', '.join(byzantine)} (Byzantine) may never decide"
         evidence.undecided(AC5, f"cannot check termination (AC5): {why}")
-    # A bundled protocol lacks these observations only if a fault kept it from emitting them.
-    is_complete = is_watched or is_bundled(run.scenario)
-    lacking = None
-    if not is_complete and any(one.decided for one in found.values()):
-        lacking = _record_gaps(run, found, failure_free, evidence)
+    # A user's protocol may omit observations that the check needs, such as the votes. A bundled
+    # protocol lacks them only if a fault kept it from emitting them.
+    may_omit_observations = not (is_watched or is_bundled(run.scenario))
+    untested = None
+    if may_omit_observations and any(one.decided for one in found.values()):
+        untested = _record_missing_observations(run, found, failure_free, evidence)
     if not failure_free:
         evidence.skip(AC4, "a run without faults or lost messages")
     if not bound_us:
@@ -88,19 +90,23 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
         failure_free=failure_free,
         stable_us=stable_from(run),
         bound_us=None if byzantine else bound_us,
-        down=down,
+        down=down_at_end,
         may_block=may_block,
-        never_crashed=() if may_block == "any-crash" else set(run.scenario.nodes) - crashed,
+        never_crashed=() if may_block == "any-crash" else set(run.scenario.nodes) - ever_crashed,
         crashes_known=True,
         evidence=evidence,
     )
-    return result if lacking is None else evidence.lacks(*lacking)
+    return result if untested is None else evidence.lacks(*untested)
 
 
-def _record_gaps(
+def _record_missing_observations(
     run: RunResult, found: Mapping[Any, Transaction], failure_free: bool, evidence: Evidence
 ) -> tuple[Obligation, str] | None:
-    """Record what a user's protocol did not emit. Return the rule that only lacks activity."""
+    """Record in ``evidence`` the rules that need observations which the protocol did not emit.
+
+    If no participant voted, the run may just have been too quiet, so return the rule that went
+    untested and the reason, for `Evidence.lacks`. Otherwise return None.
+    """
     rules = {rule.id: rule for rule in OBLIGATIONS}
     has_votes = any(one.yes or one.no for one in found.values())
     has_commit = any(one.outcome for one in found.values())
@@ -117,7 +123,11 @@ def _record_gaps(
 def _limit_to_watched(
     run: RunResult, found: Mapping[Any, Transaction], may_block: MayBlock, evidence: Evidence
 ) -> MayBlock:
-    """Record what ``watch: {decisions: …}`` cannot show, and return a testable promise."""
+    """Record in ``evidence`` the rules that ``watch: {decisions: …}`` shows too little to check.
+
+    Return ``may_block``, or ``any-crash`` if the decisions alone cannot test it. For
+    ``coordinator-down``, also set the coordinator of each transaction in ``found``.
+    """
     for rule in (AC3, AC4):
         evidence.skip(rule, "each transaction's participants, which `watch` does not show")
     deciders = [{node for _, node, _, _ in one.decided} for one in found.values()]
@@ -129,8 +139,11 @@ def _limit_to_watched(
         for one in found.values():
             one.coordinator = coordinators[0]
     elif may_block not in ("any-crash", "never"):
-        why = "`watch` supports may_block: never, and coordinator-down if one node's kind is named"
-        evidence.undecided(AC5, f"{why} coordinator")
+        why = (
+            "`watch` supports may_block: never, and coordinator-down if one node's kind is named "
+            "coordinator"
+        )
+        evidence.undecided(AC5, why)
         return "any-crash"
     return may_block
 

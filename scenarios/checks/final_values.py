@@ -106,9 +106,11 @@ def _siblings(values: frozenset[str], writes: list[ClientCall]) -> Iterator[str]
         yield from _register("the register", None, writes, _item)
     for value in sorted(values):
         yield from _register("a sibling", value, writes, _item)
-    for last in writes[-1:]:
+    if writes:
+        # The last write must survive only if no other write can have overwritten it.
+        *earlier, last = writes
         missing = last.required and _item(last) not in values
-        if missing and all(write.precedes(last) for write in writes[:-1]):
+        if missing and all(write.precedes(last) for write in earlier):
             yield f"the register lacks {_item(last)!r}, the last acknowledged write"
 
 
@@ -120,16 +122,20 @@ def _store(store: Any, writes: list[ClientCall]) -> Iterator[str]:
 
 def _text(text: Text, inserts: list[ClientCall], erases: list[ClientCall]) -> Iterator[str]:
     total, visible = len(text.letters), text.value
-    if expected := describe_sum_mismatch(
-        total, ((len(c.operation.text), c.required) for c in inserts)
-    ):
+    lengths = ((len(call.operation.text), call.required) for call in inserts)
+    if expected := describe_sum_mismatch(total, lengths):
         yield f"the text has {total} characters including tombstones, where {expected}"
     if extra := Counter(visible) - Counter("".join(call.operation.text for call in inserts)):
         yield f"the text contains {min(extra)!r} more often than clients inserted it"
     erased, limit = total - len(visible), sum(max(call.operation.count, 0) for call in erases)
     if erased > limit:
         yield f"{erased} characters are missing from the text, where clients erased at most {limit}"
-    for erase in () if erased else erases:
-        known = sum(len(call.operation.text) for call in inserts if call.is_superseded([erase]))
-        if erase.operation.count > 0 and known > max(erase.operation.at, 0):
+    if erased:
+        return
+    # Nothing is erased, which is right only if every erase may have been beyond the end of the
+    # text. A replica's text was at least as long as the inserts that it had acknowledged itself.
+    for erase in erases:
+        earlier_inserts = (call for call in inserts if call.is_superseded([erase]))
+        min_length = sum(len(call.operation.text) for call in earlier_inserts)
+        if erase.operation.count > 0 and max(erase.operation.at, 0) < min_length:
             yield f"no character is erased, although {erase.node} acknowledged {erase.operation}"

@@ -108,7 +108,8 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
 
     An optional key with a null value counts as absent, so a section's lines can be commented out.
     """
-    raw = {k: v for k, v in raw.items() if v is not None or k in REQUIRED_KEYS or k not in KEYS}
+    optional = [key for key in KEYS if key not in REQUIRED_KEYS]
+    raw = {key: value for key, value in raw.items() if not (value is None and key in optional)}
     # The defaults become part of the data, so that a stored copy in another file keeps its name.
     name = raw["name"] if isinstance(raw.get("name"), str) and raw["name"] else default_name(source)
     defaults = {"name": name, "title": name}
@@ -227,7 +228,7 @@ def _read_nodes(
     Return the groups of nodes that share a protocol, and the ids of all nodes.
     """
     written, allowed = fields.value.get("nodes"), "a number such as 5, or a list of ids"
-    names = tuple(() if kinds is None else kinds.named)
+    names = () if kinds is None else tuple(kinds.named)
     if kinds is None and isinstance(written, Mapping):  # invalid protocol: accept any kind names
         names = tuple(map(str, written))
     if not names:
@@ -237,7 +238,9 @@ def _read_nodes(
         found = fields.read_required("nodes", partial(parse_nodes_of, kinds=names), allowed)
     if found is None:
         return kinds, None
-    return None if kinds is None else kinds.with_nodes(found), tuple(chain(*found.values()))
+    if kinds is not None:
+        kinds = kinds.with_nodes(found)
+    return kinds, tuple(chain(*found.values()))
 
 
 def _client_id_errors(
@@ -296,7 +299,8 @@ def _traffic_errors(kinds: Kinds, traffic: Traffic, duration_us: int) -> list[Fi
         error = FieldError(traffic.workload or traffic.machine, allowed, path=("traffic",))
         return [] if all(command in known for command in traffic.commands) else [error]
     if not kinds.serving:
-        # A command needs a driver for that, and its class cannot be imported in the browser lab.
+        # The error lists the protocols that do serve clients. It leaves out those that run a
+        # command: they need a driver to serve clients, and the browser lab cannot import them.
         bundled = {name: one for name, one in PROTOCOLS.items() if name not in COMMAND_PROTOCOLS}
         serving = [name for name, one in bundled.items() if Kinds((Kind("", one),)).serving]
         allowed = (
@@ -335,8 +339,8 @@ def _read_parameters(fields: Fields, context: _ParseContext) -> dict[str, Any]:
     kinds, nodes, topology = context.kinds, context.nodes, context.topology
     if kinds is None:
         return {}
-    own = fields.value.get("node_parameters")
-    parameters = with_required_from_nodes(kinds, parameters, own)
+    per_node = fields.value.get("node_parameters")
+    parameters = with_required_from_nodes(kinds, parameters, per_node)
     try:
         if nodes is None or topology is None:
             _parse_by_kind(kinds, parameters)
@@ -344,9 +348,8 @@ def _read_parameters(fields: Fields, context: _ParseContext) -> dict[str, Any]:
             machine = None if context.traffic is None else context.traffic.initial_machine()
             context.make = ProcessFactories(kinds, parameters, topology, machine)
     except FieldError as error:
-        fields.errors += [
-            _with_node_hint(one, kinds, own).with_path_prefix("parameters") for one in error.errors
-        ]
+        hinted = (_with_node_hint(one, kinds, per_node) for one in error.errors)
+        fields.errors += [one.with_path_prefix("parameters") for one in hinted]
         return {}
     return dict(parameters)
 
@@ -360,20 +363,24 @@ def _parse_by_kind(kinds: Kinds, parameters: object) -> list[tuple[type, dict[st
     return by_kind(kinds, parameters, parse)
 
 
-def _with_node_hint(error: FieldError, kinds: Kinds, own: object) -> FieldError:
-    """Point to ``node_parameters``, given as ``own``, if an error is about per-node values."""
-    given, (*section, key) = error.given, error.path or ("",)
+def _with_node_hint(error: FieldError, kinds: Kinds, node_parameters: object) -> FieldError:
+    """Add a hint about ``node_parameters`` to an error in ``parameters`` about per-node values."""
+    given = error.given
+    # The path is (key,) for a parameter of all nodes, and (kind, key) for one of a kind of node.
+    *section, key = error.path or ("",)
     nodes = [node for kind in kinds if section in ([], [kind.name]) for node in kind.nodes]
-    by_node = own if isinstance(own, Mapping) else {}
+    by_node = node_parameters if isinstance(node_parameters, Mapping) else {}
     unset = [n for n in nodes if not isinstance(by_node.get(n), Mapping) or key not in by_node[n]]
-    is_by_node = isinstance(given, Mapping) and given and all(one in nodes for one in given)
+    # As in `port: {n1: 7001, n2: 7002}`.
+    is_keyed_by_node = isinstance(given, Mapping) and given and all(one in nodes for one in given)
+    # As in `command: [server --id 1, server --id 2]`, where a list should hold one command's words.
     words = given if key == "command" and isinstance(given, tuple) else ()
-    is_list = len(words) == len(nodes) and all(" " in str(word) for word in words)
-    if error.path == (given,) and given in nodes:
+    is_command_per_node = len(words) == len(nodes) and all(" " in str(word) for word in words)
+    if error.path == (given,) and given in nodes:  # a node's id in place of a parameter's name
         hint = f"for one node: node_parameters: {{{given}: ...}}"
-    elif given is None and 0 < len(unset) < len(nodes):
+    elif given is None and 0 < len(unset) < len(nodes):  # only some nodes have a required value
         hint = f"node_parameters has no {key} for {', '.join(unset[:9])}"
-    elif nodes and (is_by_node or is_list):
+    elif nodes and (is_keyed_by_node or is_command_per_node):
         hint = f"for one {key} per node: node_parameters: {{{nodes[0]}: {{{key}: ...}}}}"
     else:
         return error
@@ -435,8 +442,10 @@ def _read_faults(fields: Fields, context: _ParseContext) -> Plan:
     before = len(fields.errors)
     plan = fields.read_optional("faults", _fault_context(context).parse_faults, None) or Plan()
     if context.topology is None:  # invalid topology: racks, zones and regions cannot be checked
-        rest = [e for error in fields.errors[before:] for e in error.errors]
-        fields.errors[before:] = [e for e in rest if not any(k in e.path for k in DOMAINS)]
+        fault_errors = [one for error in fields.errors[before:] for one in error.errors]
+        fields.errors[before:] = [
+            one for one in fault_errors if not any(domain in one.path for domain in DOMAINS)
+        ]
     # A scenario that was derived from a loaded one, as by `nemesis: auto`, lists the loss already.
     if context.loss is None or context.loss in plan.faults:
         return plan
@@ -457,16 +466,12 @@ def _read_nemesis(fields: Fields, context: _ParseContext) -> NemesisSpec | Liter
 def _check_nemesis(spec: NemesisSpec, context: _ParseContext) -> None:
     """Raise FieldError if the nemesis settings are unsatisfiable or extend past the run's end."""
     assert context.nodes is not None and context.topology is not None
-    for at, role in enumerate(spec.sole_roles):
-        if context.roles is not None and role not in (
-            *context.roles,
-            *inferred_roles(context.kinds),
-        ):
-            raise unknown_name_error(
-                role, context.roles, "a role of the protocol", ("sole_roles", at)
-            )
+    roles = context.roles
+    for index, role in enumerate(spec.sole_roles):
+        if roles is not None and role not in (*roles, *inferred_roles(context.kinds)):
+            raise unknown_name_error(role, roles, "a role of the protocol", ("sole_roles", index))
     where = failure_domains(context.topology)
-    draw_plan(spec, context.nodes, Random(0), roles=context.roles or (), **where)
+    draw_plan(spec, context.nodes, Random(0), roles=roles or (), **where)  # only for its errors
     if context.duration_us is not None and spec.latest_fault_end_us > context.duration_us:
         key = "stop" if spec.heal_at_us is None else "heal_at"
         allowed = f"at most the duration of the run, {format_duration(context.duration_us)}"

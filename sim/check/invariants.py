@@ -77,7 +77,8 @@ class ClusterState:
     ) -> None:
         self._operations, self._kinds = operations, kinds or {}
         self._nodes = {node.id: node for node in nodes}
-        # A predicate that asked for nodes or operations and received nothing holds vacuously.
+        # Whether any of the predicate's reads came back empty (`_missed`), and whether any returned
+        # something (`_received`). If they all came back empty, the predicate holds vacuously.
         self._missed = self._received = False
         self._has_read_durable = False
         self._unsynced: dict[NodeId, bool] = {}  # when `durable` last read each node's memory
@@ -175,7 +176,7 @@ class _PredicateCheck:
         self._probed = ProbedPredicate(predicate)
         nodes = cluster.non_byzantine_nodes
         self.present = ClusterState(tuple(nodes.values()), cluster.history, cluster.kinds)
-        self._evaluations = array("q")  # the times of those that could have failed
+        self._evaluations = array("q")  # the time of each evaluation that was not vacuous
         self._from_boot = not any(node.up for node in nodes.values())
         self._unstarted = dict(nodes) if self._from_boot else {}  # before their first step
         self._steps_after_boot = 0
@@ -205,23 +206,28 @@ class _PredicateCheck:
     def _on_step(self, node: Node) -> None:
         if self._is_stopped:
             return
-        if not self._unstarted or self._unstarted.pop(node.id, None) is None:
+        if node.id in self._unstarted:  # this step is the node's boot
+            del self._unstarted[node.id]
+        else:
             self._steps_after_boot += 1
         if not (self._unstarted and self._is_booting()):
             self._after_change((node.id,), (node.step_cause,))
 
     def _is_booting(self) -> bool:
-        # Nodes boot in order. One that is up but slow to take its first step must not delay checks.
-        return not next(reversed(self._unstarted.values())).up
+        # Nodes boot in order, so all have booted once the last is up. Waiting for its first step
+        # instead would let a slow node delay the checks.
+        last_to_boot = next(reversed(self._unstarted.values()))
+        return not last_to_boot.up
 
     def _on_node_event(self, node: NodeId, kind: str, event: int) -> None:
         if self._is_stopped or node not in self.present._nodes:
             return
         if kind in ("crash", "recover"):
             self._last_crash_or_recovery_us = self.cluster.now
-        self._steps_after_boot -= kind == "recover"  # its next step is another boot
-        if kind == "recover" and node in self._apps.commands:
-            self._restarting.add(node)
+        if kind == "recover":
+            self._steps_after_boot -= 1  # `_on_step` will count the next step, which is a boot
+            if node in self._apps.commands:
+                self._restarting.add(node)
         if kind not in ("crash", "leave"):
             return
         self._unstarted.pop(node, None)
@@ -246,7 +252,8 @@ class _PredicateCheck:
         state = self.present
         state._missed = state._received = self._was_excused = False
         apps = self._apps
-        if not (apps.booted or apps.commands or apps.preempted):  # no programs, so no precautions
+        # Only nodes that run programs have threads, a patched clock or a slow start to allow for.
+        if not (apps.booted or apps.commands or apps.preempted):
             probed = self._probed.function
             why = evaluate_predicate(self.predicate, state, warn=self.cluster.warn, probed=probed)
         elif not apps.preempted:
@@ -262,19 +269,23 @@ class _PredicateCheck:
             if self._half_updates.excuses(why, self.cluster.now):
                 self._was_excused = True
                 return None
-        # The answer means nothing, and `_evidence` says so. No later answer will count either, so
-        # a period of failure must end here, or it would seem to last until the end of the run.
+        # Once the predicate has read the real clock, its answers mean nothing, which `_evidence`
+        # reports. A period of failure must end here, or it would seem to last to the run's end.
         if self._real_clock.problem:
             why = None
         self._has_read |= state._received or state._missed
-        if state._received or not state._missed:
+        is_vacuous = state._missed and not state._received
+        if not is_vacuous:
             self._evaluations.append(self.cluster.engine.now)
         elif why is not None and not any(node.up for node in state._nodes.values()):
             why += " (no node is up; if that is allowed, return True for an empty state)"
         return why
 
     def _call_among_threads(self) -> str | None:
-        """Call the predicate. While a thread is preempted, it gets only a copy of its memory."""
+        """Call the predicate, and discard its writes to ``memory`` if a thread is preempted.
+
+        That thread may be halfway through an update, which the predicate must not remember.
+        """
         state, memory = self.present, self.present.memory
         is_preempted = any(self._apps.preempted.values())
         if is_preempted:
@@ -288,7 +299,10 @@ class _PredicateCheck:
                 state.memory = memory
 
     def _call_predicate(self) -> str | None:
-        """Call the predicate. If it cannot read a starting command, its last answer stands."""
+        """Call the predicate, allowing for a command that is still starting and cannot be read.
+
+        The predicate's last answer then stands, unless it can be evaluated on the other nodes.
+        """
         state = self.present
         if not self._apps.commands:
             return self._call_on(state)
@@ -298,7 +312,7 @@ class _PredicateCheck:
             self._restarting.clear()
             return self._last_answer
         state._missed, state._received = True, False  # so this evaluation does not count
-        if self._restarting:  # they were down a moment ago, and the others must still be checked
+        if self._restarting:  # try again as if these nodes were still down, to check the others
             nodes: Any = [
                 SimpleNamespace(
                     id=name, up=False, local_time=node.local_time, process=node.process, disk=None
@@ -368,14 +382,18 @@ class _PredicateCheck:
         for why in self._half_updates.unresolved(from_us, self.cluster.now, has_held=has_held):
             evidence.undecided(rule, why)
         code = getattr(self.predicate, "__code__", None)
-        if self._evaluations and not self._has_read and code and code.co_names:  # not a constant
+        # A predicate that uses no names, such as `lambda state: True`, is constant on purpose.
+        uses_names = code is not None and bool(code.co_names)
+        if self._evaluations and not self._has_read and uses_names:
             text = f"the invariant never read the state ({definition(self.predicate)})"
             warn_user(text)
         nodes = self.present._nodes
-        with_app = [node.spec for name, node in nodes.items() if name in apps.assigned]
-        unseen = (apps.read & apps.booted) - apps.assigned
-        if blind := [name for name in nodes if name in unseen and nodes[name].spec in with_app]:
-            text = f"an invariant reads `app`, but {', '.join(blind)} never assigned `node.app`"
+        # Warn of a node without `app` only if another node of its class has assigned one.
+        specs_with_app = [node.spec for name, node in nodes.items() if name in apps.assigned]
+        unassigned = (apps.read & apps.booted) - apps.assigned
+        lacking = [n for n in nodes if n in unassigned and nodes[n].spec in specs_with_app]
+        if lacking:
+            text = f"an invariant reads `app`, but {', '.join(lacking)} never assigned `node.app`"
             warn_user(text)
         return evidence
 
@@ -405,7 +423,7 @@ class Always(_PredicateCheck):
         self.from_us = from_us
         self.broken: Result | None = None
         if from_us:  # like a fault's time, it counts from the end of start-up
-            self.from_us = sys.maxsize
+            self.from_us = sys.maxsize  # check nothing until that end is known
             cluster.startup.when_complete(lambda us: setattr(self, "from_us", us + from_us))
 
     @property

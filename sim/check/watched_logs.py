@@ -104,9 +104,10 @@ class _Checker:
         self._last_committed = 0
         self._leaders: dict[tuple[str, int], Reading] = {}  # the latest, by node and term
         self.has_snapshots = False
-        self.shared: set[str] = set()
-        self.committed: set[str] = set()
-        self.successors: set[tuple[str, int]] = set()
+        # What each of the three rules was tested on:
+        self.shared: set[str] = set()  # the commands that reached two logs
+        self.committed: set[str] = set()  # the commands that were committed
+        self.successors: set[tuple[str, int]] = set()  # (node, term) of the leaders after a commit
 
     def add(self, now: Reading) -> None:
         """Raise `_Conflict` if a reading contradicts an earlier one."""
@@ -114,19 +115,22 @@ class _Checker:
         self._latest[now.node] = now
         self.has_snapshots |= log.first > 1
         changed = first_changed_index(before, now)
-        unchecked = changed if before is None else min(changed, before.commit_index + 1)
         for index in range(changed, log.last_index + 1):
-            self._match(now, index)
-        for index in range(max(unchecked, log.first), min(now.commit_index, log.last_index) + 1):
-            self._commit(now, index)
+            self._check_matching(now, index)
+        # A committed entry needs a check if it has changed, or if it was not committed before.
+        unchecked = changed if before is None else min(changed, before.commit_index + 1)
+        commit_index = min(now.commit_index, log.last_index)
+        for index in range(max(unchecked, log.first), commit_index + 1):
+            self._check_safety(now, index)
         if now.leads:
-            is_known = before is not None and (before.leads, before.term) == (True, now.term)
             self._leaders[now.node, now.term] = now
-            for index in range(changed if is_known else 1, self._last_committed + 1):
+            # A new leader's whole log is checked, and after that only what changes.
+            was_leading = before is not None and before.leads and before.term == now.term
+            for index in range(changed if was_leading else 1, self._last_committed + 1):
                 if index in self._committers:
-                    self._require(now, index)
+                    self._check_completeness(now, index)
 
-    def _match(self, now: Reading, index: int) -> None:
+    def _check_matching(self, now: Reading, index: int) -> None:
         """Compare an entry and its predecessor. By induction, that covers all earlier entries."""
         entry = now.log[index]
         holder = self._holders.setdefault((index, entry.term), now)
@@ -140,12 +144,15 @@ class _Checker:
                 if at != index:
                     what += f", although both logs have term {entry.term} at index {index}"
                 raise _Conflict(MATCHING, what, at, holder, now)
-        if holder.log.first == index > now.log.first:  # this reading also shows the predecessor
+        # If the holder had compacted the predecessor and this node has not, later readings are
+        # better compared with this one.
+        if holder.log.first == index and now.log.first < index:
             self._holders[index, entry.term] = now
         if holder.node != now.node and entry.command:
             self.shared.add(entry.command)
 
-    def _commit(self, now: Reading, index: int) -> None:
+    def _check_safety(self, now: Reading, index: int) -> None:
+        """Compare a committed entry with the first one that any node committed at its index."""
         committer, entry = self._committers.setdefault(index, now), now.log[index]
         if entry != committer.log[index]:
             what = f"{now.node} has committed {_describe(entry)} at index {index}, where "
@@ -157,12 +164,14 @@ class _Checker:
             if entry.command:
                 self.committed.add(entry.command)
             for leader in self._leaders.values():  # a deposed leader may commit after an election
-                self._require(leader, index)
+                self._check_completeness(leader, index)
 
-    def _require(self, leader: Reading, index: int) -> None:
-        # A node learns of a commit in the term of that commit or later, so its term is safe to use.
+    def _check_completeness(self, leader: Reading, index: int) -> None:
+        """Require a leader to have the entry at ``index``, if an earlier term committed it."""
         committer = self._committers[index]
         entry, held = committer.log[index], entry_at(leader.log, index)
+        # No reading shows the term in which the entry was committed. The committer's term is that
+        # one or a later one, so using it instead never blames a leader wrongly.
         if leader.term <= committer.term:
             return
         if held != entry and index >= leader.log.first:

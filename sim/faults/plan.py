@@ -206,7 +206,8 @@ def parse_plan(
     that does not look like a node id is accepted as a role. ``check`` may reject a fault by raising
     FieldError.
 
-    Timed repetitions follow the first faults of all entries, so that entry i is always fault i.
+    An entry with ``every`` stands for several faults. The plan lists the first fault of each entry,
+    and then all the repetitions, so that entry i is always fault i.
 
     Raises:
         FieldErrors: With every validation error and its path, such as (2, "until").
@@ -249,20 +250,22 @@ def _parse_entry(value: object, setting: PlanScope) -> tuple[Fault, ...]:
     if not isinstance(value, Mapping):
         raise FieldError(value, "a mapping such as {at: 5s, crash: n1}")
     # With `every`, `until` ends the series and not its first fault.
-    once = {key: one for key, one in value.items() if key != "until" or "every" not in value}
-    return parse_repetitions(value, _parse_first_fault(once, setting), setting.duration_us)
+    first = dict(value)
+    if "every" in value:
+        first.pop("until", None)
+    return parse_repetitions(value, _parse_first_fault(first, setting), setting.duration_us)
 
 
 def _parse_first_fault(value: Mapping[object, object], setting: PlanScope) -> Fault:
     words = [word for word in FAULT_SYNTAX if word in value]
     if len(words) != 1:
-        return _raise_fault_type_errors(value, words, setting)
-    form = FAULT_SYNTAX[words[0]]
-    fields = _make_fault_field_reader(value, words[0], form)
+        raise _fault_type_errors(value, words, setting)
+    word = words[0]
+    form = FAULT_SYNTAX[word]
+    fields = _make_fault_field_reader(value, word, form)
     setting = replace(setting, triggered="after" in value)
-    values = _parse_time_window(fields, setting) | _parse_targets_and_options(
-        fields, words[0], form, setting
-    )
+    values = _parse_time_window(fields, setting)
+    values |= _parse_targets_and_options(fields, word, form, setting)
     values["optional"] = fields.read_optional("optional", parse_flag, False)
     form.check(fields)
     return fields.build_or_raise_errors(lambda: form.fault(**values))
@@ -294,7 +297,9 @@ def _parse_targets_and_options(
         try:
             return form.subject.parse(value, setting)
         except FieldError as error:
-            if error.hint or error.path or not (hint := _misplaced_option_hint(value, word, form)):
+            if error.hint or error.path:  # the error is specific enough already
+                raise
+            if not (hint := _misplaced_option_hint(value, word, form)):
                 raise
             raise FieldError(value, error.allowed, hint=hint) from None
 
@@ -310,10 +315,11 @@ def _parse_targets_and_options(
 
 def _misplaced_option_hint(value: object, word: str, form: FaultSyntax) -> str:
     """Return a hint when an option value is given in place of a target, as in ``disk: slow``."""
+    looks_like_class_name = str(value)[:1].isupper()
     for option in form.options:
+        may_be_meant = option.key == "fault" or (option.key == "type" and looks_like_class_name)
         with suppress(FieldError):
-            kind = option.key == "fault" or (option.key == "type" and str(value)[:1].isupper())
-            if kind and option.parse(value) == value:
+            if may_be_meant and option.parse(value) == value:
                 return f"write {word}: n1, {option.key}: {value}"
     return ""
 
@@ -339,9 +345,8 @@ def _parse_time_window(fields: Fields, setting: PlanScope) -> dict[str, Any]:
     if for_us == 0:
         error = FieldError(fields.value["for"], 'a duration above 0 such as "3s"', path=("for",))
         fields.errors.append(error)
-    if (
-        after := fields.read_optional("after", partial(parse_trigger, scope=setting), None)
-    ) is not None:
+    after = fields.read_optional("after", partial(parse_trigger, scope=setting), None)
+    if after is not None:  # `for` then counts from the trigger, whose time is not known yet
         return {"at_us": at_us, "until_us": until_us, "after": replace(after, for_us=for_us)}
     if at_us is not None and for_us is not None:
         until_us = at_us + for_us
@@ -355,10 +360,10 @@ def _parse_end_time(value: object, run_us: int | None) -> int:
     return parse_time_in_run(value, run_us)
 
 
-def _raise_fault_type_errors(
+def _fault_type_errors(
     value: Mapping[object, object], words: list[str], setting: PlanScope
-) -> Fault:
-    """Raise FieldErrors for a plan entry that does not name exactly one fault type."""
+) -> FieldErrors:
+    """Return the errors of a plan entry that does not name exactly one fault type."""
     if words:
         hint = "write a separate entry for each fault"
         errors = [FieldError(words, "one fault per entry", hint=hint)]
@@ -366,7 +371,7 @@ def _raise_fault_type_errors(
         errors = _missing_fault_type_errors(value)
     window = Fields({key: value[key] for key in _WINDOW if key in value}, _WINDOW, "a fault")
     _parse_time_window(window, setting)
-    raise FieldErrors([*errors, *window.errors])
+    return FieldErrors([*errors, *window.errors])
 
 
 def _missing_fault_type_errors(value: Mapping[object, object]) -> list[FieldError]:

@@ -1,7 +1,12 @@
-"""Runs the instrumented copy of a predicate in its place, until every probe is satisfied.
+"""Finds the parts of a user's predicate that cannot detect a violation, by watching it run.
 
-The predicate's code therefore runs exactly as often as it otherwise would. The functions that it
-calls by name are watched too. Methods, partial functions and bundled predicates are not.
+A *site* is a comparison, a test or a call in the predicate, and has a *probe*. A site is *open*
+until its probe is *satisfied*: a comparison has seen values that could be equal, or a test or call
+has been reached. Comparisons and tests that are still open after the run are reported.
+
+An instrumented copy runs in place of the predicate until no site is open, so the predicate's code
+runs exactly as often as it otherwise would. The functions that it calls by name are watched too.
+Methods, partial functions and bundled predicates are not.
 """
 
 from __future__ import annotations
@@ -49,14 +54,15 @@ class ProbedPredicate:
         if type(function) is not FunctionType or is_bundled(function):
             return function
         if (code := function.__code__) not in self._probes:
-            is_library_helper = self._probes and not is_user_code(code.co_filename)
+            is_helper = bool(self._probes)  # the first function is the predicate itself
+            is_library_helper = is_helper and not is_user_code(code.co_filename)
             copy = None if is_library_helper else instrument(function)
             self._probes[code] = _Probes(copy, self) if copy and copy.sites else None
         probes = self._probes[code]
         return function if probes is None else probes.copy_of(function)
 
     def count_closed_site(self) -> None:
-        """Remove the probes after the last site."""
+        """Count a site as closed, and go back to the original predicate once none is open."""
         self.open_sites -= 1
         if not self.open_sites:
             self.function = self._original
@@ -87,7 +93,9 @@ class ProbedPredicate:
         if not declared.uses_only_constants():  # any other object might fail an assertion
             return []
         impossible = [site for site in root.mismatches if declared.rule_out(sites[site].node)]
-        if not can_fail(tree, set()) or can_fail(tree, {sites[site].node for site in impossible}):
+        # They are to blame only if the predicate could fail as written, but not without them.
+        ruled_out = {sites[site].node for site in impossible}
+        if not can_fail(tree, set()) or can_fail(tree, ruled_out):
             return []
         return [root.name_of(site) for site in sorted(impossible)]
 
@@ -138,12 +146,14 @@ class _Probes:
         return probed
 
     def _compare(self, site: int, kind: type, left: Any, right: Any) -> Any:
+        """Evaluate a comparison, and close its site if the operands could have been equal."""
         __tracebackhide__ = True
         result = _OPERATORS[kind](left, right)
         others: Any = (right,)
         if kind in (ast.In, ast.NotIn):
-            # To look into anything else, such as a generator, might change it.
-            if type(right) not in _CONTAINERS or result == (kind is ast.In):
+            was_found = result if kind is ast.In else not result
+            # Only known containers are examined: iterating over a generator would consume it.
+            if was_found or type(right) not in _CONTAINERS:
                 self._accept(site, kind)
                 return result
             others = right if len(right) <= _MAX_EXAMINED else ()

@@ -4,7 +4,8 @@ The kernel executes the program's calls on tmpfs mounts, and every change is mir
 `Volume` that in-process programs use too. At a crash the volume draws what survives, and the next
 incarnation's mounts are filled from it.
 
-Every fsync blocks its own thread, so unlike in `host.disk.storage`, no message waits for the disk.
+An fsync blocks the thread that called it. So, unlike `host.disk.storage`, this module need not hold
+a node's messages back until the disk has synced.
 """
 
 from __future__ import annotations
@@ -93,8 +94,10 @@ class NodeStorage(Storage):
             super().apply_change(mount, change)
         else:
             self.disk.apply_change(change)
-            # An empty write stands for the change on the cluster's disk. During a `lose-unsynced`
-            # fault it stays in `acknowledged`, which keeps the change in the volume's journal.
+            # There are two disks: `self.disk` is the volume with the files, and `disk` is the one
+            # on which faults act. An empty write to the latter stands for this change. During a
+            # `lose-unsynced` fault, that write stays in `disk.acknowledged`, which keeps the
+            # change in the volume's journal.
             disk.write({})
             disk.sync(len(disk.unsynced))
             self._mark_changes_complete()
@@ -103,12 +106,13 @@ class NodeStorage(Storage):
         self._host.observe(change_to_observation(change))
 
     def _mark_changes_complete(self) -> None:
+        """Complete the volume's changes, except those that a `lose-unsynced` fault holds back."""
         held_back = 0 if self._node.disk is None else len(self._node.disk.acknowledged)
         self.disk.mark_changes_complete(self.disk.changes - held_back)
 
     @contextmanager
     def crash_point(self) -> Iterator[None]:
-        """Let a crash that will end this step strike just before or after a file operation."""
+        """Wrap a file operation, so that a crash can interrupt the step just before or after it."""
         was_pending = self._host.is_crash_pending
         maybe_crash_before_change(self._host)
         yield
@@ -180,4 +184,5 @@ class NodeStorage(Storage):
 
 def _share_ns(sync_us: int, is_sync: bool) -> int:
     """Return the latency of an fsync or of a single change, given that of an fsync."""
-    return sync_us * 1000 // (1 if is_sync else _CHANGES_PER_SYNC)
+    sync_ns = sync_us * 1000
+    return sync_ns if is_sync else sync_ns // _CHANGES_PER_SYNC

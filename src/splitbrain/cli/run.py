@@ -160,16 +160,22 @@ def command(
     if machine is not None and settings.on == "grpc":
         ctx.fail("--machine describes a machine to simulate; --on grpc runs on this one")
     if (shared := unpack_shared(settings.name, trust=trust)) is not None:
-        changes = (*release_changes(*shared), *settings.changes)
-        settings = replace(settings, name=str(shared[0]), changes=changes)
-        seed = shared[1].seed if seed is None and seeds is None else seed
+        scenario_file, shared_run = shared
+        changes = (*release_changes(scenario_file, shared_run), *settings.changes)
+        settings = replace(settings, name=str(scenario_file), changes=changes)
+        if seed is None and seeds is None:
+            seed = shared_run.seed
     scenario = _load(settings)
     if machine is not None:
         from splitbrain.grpc_runner.calibration import read_machine
 
         scenario = read_machine(machine).under(scenario)
-    chosen = (scenario.seeds[0] if seed is None else seed,) if seeds is None else seeds
-    chosen = chosen or scenario.seeds
+    if seeds is not None:
+        chosen = seeds or scenario.seeds  # `--seeds all` arrives as an empty sequence
+    elif seed is not None:
+        chosen = (seed,)
+    else:
+        chosen = (scenario.seeds[0],)
     if len(chosen) > 1 and settings.plot is not None:
         ctx.fail(f"--plot draws one run, not {len(chosen)}; add --seed {chosen[0]}")
     if len(chosen) == 1 and settings.time_s is not None:
@@ -178,8 +184,13 @@ def command(
         from splitbrain.scenarios.runtime_choice import with_chosen_runtimes
 
         scenario, settings = with_chosen_runtimes(scenario), replace(settings, has_runtimes=True)
-    run = _run_once if len(chosen) == 1 else _run_each
-    ctx.exit((_run_twice if check_determinism else run)(scenario, chosen, settings))
+    if check_determinism:
+        exit_code = _run_twice(scenario, chosen, settings)
+    elif len(chosen) == 1:
+        exit_code = _run_once(scenario, chosen, settings)
+    else:
+        exit_code = _run_each(scenario, chosen, settings)
+    ctx.exit(exit_code)
 
 
 @rare_gc(100_000)  # importing the simulator creates many objects and little garbage
@@ -259,8 +270,8 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
                 print_text("\n".join(report(run, folder) if verbose else brief_report(run)))
         finally:  # store the run even if stdout is closed
             if default_plots:
-                beside = plot_in_background(run, remarks=not settings.quiet, painter=painter)
-                figures = meanwhile.enter_context(beside)
+                plotting = plot_in_background(run, remarks=not settings.quiet, painter=painter)
+                wait_for_figures = meanwhile.enter_context(plotting)
             result = store_run(run, folder, view=not settings.no_trace)
         if not settings.as_json:
             _print_footer(location_lines(result) if verbose else next_commands(result))
@@ -268,7 +279,7 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         if settings.plot is not None:
             draw_into(run, settings.plot)
             result["artifacts"]["figures"].append(str(settings.plot))
-        elif default_plots and (drawn := figures()):
+        elif default_plots and (drawn := wait_for_figures()):
             add_figures(result, drawn)
     if settings.as_json:
         print_json(result)
@@ -372,7 +383,10 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         try:
             run = run_one(scenario, seed, settings)
             folder = folder or new_run_folder(run, overridden=settings.overridden)
-            for kind, _ in failures(run)[:1]:  # without a trace, repeat only one seed of each kind
+            if failed := failures(run):
+                # Explaining a run that has no trace means running it again. That is done only for
+                # the first seed with each kind of failure.
+                kind, _ = failed[0]
                 explain(run, rerun=kind not in explained)
                 explained.add(kind)
             results.append(store_run(run, folder, view=not settings.no_trace))
@@ -393,9 +407,9 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
             continue
         if not settings.silent:
             note(f"{scenario.name} seed {seed}: {results[-1]['verdict']}")
-    first = next(iter(stopped.values()), None)
-    if first is not None and not results:
-        raise first
+    first_error = next(iter(stopped.values()), None)
+    if first_error is not None and not results:
+        raise first_error
     totals = tally.to_json(stopped_early=timed_out)
     if totals["verdict"] == "ok" and (unchecked := [*unchecked_log_notes(scenario)]):
         totals["notes"] = [*totals.get("notes", ()), *unchecked]
@@ -413,8 +427,8 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     }
     lines = [*seeds_summary(scenario, results, counts, settings.verbose), *overall_doubt(totals)]
     print_result(settings.as_json, data, lines)
-    if first is not None:
-        raise first
+    if first_error is not None:
+        raise first_error
     return worst_exit_code([totals["verdict"]])
 
 

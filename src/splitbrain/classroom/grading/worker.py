@@ -48,11 +48,13 @@ def main() -> None:
 
 def _restart_time_limit(seconds: int, stack: BinaryIO) -> None:
     """Arrange for the stack to be written to a file when the time is up."""
-    if sys.platform == "win32":  # the supervisor ends the worker, after twice the limit
+    if sys.platform == "win32":
+        # Windows has no CPU timer, so the supervisor ends the worker after twice the limit in wall
+        # time. The stack must be written just before that.
         faulthandler.dump_traceback_later(1.9 * seconds, file=stack)
     else:
-        # faulthandler then chains to SIGPROF's default action, which ends even native code and
-        # which the submission cannot catch as it could an exception.
+        # After writing the stack, faulthandler lets SIGPROF kill the process. Unlike an exception,
+        # that also stops native code, and the submission cannot catch it.
         faulthandler.register(signal.SIGPROF, stack, chain=True)
         signal.setitimer(signal.ITIMER_PROF, seconds)
 
@@ -88,6 +90,10 @@ def _clean(value: Any, folder: str) -> Any:
 
 
 def _outcomes(spec: Spec, source: SpecFile | None) -> Iterator[tuple[str, Outcome]]:
+    """Yield (stage, outcome) as grading proceeds. A later outcome replaces its stage's earlier one.
+
+    If the worker dies, the supervisor blames the stage whose outcome is still "running".
+    """
     first, module = spec.stages[0].name, Path(spec.file_name).stem
     if module in sys.modules:
         yield (
@@ -97,7 +103,7 @@ def _outcomes(spec: Spec, source: SpecFile | None) -> Iterator[tuple[str, Outcom
         return
     yield first, Outcome("running")
     if rejection := _import_submission(spec):
-        yield first, rejection
+        yield first, rejection  # `main` stops here, so no stage runs
     for stage in spec.stages:
         try:
             for outcome in run_stage(spec, stage, source):
@@ -123,10 +129,12 @@ def _import_submission(spec: Spec) -> Outcome | None:
         return Outcome("rejected", "allowed imports", reason)
     if not isinstance(cls, type):
         return Outcome("rejected", "interface", f"expected a class {name}, as in the skeleton")
-    # An allowed class brings its own bases, which may move to other modules between releases.
-    allowed = [base for base in cls.__mro__[1:] if base.__module__ in spec.imports]
+    # A submission may inherit from a class in an allowed module, and so from all of that class's
+    # ancestors. The assignment cannot list their modules, which may change between releases.
+    allowed_bases = [base for base in cls.__mro__[1:] if base.__module__ in spec.imports]
+    ancestors = [ancestor for base in allowed_bases for ancestor in base.__mro__]
     for base in cls.__mro__:
-        is_allowed = base.__module__ in spec.imports or any(base in one.__mro__ for one in allowed)
+        is_allowed = base.__module__ in spec.imports or base in ancestors
         if base.__module__.startswith("splitbrain.") and not is_allowed:
             return Outcome("rejected", "allowed imports", f"{name} reuses {base.__module__}")
     return None

@@ -47,17 +47,25 @@ def describe_property(name: str, monitor: Any = None) -> str:
     if not hasattr(monitor, "states"):  # only Raft's monitor has them
         text = text.removesuffix(RAFT_CLAUSE)
     predicate = getattr(monitor, "predicate", None)
-    docstring = inspect.getdoc(predicate) or "" if inspect.isfunction(predicate) else ""
-    sentence = re.split(r"[.;] |[.]$", " ".join(docstring.partition("\n\n")[0].split()))[0]
-    function = parts.function
-    if inspect.isfunction(predicate) and predicate.__name__ == "<lambda>":
+    return text.replace(CUSTOM_INVARIANT, _describe_predicate(predicate, parts.function))
+
+
+def _describe_predicate(predicate: object, name: str) -> str:
+    """Quote the first sentence or clause of a predicate's docstring, or else name the predicate."""
+    if not inspect.isfunction(predicate):
+        return name
+    first_paragraph = (inspect.getdoc(predicate) or "").partition("\n\n")[0]
+    one_line = " ".join(first_paragraph.split())
+    if sentence := re.split(r"[.;] |[.]$", one_line)[0]:
+        return f'"{sentence}"'
+    if predicate.__name__ == "<lambda>":
         code = predicate.__code__
-        function = f"the lambda at {PurePath(code.co_filename).name}:{code.co_firstlineno}"
-    return text.replace(CUSTOM_INVARIANT, f'"{sentence}"' if sentence else function)
+        return f"the lambda at {PurePath(code.co_filename).name}:{code.co_firstlineno}"
+    return name
 
 
 def fields_read(predicate: Callable[..., Any], processes: Collection[Any]) -> tuple[str, ...]:
-    """Return the state fields among an invariant's `names_read`."""
+    """Return the processes' state fields whose names an invariant's code reads."""
     names = names_read(predicate, map(type, processes))
     fields = (field.partition(".")[0] for one in processes for field in field_names(one))
     return tuple(dict.fromkeys(field for field in fields if field in names))

@@ -44,10 +44,16 @@ _MAX_PARTITIONS, _MAX_REPLACED = 2, 4
 
 
 def select_steps(found: Candidates, chain: Chain) -> list[int]:
-    """Return the ids of at most `MAX_STEPS` events in ascending order, among them the witness's."""
+    """Return the ids of at most `MAX_STEPS` events in ascending order, among them the witness's.
+
+    The required events come first. The rest are chosen greedily by their *worth*, and each choice
+    lowers the worth of the events that resemble it.
+    """
     if found.backlog:  # no single step is wrong, so the ranking would only add unrelated ones
         return sorted({*found.attempts, found.backlog.first["id"], found.backlog.last["id"]})
     pool, answers, effects = found.pool, chain.answers, fault_effects(found)
+    # `effects` are the messages that faults stopped or delayed. They and the steps that sent them
+    # stay candidates even without any worth, because the loop below may raise it.
     senders = pool.keys() & (pool[number].event["cause"] for number in effects)
     worth = dict.fromkeys((*effects, *senders), 0.0) | _worth(found)
     worth |= {n: max(worth.get(n, 0), _CONTEXT) for n in context(found, answers)}
@@ -60,25 +66,32 @@ def select_steps(found: Candidates, chain: Chain) -> list[int]:
     # If a run has only a few faults, as after shrinking, each one probably matters. A wrong result
     # is different: its keys and values lead to the faults that matter, so a guess is a last resort.
     has_result = bool(found.witness.operations) and not found.is_stalled
-    few, many = (_MIN_WORTH, 0) if has_result else (STRONG, _MIN_WORTH)
-    of_effect = few if len(found.faults.began) <= 3 else many
+    has_few_faults = len(found.faults.began) <= 3
+    if has_result:
+        min_effect_worth = _MIN_WORTH if has_few_faults else 0
+    else:
+        min_effect_worth = STRONG if has_few_faults else _MIN_WORTH
 
-    fixed = {*required}
+    irreplaceable = {*required, *chain.steps}
     chosen: list[int] = []
-    blamed: set[int] = set()
-    partitions: list[int] = []
+    blamed: set[int] = set()  # the faults behind the chosen steps
+    partitions: list[int] = []  # those of them that are shown as steps of their own
 
-    def value(number: int) -> tuple[float, int]:
+    def current_worth(number: int) -> float:
+        """Return an event's worth, raised if it is the effect of a fault that no step shows yet."""
         if number not in faults or faults[number]["id"] in blamed:
-            return worth[number], number
-        is_due = number in effects and not (blamed and has_result)
-        return max(worth[number], of_effect if is_due else 0.0), number
+            return worth[number]
+        # For a wrong result, guess at a fault only while no chosen step shows one.
+        may_guess = not (has_result and blamed)
+        return max(worth[number], min_effect_worth if number in effects and may_guess else 0.0)
 
     while len(chosen) + len(partitions) < MAX_STEPS and (required or worth):
         if required:
             best = required.pop()
-        elif value(best := max(worth, key=value))[0] < _MIN_WORTH:
-            break
+        else:
+            best = max(worth, key=lambda n: (current_worth(n), n))  # the latest wins a tie
+            if current_worth(best) < _MIN_WORTH:
+                break
         chosen.append(best)
         worth.pop(best, None)
         worth = {
@@ -87,19 +100,22 @@ def select_steps(found: Candidates, chain: Chain) -> list[int]:
             if old >= _MIN_WORTH or number in faults or number in senders
         }
         if (fault := faults.get(best)) and fault["id"] not in blamed:
+            # This step is the first to show the fault, so the reader needs its context: who sent
+            # the message, which crash or pause held the node up, and which partition was in force.
             blamed.add(fault["id"])
             if best in effects and (sender := pool[best].event["cause"]) in worth:
                 worth[sender] = max(worth[sender], _CONTEXT)
             outage = found.faults.outage_before(pool[best].event)
             if outage and outage["id"] in worth:
                 worth[outage["id"]] = max(worth[outage["id"]], _CONTEXT)
-            room = len(chosen) + len(required) + len(partitions) < MAX_STEPS
-            if fault.get("cut") and room and len(partitions) < _MAX_PARTITIONS:
+            has_room = len(chosen) + len(required) + len(partitions) < MAX_STEPS
+            if fault.get("cut") and has_room and len(partitions) < _MAX_PARTITIONS:
                 partitions.append(fault["id"])
     # The missing links of the chain replace the steps that were chosen last.
     shown = chosen + partitions
-    spare = [number for number in chosen if number not in fixed and number not in chain.steps]
-    # Keep the first effect of each fault, and prefer to keep what changed some state.
+    spare = [number for number in chosen if number not in irreplaceable]
+    # Steps are replaced from the end of `spare`. So the first step that shows each fault moves to
+    # the front, followed by the steps that changed some state.
     firsts = {faults[number]["id"]: number for number in reversed(chosen) if number in faults}
     spare.sort(key=lambda n: (n not in firsts.values(), not pool[n].cells))
     spare = spare[-_MAX_REPLACED:]
@@ -114,7 +130,8 @@ def select_steps(found: Candidates, chain: Chain) -> list[int]:
 def _required(found: Candidates, answers: list[int], last: int) -> list[int]:
     """Return the events that are shown whatever their worth, the most important last."""
     witnesses = [*dict.fromkeys((*found.named, *answers))]
-    witnesses = witnesses[:1] + witnesses[1:][1 - MAX_STEPS :]
+    if len(witnesses) > MAX_STEPS:  # keep the first, and as many of the last as fit
+        witnesses = [witnesses[0], *witnesses[-(MAX_STEPS - 1) :]]
     changes = last_changes(found, answers, last)
     leads = [*islice(missed_chances(found), 1), *last_sightings(found, last, changes), *changes]
     leads += [*found.attempts, *direct_cause(found)]
@@ -167,9 +184,12 @@ def _interest(found: Candidates, one: EventFacts) -> float:
     event = one.event
     kind = event["kind"]
     if kind in DISRUPTIONS:
-        return (event["t"], event["node"]) not in found.witness.details.delayed_starts
+        is_delayed_start = (event["t"], event["node"]) in found.witness.details.delayed_starts
+        return 0 if is_delayed_start else 1
     if found.is_undelivered(event):
-        return _TELLING if found.mentions_subject(one) else _ORDINARY if one.trigger else _ROUTINE
+        if found.mentions_subject(one):
+            return _TELLING
+        return _ORDINARY if one.trigger else _ROUTINE
     if kind not in STEPS or is_shutdown(one):  # the crash that follows shows its effects
         return 0
     if is_relay(found, one) and (not one.trigger or event["id"] in found.operation_ends):
@@ -204,7 +224,7 @@ def _novelty(found: Candidates, one: EventFacts, chosen: EventFacts) -> float:
     elsewhere = one.event["node"] != chosen.event["node"]
     if elsewhere and found.subject_cells(one) and _stored(found, one) == _stored(found, chosen):
         return WEAK  # another replica stores the same
-    if one.signature == chosen.signature:  # it adds the less, the more values they share
+    if one.signature == chosen.signature:  # the more values the two share, the less this one adds
         return STRONG - WEAK * one.overlap(chosen)
     return STRONG if one.event["kind"] == chosen.event["kind"] else 1
 

@@ -34,16 +34,18 @@ class Size:
 def explicit_scenario(run: RunResult, check: str) -> Raw:
     """Return a run's scenario with all faults listed explicitly and only the failed check."""
     dropped = ["nemesis", "metrics", "seeds", "drawn"]
-    # `converged` measures the time that it allows in this unit, and `submit` its rate.
-    if check != "converged" and "log" not in run.scenario.kinds.watched:
+    # Besides the nemesis, two things depend on `time_scale`: how long `converged` waits for the
+    # replicas, and how often `submit` sends commands to a program whose log is watched.
+    needs_time_scale = check == "converged" or "log" in run.scenario.kinds.watched
+    if not needs_time_scale:
         dropped.append("time_scale")
     raw = {key: value for key, value in run.scenario.raw.items() if key not in dropped}
     checks = raw.get("checks", [])
     names = [next(iter(one)) if isinstance(one, Mapping) else str(one) for one in checks]
-    if check in names:  # without its settings, `recovers` would apply with its default bound
-        checks = [
-            c for c, name in zip(checks, names, strict=True) if name in (check, recovers.NAME)
-        ]
+    if check in names:
+        # `recovers` applies even if it is not listed, so dropping it would only reset its bound.
+        kept = (check, recovers.NAME)
+        checks = [one for one, name in zip(checks, names, strict=True) if name in kept]
     faults = serialize_plan(run.initial_plan.sorted())
     return {**raw, "faults": faults, "seeds": [run.seed], "checks": checks}
 
