@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from splitbrain.classroom.live import shared_session
+from splitbrain.classroom.live import playground_commands
 from splitbrain.classroom.live.export import SessionStore
 from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.classroom.live.session import Session
@@ -47,7 +47,7 @@ def test_action_at_the_end_continues_the_run():
 
 def test_run_does_not_continue_beyond_the_limit_on_events(monkeypatch):
     room = room_at_its_end()
-    monkeypatch.setattr(shared_session, "MAX_PLAYGROUND_EVENTS", len(room.session.course.lines()))
+    monkeypatch.setattr(playground_commands, "MAX_EVENTS", len(room.session.course.lines()))
     assert room.state()["next_end_us"] is None
     with pytest.raises(FieldError, match="start over"):
         room.do({"do": "continue"})
@@ -57,7 +57,7 @@ def test_run_does_not_continue_beyond_the_limit_on_events(monkeypatch):
 
 
 def test_run_ends_early_at_the_limit_on_events(monkeypatch):
-    monkeypatch.setattr(shared_session, "MAX_PLAYGROUND_EVENTS", 200)
+    monkeypatch.setattr(playground_commands, "MAX_EVENTS", 200)
     room = TabRoom(Session(RAFT.scenario()), playground=RAFT)
     room.do({"do": "run", "until": "10s"})
     while room.advance():

@@ -10,6 +10,7 @@ from splitbrain.classroom.live.export import SessionStore
 from splitbrain.classroom.live.playgrounds import PLAYGROUNDS, Parameter
 from splitbrain.classroom.live.session import Session
 from splitbrain.classroom.site.offline_classroom import TabRoom
+from splitbrain.scenarios.reading.errors import ScenarioError
 from tests.classroom.live.test_playgrounds import act
 
 GOSSIP = replace(PLAYGROUNDS["gossip"], parameters=(Parameter("Nodes", "nodes", (10, 20)),))
@@ -37,3 +38,12 @@ def test_fewer_nodes_drop_the_actions_from_the_first_that_names_a_missing_node(a
     scenario = resumed.branch.scenario
     assert len(scenario.nodes) == 10 and not scenario.workload
     assert [fault["crash"] for fault in scenario.raw["faults"]] == ["n2"]
+
+
+def test_session_refuses_a_parameter_that_makes_an_action_invalid():
+    session = Session(GOSSIP.scenario())
+    session.act({"crash": "n10"}, at_us=1000)
+    branches = session.branches
+    with pytest.raises(ScenarioError, match="n10"):
+        session.set_parameter("nodes", 5)
+    assert session.branches == branches

@@ -102,6 +102,12 @@ def test_figure_7_shows_who_can_be_elected_in_term_8(candidate, wins):
     assert run.verdict.rule != "faults-take-effect"
 
 
+def test_start_that_changes_the_protocol_keeps_the_other_settings():
+    session = Session(PLAYGROUNDS["heartbeat"].scenario({"nodes": 7}))
+    session.start_from("gossip", {"protocol": "gossip-heartbeat"})
+    assert len(session.branch.scenario.nodes) == 7
+
+
 def test_saved_session_resumes_after_its_scenario_has_gained_assumptions(tmp_path):
     room = room_of("heartbeat")
     act(room, {"crash": "n2"}, 10_000)

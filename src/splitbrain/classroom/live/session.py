@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from itertools import islice
@@ -205,39 +205,46 @@ class Session:
         self._cache(self.current, created)
         return act
 
-    def set_parameter(self, path: str, value: object, text: str = "") -> tuple[Act, ...]:
+    def set_parameter(self, path: str, value: object) -> None:
         """Start a branch with the same actions, in which the setting at ``path`` has ``value``.
 
-        An action may become invalid, as when its node no longer exists. It is dropped with all
-        later ones, which may depend on it. Returns the dropped actions. ``text`` names the branch.
-
-        Raises FieldError or ScenarioError if the value is invalid. The session is then unchanged.
+        Raises FieldError or ScenarioError if that is not possible. The session is then unchanged.
         """
-        branch, change = self.branch, {path: value}
+        self.repeat_with(setting_text(path, value), {path: value})
+
+    def repeat_with(
+        self, name: str, changes: Mapping[str, Any], *, drop_invalid: bool = False
+    ) -> tuple[Act, ...]:
+        """Start a branch with the same actions, and with ``changes`` by dotted path.
+
+        An action may become invalid, as when its node no longer exists. ``drop_invalid`` drops it
+        with all later ones, which may depend on it. Returns the dropped actions.
+
+        Raises FieldError or ScenarioError if that is not possible. The session is then unchanged.
+        """
+        branch = self.branch
         start = branch.before(0)  # earlier settings
-        changed = scenario_of(start[-1].scenario if start else branch.origin, change)
-        setting = Act(0, text or f"{path.rpartition('.')[2]} = {value}", changed)
-        acts = [*start, setting]
-        with suppress(ScenarioError):
+        changed = scenario_of(start[-1].scenario if start else branch.origin, changes)
+        acts = [*start, Act(0, name, changed)]
+        with suppress(ScenarioError) if drop_invalid else nullcontext():
             for act in branch.acts[len(start) :]:
-                acts.append(replace(act, scenario=scenario_of(act.scenario, change)))
-        self._add(branch, tuple(acts[:-1]), acts[-1], fork=True, name=setting.text)
+                acts.append(replace(act, scenario=scenario_of(act.scenario, changes)))
+        self._add(branch, tuple(acts[:-1]), acts[-1], fork=True, name=name)
         return branch.acts[len(acts) - 1 :]
 
     def start_from(self, name: str, changes: Mapping[str, Any]) -> None:
         """Start a branch without actions, with ``changes`` by dotted path to the original scenario.
 
-        If they name a ``protocol``, they are a whole scenario, and nothing of the original remains.
-
         Raises FieldError or ScenarioError if that is not possible. The session is then unchanged.
         """
         branch = self.branch
-        if "protocol" in changes:
-            alone = pin_scenario(from_value(changes), self.seed).raw
-            # The keys keep their order, as in a resumed session, whose files must be the same.
-            scenario = from_value({**dict.fromkeys(branch.origin.raw), **alone})
-        else:
-            scenario = scenario_of(branch.origin, changes)
+        self._add(branch, (), Act(0, name, scenario_of(branch.origin, changes)), fork=True)
+
+    def start_other(self, name: str, other: Scenario) -> None:
+        """Start a branch without actions that runs ``other`` instead of the original scenario."""
+        branch, raw = self.branch, pin_scenario(other, self.seed).raw
+        # The keys keep their order, as in a resumed session, whose files must be the same.
+        scenario = from_value({**dict.fromkeys(branch.origin.raw), **raw})
         self._add(branch, (), Act(0, name, scenario), fork=True)
 
     def extend(self, duration_us: int) -> None:
@@ -369,6 +376,11 @@ class Session:
         affect it.
         """
         return partial(replay_headless, self.text(), self.seed, self.course.lines())
+
+
+def setting_text(path: str, value: object) -> str:
+    """Describe a changed setting, as the name of its branch."""
+    return f"{path.rpartition('.')[2]} = {value}"
 
 
 def _without_later_entries(raw: Mapping[str, Any], us: int) -> dict[str, Any]:

@@ -15,8 +15,8 @@ from typing import Any, cast
 
 from splitbrain.classroom.live.export import branch_summary
 from splitbrain.classroom.live.page_data import GuideFactory, LivePayload, RunSnapshot
+from splitbrain.classroom.live.playground_commands import PlaygroundCommands
 from splitbrain.classroom.live.playgrounds import Playground
-from splitbrain.classroom.live.playgrounds.rules import rules_of
 from splitbrain.classroom.live.quiz_answers import Answers, Disclosures
 from splitbrain.classroom.live.session import Session
 from splitbrain.protocols.spec import spec_of
@@ -27,7 +27,6 @@ from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import FieldError, Fields, unknown_name_error
 from splitbrain.views.viewer.growing_page import GrowingPage
 from splitbrain.views.viewer.guide import MAX_CHAPTERS
-from splitbrain.views.viewer.trace_window import MAX_PAGE_EVENTS
 
 __all__ = ["Room", "StaleRunError"]
 
@@ -36,8 +35,6 @@ MAX_VIEW_LENGTH = 2000
 """Maximum length of the encoded view state (panels, time range, selection) sent by a browser."""
 AHEAD_US = 2 * SECOND
 """Simulated time that is run synchronously after an action. The rest runs in the background."""
-MAX_PLAYGROUND_EVENTS = MAX_PAGE_EVENTS * 9 // 10
-"""A playground's run ends here. The rest of the page's limit is room for the last time slice."""
 LOCK_YIELD_S = 0.001  # sleep that lets a waiting thread acquire the lock
 
 
@@ -83,8 +80,8 @@ class Room:
         self.session, self._changed = session, changed or (lambda session: None)
         self._guiding, self._playground = guiding, playground
         # A real cluster has a playground's picture, but no rules to remove and no end to extend.
-        self._simulated = playground if isinstance(cast(object, session), Session) else None
-        self._rules = rules_of(self._simulated.name) if self._simulated else ()
+        is_simulated = isinstance(cast(object, session), Session)
+        self._commands = PlaygroundCommands(session, playground if is_simulated else None)
         if playground is not None and stop_us is None:
             stop_us = round(session.look.get("us", 0)) + playground.lookahead_us
         self._lock = threading.Condition()
@@ -135,20 +132,7 @@ class Room:
         return not self._is_over() and self.session.course.until_us < self._stop_us
 
     def _is_over(self) -> bool:
-        course = self.session.course
-        if self._simulated and course.recorder.next_id > MAX_PLAYGROUND_EVENTS:
-            return True
-        return course.over
-
-    def _next_end_us(self) -> int | None:
-        """Return how far a playground can continue beyond its end, if the page has room for it."""
-        course, branch = self.session.course, self.session.branch
-        if not self._simulated or not course.over or course.error:
-            return None
-        end_us = branch.scenario.duration_us
-        next_end_us = end_us + branch.origin.duration_us
-        expected_events = course.recorder.next_id * next_end_us // end_us
-        return next_end_us if expected_events <= MAX_PLAYGROUND_EVENTS else None
+        return self.session.course.over or self._commands.is_page_full()
 
     def _rewind_stop(self) -> None:
         """Simulate only the beginning of the next run, however far the last one has been played."""
@@ -240,7 +224,7 @@ class Room:
                 "stop_us": self._stop_us,
                 "duration_us": scenario.duration_us,
                 "over": self._is_over(),
-                "next_end_us": self._next_end_us(),
+                "next_end_us": self._commands.next_end_us(),
                 "error": course.error,
                 "working": self._working > 0,
             }
@@ -273,7 +257,7 @@ class Room:
             "commands": {c.__name__.lower(): _names(c) for c in commands},
             "operations": {operation.__name__: _names(operation) for operation in operations},
             "playground": self._playground and asdict(self._playground),
-            "rules": [asdict(rule) for rule in self._rules],
+            "rules": [asdict(rule) for rule in self._commands.rules],
         }
 
     def data(self) -> LivePayload:
@@ -350,11 +334,8 @@ class Room:
             if run != self._run:
                 here = f"the classroom's current run ({self.session.current}); reload it first"
                 raise StaleRunError(run, here, path=("run",))
-            if (
-                self._simulated
-                and type(us) is int
-                and us >= self.session.branch.scenario.duration_us
-            ):
+            end_us = self.session.branch.scenario.duration_us
+            if self._commands.playground and type(us) is int and us >= end_us:
                 self._continue("an action at the end of the run")
             if until is not None:
                 self._stop_at(until)
@@ -366,37 +347,20 @@ class Room:
             return {"at_us": done.at_us, "text": done.text, **self.state()}
 
     def _do_set(self, path: Any, value: Any) -> dict[str, Any]:
-        offered = (
-            {p.path: p.values for p in self._playground.parameters} if self._playground else {}
-        )
-        if not isinstance(path, str) or path not in offered:
-            raise unknown_name_error(path, offered, "a parameter of the playground", ("path",))
-        if value not in offered[path]:
-            raise FieldError(value, f"one of {', '.join(map(str, offered[path]))}", path=("value",))
         with self._slow_command():
-            dropped = self.session.set_parameter(path, value)
+            notice = self._commands.set(path, value)
             state = self._show_branch()
-        if not dropped:
-            return state
-        later = ", so it and the later actions are" if len(dropped) > 1 else ", so it is"
-        return {"text": f"“{dropped[0].text}” is no longer possible{later} dropped.", **state}
+        return {"text": notice, **state} if notice else state
 
     def _do_start(self, label: Any) -> dict[str, Any]:
-        starts = self._playground.starts if self._playground else ()
-        offered = {one.label: one for one in (*starts, *self._rules)}
-        if not isinstance(label, str) or label not in offered:
-            raise unknown_name_error(label, offered, "a start of the playground", ("label",))
         with self._slow_command():
-            self.session.start_from(label, offered[label].changes)
+            self._commands.start(label)
             self._rewind_stop()
             return self._show_branch()
 
     def _do_restore(self) -> dict[str, Any]:
         with self._slow_command():
-            mistake = self.session.branch.scenario.raw.get("mistake")
-            if not any(rule.mistake == mistake for rule in self._rules):
-                raise FieldError("restore", "a run in which a rule is removed", path=("do",))
-            self.session.set_parameter("mistake", None, "rule restored")
+            self._commands.restore()
             self._rewind_stop()
             return self._show_branch()
 
@@ -406,12 +370,9 @@ class Room:
 
     def _continue(self, given: str) -> dict[str, Any]:
         end_us = self.session.branch.scenario.duration_us
-        next_end_us = self._next_end_us()
-        if next_end_us is None or self._simulated is None:
-            allowed = "more time only at the end of a playground, if its page has room for it"
-            raise FieldError(given, allowed, hint="rewind, or start over")
-        self.session.extend(next_end_us)
-        self._stop_us = end_us + self._simulated.lookahead_us
+        self._commands.extend(given)
+        assert self._playground is not None
+        self._stop_us = end_us + self._playground.lookahead_us
         return self._show_branch()
 
     def _do_save(self, us: Any) -> dict[str, Any]:

@@ -1,0 +1,82 @@
+"""What a playground adds to a session: sliders, starts, rules to remove, and an end to extend.
+
+The caller holds the room's lock, and publishes the changed run.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from splitbrain.classroom.live.playgrounds import Playground
+from splitbrain.classroom.live.playgrounds.rules import Rule, rules_of
+from splitbrain.classroom.live.session import Session, setting_text
+from splitbrain.scenarios.loader import from_value
+from splitbrain.sim.validation import FieldError, unknown_name_error
+from splitbrain.views.viewer.trace_window import MAX_PAGE_EVENTS
+
+MAX_EVENTS = MAX_PAGE_EVENTS * 9 // 10
+"""A playground's run ends here. The rest of the page's limit is room for the last time slice."""
+
+
+class PlaygroundCommands:
+    """Applies a playground's commands to ``session``. Without a playground, it refuses them all."""
+
+    def __init__(self, session: Session, playground: Playground | None) -> None:
+        self._session, self.playground = session, playground
+        self.rules = rules_of(playground.name) if playground else ()
+
+    def set(self, path: Any, value: Any) -> str:
+        """Repeat the run with a slider's new value. Return a notice if actions are dropped."""
+        parameters = self.playground.parameters if self.playground else ()
+        offered = {one.path: one.values for one in parameters}
+        if not isinstance(path, str) or path not in offered:
+            raise unknown_name_error(path, offered, "a parameter of the playground", ("path",))
+        if value not in offered[path]:
+            raise FieldError(value, f"one of {', '.join(map(str, offered[path]))}", path=("value",))
+        changes, text = {path: value}, setting_text(path, value)
+        dropped = self._session.repeat_with(text, changes, drop_invalid=True)
+        if not dropped:
+            return ""
+        later = ", so it and the later actions are" if len(dropped) > 1 else ", so it is"
+        return f"“{dropped[0].text}” is no longer possible{later} dropped."
+
+    def start(self, label: Any) -> None:
+        """Drop the actions, and begin with one of the playground's situations or rules."""
+        starts = self.playground.starts if self.playground else ()
+        offered = {one.label: one for one in (*starts, *self.rules)}
+        if not isinstance(label, str) or label not in offered:
+            raise unknown_name_error(label, offered, "a start of the playground", ("label",))
+        start = offered[label]
+        if isinstance(start, Rule):
+            self._session.start_other(label, from_value(start.changes))
+        else:
+            self._session.start_from(label, start.changes)
+
+    def restore(self) -> None:
+        """Repeat the run without the seeded bug that removes a rule."""
+        mistake = self._session.branch.scenario.raw.get("mistake")
+        if not any(rule.mistake == mistake for rule in self.rules):
+            raise FieldError("restore", "a run in which a rule is removed", path=("do",))
+        self._session.repeat_with("rule restored", {"mistake": None})
+
+    def extend(self, given: str) -> None:
+        """Continue a run that has reached its end. ``given`` names the request, for the error."""
+        next_end_us = self.next_end_us()
+        if next_end_us is None:
+            allowed = "more time only at the end of a playground, if its page has room for it"
+            raise FieldError(given, allowed, hint="rewind, or start over")
+        self._session.extend(next_end_us)
+
+    def is_page_full(self) -> bool:
+        """Return whether the run has reached the limit on events."""
+        return self.playground is not None and self._session.course.recorder.next_id > MAX_EVENTS
+
+    def next_end_us(self) -> int | None:
+        """Return how far the run can continue beyond its end, if the page has room for it."""
+        course, branch = self._session.course, self._session.branch
+        if self.playground is None or not course.over or course.error:
+            return None
+        end_us = branch.scenario.duration_us
+        next_end_us = end_us + branch.origin.duration_us
+        expected_events = course.recorder.next_id * next_end_us // end_us
+        return next_end_us if expected_events <= MAX_EVENTS else None
