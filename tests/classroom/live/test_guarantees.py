@@ -23,6 +23,8 @@ from splitbrain.views.viewer.page_data import page_data
 from tests.classroom.live.test_page_updates import OPERATIONS, run_until
 from tests.classroom.live.test_playgrounds import act
 
+BOUND = "checks.0.delivered-to-all.bound"
+
 
 def room_of(name, changes=None):
     return TabRoom(Session(PLAYGROUNDS[name].scenario(changes)), playground=PLAYGROUNDS[name])
@@ -88,7 +90,7 @@ def test_playground_names_its_guarantees_and_agrees_with_saved_runs(name):
         ("raft", {"mistake": "term-not-durable"}, 3),
         ("raft", {"mistake": "votes-twice"}, 1),
         ("heartbeat", {"link.loss": "30%"}, 2),
-        ("gossip", {"parameters.k": 1, "parameters.fanout": 1}, 1),
+        ("gossip", {"parameters.k": 1, "parameters.fanout": 1, BOUND: "30s"}, 1),
     ],
 )
 def test_violations_of_a_broken_protocol_agree_with_saved_runs(name, changes, seed):

@@ -101,6 +101,17 @@ def test_restoring_keeps_the_users_actions_and_needs_a_removed_rule():
         room.do({"do": "restore"})
 
 
+def test_rules_run_refuses_a_parameter_that_would_make_its_deadline_a_false_alarm():
+    room = room_of("heartbeat")
+    slower = {"do": "set", "path": "parameters.detectors.fixed.timeout", "value": "8s"}
+    for command in ({"do": "start", "label": "Ignore old heartbeats"}, {"do": "restore"}):
+        room.do(command)
+        with pytest.raises(FieldError, match="start over"):
+            room.do(slower)
+    room.do({"do": "switch", "branch": "as written"})
+    assert room.do(slower)["branch"] == "timeout = 8s"
+
+
 def test_rule_is_simulated_only_briefly_after_a_long_run():
     room = room_of("raft")
     room.do({"do": "run", "until": "2m"})

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from splitbrain.classroom.live.playgrounds import has_former_checks
 from splitbrain.classroom.live.session import Act, Branch, Session
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import Scenario, without_description
@@ -51,11 +52,12 @@ def to_data(session: Session) -> dict[str, Any]:
 def matching_origin(session: Session, data: Any, release: Release) -> Scenario | None:
     """Return the session's first scenario under ``release``, if ``data`` has the same."""
     origin, saved = session.origin_under(release), data["scenario"]
+    raw = {**origin.raw, "checks": saved["checks"]} if has_former_checks(saved) else origin.raw
     ignored = dict.fromkeys((KEY, "assumptions"))  # the faults that they affect are already drawn
-    if without_description(saved) | ignored != without_description(origin.raw) | ignored:
+    if without_description(saved) | ignored != without_description(raw) | ignored:
         return None
     # The saved order of the keys keeps the branches' files the same.
-    return from_value({**saved, **origin.raw, KEY: saved.get(KEY)}, origin.source)
+    return from_value({**saved, **raw, KEY: saved.get(KEY)}, origin.source)
 
 
 def restore_session(session: Session, data: Any, release: Release | None = None) -> None:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from splitbrain.classroom.live.playgrounds import Playground
+from splitbrain.classroom.live.playgrounds import Playground, has_former_checks
 from splitbrain.classroom.live.playgrounds.rules import Rule, rules_of
 from splitbrain.classroom.live.session import Session, setting_text
 from splitbrain.scenarios.loader import from_value
@@ -33,7 +33,14 @@ class PlaygroundCommands:
             raise unknown_name_error(path, offered, "a parameter of the playground", ("path",))
         if value not in offered[path]:
             raise FieldError(value, f"one of {', '.join(map(str, offered[path]))}", path=("value",))
-        changes, text = {path: value}, setting_text(path, value)
+        scenario, text = self._session.branch.scenario, setting_text(path, value)
+        # A rule's script, deadline and sentences hold only for its own parameters.
+        if any(rule.changes["name"] == scenario.name for rule in self.rules):
+            allowed = "no change of parameters in a rule's run; start over to change them"
+            raise FieldError(text, allowed, path=("path",))
+        changes = {path: value}
+        if has_former_checks(scenario.raw):
+            changes["checks"] = self._session.given.raw.get("checks")
         dropped = self._session.repeat_with(text, changes, drop_invalid=True)
         if not dropped:
             return ""

@@ -4,6 +4,7 @@ protocol: gossip-heartbeat
 parameters: {interval: 1s, fanout: 1, detectors: {fixed: {timeout: 8s}}}
 nodes: 5
 link: {latency: 300ms..500ms}
-checks: [eventually-perfect: {bound: 30s}]
+# Partners are random, so any timeout makes a brief mistake now and then: the detector is not ◇P.
+checks: [timely-detection: {bound: 60s, trust: 10s, max_mistake: 30s}]
 metrics: [qos]
 duration: 30m

@@ -7,6 +7,7 @@ parameters:
     phi: {form: logistic, threshold: 8, window: 20, min_std: 500ms, acceptable_pause: 0s, suspected_gap: skip}
 nodes: 4
 link: {latency: 300ms..500ms, loss: 0%}
-checks: [eventually-perfect: {bound: 10s}]
+# With every slider at its maximum, detection can take over 20 s.
+checks: [eventually-perfect: {bound: 30s}]
 metrics: [qos]
 duration: 30m
