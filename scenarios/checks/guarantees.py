@@ -56,9 +56,13 @@ _CHECKS = {
     "delivered-to-all": "every live node gets the rumor in time",
     "replicated-log": "all apply the same commands",
     "atomic-commit": "all commit or all abort",
+    "atomic-transactions": "each transaction takes effect at once",
     "eventual-leader": "one leader emerges",
     "progress": "operations succeed in time",
     recovers.NAME: "service resumes after faults",
+}
+_PREDICATES = {
+    "splitbrain.protocols.consensus.raft.invariants:leader_completeness": "no commit is lost",
 }
 _CHECKS_OF_THE_END = frozenset(
     {"finally", "converged", "eventual", "jobs", "training-goodput", "maelstrom", recovers.NAME}
@@ -73,7 +77,7 @@ def name_guarantee(check: str, rule: str = "") -> str:
     if name.id not in BUNDLED_CHECKS:
         return name.id
     if "that" in BUNDLED_CHECKS[name.id].parameters:
-        return name.function or check
+        return _PREDICATES.get(name.subject or "") or name.function or check
     if rule and name.id in MAIN_RULES:  # the other rules of a replicated log have readable ids
         return MAIN_RULES[name.id].get(rule) or _OTHER_RULES.get(rule, rule)
     return _CHECKS.get(name.id, name.id.replace("-", " "))

@@ -15,9 +15,35 @@ from splitbrain.protocols.consensus.raft.membership import ChangeMembership
 from splitbrain.protocols.consensus.raft.replication import Replication
 from splitbrain.protocols.consensus.raft.state import LEADER
 
-__all__ = ["clients_are_served", "leases_are_backed", "members_converged"]
+__all__ = ["clients_are_served", "leader_completeness", "leases_are_backed", "members_converged"]
 
 _ADMINISTRATIVE = (ChangeMembership, TakeSnapshot, TransferLeadership)
+
+
+def leader_completeness(state: Any) -> str | None:
+    """A leader's log has the entries that were committed in earlier terms (Raft's figure 3).
+
+    `replicated-log` checks this too, but stops at the first broken rule, which may only be the
+    cause of a later loss.
+    """
+    commits = state.memory  # by index: the entry's term, and who first committed it in which term
+    for node, server in state.items():
+        index, log = server.commit_index, server.log
+        if log.first <= index <= log.last_index:
+            commits.setdefault(index, (log[index].term, node, server.current_term))
+    for node, server in state.items():
+        if server.role is not LEADER:
+            continue
+        term, log = server.current_term, server.log
+        for index, (entry_term, committer, commit_term) in commits.items():
+            if commit_term >= term or index < log.first:
+                continue
+            if index > log.last_index or log[index].term != entry_term:
+                return (
+                    f"{node} leads term {term} without entry {index} of term {entry_term}, "
+                    f"which {committer} has committed"
+                )
+    return None
 
 
 def leases_are_backed(state: Any) -> str | None:

@@ -18,6 +18,7 @@ from tests.classroom.live.test_playgrounds import act, room_of
 
 PLAYBACK_S = 40
 VOTE_ONCE = {"do": "start", "label": "Vote only once per term"}
+FIGURE_8 = {"do": "start", "label": "Count replicas only for current-term entries"}
 EVERY_RULE = [
     pytest.param(name, rule, id=f"{name}-{rule.mistake}")
     for name in PLAYGROUNDS
@@ -70,9 +71,18 @@ def test_rule_ignores_the_served_settings_and_survives_a_restart(served, tmp_pat
     assert resumed.text() == room.session.text()
 
 
-def test_saved_file_gives_the_same_verdict_without_trust(tmp_path):
+def test_figure_8_reports_the_lost_entry_when_n5_is_elected():
+    room = room_of("raft")
+    room.do(FIGURE_8)
+    found = room.data().page.about["guarantees"]["violation"]
+    assert (found["text"], found["us"]) == ("no commit is lost", 600_000)
+    assert "n5 leads term 5 without entry 2 of term 2, which n1 has committed" in found["happened"]
+
+
+@pytest.mark.parametrize("start", [VOTE_ONCE, FIGURE_8], ids=["vote-once", "figure-8"])
+def test_saved_file_gives_the_same_verdict_without_trust(start, tmp_path):
     room, file = room_of("raft"), tmp_path / "saved.yaml"
-    for command, verdict in ((VOTE_ONCE, "VIOLATED"), ({"do": "restore"}, "HOLDS")):
+    for command, verdict in ((start, "VIOLATED"), ({"do": "restore"}, "HOLDS")):
         room.do(command)
         file.write_text(room.do({"do": "save", "us": 600_000})["text"], encoding="utf-8")
         result = CliRunner().invoke(main, ["run", str(file), "--out", str(tmp_path / verdict)])

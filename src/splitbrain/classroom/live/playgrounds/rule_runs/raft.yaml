@@ -53,7 +53,7 @@ rules:
       parameters.noop: true
       faults:
         - {at: 100ms, fire: n1, type: ElectionTimeout}
-  - label: Commit only current-term entries
+  - label: Count replicas only for current-term entries
     mistake: commits-old-terms
     removed: "Figure 8: n1 commits entry 2 of an old term, since a majority has it. Yet n5 wins and overwrites it."
     restored: A majority has entry 2, but n1 does not commit it, so n5 may overwrite it.
@@ -68,3 +68,5 @@ rules:
         - {at: 480ms, crash: n1}
         - {at: 520ms, fire: n5, type: ElectionTimeout}
       traffic.also: [{at: 900ms, client: c5, put: [x, 1]}]
+      # replicated-log would report n1's commit, not the loss of the entry
+      checks: [always: {that: "splitbrain.protocols.consensus.raft.invariants:leader_completeness"}]
