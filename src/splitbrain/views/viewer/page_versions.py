@@ -14,6 +14,9 @@ from collections.abc import Mapping, Sequence
 from itertools import accumulate
 from typing import Any, NamedTuple
 
+_NEW = -1  # the offset of a range of bytes that the page does not have yet
+_NO_RANGE = -2  # equal to no offset, so that the first chunk starts a range
+
 
 class Chunk(NamedTuple):
     """A range of the index or the trace."""
@@ -84,20 +87,25 @@ class PageVersion:
 
 
 def _difference(known: Layout, chunks: Sequence[Chunk]) -> tuple[list[list[int]], bytes]:
+    """Return the ``[offset, size]`` ranges that make up ``chunks``, and the new bytes in them."""
     starts = list(accumulate(known.sizes, initial=0))
-    offsets = dict(zip(known.checksums, starts, strict=False))
-    at_offset = dict(zip(starts, known.checksums, strict=False))
+    offset_of = dict(zip(known.checksums, starts, strict=False))
+    checksum_at = dict(zip(starts, known.checksums, strict=False))
     ranges: list[list[int]] = []
     new = []
-    following = -2  # the offset that would continue the last range
+    following = _NO_RANGE  # the offset that would continue the last range
     for checksum, data in chunks:
-        # Many blocks of a column are equal. The one that continues the range keeps the list short.
-        offset = following if at_offset.get(following) == checksum else offsets.get(checksum, -1)
+        # The page may have several equal chunks. Prefer the one that continues the last range,
+        # which keeps the list of ranges short.
+        continues_range = checksum_at.get(following) == checksum
+        offset = following if continues_range else offset_of.get(checksum, _NEW)
         if offset == following:
             ranges[-1][1] += len(data)
         else:
             ranges.append([offset, len(data)])
-        if offset < 0:
+        if offset == _NEW:
             new.append(data)
-        following = -1 if offset < 0 else offset + len(data)
+            following = _NEW
+        else:
+            following = offset + len(data)
     return ranges, b"".join(new)

@@ -29,7 +29,6 @@ from splitbrain.views.viewer.trace_lines import TraceLines
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
-    from splitbrain.scenarios.runs.run_directory import StoredRun
 
 
 AnyRun: TypeAlias = Union["RunResult", "StoredRun", "Source", str, Path]
@@ -88,7 +87,7 @@ class Source:
         beginnings: Stored initial node states (:mod:`splitbrain.views.viewer.initial_state`).
         file: The path of the trace, for error messages.
         narration: The narration of a run in progress, which has no result to derive it from.
-        guarantees: Likewise, its guarantees (:mod:`splitbrain.views.viewer.guarantees`).
+        guarantees: The guarantees of a run in progress (:mod:`splitbrain.views.viewer.guarantees`).
     """
 
     trace: bytes | TraceLines
@@ -124,7 +123,9 @@ def source_of(run: AnyRun) -> Source:
 def _from_file(file: Path, result: Mapping[str, Any] | None) -> Source:
     packed, trace = _read_trace_file(file)
     if trace is None or not _has_valid_checksum(trace):
-        read_trace(file)  # raises a detailed TraceError if the trace is invalid
+        # Parsing every line is slow, so it is done only if the quick checks fail. It raises a
+        # detailed TraceError if the trace is invalid. Otherwise, the trace is shown as it is.
+        read_trace(file)
         trace = trace or TraceLines.of(b"")
     known = result or {}
     summary = {key: value for key, value in known.items() if key not in ("artifacts", "story")}
@@ -183,13 +184,17 @@ def _from_memory(run: RunResult) -> Source:
 
 def explained_result(run: RunResult) -> dict[str, Any]:
     """Return the run's result as JSON data, with its timeline and any explanation."""
-    found = explain(run)
+    explanation = explain(run)
     result = run.to_json() | {"timeline": run.timeline.to_json()}
-    if untraced := msgspec.json.decode(encode_json(msgspec.to_builtins(untraced_of(run)))):
+    # The round trip through JSON gives the same data as reading a stored run does.
+    encoded = encode_json(msgspec.to_builtins(untraced_of(run)))
+    if untraced := msgspec.json.decode(encoded):
         result["untraced"] = untraced
     if contracts := _contracts(run):
         result["contracts"] = contracts
-    return result | ({} if found is None else {"explanation": found.to_json()})
+    if explanation is not None:
+        result["explanation"] = explanation.to_json()
+    return result
 
 
 def _contracts(run: RunResult) -> dict[str, ContractJson]:
