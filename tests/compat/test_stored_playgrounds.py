@@ -31,7 +31,7 @@ def test_playground_resumes_with_its_actions_and_parameters(name: str) -> None:
         saved = read_json(f"runs/saved-{name}/result.json")
         reply = request(address, "/do", {"do": "save", "us": saved["simulated_us"]}, token)
         current = from_bytes(json.loads(reply)["text"].encode())
-        assert current.raw == load(f"playgrounds/{name}.yaml").raw
+        assert current.raw == load(f"playgrounds/{name}.yaml").raw | {"release": "0.6"}
         for branch, raw in expected.items():
             request(address, "/do", {"do": "switch", "branch": branch}, token)
             resumed = from_bytes(request(address, f"/scenario?token={token}")).raw

@@ -282,7 +282,6 @@ def _lock_session(folder: Path) -> Iterator[None]:
 def _resume_session(keeper: SessionStore, session: Session) -> bool:
     """Resume the session stored in the folder, and return whether there was one."""
     from splitbrain.classroom.live.persistence import SessionMismatchError
-    from splitbrain.scenarios import releases
 
     try:
         continues = keeper.take_up(session)
@@ -293,11 +292,10 @@ def _resume_session(keeper: SessionStore, session: Session) -> bool:
         ) from None
     if continues:
         note(f"Resuming the session in {keeper.folder}.")
-    if continues and releases.KEY not in session.branch.origin.raw:
+    if keeper.has_guessed_release:
         note(
-            "Its files do not say which release wrote them, so it runs with today's defaults. If "
-            "that was 0.5 or earlier, its events may differ. To record the release and keep the "
-            "events, repeat the command with --set release=0.5 or --set release=0.6."
+            "Its files did not say which release wrote them, so 0.6 is assumed. If it was 0.5 or "
+            "earlier, repeat the command once with --set release=0.5 to keep the events."
         )
     return continues
 

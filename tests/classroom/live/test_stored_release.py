@@ -64,12 +64,12 @@ def test_a_folder_is_resumed_with_its_release(tmp_path, capsys):
     assert "release" not in capsys.readouterr().err.replace(str(tmp_path), "")
 
 
-def test_an_older_folder_gets_a_note_until_the_user_names_its_release(tmp_path, capsys):
+def test_an_older_folder_is_taken_for_0_6_until_the_user_names_its_release(tmp_path, capsys):
     events = store(tmp_path, release="0.5")
     remove_release(tmp_path)
     resume(tmp_path)
     assert "--set release=0.5" in capsys.readouterr().err
-    assert releases_in(tmp_path) == {None}  # a guess is not recorded
+    assert releases_in(tmp_path) == {"0.6"}
     assert events_of(resume(tmp_path, release=0.6)) != events  # a wrong choice can be corrected
     assert events_of(resume(tmp_path, release=0.5)) == events
     assert "--set" not in capsys.readouterr().err
@@ -86,11 +86,32 @@ def test_an_older_folder_gets_the_release_that_was_added_to_its_branch(tmp_path)
     assert events_of(session) == events and branch.read_text() == edited
 
 
-def test_an_older_folder_with_a_feature_of_0_6_gets_that_release(tmp_path):
-    store(tmp_path, protocol="gossip-heartbeat")
+RAFT = {"protocol": "raft", "nodes": 3, "duration": "5s"}
+CHANGED_IN_0_7 = {
+    # Releases 0.5 and 0.6 draw the same faults for this seed, and 0.7 draws none.
+    "draws": {**RAFT, "nemesis": "auto", "traffic": {"clients": 1}, "seeds": [3]},
+    "initial terms": {**RAFT, "parameters": {"logs": {"n1": [1, 3], "n2": [1]}}},
+}
+
+
+@pytest.mark.parametrize("change", CHANGED_IN_0_7)
+def test_a_folder_of_0_6_keeps_the_events_that_0_7_has_changed(tmp_path, change):
+    def start(**changes):
+        return Session(sb.load(CHANGED_IN_0_7[change], **changes))
+
+    def first_second(session):
+        session.switch("as written")
+        session.run_to(sb.SECOND)
+        return list(session.course.lines())
+
+    old = start(release="0.6")
+    old.act({"crash": "n2"}, at_us=sb.SECOND)
+    SessionStore(tmp_path).write(old)
     remove_release(tmp_path)
-    resume(tmp_path, protocol="gossip-heartbeat")
-    assert releases_in(tmp_path) == {"0.6"}
+    resumed = start()
+    assert _resume_session(SessionStore(tmp_path), resumed)
+    count = len(today := first_second(start()))
+    assert first_second(resumed)[:count] == first_second(old)[:count] != today
 
 
 @pytest.mark.parametrize("release", ["0.5", "0.6"])

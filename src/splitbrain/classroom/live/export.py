@@ -33,7 +33,6 @@ CLASS = "class.json"
 """Names of the branch index and the resumable state file in a session's folder."""
 MAX_SLUG_LENGTH = 50  # maximum number of characters of a branch name used in its file name
 _UNRECORDED = (Release(0, 5), Release(0, 6))
-_NEW_IN_0_6 = ("gossip-heartbeat", "timers_first", "one-leader-per-term", "Start from figure 7")
 
 
 def free_folder(name: str) -> Path:
@@ -55,6 +54,8 @@ class SessionStore:
         """The unique id of this classroom session."""
         self.files: dict[str, Path] = {}
         """The scenario file of each branch that has actions, by branch name."""
+        self.has_guessed_release = False
+        """Whether `take_up` could not tell which release wrote the folder."""
         self._own: dict[Path, bytes] = {}
         self._warned: set[Path] = set()
 
@@ -88,7 +89,8 @@ class SessionStore:
         """Return the release that the user has given, or else that of a folder which names none.
 
         Releases 0.5 and 0.6 mostly write the same files. But the user may have added it to the
-        branches' files, or only one release draws the saved faults or has a feature in use.
+        branches' files, or only one release draws the saved faults. Otherwise assume 0.6, which
+        resumed every such folder with its own defaults.
         """
         if session.given.release != CURRENT:
             return session.given.release
@@ -99,14 +101,9 @@ class SessionStore:
             with suppress(OSError, ValueError):  # most have no release, and any may be invalid
                 added.add(parse_release(read_raw(file).get(KEY)))
         possible = [one for one in _UNRECORDED if matching_origin(session, saved, one)]
-        # A rule's run names its own release, so it says nothing about the folder's.
-        acts = [act for act in saved["acts"] if KEY not in act["then"]]
-        if any(json.dumps(name) in json.dumps(saved | {"acts": acts}) for name in _NEW_IN_0_6):
-            possible = possible[-1:]
-        for known in (added & {*possible}, possible):
-            if len(known) == 1:
-                return min(known)
-        return None
+        candidates = added & {*possible} or {*possible}
+        self.has_guessed_release = len(candidates) > 1
+        return max(candidates, default=None)
 
     def clear(self) -> None:
         """Delete the unmodified files that this session wrote, and the folder if it is empty."""
