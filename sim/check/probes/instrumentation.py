@@ -54,7 +54,9 @@ def _instrument(code: CodeType, path: str, text: str, is_rewritten: bool) -> Ins
         # Within a class, the compiler would rename private names.
         if any(name.startswith("_") and "__" in name.strip("_") for name in _all_names(code)):
             return None
-        if "locals" in _all_names(code):  # in a copy, its result would include `PROBES`
+        # In a copy, `locals()` would include `PROBES`. Search the source, and not the code, because
+        # pytest's rewritten `assert` calls it too.
+        if any(isinstance(node, ast.Name) and node.id == "locals" for node in ast.walk(found[0])):
             return None
         try:
             # A file may have been edited since its import. A notebook's cell cannot.
