@@ -58,7 +58,10 @@ def test_student_sees_the_removed_rule_but_cannot_act(browser):
         student.close()
         skip_to(teacher, 300_000)
         assert not accessibility_violations(teacher.page)
+        pre_vote = teacher.page.get_by_role("slider", name="PreVote")
+        assert pre_vote.is_disabled()
         teacher.press("Start over")
+        assert pre_vote.is_enabled()
         assert teacher.reads(".rules") == "Remove a rule"
         assert teacher.node("n7").count() == 1
 

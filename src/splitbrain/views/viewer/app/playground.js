@@ -185,7 +185,7 @@ const slider = (label, values, current, words, choose, enabled = sb.mayAct()) =>
 const parameter = ({ label, path, values, words }) => {
   const current = sb.playground.setting(path);
   const shown = words[values.indexOf(current)] ?? { true: 'on', false: 'off' }[current] ?? String(current);
-  return slider(label, values, current, shown, (value) => sb.playground.set(path, value));
+  return slider(label, values, current, shown, (value) => sb.playground.set(path, value), sb.mayAct() && !sb.playground.scriptedRule());
 };
 
 // Another start may have other nodes than the page was served with.

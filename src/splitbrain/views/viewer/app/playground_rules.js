@@ -4,6 +4,9 @@ const { el, playground } = sb;
 
 const offered = () => sb.extra?.live?.offers.rules ?? [];
 
+/** Returns the rule whose own run is shown, if any. Its sentences are true only with its parameters. */
+playground.scriptedRule = () => offered().find(({ changes }) => changes.name === playground.setting('name'));
+
 /** Changes the run, and plays it from the start. */
 const replay = async (command) => {
   playground.seek(0);
@@ -23,7 +26,7 @@ playground.rules = () => {
   if (!offered().length) return null;
   // A rule is also removed by `serve --mistake`, but then the run is not the one that its words describe.
   const mistake = playground.setting('mistake');
-  const scripted = offered().find(({ changes }) => changes.name === playground.setting('name'));
+  const scripted = playground.scriptedRule();
   const rule = scripted ?? offered().find((one) => one.mistake === mistake);
   const look = mistake ? 'removed' : 'restored';
   const buttons = sb.mayAct() && [
