@@ -55,6 +55,7 @@ const rename = (name) => {
 
 const SIZE = 240;
 const RING = 88;
+const MAX_SIDE = 24;
 const onRing = (i, away) => {
   const angle = (i / servers().length) * 2 * Math.PI - Math.PI / 2;
   return [SIZE / 2 + Math.cos(angle) * away, SIZE / 2 + Math.sin(angle) * away];
@@ -70,9 +71,12 @@ const cutOff = async (names) => {
   sb.draw();
 };
 
+/** Returns evenly spaced nodes of a side. A line for every pair of hundreds of nodes would freeze the page. */
+const someOf = (side) => side.filter((_, i) => i % Math.ceil(side.length / MAX_SIDE) === 0);
+
 const map = () => {
   const at = new Map(places());
-  const pairs = sb.lasting().flatMap(({ cut }) => cut ?? []).flatMap(([from, to]) => from.flatMap((a) => to.map((b) => [a, b])));
+  const pairs = sb.lasting().flatMap(({ cut }) => cut ?? []).flatMap(([from, to]) => someOf(from).flatMap((a) => someOf(to).map((b) => [a, b])));
   const lines = pairs.filter(([a, b]) => at.has(a) && at.has(b)).map(([a, b]) => {
     const [[x1, y1], [x2, y2]] = [at.get(a), at.get(b)];
     return sb.el('line', { class: 'blocked', x1, y1, x2: (x1 + x2) / 2, y2: (y1 + y2) / 2 });
