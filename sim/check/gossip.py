@@ -208,7 +208,7 @@ def check_deadlines(
         at, node = min(late)
         got = f"got it only at {shown(have[node])}" if node in have else "never got it"
         why = f"{prefix}{node} should have had the update by {shown(at)} and {got}"
-        share = "" if prefix else f" ({len(late)} of {len(waiting)} nodes missed the deadline)"
+        share = "" if prefix or len(late) == 1 else f" ({len(late)} nodes missed the deadline)"
         evidence.violate(rule, why + share, (node,), at, events, explanation=why, values=values)
     elif pending:
         why = (

@@ -104,7 +104,9 @@ def test_nodes_that_miss_the_deadline_are_marked_once_it_has_passed(open_page):
     go(page, 2_900_000)
     assert not dots(page, "violators")
     go(page, 3_100_000)
-    assert dots(page, "violators") - learned(run, 3_000_000)
+    late = set(run.scenario.nodes) - learned(run, 3_000_000)
+    assert dots(page, "violators") == late and len(late) > 1
+    assert f"({len(late)} nodes missed the deadline)" in page.get_by_role("alert").inner_text()
     page.close()
 
 
@@ -172,6 +174,19 @@ def test_keyboard_moves_between_dots_and_only_it_shows_the_focus(browser):
         assert dots(page, "informed") == {"n7"} and teacher.sees("n7") == "n7: has A"
         page.keyboard.press("ArrowRight")
         assert teacher.sees("n8") == "n8: no rumor"
+        choose(teacher, "n2", "Isolate")
+        page.get_by_role("button", name="Heal").press("Enter")
+        teacher.settle()
+        assert not dots(page, "apart") and page.locator(".cursor:focus").count() == 1
+
+
+def test_tools_draw_few_lines_for_a_partition_of_hundreds(browser):
+    with playing(browser, "gossip", {"nodes": 200}) as teacher:
+        half = [f"n{number}" for number in range(1, 101)]
+        teacher.page.evaluate("(half) => splitbrain.playground.act({ partition: [half] })", half)
+        teacher.page.get_by_role("button", name="All tools").click()
+        drawn(teacher.page)
+        assert 0 < teacher.page.locator(".map .blocked").count() < 2000  # 20,000 links are cut
 
 
 def test_chart_keeps_the_curves_of_earlier_settings(browser):
@@ -193,6 +208,10 @@ def test_chart_keeps_the_curves_of_earlier_settings(browser):
         assert len({curve.get_attribute("points") for curve in curves.all()}) == 3
         teacher.press("Clear")
         assert curves.count() == 1
+        teacher.press("Remove a rule")
+        teacher.page.get_by_role("menuitem").first.click()
+        teacher.page.locator(".rules.removed").wait_for()
+        assert teacher.page.locator(".curves").count() == 0
 
 
 def test_long_run_goes_back_to_its_rumor_instead_of_repeating_with_many_nodes(browser):

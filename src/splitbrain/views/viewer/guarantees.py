@@ -38,6 +38,7 @@ def guarantees_data(checks: Sequence[CheckJson], first: Explanation | Witness | 
         violation = {
             "text": name_guarantee(first.check, next(failed, {}).get("rule", "")),
             "check": first.check,
+            "id": CheckName.parse(first.check).id,
             "us": first.time_us,
             "nodes": first.nodes,
             "happened": first.happened,

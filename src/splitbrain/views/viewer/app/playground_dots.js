@@ -92,9 +92,13 @@ const partitions = () => sb.lasting().filter(({ cut }) => cut.length).map(({ ind
 
 const partitionLabel = ({ index, apart }, at, all) => {
   const { text, attributes } = playground.partitionLabel({ index });
+  const onkeydown = (event) => {
+    attributes.onkeydown?.(event);
+    if (event.defaultPrevented) document.querySelector('.dots .cursor').focus(); // this button is about to go
+  };
   const who = apart.length === 1 ? sb.short(apart[0].name, 9) : `${apart.length} nodes`;
   return el(
-    'g', { class: 'pill', transform: `translate(${WIDTH / 2 + 212 * (at - (all.length - 1) / 2)},${HEIGHT + STRIP / 2})`, ...attributes },
+    'g', { class: 'pill', transform: `translate(${WIDTH / 2 + 212 * (at - (all.length - 1) / 2)},${HEIGHT + STRIP / 2})`, ...attributes, onkeydown },
     el('rect', { x: -102, y: -17, width: 204, height: 34, rx: 17 }), el('text', { y: 6 }, apart.length ? `${text}: ${who}` : text),
   );
 };

@@ -36,6 +36,7 @@ let kept = []; // such curves of earlier settings
 const settings = () => [setting('parameters.mode'), setting('parameters.fanout') && `fanout ${setting('parameters.fanout')}`, `${nodes().length.toLocaleString('en')} nodes`].filter(Boolean).join(', ');
 
 sb.on('load', () => {
+  if (sb.playground.scriptedRule()) [kept, shown] = [[], null]; // a rule's run has nothing to compare with
   if (!shown || shown.settings === settings()) return;
   const others = kept.filter((curve) => ![shown.settings, settings()].includes(curve.settings)).slice(1 - KEPT_LOOKS.length);
   const [color, dashes] = KEPT_LOOKS.find(([free]) => !others.some((curve) => curve.color === free));
@@ -94,10 +95,19 @@ const pageLimit = () => {
 const state = () => {
   const current = rumors().slice(kept.length ? -1 : -3).map(spread);
   const isRewound = shown?.run === sb.run && sb.now < shown.now;
-  if (current.length && !isRewound) shown = { ...current.at(-1), run: sb.run, now: sb.now };
+  if (current.length && !isRewound && !sb.playground.scriptedRule()) shown = { ...current.at(-1), run: sb.run, now: sb.now };
   if (!sb.playground.isDots() && !kept.length) return chart({ maxSpan: 40e6, ticks: [0, Math.round(nodes().length / 2), nodes().length], curves });
   const [all, rewound] = [[...kept, ...current], sb.playground.rewindNotice()];
   return [sCurves(all), el('ul', { class: 'curves' }, all.map(curveKey), kept.length > 0 && el('li', {}, el('button', { type: 'button', onclick: forget }, 'Clear'))), rewound && el('p', { role: 'status' }, rewound), pageLimit()];
+};
+
+/** A missed delivery names one node. Returns all running nodes that lacked the same rumor at the deadline. */
+const violators = ({ id, us, nodes: named }) => {
+  const holders = (sb.run.series.coverage?.rumors ?? []).filter(({ t }) => t[0] <= us).map(({ t, nodes: all }) => new Set(all.slice(0, sb.lastAtMost(t, us) + 1)));
+  const missed = holders.filter((have) => !have.has(named[0]));
+  if (id !== 'delivered-to-all' || missed.length !== 1) return named;
+  const event = sb.lastAtMost(sb.t, us);
+  return [...named, ...nodes().filter((name) => !missed[0].has(name) && sb.life(name, event).up && !sb.life(name, event).paused)];
 };
 
 sb.playground.rumors = rumors;
@@ -112,5 +122,6 @@ sb.views.gossip = () => (sb.run.series.coverage || isQuietRunOf('delivered-to-al
   node,
   actions: (name) => [accepts('Publish') && ['Start a rumor', { invoke: 'Publish', node: name, with: { rumor: rumorName(rumors().length) } }]],
   message,
+  violators,
   state,
 } : undefined);

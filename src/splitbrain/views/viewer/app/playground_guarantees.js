@@ -12,7 +12,13 @@ const shown = () => {
 };
 
 /** Returns the nodes to mark at the time shown. */
-playground.violators = () => new Set(shown()?.nodes);
+playground.violators = () => {
+  const violation = shown();
+  if (!violation) return new Set();
+  // An invariant names every node that it has read, and marking them all would single out none.
+  const namesAll = violation.id === 'always' && playground.nodes().every((name) => violation.nodes.includes(name));
+  return new Set(namesAll ? [] : playground.view().violators?.(violation) ?? violation.nodes);
+};
 
 /** Only a finished run says that a guarantee has held. */
 const guarantee = ({ text, held, violated_us: violatedUs }) => {

@@ -6,7 +6,7 @@
 //   refusal(step, request, fields): why that step said no, given the fields of its node after it
 //   fields: those in a node's menu                         actions(name), timeouts(name): [label, action]
 //   choices(name): [label, function], on what to show      role(name): kept while the node is down
-//   suspicions(): [monitor, peer] pairs
+//   suspicions(): [monitor, peer] pairs                    violators(violation): the nodes to mark
 
 // A consensus or commit protocol may embed a failure detector, and a detector may spread rumors.
 const FAMILIES = ['raft', 'commit', 'detector', 'gossip'];
