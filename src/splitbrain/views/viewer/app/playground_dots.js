@@ -55,7 +55,7 @@ const news = perRun(() => observations('Learned').filter(({ event }) => sb.cause
 )).filter(({ from, to }) => from && to));
 
 /** A line stays for a moment after its arrival, because a fast message would never be seen. */
-const newsLines = () => {
+const linesOfNews = () => {
   const since = sb.now - playground.beat() / 3;
   const lines = news().filter(({ sent, arrived }) => sent <= sb.now && arrived > since).map(({ from, to, sent, arrived }) => {
     const part = sb.now >= arrived ? 1 : (sb.now - sent) / (arrived - sent);
@@ -150,7 +150,7 @@ const draw = (svg) => {
   const [{ gap }, cuts] = [grid(), partitions()];
   svg.setAttribute('viewBox', `-10 ${-STRIP - 4} ${WIDTH + 20} ${HEIGHT + 2 * STRIP + 4}`);
   const sides = cuts.map(({ apart, border }) => [el('path', { class: 'apart', d: repeat(apart, square(gap / 2)) }), el('path', { class: 'border', d: border })]);
-  const layers = [headline(), sides, newsLines(), nodeLayers(), clickArea(), cursor(), cuts.slice(-MAX_LABELS).map(partitionLabel)];
+  const layers = [headline(), sides, linesOfNews(), nodeLayers(), clickArea(), cursor(), cuts.slice(-MAX_LABELS).map(partitionLabel)];
   sb.renew(svg, el('g', { class: 'dots', data: { key: 'dots' }, style: { '--gap': `${gap}px` } }, layers.map((layer) => el('g', {}, layer))));
 };
 
