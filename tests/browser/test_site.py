@@ -332,6 +332,7 @@ def test_classroom_actions_work_without_a_server(page: Any) -> None:
 def test_shared_run_reproduces_the_digest(page: Any) -> None:
     run = run_scenario(from_bytes(SMALL.encode()), 2)
     given = {"name": "small", "scenario": SMALL, "protocol": "", "seed": 2, "digest": run.digest}
+    given["version"] = __version__  # without it, the link would be one of release 0.6
     page.evaluate(
         "async given => { location.hash = (await lab.sharedLink(given)).split('#')[1]; }", given
     )
