@@ -13,7 +13,8 @@ from splitbrain.scenarios.runner import run_scenario
 PROTOCOLS = ("two-phase-commit", "paxos-commit", "abd", "paxos", "ben-or")
 SEEDS = {
     "believes-one-acceptor": 6,
-    "promises-not-forced": 3,
+    "accepts-late-votes": 5,
+    "promises-not-forced": 6,
     "reads-without-writing-back": 2,
     "copies-not-durable": 3,
     "takes-first-vote": 11,
