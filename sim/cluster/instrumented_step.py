@@ -63,6 +63,7 @@ class InstrumentedContext(SimContext):
 
     def __init__(self, node: Node, recorder: Recorder | None = None) -> None:
         super().__init__(node)
+        # Pending mid-step crashes: how many outputs escape before each, and its fault's usage.
         self.escapes: list[tuple[int, Any]] = []
         self.listener: Callable[[Node, str, object], None] | None = (
             None  # see `notify_fault_triggers`
@@ -118,9 +119,10 @@ class InstrumentedContext(SimContext):
         return self._steps, len(self._held or ())
 
     def note_fsync(self, field: str) -> None:
-        """Note that a program calls fsync at this point of its step, which changes ``field``.
+        """Record that a program calls fsync now. ``field`` is the durable field for its writes.
 
-        The output so far will not wait for that, unless the step changes other durable fields too.
+        Output that the step produced before this call is sent without waiting for the fsync, unless
+        the step changes other durable fields too.
         """
         if self._held is not None and self._early is None:
             self._early = field, len(self._held)
@@ -301,8 +303,10 @@ class InstrumentedContext(SimContext):
             hearers = [hear for _, hear in callbacks]
             self._outbox.crash_mid_step(written, held, self._number, escape, hearers)
             return
+        # The first `sent` outputs precede a program's fsync, and do not wait for it (`note_fsync`).
         sent = early[1] if early is not None and written.keys() == {early[0]} else 0
-        if sent:  # what was observed before a message that leaves cannot be undone either
+        if sent:
+            # A crash cannot undo these outputs, so the callbacks that precede them run early too.
             hearers = [hear for position, hear in callbacks if position < sent]
             self._outbox.persist_then_send({}, held[:sent], self._number, hearers)
         hearers = [hear for position, hear in callbacks if position >= sent] if callbacks else []

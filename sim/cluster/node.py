@@ -119,7 +119,10 @@ class Node(NodeState):
         self.timers.clear()
 
     def _guest_even_before_boot(self) -> Guest | None:
-        """Return the guest. A fault may strike before its first step has had service time."""
+        """Return the guest, creating it if needed, or None if the node runs no program.
+
+        The node's first step normally creates it, but a fault may strike while that step waits.
+        """
         if self.guest is None and (create := getattr(type(self.process), "__guest__", None)):
             self.attach_guest(create(self))
         return self.guest
@@ -184,7 +187,7 @@ class Node(NodeState):
             backlog.begin_round(self)
         if self.timers_first and not self.paused:
             self.timers_first = False
-            # The sort is stable, so a FIFO link stays FIFO.
+            # `work[3]` is the event's timer, if any. The sort is stable, so a FIFO link stays FIFO.
             self.inbox = deque(sorted(self.inbox or (), key=lambda work: work[3] is None))
         self.refresh_fast_path_flags()
         if self.stepping is not None and not self.paused:
@@ -238,7 +241,7 @@ class Node(NodeState):
             self.stepping.when_durable(hear)
 
     def validate_final_fields(self) -> None:
-        """Validate state that is about to be discarded, since its last steps may be unsampled."""
+        """Validate the fields before they are discarded: the fast path checks only some steps."""
         try:
             self.validate_process_fields()
             self.field_checks.check_new_values(self.process)

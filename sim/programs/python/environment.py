@@ -78,7 +78,9 @@ class Environment:
             if not self._runs:
                 self._undo.close()
 
-    @untimed  # the search of a large process is not the program's time, and must not stop halfway
+    # Searching all modules for aliases can be slow. The handler time limit must neither blame the
+    # program for that nor interrupt the patching halfway.
+    @untimed
     def patch_new_modules(self) -> None:
         """Extend the patches to the modules that have been imported since the last call."""
         with self._lock:
@@ -86,13 +88,14 @@ class Environment:
                 if sys.modules.get(module) is not None:
                     self._pending.remove((module, load))
                     library = load()
-                    library.is_used = not library.patches  # without any, we cannot tell
+                    # Only its patches can detect a library's use, so assume use if it has none.
+                    library.is_used = not library.patches
                     self._applied.append(library)
                     self.patcher.apply(library.patches)
             self.patcher.redirect_aliases()
 
     def library_warnings(self) -> list[str]:
-        """Name the libraries that the open runs have used, although they lack a patch's target."""
+        """Return a warning for each library that the open runs used but could not fully patch."""
         return [one.warning for one in self._applied if one.warning and one.is_used]
 
     def _suspend_gc(self) -> None:
