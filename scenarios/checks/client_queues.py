@@ -1,4 +1,4 @@
-"""Tells the time that operations wait in their clients from the time that the servers take."""
+"""Separates the time that an operation queues in its client from the time that servers take."""
 
 from __future__ import annotations
 
@@ -17,7 +17,8 @@ if TYPE_CHECKING:
 def sending_times(run: RunResult) -> dict[int, int | None]:
     """Return when each call that queued behind another was sent, by id; None if it never was.
 
-    Only an open loop builds up a backlog, because a client sends one operation at a time.
+    Calls queue only if a client sends one at a time and the traffic is an open loop, which invokes
+    the next call without waiting for the previous one to end.
     """
     traffic, kinds = run.scenario.traffic, run.scenario.kinds
     is_serial = bool(kinds.callers) or issubclass(kinds.client, SessionClient)
@@ -29,10 +30,8 @@ def sending_times(run: RunResult) -> dict[int, int | None]:
     for call in (call for call in run.history if call.node in free_us):
         if call.outcome is None and call.invoked_us <= crashed_us.get(call.node, -1):
             continue
-        end_us, ahead_us = (
-            math.inf if call.completed_us is None else call.completed_us,
-            free_us[call.node],
-        )
+        end_us = math.inf if call.completed_us is None else call.completed_us
+        ahead_us = free_us[call.node]  # when the calls ahead of this one have all ended
         if ahead_us > call.invoked_us:
             is_sent = ahead_us <= end_us and ahead_us != math.inf
             sent_us[call.id] = int(ahead_us) if is_sent else None
@@ -47,6 +46,7 @@ def answerable_calls(run: RunResult, since_us: int) -> list[OperationRecord]:
     return [
         call
         for call in run.history
+        # A call without an outcome may still end, unless its node has crashed since.
         if (
             (call.completed_us or 0) > since_us
             if call.outcome
@@ -78,7 +78,7 @@ def warn_of_client_queues(run: RunResult) -> None:
         return
     if run.scenario.service is None:  # unlimited capacity: more load would not slow the servers
         busy_us = sorted(in_flight_us)[len(in_flight_us) // 2]
-    else:
+    else:  # more load may overload the servers, and then a client is busy until it gives up
         limits = options.timeout_us * (options.attempts_max or 0), options.deadline_us
         busy_us = min(filter(None, limits), default=max(in_flight_us))
     needed = math.ceil(traffic.rate * busy_us / 1_000_000)  # Little's law

@@ -100,7 +100,7 @@ def with_initial_value(model: Model, initial: Any) -> Model:
         hash(initial)
     except TypeError:
         raise ModelError(f"the initial value {initial!r} is mutable; use a tuple") from None
-    if model.succeeds is None:
+    if model.succeeds is None:  # such a model takes plain booleans; see `Model.succeeds`
         return replace(model, initial=initial)
     value = to_strict_booleans(initial)
     if model.name == KV.name:

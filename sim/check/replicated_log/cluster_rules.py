@@ -116,31 +116,35 @@ def _check_follows_elected_leader(s: Step) -> str | None:
 )
 def _check_log_matching(s: Step) -> str | None:
     log, places = s.now.log, s.known.places
+    # `before` is the term of the entry that precedes each new one, or -1 if that is not known.
     if log.first <= s.last_unchanged_index:
         before = log[s.last_unchanged_index].term
     else:
         snapshot = s.now.snapshot
-        whole = snapshot is not None and snapshot.last_index == s.last_unchanged_index
-        before = (
-            snapshot.last_term if whole else 0 if s.last_unchanged_index == 0 else -1
-        )  # -1: not known
+        if snapshot is not None and snapshot.last_index == s.last_unchanged_index:
+            before = snapshot.last_term
+        else:
+            before = 0 if s.last_unchanged_index == 0 else -1
     for index, entry in s.new_entries():
         here = places.get(index)
         if here is None:
             here = places[index] = {}
         known = here.get(entry.term)
-        if known is None or known[1] < 0:
+        if known is None or known[1] < 0:  # new, or recorded without its preceding term
             here[entry.term] = (entry, before)
         if known is not None:
-            if known[0] is not entry and known[0] != entry:
-                s.cite_entry(index, known[0])
+            other, other_before = known
+            if other is not entry and other != entry:
+                s.cite_entry(index, other)
                 return (
                     f"has an entry of term {entry.term} at index {index} that differs "
                     "in another log"
                 )
-            if before != known[1] and before >= 0 <= known[1]:
-                s.cite_entry(index, known[0])
-                return f"has term {before} before index {index}, where another log has {known[1]}"
+            if before != other_before and before >= 0 and other_before >= 0:
+                s.cite_entry(index, other)
+                return (
+                    f"has term {before} before index {index}, where another log has {other_before}"
+                )
         before = entry.term
     return None
 
