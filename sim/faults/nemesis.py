@@ -29,6 +29,7 @@ from splitbrain.sim.validation import FieldError
 
 T = TypeVar("T")
 Swarm = list[tuple[list[tuple[Kind, int]], int]]
+"""Groups of related fault kinds. Each group has a weight, and so has each kind within it."""
 
 # -- drawing --------------------------------------------------------------------------------------
 
@@ -106,12 +107,17 @@ def _draw_alternating_faults(
 def faults_cut_by_stop(
     spec: NemesisSpec, faults: Sequence[Fault]
 ) -> Iterator[tuple[str, int, int]]:
-    """Yield the keyword, length and shortest ``for`` of each fault that ``stop`` made shorter."""
+    """Find the faults that the nemesis's ``stop`` ended sooner than their ``for`` allows.
+
+    Yields each one's keyword, its actual length and the minimum length that ``for`` asks for.
+    """
     asked: dict[str, list[int]] = {}
-    for name, options in spec.kind_names_and_options if spec.heal_at_us is None else ():
-        asked.setdefault(name.partition(":")[0], []).append(min(options.for_us or (0,)))
+    if spec.heal_at_us is None:  # otherwise faults may outlast `stop`
+        for name, options in spec.kind_names_and_options:
+            asked.setdefault(name.partition(":")[0], []).append(min(options.for_us or (0,)))
     for fault in faults:
-        # A fault does not record its entry in `kinds`, so it must be too short for all that fit.
+        # A fault does not record which entry of `kinds` it came from, so compare it with the
+        # shortest `for` of all entries with its keyword.
         keyword = NAMES[type(fault)]
         shortest_us = min(asked.get(keyword, [0]))
         length_us = spec.stop_us - fault.at_us
@@ -142,7 +148,7 @@ def draw_future_faults(
     downtimes = _new_downtime_tracker(spec, nodes, domains)
     if downtimes is None:
         return Plan(tuple(drawn))
-    # Triggered faults may have overlapped in ways that `admit` rejects.
+    # Triggered faults may already have exceeded the limits, but their downtime must still count.
     settle = downtimes.record_unchecked if spec.has_triggers else downtimes.record_if_within_limits
     for fault in settled:
         settle(pair_with_ending_fault(fault, settled))
@@ -187,6 +193,7 @@ def possible_fault_kinds(spec: NemesisSpec, nodes: int, limit: int | None) -> li
         for name, options in spec.kind_names_and_options
         for kind in find_kinds_by_name(name, options)
     ]
+    # Unless `spec.kinds` lists the kinds, omit those that must be requested by name (`asked`).
     wanted = [kind for kind in named if spec.kinds or not kind.asked]
     possible = [
         kind

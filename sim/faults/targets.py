@@ -84,6 +84,7 @@ class PlanScope:
         """Split a list such as ``n5, n1–n3``. A known name keeps its meaning despite a hyphen."""
         known = {*self.nodes, *self.clients, *self.kinds, *(self.roles or ())}
         names = parse_node_list(text, known.__contains__)
+        # A role such as `tier1-tier2` looks like a range. It is one only if all its names exist.
         is_role = self.is_valid_role_name(text) and not known.issuperset(names)
         return [text] if is_role else names
 
@@ -93,7 +94,9 @@ class PlanScope:
             return False
         if self.roles is not None:
             return name in self.roles
-        return not any(_mask_digits(name) == _mask_digits(node) != node for node in self.nodes)
+        # A name that differs from a node id only in its number is a mistyped node, not a role.
+        numbered_nodes = (node for node in self.nodes if _mask_digits(node) != node)
+        return not any(_mask_digits(name) == _mask_digits(node) for node in numbered_nodes)
 
 
 def _mask_digits(name: str) -> str:
