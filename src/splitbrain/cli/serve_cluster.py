@@ -36,9 +36,9 @@ SLOW_TIMING = {
     "parameters.heartbeat": "1400ms",
     "link.latency": "450ms",
 }
-"""The simulated playground's timing as it plays, 20 times slower, so that both look the same.
+"""The simulated playground's durations times 20, because that playground plays at 1/20 speed.
 
-The cluster is slowed, and not the picture, which would fall ever further behind the processes.
+Real processes run in real time, so a picture in slow motion would fall ever further behind them.
 """
 
 
@@ -60,6 +60,7 @@ def cluster_room(folder: Path, changes: Mapping[str, Any], out: Path) -> Iterato
     with ExitStack() as stack:
         cluster = cluster or _create(folder, changes)
         interrupt_on_termination()
+        # This server deletes a temporary cluster on exit, unless another server already shows it.
         is_own = bool(cluster.demonstration) and not cluster.recording.is_watched
         stack.enter_context(cluster.recording.watch())
         if is_own:

@@ -28,16 +28,17 @@ def to_data(session: Session) -> dict[str, Any]:
     numbers: dict[int, int] = {}
     branches = []
     for branch in session.branches.values():
-        before, raw = -1, branch.origin.raw
+        # An action is stored as the index of its parent ("to") and the keys it changed ("then").
+        parent, raw = -1, branch.origin.raw
         for act in branch.acts:
             now = act.scenario.raw
             if id(act) not in numbers:
                 numbers[id(act)] = len(acts)
                 changed = {key: value for key, value in now.items() if raw.get(key) != value}
                 changed |= {key: None for key in raw if key not in now}
-                acts.append({"at_us": act.at_us, "text": act.text, "to": before, "then": changed})
-            before, raw = numbers[id(act)], now
-        branches.append({"name": branch.name, "last": before, "named": branch.named})
+                acts.append({"at_us": act.at_us, "text": act.text, "to": parent, "then": changed})
+            parent, raw = numbers[id(act)], now
+        branches.append({"name": branch.name, "last": parent, "named": branch.named})
     return {
         "schema": SCHEMA,
         "scenario": dict(next(iter(session.branches.values())).origin.raw),
@@ -50,20 +51,21 @@ def to_data(session: Session) -> dict[str, Any]:
 
 
 def matching_origin(session: Session, data: Any, release: Release) -> Scenario | None:
-    """Return the session's first scenario under ``release``, if ``data`` has the same."""
+    """Return the session's first scenario under ``release``, or None if the saved one differs."""
     origin, saved = session.origin_under(release), data["scenario"]
     raw = {**origin.raw, "checks": saved["checks"]} if has_former_checks(saved) else origin.raw
-    ignored = dict.fromkeys((KEY, "assumptions"))  # the faults that they affect are already drawn
+    # These keys affect which faults are drawn, and both scenarios already list the drawn faults.
+    ignored = dict.fromkeys((KEY, "assumptions"))
     if without_description(saved) | ignored != without_description(raw) | ignored:
         return None
-    # The saved order of the keys keeps the branches' files the same.
+    # `saved` comes first to keep its order of keys, so that the branches' files do not change.
     return from_value({**saved, **raw, KEY: saved.get(KEY)}, origin.source)
 
 
 def restore_session(session: Session, data: Any, release: Release | None = None) -> None:
     """Load the branches of a saved session into a new ``session``.
 
-    ``release`` is the one that drew its faults; by default, the one that it names.
+    ``release`` is the release that drew the saved faults. It defaults to the one named in ``data``.
 
     Raises SessionMismatchError if the data is malformed or has a different scenario or seed.
     """
