@@ -16,7 +16,10 @@ _WIDTH = 100
 
 
 def evidence_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
-    """Yield a summary's doubt, warnings and counts. ``unit`` is the word for one run."""
+    """Yield the lines of `overall_doubt`, the warnings, and how often each rule was evaluated.
+
+    ``unit`` is the word for one run.
+    """
     yield from overall_doubt(summary)
     if summary.get("warnings"):
         yield from ("", *warning_lines(summary, unit))
@@ -26,7 +29,8 @@ def evidence_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
         yield f"evaluated, in all {unit}s:"
     for check, rules in checks.items():
         counts = [f"{rule}={count:,}" for rule, count in rules.items() if count]
-        if len(counts) > _MAX_RULES:  # a check lists its required activity first
+        if len(counts) > _MAX_RULES:
+            # Show only the first count: a check begins with the activity that it needs to pass.
             counts[1:] = [f"and {len(counts) - 1} more rules, which --json lists"]
         yield from _wrapped(f"{check}: {', '.join(counts) or 'nothing'}", "  ")
         if never := ", ".join(rule for rule, count in rules.items() if not count):
@@ -44,7 +48,10 @@ def warning_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
 
 
 def overall_doubt(summary: Mapping[str, Any]) -> Iterator[str]:
-    """Yield why many runs are inconclusive together, unless one run says so, and their notes."""
+    """Yield why the overall verdict is unknown although some runs passed, and then the notes.
+
+    The reason is omitted if it only repeats that of one inconclusive run.
+    """
     counts = summary["verdicts"]
     why = summary.get("why", "")
     is_said = any(is_repetition(one["why"], why) for one in summary.get("unknown", ()))

@@ -50,10 +50,11 @@ def local_names(raw: Mapping[str, Any]) -> list[str]:
 
 
 def stable_labels(labels: Iterable[str]) -> dict[str, str]:
-    """Map the labels of a run's checks, such as ``always[module:name]``, to ones for a whole test.
+    """Map check labels, such as ``always[module:name]``, to labels that a test's examples share.
 
-    A function in a test's body is a new object, with a new reference, in each example. So the n-th
-    closure of a definition in a run takes the n-th reference that the definition ever got.
+    A function defined in a test's body is a new object in each example, so it gets a new reference:
+    ``f``, then ``f_2`` and so on. To add up results across examples, each run reuses the oldest
+    references: its first closure of ``f`` is labelled ``f``, and its second ``f_2``.
     """
     stable = {label: label for label in labels}
     unused: dict[object, Iterator[str]] = {}

@@ -1,4 +1,7 @@
-"""Recovers a violation from a ``result.json`` that has no explanation, and so no operations."""
+"""Recovers a violation from a ``result.json`` that has no explanation.
+
+Such a file does not list the client operations involved, so they are rebuilt from the trace.
+"""
 
 from __future__ import annotations
 
@@ -57,10 +60,11 @@ def recover_violation(stored: StoredCheck, events: LazyEvents) -> tuple[Violated
         # A trace has only the JSON form of values, which a user's model may not fit.
         with suppress(ModelError, HistoryError, TypeError, ValueError, KeyError):
             history = _history(events)
+            # In case the recheck fails, cite the last node's operation that ended at the violation.
             last = [one for one in history if (one.end, one.client) == (at.time_us, *at.nodes[-1:])]
             shown = replace(shown, operations=tuple(last[-1:]))
             shown = _recheck(stored.check, history, shown) or shown
-    # Further lines quote a program's output.
+    # Keep only the first line of the reason. The others quote operations or a program's output.
     found = Evidence().violate(rule, without_title(rule, stored.why).partition("\n")[0])
     assert isinstance(found, Violated)
     return replace(found, counterexample=shown), history
