@@ -47,8 +47,9 @@ def draw_plan(
     regions: Mapping[str, Sequence[str]] | None = None,
     roles: Sequence[str] = (),
 ) -> Plan:
-    """Generate a plan of 1 to ``spec.budget`` faults, determined by the state of ``rng``.
+    """Generate a plan of faults, determined by the state of ``rng``.
 
+    Without ``spec.interval_us``, it has at most ``spec.budget`` faults.
     ``racks``, ``zones`` and ``regions`` map each name to its nodes.
 
     Raises:
