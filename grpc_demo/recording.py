@@ -140,12 +140,12 @@ class Recorder:
             stored=self._bytes(tuple(durable_state(process).items())),
             **({"commands": commands} if commands else {}),
         )
-        if self._cut:  # it was set while the node waited for its peers
+        if self._cut:  # a partition was set while the node waited for its peers
             self._line(cut=self._cut, at_us=machine_us())
 
     def cut(self, cut: Cut) -> None:
-        """Record between which nodes this one drops every message from now on."""
-        if self._limit_bytes is None:  # readers of schema 2 know no such line
+        """Record the links on which this node drops every message from now on."""
+        if self._limit_bytes is None:  # this recording has schema 2, which has no `cut` lines
             return
         if cut != self._cut and self._process is not None:
             self._line(cut=cut, at_us=machine_us())
@@ -213,7 +213,8 @@ class Recorder:
             if len(line) + _LAST_LINE_BYTES > room:
                 self._is_full = True
                 last = _json({"limit": self._limit_bytes, "at_us": machine_us()}) + b"\n"
-                line = last if len(last) <= room else b""  # or an earlier incarnation wrote it
+                # If even the final line does not fit, an earlier incarnation has written it.
+                line = last if len(last) <= room else b""
         self._file.write(line)
 
     def flush(self) -> None:

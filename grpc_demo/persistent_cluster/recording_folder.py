@@ -29,7 +29,7 @@ LIMIT_BYTES = 32_000_000
 STEPS = ".steps.jsonl"
 
 ProcessState = Literal["starting", "running", "paused", "dead", "unrecorded", "removed"]
-"""A process is ``unrecorded`` if a release that knows of no recording has started it.
+"""A process is ``unrecorded`` if it was started by an older release, which cannot record.
 
 A node is ``removed``, with pid 0, once it is no longer a member.
 """

@@ -3,7 +3,7 @@
 Messages are datagrams. If a peer is unreachable or slow, overflowing messages are dropped and
 counted. Broken streams reconnect with a short backoff, since a partition may heal at any time.
 As in the simulator, a restarted peer does not receive what was sent while it was down. Messages
-wait for a peer that has not been reached yet, and for one whose stream has only broken.
+stay queued if the peer has not been reached yet, or if its stream broke without a restart.
 
 The handshake and every frame carry the sender's storage id and record count
 (:mod:`splitbrain.grpc_demo.disk.storage_ids`). A peer that has seen a different id or more records
@@ -113,7 +113,7 @@ class Link:
             if not isinstance(welcome, pb.Welcome):
                 return
             if welcome.uptime_us:
-                # The peer measured its uptime after the call, so it began no earlier than this.
+                # The peer measured its uptime after `called_s`, so `began_s` is a lower bound.
                 self._drop_if_restarted(began_s=called_s - welcome.uptime_us / 1e6)
             self._welcomed_s = time.monotonic()
             self.connected = True
@@ -136,7 +136,8 @@ class Link:
     def _drop_if_restarted(self, began_s: float) -> None:
         """Drop the messages queued before the peer began, if an earlier incarnation was reached.
 
-        Later ones stay: they may answer the new incarnation, whose own stream can open first.
+        Later messages stay queued. They may be replies to the new incarnation, whose stream to this
+        node can open before this link reconnects.
         """
         if self._welcomed_s is None or began_s <= self._welcomed_s:
             return
