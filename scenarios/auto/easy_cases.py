@@ -2,7 +2,8 @@
 
 Some rules apply only if nothing fails, such as that a transaction commits if all vote yes. Steady
 requests can hide that a leader sends no heartbeats. And faults that always come early hide what
-grows with a detector's uptime. A seed's number decides its case, so that a short search has them.
+grows with a detector's uptime. The case depends on the seed's number and not on a random draw, so
+that even a short campaign includes every case.
 """
 
 from __future__ import annotations
@@ -37,7 +38,8 @@ def with_quiet_stretch(
     if scenario.traffic is not None and not load.needs.same_times:
         return _with_idle_clients(line, load, scale_us, draw)
     if load.needs.watches_detector and not (scenario.workload or scenario.faults):
-        # A mistake that lasts as long as the uptime then outlasts the deadline.
+        # Delay the faults until the uptime exceeds the checks' time bound. A detector whose
+        # mistakes last as long as its uptime then misses the deadline.
         by_us = draw.time(load.needs.bound_us * draw.between(1, 1.5))
         start_us, heal_us = line.start_us + by_us, line.heal_us + by_us
         return Timeline(line.pace_us, start_us, heal_us, line.duration_us + by_us)
@@ -47,7 +49,7 @@ def with_quiet_stretch(
 def _with_idle_clients(line: Timeline, load: Load, scale_us: int, draw: Sampler) -> Timeline:
     """Pause the clients from some time among the faults until the checks' deadline has passed.
 
-    The end of the load and of the run move by as much, so the checks lose no operations.
+    The load and the run are extended by the length of the pause, so the checks lose no operations.
     """
     scenario, traffic = load.scenario, load.scenario.traffic
     assert traffic is not None

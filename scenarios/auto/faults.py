@@ -105,10 +105,10 @@ class FaultPlanner:
         return self._planned()
 
     def plan_successions(self, draw: Sampler) -> list[Fault]:
-        """Draw for some seeds, after `plan`, changes of leader that replace its faults.
+        """For some seeds, replace the temporary faults of `plan` with successive leader changes.
 
-        Random faults seldom stay out of each other's way for long enough to bring these about.
-        Return no faults if the seed keeps those of `plan`.
+        Random faults usually interfere with each other too soon to produce such a sequence. Call
+        this after `plan`. The result is empty if the seed keeps the faults of `plan`.
         """
         if not (can_depose_successors(self.model, self.pilot) and draw.chance(_SHARE_SUCCESSIONS)):
             return []
@@ -123,7 +123,8 @@ class FaultPlanner:
     def _cut_leaders(self) -> Iterator[Fault]:
         """Cut the leader off, and depose its successor before the partition heals.
 
-        The first leader then returns to a third, which does not know where their histories diverge.
+        The first leader then rejoins under a third leader, which does not know where their
+        histories diverge.
         """
         restarts = self._can_crash_leader and self.draw.chance(0.7)
         depose = self._restart if restarts else self._isolate
@@ -153,7 +154,7 @@ class FaultPlanner:
         return [replace(fault, optional=True) for fault in faults]
 
     def plan_late_duplicates(self, draw: Sampler) -> list[Fault]:
-        """Draw, after `plan`, links that deliver old messages, perhaps to restarting nodes.
+        """Draw link faults that deliver old messages, and perhaps restarts. Call this after `plan`.
 
         A stale message shows what a node has forgotten, such as a vote or a request's id. If the
         assumptions rule out duplicates, the messages themselves come late.
@@ -203,7 +204,10 @@ class FaultPlanner:
             at_us += step_us
 
     def _during_next_call(self, at_us: int, within_us: int) -> int:
-        """Postpone a time into the next operation: a sparse workload leaves the system idle."""
+        """Move a fault's start into the next operation, if one begins within ``within_us``.
+
+        Under a sparse workload, a fault at a random time would usually hit an idle system.
+        """
         calls = self.calls_us
         index = bisect_left(calls, at_us)
         if index == len(calls) or calls[index] > at_us + within_us:
@@ -229,7 +233,8 @@ class FaultPlanner:
 
     @property
     def _can_crash_leader(self) -> bool:
-        # A role may select any nodes, and so can respect neither a limit nor an exemption.
+        # A role is resolved only at run time, so crashing it could exceed `max_failures` or hit a
+        # node that is not assumed to recover.
         may_lead = {*(self.pilot.leader_candidates or self._nodes)}
         is_limited = self.model.assumptions.max_failures is not None
         return not is_limited and may_lead <= {*self.model.nodes_that("recover")}

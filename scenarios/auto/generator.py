@@ -79,7 +79,7 @@ class AutoSettings:
             mid_step=not scenario.kinds.has_programs,
         )
         faults = planner.plan(permanent_crash=needs.permanent_crash)
-        # These come last, so that a seed's other faults and its load do not depend on them.
+        # The draws below come last, so that a seed's other faults and load do not depend on them.
         # They draw from copies of the stream, so they are independent of each other too.
         faults = with_drawn_pause_order(scenario, faults, copy(rng))
         if scenario.release.deposes_successors:

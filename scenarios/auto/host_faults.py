@@ -2,7 +2,7 @@
 
 The test's clients get none of these faults, and a scenario with its own ``clocks`` or clock faults
 gets no more. Unless the scenario gives ``max_fsync``, only programs that wrote a file in the pilot
-get disk faults.
+get disk faults. An *aimed crash* is triggered by an event, such as a file write, and not by a time.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ from splitbrain.sim.units import format_duration
 _SHARE_CLOCKS, _SHARE_SLOW_THREADS, _SHARE_RESETS = 0.6, 0.5, 0.6
 _DISK_SHARES = 0.4, 0.5  # of the seeds with a slow disk, and with aimed crashes
 _LONE_WRITER_SHARES = 0.7, 0.9  # without replicas, network faults can lose no data
-# Of the aimed crashes. The rest leave some kills, whose unsynced data a later power loss can take.
+# Of the aimed crashes. The others stay kills, which leave unsynced data for a later power loss.
 _SHARE_POWER_LOSS = 0.8
 _SHARE_TORN = 0.5  # of those power losses
 # Of the seeds with aimed crashes. A restart also frees a node that the faults have left stuck.
@@ -126,8 +126,8 @@ class HostFaults:
     ) -> tuple[dict[str, Any], list[f.Fault]]:
         """Draw the scenario's section ``clocks``, which holds from the first boot, and faults.
 
-        The result begins with ``others``, the seed's other generated faults, or with those of them
-        that it keeps.
+        The returned faults begin with ``others``, the seed's other generated faults. A
+        ``disk-only`` seed keeps only the permanent ones among those.
         """
         kinds, clocks, faults = self.kinds(), dict[str, Any](), list[f.Fault]()
         if not kinds or line.start_us >= line.heal_us:
@@ -242,7 +242,8 @@ class HostFaults:
             targets=f.node_targets(self._writers(files=False)),
             kind="slow",
             delay_us=_up_to(self.model.assumptions.max_fsync, draw),
-            # A waiting step has already run past its fsync, and a check may have seen the result.
+            # While a program's step waits for the disk, its code has already run past the fsync. A
+            # check may have seen the result, so a crash must not undo that step's writes.
             undo=not self.scenario.kinds.has_asyncio,
         )
 
@@ -271,8 +272,8 @@ class HostFaults:
     def _early_crashes_at_writes(self, line: Timeline, draw: Sampler) -> Iterator[f.Crash]:
         """Aim two more crashes at writes, since other file operations seldom leave any to tear.
 
-        They wait from the first quarter of the faults on. Clients need a timeout to notice a power
-        loss, and must then have time to write to the damaged file.
+        They are armed in the first quarter of the period with faults, because clients need a
+        timeout to notice a power loss, and must then have time to write to the damaged file.
         """
         quarter = replace(line, heal_us=line.start_us + (line.heal_us - line.start_us) // 4)
         for crash in self._crashes(quarter, draw, 2, ("FileWrite",)):
@@ -288,7 +289,7 @@ class HostFaults:
     def _last_restart(
         self, line: Timeline, draw: Sampler, others: Sequence[f.Fault]
     ) -> Iterator[f.Crash]:
-        """Restart the writers as the faults end, so that they read what they have since written.
+        """Restart the writers as the faults end, so that they read back their latest writes.
 
         Under ``max_failures``, only as many restart as that allows. They do not take turns, because
         a node may need its peers for some time after it has restarted.

@@ -161,11 +161,11 @@ class Load:
                 self.traffic_changes[key] = value
 
     def aim_at_paused_leader(self, pace_us: int) -> None:
-        """Choose, among the settings that `vary_clients` has varied, many slow clients on one key.
+        """Use many slow clients on one key, changing only settings that `vary_clients` has varied.
 
-        A client that has timed out leaves a paused leader. Only one that has been idle throughout
-        the failover sends it a new request, after its successor has changed the answer. So the
-        clients think for about as long as a pause lasts, and time out after a part of it.
+        A client that times out on a paused leader moves to another node. Only a client that was
+        idle throughout the failover sends the old leader a request after the new leader has changed
+        the answer. So the clients think for about as long as a pause lasts, and time out sooner.
         """
         traffic, changes = self.scenario.traffic, self.traffic_changes
         if type(traffic) is not Traffic or "think" not in changes:
@@ -185,12 +185,12 @@ class Load:
         """Vary the settings of ``protocol: client`` that the scenario does not give."""
         draw, varied = self.draw, dict[str, Any]()
         if traffic.loop == "closed" and traffic.operations is None:
-            # On average over the seeds, this is the default pace. With a fixed pause, the clients
-            # call at the same moments.
+            # Averaged over the seeds, the think time is about the default. Some seeds use a fixed
+            # think time, which makes the clients call at the same moments.
             mean_us = draw.time(draw.log_uniform(50, 250) * MS)
             up_to = f"1us..{format_duration(2 * mean_us)}"
             varied["think"] = format_duration(mean_us) if draw.chance(0.3) else up_to
-        # Never more keys, which the service may not have.
+        # Never raise the number of keys, because the service may not have any others.
         if traffic.machine == "kv" and traffic.workload in ("", "kv"):
             varied["keys"] = draw.choice((1, traffic.keys, traffic.keys))
             if draw.chance(0.3):

@@ -121,7 +121,8 @@ def _quiet_period(load: Load, pilot: Pilot, scale_us: int) -> int:
     # No bound says how long the system may take. It gets the time that the scenario gives it, and
     # several rounds of its slowest timer, which may be the one that repairs it.
     given_us = duration_us - (load.last_us or duration_us // 2)
-    hidden_us = duration_us // 2 if load.scenario.kinds.has_asyncio else 0  # timers that none shows
+    # A program may have slow timeouts that the pilot did not see.
+    hidden_us = duration_us // 2 if load.scenario.kinds.has_asyncio else 0
     return max(quiet_us, 10 * scale_us, given_us, 3 * pilot.slow_timer_us, hidden_us)
 
 
@@ -149,6 +150,7 @@ def _draw_pace(draw: Sampler, pilot: Pilot, scale_us: int, duration_us: int) -> 
 
 
 def _least(pilot: Pilot, scale_us: int) -> float:
+    """Return the shortest pace, four message latencies, as a fraction of the time scale."""
     return min(1, 4 * pilot.latency_us / scale_us)
 
 
