@@ -33,9 +33,9 @@ def has_restart_after_success(run: RunResult) -> bool:
 def spans_crash(run: RunResult) -> bool | None:
     """Return whether operations succeeded both before a crash and after the node's recovery.
 
-    It is None if the run gave no occasion: no node recovered from a crash that followed a success,
-    or the workload was over by then. Under random faults, the latter is no excuse for a history
-    check, whose clients may have stopped because of the crash.
+    Return None if the run could not have shown this: no node recovered from a crash that followed a
+    success, or the workload had ended by then. With random faults and a history check, the second
+    case gives False instead, because the crash itself may have stopped the clients.
     """
     if not run.cluster.lifecycle or not (answers := _answers(run)):
         return None
@@ -68,7 +68,7 @@ def reads_across_crash(run: RunResult) -> bool:
             name, key, value = call_to_op_key_value(one.call)
             written_us[key, value] = one.invoked_us
             since_us = written_us.get((key, result), first_us if result else run.end_us)
-        except (HistoryError, TypeError):  # its values cannot be traced, so do not raise doubt
+        except (HistoryError, TypeError):  # the values cannot be traced, so assume such a read
             return True
         if result is None or is_administrative(one):
             continue

@@ -19,7 +19,7 @@ class CheckName(NamedTuple):
 
     @classmethod
     def parse(cls, name: str) -> CheckName:
-        """Read a name as `str` writes it. An id has no bracket, but a subject may have any."""
+        """Parse the output of `str`. Split at the first bracket: only a subject can contain one."""
         check, bracket, rest = name.partition("[")
         return cls(check, rest.removesuffix("]") if bracket else None)
 

@@ -61,8 +61,8 @@ def declared_detectors(parameters: Mapping[str, Any]) -> list[str]:
 def _detectors(process: Any, *, intercepted: bool = False) -> dict[str, Any]:
     """Map the name of each declared detector to the process, or inner process, that runs it.
 
-    An owner that handles ``Suspect`` may not pass it on, and then silence would look like accuracy.
-    Its inner detectors are included only if ``intercepted`` is true.
+    A process that handles ``Suspect`` from its inner detectors might not emit it again, and they
+    would then look accurate. So such detectors are included only if ``intercepted`` is true.
     """
     spec = spec_of(type(process))
     own = {key: field_of(process, key) for key in ("detector", "detectors")}
@@ -191,7 +191,10 @@ def _declared_targets(host: Any) -> Any:
 
 
 def _configured_targets(host: Any) -> Any:
-    """Return the peers in a detector's parameters, or None. Its state cannot lift an obligation."""
+    """Return the peers in a detector's parameters, or None.
+
+    State is ignored: a detector that drops a peer from its state must still detect its crash.
+    """
     spec, stateless = spec_of(type(host)), copy(host)
     spec.write_fields(stateless, spec.initial_fields)  # a property may be computed from the state
     for field in ("monitors", "peers", "neighbours", "members", "nodes"):
@@ -212,10 +215,11 @@ def _default_detector(run: RunResult, node: NodeId) -> str:
 
 def _changes(run: RunResult) -> dict[Pair, list[Change]]:
     """Return each pair's suspicions. All checks and metrics of a run share the result."""
-    # The run may have continued, and a copy of it may have other observations.
+    # The cache key must change if the run continues, or if a copy of it has other observations.
+    # The entry holds on to the list of observations, so that its id cannot be reused.
     stamp = id(run.observations), len(run.observations), run.unstored, len(run.cluster.lifecycle)
     if ("suspicions", stamp) not in run.known:
-        run.known["suspicions", stamp] = _scan_for_changes(run), run.observations  # keeps the id
+        run.known["suspicions", stamp] = _scan_for_changes(run), run.observations
     changes: dict[Pair, list[Change]] = run.known["suspicions", stamp][0]
     return changes
 
@@ -373,7 +377,10 @@ def fault_ends(run: RunResult) -> Iterator[tuple[int, f.Fault, int | None]]:
 
 
 def _is_never_resumed(run: RunResult, index: int, fault: f.Fault) -> bool:
-    """Return whether each ``resume`` has missed a node of a pause, as ``all`` misses a client."""
+    """Return whether a pause without a duration still holds some node when the run ends.
+
+    A ``resume`` can miss a paused node: the target ``all``, for example, does not include clients.
+    """
     if not isinstance(fault, f.Pause) or fault.until_us is not None:
         return False
     resumes = [one.fault_with_actual_times for one in run.usage if isinstance(one.fault, f.Resume)]

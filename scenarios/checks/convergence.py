@@ -1,8 +1,8 @@
 """The ``converged`` check, which requires all live nodes to hold equal data when a run ends.
 
 A map's tombstones are ignored. An entry is a tombstone if its field ``death`` is set and its
-``value`` is None. If its class declares which field plays the role of ``death``, it is one whenever
-that field is set.
+``value`` is None. If the entry's class declares which field plays the role of ``death``, the entry
+is a tombstone whenever that field is set, whatever its value.
 
 For CRDTs, the value must also include every update that a live replica acknowledged. It may or may
 not include an update whose outcome is unknown, or whose replica has crashed. In the model checker
@@ -140,7 +140,10 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
 
 
 def _advice_on_endless_traffic(run: RunResult, needed_us: int) -> str:
-    """Say how to leave ``needed_us`` after traffic that ran to the end; "" if there is none."""
+    """Advise settings that stop the traffic at least ``needed_us`` before the run ends.
+
+    Return "" unless the traffic went on until the end of the run.
+    """
     scenario, traffic = run.scenario, run.scenario.traffic
     end_us = scenario.duration_us
     if traffic is None or traffic.calls or traffic.from_us >= end_us:

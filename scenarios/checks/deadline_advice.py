@@ -24,7 +24,7 @@ _QUIET = ("converged", "eventual")
 def with_deadline_advice(
     run: RunResult, results: Sequence[tuple[str, Result]], bounds_us: Sequence[int]
 ) -> list[tuple[str, Result]]:
-    """Add the cure to each result whose deadline lies after the end of the run.
+    """Add advice on settings to each result whose deadline lies after the end of the run.
 
     ``bounds_us`` has the time bound of each result's check. All results get the same settings,
     because a run that is long enough for one check may still be too short for the next.
@@ -69,8 +69,8 @@ def describe_unending_faults(run: RunResult) -> str:
 def settings_to_reach(run: RunResult, due_us: int, bound_us: int | None) -> dict[str, str]:
     """Return the settings, by dotted path, with which a run passes its deadlines.
 
-    One deadline is ``due_us``. Unless ``bound_us`` is None, another lies that long after the last
-    fault.
+    The run must last until ``due_us`` and, unless ``bound_us`` is None, until ``bound_us`` after
+    the last fault has ended.
     """
     scenario, settings = run.scenario, dict[str, str]()
     nemesis = scenario.nemesis if isinstance(scenario.nemesis, NemesisSpec) else None
@@ -90,10 +90,10 @@ def settings_to_reach(run: RunResult, due_us: int, bound_us: int | None) -> dict
         needs_load = any(check.id == "progress" for check in scenario.checks)
         if unending and needs_load and until_us and run.startup_us + until_us < due_us:
             settings["traffic.until"] = format_duration(due_us - run.startup_us)
-    if due_us >= run.end_us and not scenario.from_auto_nemesis:  # which draws its own duration
+    if due_us >= run.end_us and not scenario.from_auto_nemesis:  # `auto` draws its own duration
         settings["duration"] = format_duration(round_up(due_us - run.startup_us, digits=2))
         for index, entry in enumerate(scenario.raw.get("faults") or ()):
-            # Otherwise the fault would go on repeating, and move the deadline again.
+            # Limit a fault that repeats forever, or a longer run would move the deadline again.
             count = entry.get("repeat", "all" if "every" in entry else 1)
             count = count if "message" in entry else entry.get("times", count)
             if count == "all" and "after" in entry:

@@ -84,7 +84,7 @@ def name_guarantee(check: str, rule: str = "") -> str:
 
 
 def needs_whole_run(check: str) -> bool:
-    """Return whether a check may fail only because a run is not over, as a user's function may."""
+    """Return whether a check could fail just because the run is unfinished. A user's check can."""
     return check in _CHECKS_OF_THE_END or check not in BUNDLED_CHECKS
 
 

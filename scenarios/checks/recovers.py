@@ -1,11 +1,11 @@
 """The ``recovers`` check: once every fault has ended, a system must serve its clients again.
 
-This module judges a history. The runner obtains the histories, by extending the run and by
+This module checks a history. The runner obtains the histories, by extending the run and by
 repeating it without faults; see `splitbrain.scenarios.recovery_probe`.
 
 The check applies to each type of operation that the traffic generates. If there is no such
 operation, it applies to all operations together, and the type `ANY` stands for them. The simulator
-cannot invoke those again, so their failure is not a violation.
+cannot invoke those again, so their failure makes the check inconclusive, and not violated.
 """
 
 from __future__ import annotations
@@ -80,7 +80,7 @@ def listed_bound_us(scenario: Scenario) -> int | None:
 class Recovery:
     """The period in which a run must recover: ``bound_us`` from the end of its last fault.
 
-    ``backlog`` has the ids of the calls that were still queued in their clients when it began.
+    ``backlog`` has the ids of the calls that were still queued in their clients at ``healed_us``.
     """
 
     healed_us: int
@@ -161,9 +161,9 @@ class Recovery:
     def fails_as_badly(self, control: RunResult, run: RunResult, kind: type) -> bool:
         """Return whether ``control``, the run without faults, explains a type's failures.
 
-        It does if it fails in the same way, and so often that all of the run's calls may have
-        failed by chance. Its latest calls count separately, because a resource such as seats may
-        have run out only just before.
+        It does if its calls fail in the same way, and so often that all of the calls in ``run`` may
+        have failed by chance. The failure rate is that of all the control's calls or of its latest
+        ones, whichever is higher, because a resource such as seats may have only just run out.
         """
         calls, failed = self._late_calls(control, kind), self._late_calls(run, kind)
         successes = [call for call in calls if self.is_shown_by(call)]
@@ -357,7 +357,7 @@ def healed_at(run: RunResult) -> int | None:
 
 
 def _is_always_refused(run: RunResult, kind: type) -> bool:
-    """Return whether a type has never succeeded, and had failed before any fault.
+    """Return whether a type of operation has never succeeded, and had failed before any fault.
 
     This stands in for the run without faults where a run cannot be extended.
     """

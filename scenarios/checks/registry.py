@@ -112,7 +112,8 @@ def _withdraw_if_unread(check: Check, result: Result, why: str) -> Result:
     """
     if not why or (check.attach is None and check.contract is None):
         return result
-    is_custom = "that" in check.parameters  # it reports its own errors, and may not need the rest
+    # A user's predicate reports its own errors, and may not depend on the state that was missed.
+    is_custom = "that" in check.parameters
     if is_custom and result.verdict != "ok":
         return result
     if isinstance(result, Violated) and not (result.obligation and result.obligation.liveness):

@@ -2,9 +2,9 @@
 
 ``converged`` has no time bound. So replicas get ten rounds, which is the least that
 ``nemesis: auto`` gives them. A round is the scenario's ``time_scale``, or else the longest timer
-that a replica has set, plus the latency. That timer may have nothing to do with spreading, and a
-test tolerates inconclusive examples. So a third of the run is enough too, if that is at least five
-rounds by the shortest timer.
+that a replica has set, plus the latency. That timer may have nothing to do with spreading, and too
+long a wait would hide a divergence, because a test tolerates inconclusive examples. So a third of
+the run is enough too, if that is at least five rounds by the shortest timer.
 """
 
 from __future__ import annotations

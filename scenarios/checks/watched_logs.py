@@ -49,7 +49,7 @@ def check_watched_logs(run: RunResult, parameters: Mapping[str, Any]) -> Result:
 
 
 def _why_separate(run: RunResult, readings: list[Reading], violation: Violated) -> str:
-    """Describe a conflict between two kinds of node that may each be a Raft of its own."""
+    """Explain why the conflicting nodes may belong to separate Raft groups, or return ""."""
     kinds = {
         name: nodes
         for name, nodes in run.cluster.kinds.items()

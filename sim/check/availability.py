@@ -132,7 +132,7 @@ def discount_client_pauses(
 ) -> list[R]:
     """Count each operation from the end of its client's pause, which is no fault of the service.
 
-    The operations that a client holds in a pause without an end are left out.
+    Operations whose client is paused and never resumed are left out.
     """
     pauses: dict[str, list[tuple[int, float]]] = {}
     for at, node, what in lifecycle:
@@ -283,7 +283,8 @@ def _outage_threshold_us(operations: Sequence[ClientOperation], fault_us: int | 
         before = baseline.get(name, [])
         if len(before) >= MIN_LATENCY_SAMPLES:
             return _median(before)
-        # A few samples are a rough estimate, so they only cap what the fault has raised.
+        # A few samples give only a rough median, so use it only as a cap on the whole run's median,
+        # which a fault may have raised.
         if before and has_baseline:
             return min(_median(before), _median(every[name]))
         return _median(every[name])
@@ -318,6 +319,7 @@ def gaps_between_successes(operations: Sequence[ClientOperation], end_us: int) -
     for before, after in pairwise([-1, *oks, max(ends)]):
         start = _next_time_with_pending_op(starts, ends, before)
         if start is not None and start < after:
+            # `over` counts the operations that had ended when the gap began.
             over = bisect_right(ends, start) if start == before else bisect_left(ends, start)
             silences.append(Gap(start, after, bisect_left(starts, after) - over))
     return silences

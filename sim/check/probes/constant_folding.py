@@ -27,7 +27,7 @@ _EMPTY |= {ast.ListComp: list, ast.GeneratorExp: list, ast.SetComp: set, ast.Dic
 
 
 def can_fail(function: ast.FunctionDef | ast.Lambda, impossible: Container[ast.AST]) -> bool:
-    """Return False if the function certainly holds while those comparisons find nothing equal."""
+    """Return False if the predicate must hold when no ``impossible`` comparison finds a match."""
     if any(
         isinstance(node, ast.Call) and called_name(node) not in _HARMLESS_CALLS
         for node in ast.walk(function)
@@ -140,6 +140,7 @@ class _Folder:
     def _operation(self, node: ast.expr, left: Any, right: Any) -> Any:
         if left is UNKNOWN or right is UNKNOWN:
             return UNKNOWN
+        # Let Python apply the operator: put it into a template expression, and evaluate that.
         template: Any = ast.parse(
             "a < b" if isinstance(node, ast.Compare) else "a + b", mode="eval"
         )

@@ -1,6 +1,6 @@
 """Infers the types of a predicate's expressions from the annotations of the processes.
 
-A run shows only the values that a correct protocol has, but a property may be about other values.
+A run of a correct protocol shows only good values, but a property may test for bad ones.
 The declared types cover both. Whatever cannot be inferred is ``object``, which rules nothing out.
 """
 

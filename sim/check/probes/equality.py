@@ -26,9 +26,9 @@ def are_unrelated(one: type, other: type) -> bool:
 
 
 def _family(cls: type) -> object:
-    """Return what the classes with comparable instances share, or None if ``==`` is custom."""
+    """Return a key shared by classes whose instances can be equal, or None if ``==`` is custom."""
     owner = next(base for base in cls.__mro__ if "__eq__" in vars(base))
-    if owner in (object, Named, NoneType):  # which has its own `__eq__` from Python 3.12 on
+    if owner in (object, Named, NoneType):  # NoneType defines `__eq__` from Python 3.12 on
         return cls
     if owner.__module__ in _STANDARD_MODULES:
         return next((one for one in _BUILT_IN_FAMILIES if issubclass(cls, one)), None)
