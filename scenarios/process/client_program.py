@@ -85,7 +85,8 @@ class _Calls:
         """Send an operation to the script."""
         process, cluster = self._host.process, self._host.machine.node.cluster
         settings = cluster.get_or_create_shared_state(ClientSettings)
-        # The time decides, so that an operation keeps its server when shrinking removes others.
+        # Derive the server from the client and the time, and not from a random stream, so that an
+        # operation keeps its server when shrinking removes other operations.
         drawn = zlib.crc32(f"{process.me} {cluster.now - cluster.startup.offset_us}".encode())
         request: dict[str, Any] = {
             "name": type(command).__name__.lower(),

@@ -24,7 +24,7 @@ class InitialTerms(NamedTuple):
     @staticmethod
     def of(process: Any, given: Mapping[str, Any]) -> InitialTerms | None:
         """Return None unless ``process`` is a Raft server and some log in ``given`` has entries."""
-        if not given.get("logs"):  # which also saves the import
+        if not given.get("logs"):  # tested first, to avoid importing Raft
             return None
         from splitbrain.protocols.consensus.raft.server import RaftServer
 
@@ -70,8 +70,9 @@ class InitialTerms(NamedTuple):
             for node in able:
                 if node not in self.explicit and self.log_rank(node) >= ranks[-1]:
                     terms[node] = fields[node]["current_term"] = last
-        # A server that is still behind can stand in the last term. Those with an entry of that
-        # term refuse it for its log. The others in that term must remember their vote.
+        # A server with a lower term can still become a candidate in the last term. Voters with an
+        # entry of that term refuse it, because its log is out of date. The other voters in that
+        # term would grant it their vote, so they must start as having already voted.
         if any(term < last for term in terms.values()):
             for node in self.voters:
                 if terms[node] == last > self.log_term(node):

@@ -50,7 +50,7 @@ _ID_TYPES = (str, int, tuple, UUID, type(None))
 
 
 class UnusableValue(Exception):
-    """A value cannot be what its key asks for. Unlike a missing variable, no start explains it."""
+    """A value does not fit its key. Unlike a missing variable, this is not excused at start-up."""
 
 
 def _word(value: object) -> str | None:
@@ -76,7 +76,7 @@ class Feed(ABC):
     """Reports one aspect of one incarnation's state.
 
     Attributes:
-        needs_rest: Whether it is read only between steps, while no thread is delayed.
+        needs_rest: Whether the feed is read only *at rest*: between steps, with no thread delayed.
     """
 
     key: str
@@ -94,7 +94,7 @@ class Feed(ABC):
         """Report what has changed."""
 
     def postpone(self, peek: Callable[[], Any]) -> None:  # noqa: B027
-        """Note that a step has ended without the rest that this feed needs. ``peek`` reads now."""
+        """Note that a step has ended with the node not at rest. ``peek`` reads the state anyway."""
 
 
 class Election(Feed):
@@ -103,7 +103,7 @@ class Election(Feed):
     key = "role"
     _leads: int | None = None  # the term of the last `BecameLeader`, until `SteppedDown`
     _claim: int | None = None  # the term of a leadership that began in an unfinished update
-    _sent_in: int | None = None  # the term in which it last sent something as the leader
+    _sent_in: int | None = None  # the term in which the node last sent something as the leader
     _has_had_role = False
 
     def read(self, evaluate: Evaluate) -> tuple[str | None, int] | None:
@@ -201,7 +201,7 @@ class Membership(Feed):
         self._trusted: set[str] = set()
 
     def initial_suspicions(self) -> list[Suspect]:
-        """Return the output at boot, when no peer has joined. The checks count it as no mistake."""
+        """Suspect every peer at boot, when none has joined. Checks do not count these mistakes."""
         monitored = {*self._host.process.members, *self._peers.watchers, *self._ever_listed}
         monitored.discard(self._host.name)
         return [Suspect(_DETECTOR, node) for node in self._host.cluster.nodes if node in monitored]
@@ -302,7 +302,7 @@ class Commitment(Feed):
                 if state.get(tx, "over") == "over" and self._reported.get(tx) not in _OUTCOMES:
                     self._report(tx, old)
         # An outcome that a crash erases before its fsync returns was never a decision. If the
-        # program has already sent it, the receivers show it.
+        # program has already sent that outcome, it appears in the receivers' state instead.
         if checkpoint < Checkpoint.WAITING or state == self._settled:
             return
         for tx, new in state.items():

@@ -5,8 +5,8 @@ and its commit index stands for "nothing". Where that leaves a choice, fewer ent
 committed, which can hide a violation in the last entry but cannot invent one.
 
 An entry's index is its key in a dict, and its position in a list. A follower that appends in the
-wrong place looks like one that has installed a snapshot, so the entries' own indexes are believed
-only once some list has lost its front.
+wrong place looks like one that has installed a snapshot, so an index stored in an entry is trusted
+only after some list has been seen to lose its first entries.
 
 A log is read after every step. While it only grows, a reading examines the last and the uncommitted
 entries, and a few others in turn. Raft's overwrites reach the last entry, so they are seen at once;
@@ -56,15 +56,15 @@ class _Numbering:
     """How a run's programs count, and what their logs have held."""
 
     def __init__(self, cluster: object) -> None:
-        self.placeholders: int | None = None
+        self.placeholders: int | None = None  # dummy entries in an empty log: 0 or 1, once known
         self.no_commit = 0  # the commit index that stands for "nothing"
         self.base: int | None = None  # the program's index of the first entry
-        self.believes_indexes = False
+        self.believes_indexes = False  # whether to trust the indexes stored in a list's entries
         self.may_compact = False  # whether some log may have lost entries to a snapshot
-        self.is_lost = self.has_led = False
+        self.is_lost = self.has_led = False  # `is_lost`: the logs can no longer be interpreted
         self.before_election: _State | None = None  # stands in for a first reading that is late
         self.latest: dict[str, Reading] = {}
-        self.seen: set[tuple[int, LogEntry]] = set()
+        self.seen: set[tuple[int, LogEntry]] = set()  # each (index, entry) that some log has held
         self.commands: dict[tuple[int, int], tuple[int, ...]] = {}  # by term and mark
 
 
@@ -98,8 +98,9 @@ class RaftLog(Feed):
         now_us, unread = self._host.cluster.now, self._record.unread
         since_us, _ = unread.get(self._host.node.id, (now_us, 0))
         unread[self._host.node.id] = since_us, now_us
-        # Busy threads may put off the first reading until there are entries. The first leader's
-        # state just before its election is complete, and still has none.
+        # The numbering is learned from an empty log, but busy threads may delay the first reading
+        # until there are entries. So keep the first leader's state from just before its election,
+        # which is fully initialized and still has no entries.
         numbering = self._numbering
         if numbering.placeholders is not None or numbering.has_led:
             return
@@ -215,7 +216,8 @@ class RaftLog(Feed):
             numbering.may_compact |= is_emptied or first > 1 - placeholders
             if stated is None and numbering.may_compact:
                 first = commit + 1 - len(parsed)
-        # After a snapshot, the first entry may be a stand-in for it, with no command or with all.
+        # Drop a placeholder. After a snapshot, the first entry may also be a stand-in for that
+        # snapshot, which holds either no command or all the commands that it covers.
         if parsed and (first < 1 or ((placeholders or first > 1) and len(parsed[0].marks) != 1)):
             parsed, first = parsed[1:], first + 1
         first = max(first, 1)
@@ -268,7 +270,7 @@ class RaftLog(Feed):
         return is_committed or commit >= index or "commit" not in self._host.process._watched
 
     def _check_interpretation(self, now: Reading) -> None:
-        """Compare a leader's changes with what they must be if terms and indexes are read right."""
+        """Detect misread terms or indexes, from changes that a correct leader would not make."""
         before, log, seen = self._before, now.log, self._numbering.seen
         changed = first_changed_index(before, now)
         added = [pair for pair in enumerate(log[changed:], changed) if pair not in seen]

@@ -74,5 +74,5 @@ class Peers:
     def _is_id_setting(self, values: Collection[str]) -> bool:
         """Return whether a setting with these distinct values tells each node its own id."""
         differs_on_every_node = len(self.watchers) > 1 and len(values) == len(self.watchers)
-        # Host names are no ids: they may name each node's successor, and `find` resolves them.
+        # Host names are not ids: a setting may name each node's successor. `find` resolves them.
         return differs_on_every_node and not all(self._find_host(value) for value in values)

@@ -40,7 +40,7 @@ class _Failure(NamedTuple):
 
 @dataclass(eq=False, slots=True)
 class _Source:
-    """A feed, with what it read last and the threads whose updates of that are unfinished."""
+    """A feed, the state that it read last, and the threads that are still updating that state."""
 
     feed: feeds.Feed
     node: str
@@ -51,7 +51,7 @@ class _Source:
 
 
 class _Gaps:
-    """The times at which a run's expressions gave no value. Only a short start excuses that."""
+    """Records when a run's expressions gave no value, which is tolerated only just after a boot."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
@@ -161,7 +161,7 @@ class Watcher:
                 source.writers.discard(thread)
             if not source.writers or checkpoint < Checkpoint.WAITING:
                 self._deliver(source, state, checkpoint)
-            elif checkpoint is Checkpoint.STEP_END:  # as final as a send, since a crash may follow
+            elif checkpoint is Checkpoint.STEP_END:  # a crash may follow, so treat it like a send
                 self._deliver(source, state, Checkpoint.SENDING)
             else:
                 self._deliver(source, state, Checkpoint.MIDWAY)
@@ -181,7 +181,8 @@ class Watcher:
     def _read(self, feed: feeds.Feed) -> Any:
         """Return the feed's state, or a `_Failure`."""
         host, threads = self._host, self._host.threads
-        # Without these, the program's methods cannot be preempted, block, print or send.
+        # Clear the context and the current thread, so that any of the program's methods that the
+        # expression calls cannot be preempted, block, print or send.
         before = host.ctx, threads.current, threads.budget
         host.ctx = threads.current = None
         try:
