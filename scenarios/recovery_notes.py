@@ -59,7 +59,7 @@ def recovery_notes(run: RunResult) -> tuple[str, ...]:
 
 
 def _untested(run: RunResult, late: Calls) -> Iterator[str]:
-    # With no call to serve, a liveness check that held is all that recovery can mean.
+    # If no call was left to serve, a liveness check that held is enough evidence of recovery.
     rules = (one for _, found in run.checks if found == "ok" for one in found.evaluated)
     if late or not any(rule.liveness and count for rule, count in rules):
         outcomes = f" ({recovers.describe_calls(run, late)})" if late else ""
@@ -97,7 +97,7 @@ def _final_silence(run: RunResult, late: Calls) -> Iterator[str]:
 
 
 def _stranded(run: RunResult, recovery: recovers.Recovery) -> Iterator[str]:
-    """Name the servers, clients and keys that succeed after the faults only if there are none."""
+    """Name the servers, clients and keys that keep failing, but succeed in a run without faults."""
     healed_us = recovery.healed_us
     found = {
         subject: calls
@@ -126,7 +126,7 @@ def _stranded(run: RunResult, recovery: recovers.Recovery) -> Iterator[str]:
 
 
 def _is_persistent(calls: Calls, healed_us: int, end_us: int) -> bool:
-    """Return whether calls failed too often, or hung too long, to have met a broken connection."""
+    """Return whether calls failed too often, or hung too long, to blame a broken connection."""
     waits_us = ((one.completed_us or end_us) - max(healed_us, one.invoked_us) for one in calls)
     return len(calls) >= recovers.MIN_FAILURES or 2 * max(waits_us) > end_us - healed_us
 

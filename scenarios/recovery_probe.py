@@ -8,7 +8,7 @@ when the run ended get a probe of their own, whose bound starts at that end.
 A caller may examine a run's history and final state, so the probe works on a copy: the same seed,
 simulated again. The caller gets the extended run only if the probe changes the verdict. A campaign
 reads little but the verdict, and saves the copy's cost by probing in place. A property-based test
-seldom reads the final state, so it takes a snapshot of the rest and then probes in place too.
+seldom reads the final state, so it snapshots the rest of the result and then probes in place too.
 """
 
 from __future__ import annotations
@@ -80,7 +80,8 @@ class RecoveryProbe:
         self._first, self._recovery, self._owed = first, recovery, owed
         self._end_us, self._checks = first.end_us, first.checks
         self.delivered_count = first.cluster.delivered_count
-        # A short bound may pass while the scenario's load happens not to ask for a type.
+        # A short bound may pass while the scenario's load happens not to invoke an owed type. So if
+        # less than half of the bound is left, the probe's load starts as soon as the faults end.
         is_near = recovery.deadline_us - first.end_us < recovery.bound_us // 2
         self.starts_early = is_near and recovers.ANY not in owed
         self._start_us = recovery.healed_us if self.starts_early else first.end_us
@@ -151,7 +152,7 @@ class RecoveryProbe:
         ]
         failing = [kind for kind in failing if kind not in excused]
         result.is_recovery_probed = self._until_us > self._start_us
-        if self._is_for_relapse and not failing:  # the result on the first success stands
+        if self._is_for_relapse and not failing:  # keep the result for the initial recovery
             return result
         is_implicit = recovers.listed_bound_us(result.scenario) is None
         found = None if is_implicit and not failing else recovery.verdict(result, failing, excused)

@@ -46,7 +46,7 @@ class Release(NamedTuple):
     def derives_timing(self) -> bool:
         """Whether default durations follow other settings, such as the heartbeat interval.
 
-        Otherwise a heartbeat node that is listed in its own ``monitors`` also monitors itself.
+        If this is false, a heartbeat node listed in its own ``monitors`` also monitors itself.
         """
         return self >= (0, 6)
 
@@ -140,15 +140,15 @@ class Release(NamedTuple):
 
     @property
     def shapes_need_target(self) -> bool:
-        """Whether ``{minority: leader}`` cuts nothing without a leader, and not random nodes."""
+        """Whether, with no leader, ``{minority: leader}`` cuts nothing instead of random nodes."""
         return self >= (0, 7)
 
     @property
     def judges_end_of_recovery(self) -> bool:
         """Whether ``recovers`` extends a run after a relapse, and allows for the clients' backlog.
 
-        Otherwise it also ignores a fault that ends with the run, and a type of operation that was
-        refused even before the faults.
+        If this is false, the check also ignores a fault that ends with the run, and a type of
+        operation that was refused even before the faults.
         """
         return self >= (0, 7)
 

@@ -45,7 +45,7 @@ def inspect_programs(names_in: NamesIn | None, steps: Collection[int], cluster: 
 
 
 def reuse_inspection(run: RunResult) -> None:
-    """Use what `inspect_programs` has recorded in a run, once it is known to be undisturbed."""
+    """Cache what `inspect_programs` recorded. Call this only if recording left the run the same."""
     from splitbrain.sim.programs.host.inspection.acting_lines import ActingLines
     from splitbrain.sim.programs.host.inspection.app_snapshots import AppSnapshots
 
@@ -59,7 +59,7 @@ def reuse_inspection(run: RunResult) -> None:
 def rerun_with_trace(run: RunResult, names_in: NamesIn) -> RunResult | None:
     """Repeat an untraced run with a trace and ``node.app``; return None if it differs.
 
-    An identical repetition also serves `rerun_program`.
+    An identical repetition is cached, so that `rerun_program` need not confirm the run again.
     """
     prepare = partial(inspect_programs, names_in if has_app(run) else None, ())
     again = _repeat(run, prepare, trace=True)
@@ -67,8 +67,8 @@ def rerun_with_trace(run: RunResult, names_in: NamesIn) -> RunResult | None:
         run.known[rerun_program] = {}
         reuse_inspection(again)
         return again
-    # The recording may be to blame. But a program that varies must not get a second chance to
-    # pass, so it now takes two identical repetitions: this one, and that of `rerun_program`.
+    # The recording itself may have changed the run. But a retry must not let a nondeterministic
+    # program look repeatable, so two repetitions must now match: this one and `rerun_program`'s.
     if _rerun(run, lambda cluster: None) is None:
         run.known[record_app_snapshots] = None
     return None

@@ -48,7 +48,8 @@ def timing_warnings(run: RunResult) -> list[str]:
     nodes, topology = run.cluster.nodes, run.scenario.topology
     processes = _processes(run)
     found: list[str] = []
-    if any("detectors" in node.spec.declared for node in nodes.values()):  # else skip their imports
+    # This test spares other protocols the import of the detector modules.
+    if any("detectors" in node.spec.declared for node in nodes.values()):
         found = [*_gossip_warnings(run)] or [*_detector_warnings(processes, topology)]
     found += _missing_link_warnings(run)
     if not _is_productive_search(run):
@@ -95,7 +96,7 @@ def _round_trip_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Ite
             peers = _participants(run, node) if needs.to == "participants" else processes
             asked = [one for one in processes if one in peers]
             trips = _round_trips(node, asked, run.scenario.topology, _TYPICAL)
-            if needs.to == "majority":  # which includes the node itself
+            if needs.to == "majority":  # the node itself counts towards the majority
                 trips = trips[: len(asked) // 2]
             if (needed_us := needs.number * max(trips, default=0)) <= allowed_us:
                 continue
@@ -313,7 +314,8 @@ def _gossip_warnings(run: RunResult) -> Iterator[str]:
 def _gossip_time_us(members: Mapping[NodeId, GossipHeartbeat], topology: Topology) -> int:
     """Estimate how long an unlucky heartbeat takes to reach all members.
 
-    This is a typical spread, plus a rare wait of the member that gets the fewest tables.
+    This is the typical time to spread, plus an unusually long wait (of probability `_RARE`) at the
+    member that receives gossip least often.
     """
     rates = dict.fromkeys(members, 0.0)  # a member gets no table for t µs with probability e^(-rt)
     for node, member in members.items():
