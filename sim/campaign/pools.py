@@ -138,7 +138,8 @@ class ProcessPool:
         for _ in range(_TRIES):
             try:
                 return self._submit(job, keys)
-            except (BrokenExecutor, OSError, ValueError):  # the latter while a broken one closes
+            # An executor that has broken and is still closing raises OSError or ValueError.
+            except (BrokenExecutor, OSError, ValueError):
                 self._discard_executor()
         return self._submit(job, keys)
 
@@ -202,7 +203,8 @@ def _is_safe_to_fork() -> bool:
     if sys.platform != "linux" or not is_command_without_foreign_code("greenlet"):
         return False
     stop_watchdog()
-    # Ask the kernel, which also knows native threads. It lists a joined thread a little longer.
+    # Ask the kernel, which also knows native threads. Poll, because it still lists a thread for a
+    # moment after that thread has been joined.
     for _ in range(_THREAD_POLLS):
         if len(glob("/proc/self/task/*")) == 1:
             return True
