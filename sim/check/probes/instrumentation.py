@@ -39,7 +39,7 @@ class Instrumented(NamedTuple):
 def instrument(function: FunctionType) -> Instrumented | None:
     """Return None if the function has no source, or if that source is not what Python runs."""
     code = function.__code__
-    if PROBES in code.co_freevars:  # it is defined inside a copy, and so has its probes
+    if PROBES in code.co_freevars:  # a function nested in a copy already has probes
         return None
     text = "".join(linecache.getlines(code.co_filename, function.__globals__))
     return _instrument(code, code.co_filename, text, _PYTEST_MARK in function.__globals__)
@@ -51,7 +51,7 @@ def _instrument(code: CodeType, path: str, text: str, is_rewritten: bool) -> Ins
         found = definitions_in(text).get((code.co_name, code.co_firstlineno), ())
         if len(found) != 1:
             return None
-        # Within a class, the compiler would rename private names.
+        # The copy is compiled outside any class, so `__name` would not become `_Class__name`.
         if any(name.startswith("_") and "__" in name.strip("_") for name in _all_names(code)):
             return None
         # In a copy, `locals()` would include `PROBES`. Search the source, and not the code, because
@@ -63,7 +63,7 @@ def _instrument(code: CodeType, path: str, text: str, is_rewritten: bool) -> Ins
             if os.path.isfile(path) and code not in _compile_file(path, text, is_rewritten):
                 return None
             copy = _compile_copy(found[0], code, text, is_rewritten)
-        except (ImportError, AttributeError, TypeError, SyntaxError):  # watching is optional
+        except (ImportError, AttributeError, TypeError, SyntaxError):  # run without probes
             return None
     sites = find_sites(found[0], text.split("\n"))
     return Instrumented(copy, found[0], sites, [_label(one.node, path, text) for one in sites])
@@ -130,11 +130,12 @@ def _expression(source: str, place: ast.AST) -> Any:
 
 
 def _reach_probe(site: int, place: ast.AST) -> Any:
+    """Build an expression that marks a site as reached, and always evaluates to False."""
     return _expression(f"{PROBES}.is_open[{site}] and {PROBES}.close({site})", place)
 
 
 class _AssertProbing(ast.NodeTransformer):
-    """Puts a probe before each ``assert``, where pytest does not show it."""
+    """Puts a probe before each ``assert``. Inside it, pytest would show the probe on failure."""
 
     def __init__(self, tests: dict[ast.AST, int]) -> None:
         self._tests = tests

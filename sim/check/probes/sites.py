@@ -1,7 +1,8 @@
 """Finds the places in a predicate's source that are worth a probe.
 
-A test that detects a violation is rightly never true, so its outcome says nothing. But it is
-evaluated, and it compares values that could be equal. Code that only words a failure is left out.
+In a correct protocol, a test for a violation is never true, so its outcome does not show whether
+the test works. The probes check instead that it is evaluated, and that it compares values that
+could be equal. Code that only reports a failure gets no probes, because a passing run skips it.
 """
 
 from __future__ import annotations
@@ -115,6 +116,7 @@ def _failure_wording(function: ast.AST) -> set[ast.AST]:
 
 
 def _is_failure(node: ast.AST | None) -> bool:
+    """Return whether a node appears to report a violation, or to build the message for one."""
     match node:
         case ast.Raise() | ast.JoinedStr() | ast.Return(ast.Constant(False)):
             return True
