@@ -23,8 +23,9 @@ def begin_round(node: NodeState) -> None:
         return
     node.left_in_round = len(node.inbox)
     rng = node.cluster.streams[f"backlog/{node.id}"]
-    # Among many sources, a shuffle seldom gives either extreme, and each has its bugs. In the order
-    # of arrival, a deposed leader appends stale entries. In reverse, it serves late reads.
+    # With many sources, a shuffle seldom gives the order of arrival or its reverse, so both get a
+    # fixed share. Each exposes different bugs: in the order of arrival, a deposed leader appends
+    # stale entries, and in reverse it serves late reads.
     if (choice := rng.random()) > 1 - _SHARE_UNCHANGED:
         return
     queues: dict[object, list[PendingStep]] = {}

@@ -42,6 +42,7 @@ class Disk:
     stored: dict[str, Any] = field(default_factory=dict)
     unsynced: list[Changes] = field(default_factory=list)
     acknowledged: list[Changes] = field(default_factory=list)
+    # Faults can overlap, so the next four fields count the active faults of each kind.
     lying: int = 0
     torn: int = 0
     full: int = 0  # a write crashes the node
@@ -51,7 +52,7 @@ class Disk:
     """The active disk faults, as (kind, usage counter) pairs."""
 
     def record_enospc(self) -> None:
-        """Count that a program has been refused space, for the active faults that fill the disk."""
+        """Record a program's ``ENOSPC`` error as an effect of each active ``full`` fault."""
         for fault, usage in self.usages:
             if fault == "full":
                 usage.touched, usage.has_failed_write = usage.touched + 1, True
