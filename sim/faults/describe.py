@@ -192,7 +192,8 @@ def _describe_crash_times(fault: Crash, style: _Style) -> str:
     if fault.escape:
         when = f"when {fault.escape} message{' has' if fault.escape == 1 else 's have'} left"
     elif fault.after is not None and fault.after.type == "UnsyncedSend":
-        when = "after the send"  # `escape` counts from the event, which follows a message
+        # `escape` counts messages from the trigger's event, and this event follows a send.
+        when = "after the send"
     else:
         when = "when no message has left"
     text = f"{_format_targets_with_verb(fault.targets, 'crash')} inside {step}, {when}"
@@ -312,7 +313,8 @@ def _describe_disk_fault(fault: Disk, style: _Style) -> str:
     does = {
         "lose-unsynced": "acknowledges syncs that it doesn't do",
         "torn": "leaves the last write half done at a crash",
-        # Only the run shows what follows, because a traced command gets ENOSPC without the option.
+        # Outside traces, omit the consequence, because it depends on the node: a traced command
+        # does not crash, but gets ENOSPC even without `enospc`.
         "full": f"is full{FULL_DISK_CRASH}" if style.for_trace else "is full",
         "slow": f"takes {style.duration(fault.delay_us)} more for each sync",
     }

@@ -13,7 +13,8 @@ from splitbrain.sim.validation import Fields
 def parse_loss_until(value: object, loss: float) -> Link | None:
     """Return the fault that replaces a link's ``loss``, or None if there is no loss that ends.
 
-    A generated end names its rate in ``if_loss``, so that a rate which a test then sets lasts.
+    With ``if_loss``, the loss ends only if the link has that rate. Generated scenarios use this, so
+    that if a test overrides the rate, the new rate lasts for the whole run.
     """
     if isinstance(value, Mapping):
         fields = Fields(value, ("at", "if_loss"), "loss_until")

@@ -86,7 +86,8 @@ class Fault:
 
     at_us: int
     until_us: int | None = None
-    # Not in the repr, which is a fault's default text in traces and so part of stored digests.
+    # The repr is a fault's default text in traces, so adding a field to it would change the digests
+    # of stored runs.
     after: Trigger | None = field(default=None, repr=False)
     optional: bool = field(default=False, repr=False)
 
@@ -114,7 +115,7 @@ class Crash(Fault):
 
     targets: Targets
     escape: int | None = None
-    power_loss: bool = field(default=False, repr=False)  # see `Fault.after`
+    power_loss: bool = field(default=False, repr=False)  # `Fault.after` explains repr=False
     torn: bool = field(default=False, repr=False)
 
 
@@ -194,7 +195,7 @@ class Pause(Fault):
     """
 
     targets: Targets
-    timers_first: bool = field(default=False, repr=False)  # see `Fault.after`
+    timers_first: bool = field(default=False, repr=False)  # `Fault.after` explains repr=False
     interleave: bool = field(default=False, repr=False)
 
 
@@ -253,7 +254,7 @@ class Slow(Fault):
 
     targets: Targets
     factor: int
-    threads: bool = field(default=False, repr=False)  # see `Fault.after`
+    threads: bool = field(default=False, repr=False)  # `Fault.after` explains repr=False
     interleave: bool = field(default=False, repr=False)
 
 
@@ -367,7 +368,7 @@ class Link(Fault):
     corrupt_mode: Literal["drop", "deliver"] = "drop"
     reorder: float = 0.0
     reorder_us: int = 10_000
-    duplicate_us: int = field(default=0, repr=False)  # see `Fault.after`
+    duplicate_us: int = field(default=0, repr=False)  # `Fault.after` explains repr=False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -513,7 +514,7 @@ class Disk(Fault):
     delay_us: int = 0
     detected: bool = True
     undo: bool = True
-    enospc: bool = field(default=False, repr=False)  # see `Fault.after`
+    enospc: bool = field(default=False, repr=False)  # `Fault.after` explains repr=False
 
 
 FAULTS: dict[str, type[Fault]] = {
@@ -543,7 +544,7 @@ NAMES: dict[type[Fault], str] = {cls: name for name, cls in FAULTS.items()}
 
 
 def _unpickle(fault: Fault, state: list[Any]) -> None:
-    """Restore a fault. Earlier releases pickled it without the fields that came later."""
+    """Restore a pickled fault. Flags that an earlier release lacked are set to False."""
     names = [one.name for one in fields(fault)]
     since_0_7 = ("enospc", "interleave", "torn", "power_loss")
     for added in (*since_0_7, "threads", "timers_first", "optional"):  # the newest first

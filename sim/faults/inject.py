@@ -28,8 +28,8 @@ from splitbrain.sim.time_buckets import Entry
 class Injector:
     """Schedules a fault plan on a cluster. Create it before calling :meth:`Cluster.start`.
 
-    The plan's times count from the end of the cluster's start-up. ``clients`` are those of the
-    ``subjects`` that stay connected in a partition whose groups list all the others.
+    The plan's times count from the end of the cluster's start-up. ``clients`` are the ``subjects``
+    that are not servers. They stay connected in a partition whose groups list exactly the servers.
     Raises ValueError if the plan contains a `Restart` and no ``restarted`` factory is given.
     """
 
@@ -189,7 +189,8 @@ class Injector:
             series.append(self._add_repetition(series[0]))
         usage = series[-1]
         usage.fired = fault
-        # A repetition that is still owed has had no effect, like any fault that is never triggered.
+        # If the count requires another repetition, add its usage now. Should that repetition never
+        # be triggered, it is then reported as a fault without effect.
         if len(series) < (trigger.repeat or 0):
             series.append(self._add_repetition(series[0]))
         self._start_fault(usage)
@@ -232,7 +233,7 @@ class Injector:
         text = self.texts[usage.index]
         if usage.offset_us:  # a trace gives the times of the run
             text = describe_for_trace(postponed(usage.fault, usage.offset_us))
-        if usage.is_injected and kind == "fault":  # the header's plan lacks it
+        if usage.is_injected and kind == "fault":  # it is not in the trace header's plan
             more["entry"] = serialize_plan(Plan((usage.fault,)))[0]
         return recorder.record_event(
             self.cluster.now, None, kind, -1, fault=usage.index, text=text, **more

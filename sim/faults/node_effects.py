@@ -28,7 +28,8 @@ class NodeEffects:
         self.cluster, self._targets, self._restarted = cluster, targets, restarted
         self.rng = cluster.streams["nemesis"]
         self._down: dict[NodeId, list[Usage]] = {}
-        self._found_down: list[tuple[NodeId, Usage]] = []  # crashes that have yet to act
+        # Crashes whose node was already down. They count as effective if they prolong its downtime.
+        self._found_down: list[tuple[NodeId, Usage]] = []
         self._paused: dict[NodeId, list[Usage]] = {}
         self._stuck: dict[NodeId, None] = {}  # nodes kept down only by a corrupt disk
 
@@ -203,7 +204,8 @@ class NodeEffects:
 
         def boot_nodes(end: int) -> None:
             for node in (n for n in hit if n in self.cluster.nodes):
-                # It has ignored SIGTERM, or its restart policy or a `recover` has brought it back.
+                # The command may still be running: it has ignored SIGTERM, or its restart policy or
+                # a `recover` has brought it back.
                 if prepare_kill := getattr(self.cluster.nodes[node].guest, "prepare_kill", None):
                     prepare_kill()
                 boot(node, end)
@@ -323,7 +325,8 @@ class NodeEffects:
                 disk.persist_falsely_synced_writes()
         elif fault.kind == "torn":
             disk.torn += by
-        elif fault.enospc and hasattr(type(node.process), "__guest__"):  # a class sees no errors
+        # Only a program can receive ENOSPC. For a protocol class, this is a plain `full` fault.
+        elif fault.enospc and hasattr(type(node.process), "__guest__"):
             disk.out_of_space += by
         elif fault.kind == "full":
             disk.full += by

@@ -18,7 +18,7 @@ from splitbrain.sim.validation import FieldError, Fields, parse_integer, quoted_
 MAX_REPETITIONS = 1_000
 """The limit for one entry, including its first fault."""
 MAX_REPETITIONS_IN_PLAN = 5_000
-"""The limit for timed repetitions. Listed one by one, this many still fit a scenario file."""
+"""The limit for all timed repetitions of a plan. Written out, they still fit a scenario file."""
 
 
 def repetition_keys(keyword: str) -> tuple[str, ...]:
@@ -66,7 +66,8 @@ def parse_repetitions(
         allowed = f"a time after 'at' ({format_duration(first.at_us)})"
         raise FieldError(entry["until"], allowed, path=("until",))
     if isinstance(first, f.OneMessage) and first.until_us is None and not first.in_flight:
-        first = replace(first, until_us=first.at_us + every_us)  # it may never be used up
+        # Too few messages may match to use the fault up, so end it when the next repetition starts.
+        first = replace(first, until_us=first.at_us + every_us)
 
     end_us = min((us for us in (until_us, run_us) if us is not None), default=None)
     fitting = None if end_us is None else len(range(first.at_us, end_us, every_us)) or 1

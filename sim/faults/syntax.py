@@ -245,7 +245,8 @@ def _parse_named_nodes(value: object, setting: PlanScope) -> Parts:
 
 
 def _parse_nodes_or_clients(value: object, setting: PlanScope) -> Parts:
-    # A mapping names no client, and the limit of `random` must not count them.
+    # Clients can be selected only by name. A mapping such as {random: 2} is validated without them,
+    # so that they do not raise the largest count that `random` accepts.
     scope = setting if isinstance(value, Mapping) else setting.with_clients_allowed()
     return {"targets": parse_targets(value, scope)}
 

@@ -25,6 +25,8 @@ _FIRST_RANK = 1 << 29  # after the timed faults of the same instant, before any 
 
 @dataclass(slots=True, eq=False)
 class _Armed:
+    """A fault that is waiting for its triggering event."""
+
     fault: Fault
     trigger: Trigger
     start: Callable[[Fault], bool]
@@ -126,7 +128,11 @@ class TriggerMonitor:
             )
 
     def _subjects(self, armed: _Armed, node: NodeId) -> Sequence[NodeId | None]:
-        """Return whom ``trigger`` and roles select now, or [None] if that does not matter."""
+        """Return the nodes that the fault's ``trigger`` and role targets select now.
+
+        These are the keys of ``busy_until_us``. A fault that has no such targets, or that does not
+        repeat, has the single key None.
+        """
         lists = [getattr(armed.fault, name, ()) for name in ("targets", "src", "dst")]
         targets = [one for some in (*lists, *getattr(armed.fault, "groups", ())) for one in some]
         roles = tuple(one for one in targets if one.kind == "role")

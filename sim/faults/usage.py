@@ -22,12 +22,12 @@ class Usage:
     ``touched`` counts the affected nodes, messages or writes; 0 means that the fault tested
     nothing. ``used_up_us`` is the time at which a message fault affected its last message, or None.
     If a protocol event has triggered the fault, ``fired`` is a copy of the fault with its actual
-    start and end times. So it is for a timed fault that start-up has postponed by ``offset_us``.
+    start and end times. It is also set if start-up has postponed a timed fault by ``offset_us``.
     ``groups`` are the sides of a partition that splits the nodes, smallest first.
     ``blocked`` pairs senders with the nodes that they cannot reach, for any other partition.
     ``has_failed_write`` marks a full disk that has given a program the error ``ENOSPC``.
     ``is_injected`` marks a fault that was added during the run: by a SimPy process, or by a
-    trigger that fires again, in which case it also ``is_repetition``.
+    trigger that fires again, in which case ``is_repetition`` is set too.
     """
 
     index: int
@@ -75,9 +75,10 @@ class Usage:
 
 
 def prolongs_downtime(crashes: Sequence[Usage], now_us: int) -> Usage | None:
-    """Return which of the crashes that still hold a node keeps it down, now that another has ended.
+    """Return the crash that keeps a node down longest, or None if none lasts beyond ``now_us``.
 
-    A crash acts if it changes a node's time down. One that lies within another does not.
+    ``crashes`` are those that remain active on the node after another has ended. A crash has an
+    effect only if it changes the node's downtime, so a crash that lies within another has none.
     """
 
     def end_us(usage: Usage) -> float:
@@ -89,7 +90,7 @@ def prolongs_downtime(crashes: Sequence[Usage], now_us: int) -> Usage | None:
 
 
 def lacks_target(fault: f.Fault, groups: Sequence[Sequence[NodeId]]) -> bool:
-    """Return whether a partition is shaped around a target, such as the leader, that is nobody."""
+    """Return whether a shape such as ``minority: leader`` has a target that selects no node."""
     is_shaped = isinstance(fault, f.Partition) and fault.shape in ("minority", "majority", "bridge")
     return is_shaped and bool(groups) and not groups[0]
 
