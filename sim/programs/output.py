@@ -123,9 +123,9 @@ class UntracedDetails:
         reads: ``reads[node][path]`` is when the node last read that file. Only reads after a crash
             that lost some of the node's writes are recorded. A traced command's reads are not
             timed, so they get the time at which the reading incarnation booted.
-        delayed_starts: The (time, node) of each crash that is no fault, but keeps a node down
-            until its ``start_delay`` has passed.
-        clean_stops: The (time, node) of each crash that is a command's exit on request.
+        delayed_starts: The (time, node) of each crash that no fault caused, and that only keeps a
+            node down until its ``start_delay`` has passed.
+        clean_stops: The (time, node) of each crash that is a clean exit after a fault's SIGTERM.
         exits: The status of each exit that nobody requested, by (time, node).
         dead_threads: The threads that died of anything but a network error.
         failed_clients: The one-shot clients that died of a network error.

@@ -129,8 +129,8 @@ class CommandKeys:
     restart: Literal["never", "on-failure", "always"] = "never"
     restart_delay_us: int = 1 * SECOND
     localhost: Literal["node", "cluster"] = "node"
-    # Scenarios name these by their `__aliases__`. The fields have longer names, because a driver
-    # may have a method or a field such as `setup`.
+    # Scenarios use the short names in `__aliases__` for the fields below. The fields have longer
+    # names, so that they do not clash with a driver's own method or field, such as `setup`.
     command_runtime: Literal["auto", "python", "ptrace"] = "auto"
     command_ip: str | None = None
     command_hostnames: str | tuple[str, ...] = ()

@@ -77,10 +77,10 @@ class Supervisor:
         self._start_delay_us: int = node.process.start_delay_us
         self.has_sent = self.is_idle = False
         self.network_error = ""
-        self._tried_port: int | None = None  # that of the incarnation's latest attempt to connect
+        self._tried_port: int | None = None  # the port of the incarnation's latest connect
         self.describe_failed_opens: Callable[[], str] = str
         self._output: deque[str] = deque(maxlen=_LAST_LINES)
-        self._errors: deque[str] = deque(maxlen=_ERROR_LINES)  # those that precede `_output`
+        self._errors: deque[str] = deque(maxlen=_ERROR_LINES)  # error lines before `_output`
         self._panic: list[str] = []  # the first lines of the last crash report
         self._lines_since_panic = 0
         self._startup = node.cluster.startup
@@ -327,7 +327,9 @@ class Supervisor:
         lines = tuple(self._output)
         if self._panic and self._lines_since_panic > _LAST_LINES:
             return (*self._panic, "…", *lines[_PANIC_LINES - _LAST_LINES :])
-        # A usage text follows its error, and may itself mention errors.
+        # Quote earlier errors too, unless the last lines report one. But always quote them for a
+        # command that has sent nothing: its last lines may be a usage text that follows the real
+        # error and merely mentions errors.
         if self._errors and not (self.has_sent and any(map(reports_error, lines))):
             return (*self._errors, "…", *lines)
         return lines

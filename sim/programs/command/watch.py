@@ -26,7 +26,8 @@ class LogEntry:
     command: str
 
 
-# The name, annotation and default of the field for a key. A command has a parameter named `log`.
+# For each key of `watch`, the name, annotation and default of its field. The log's field is named
+# `raft_log`, because a command already has a parameter `log`.
 _FIELDS: dict[str, tuple[str, object, object]] = {
     "role": ("role", str | None, None),
     "term": ("term", int, 0),

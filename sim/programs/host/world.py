@@ -167,5 +167,6 @@ class World:
         if text := self._why_isolated():
             self.cluster.inconclusive.setdefault("isolated-nodes", text)
         elif text := next(self.port_history.describe_misdirected_traffic(self._ips), ""):
-            # Release 0.3 let such runs of functions pass, so for compatibility only warn.
+            # Only a run without commands gets here. Release 0.3 let such a run pass, so for
+            # compatibility only warn.
             self.cluster.warnings.append(text)

@@ -43,7 +43,7 @@ def maybe_crash_before_change(host: Host) -> None:
     if host.is_crash_pending:
         strikes = host.machine.rng.random() < HALT_PROBABILITY
     else:
-        host.machine.unsynced_sends.report()
+        host.machine.unsynced_sends.report()  # this may trigger a crash
         strikes = host.is_crash_pending
     if strikes:
         host.crash_mid_step()
@@ -130,7 +130,7 @@ class Storage:
         return (disk := self._machine.node.disk) is not None and disk.out_of_space > 0
 
     def require_space(self) -> None:
-        """Raise ``ENOSPC`` if the disk is out of space. Call this before taking any."""
+        """Raise ``ENOSPC`` if the disk is out of space. Call this before allocating space."""
         if (disk := self._machine.node.disk) is not None and disk.out_of_space:
             disk.record_enospc()
             raise os_error(errno.ENOSPC)
@@ -144,6 +144,7 @@ class Storage:
     def _defer_if_needed(self, *, is_due: bool) -> None:
         """Make later messages wait for the latest change, if that is due or the disk is faulty."""
         node, number = self._machine.node, self.volume.changes
+        # In runs of release 0.5 and earlier, messages wait for every change, not only for fsyncs.
         if not self._machine.model.has_fsync_window:
             node.process.has_files, node.process.file_changes = True, number
         if not self._machine.model.has_fsync_window or (disk := node.disk) is None:
@@ -189,14 +190,15 @@ def crash_volume(
 ) -> list[Loss]:
     """Draw what survives a machine's crash, and record the losses for the trace and campaigns."""
     node, discards = machine.node, machine.discards_unsynced
-    # Only a `crash` fault has the key.
+    # Other faults also crash nodes, but only a `crash` fault has the key `torn`.
     tears = tears or (getattr(node.crash_fault, "torn", False) and not discards)
     losses = volume.crash(machine.rng, power_loss=power_loss, tears=tears, discards=discards)
     for loss in losses:
         machine.add_crash_note(escape_surrogates(loss.description))
     if node.crash_fault is not None:  # not an exit
         kinds = {loss.kind for loss in losses}
-        if not (node.disk and node.disk.lying):  # it is as if the crash had come earlier
+        # Unless the disk lies, undone changes are no data loss: it is as if the crash came earlier.
+        if not (node.disk and node.disk.lying):
             kinds.discard("undone")
         damage = node.cluster.get_or_create_shared_state(CrashDamage)
         damage.record(is_lost=bool(kinds), is_torn="torn" in kinds)

@@ -96,7 +96,7 @@ class Volume:
         for name in filter(None, path.split(os.sep)):
             try:
                 found = parent.get(name)
-            except OSError:  # we may not search the real folder
+            except OSError:  # no permission to search the real folder
                 found = None
             if not isinstance(found, Directory):
                 found = self._add_initial_folder(parent, name)
@@ -109,7 +109,7 @@ class Volume:
 
     def copy(self) -> Volume:
         """Return an independent copy."""
-        number = next(self.inode_numbers)  # Python 3.14 cannot copy a count
+        number = next(self.inode_numbers)  # Python 3.14 cannot copy an `itertools.count`
         self.inode_numbers = itertools.count(number)
         return deepcopy(self, {id(self.inode_numbers): itertools.count(number)})
 
@@ -206,7 +206,7 @@ class Volume:
 
     def _lose_unsynced_entries(self, rng: Random, discards: bool) -> Iterator[str]:
         """Keep a prefix of each directory's unsynced changes."""
-        cut: set[Directory] = set()  # those that have lost a change, and so lose all later ones
+        cut: set[Directory] = set()  # a directory that loses a change loses all later ones too
         # The chance that a change survives: lose all, lose early, lose about one, or lose none.
         survival = 0 if discards else rng.choice((0, 0.5, 1 - 1 / (len(self._unsynced) + 1), 1))
         while self._unsynced:

@@ -1,4 +1,4 @@
-"""Tells the exceptions that faults make routine from those that show a bug or a wrong setup."""
+"""Separates network errors, which faults are expected to cause, from bugs and setup errors."""
 
 from __future__ import annotations
 
@@ -37,14 +37,14 @@ def is_unknown_address(error: BaseException) -> bool:
 
 
 def _causes(error: BaseException) -> Iterator[BaseException]:
-    """Yield an exception, and then those that it stands for."""
+    """Yield an exception, and then the chain of exceptions that it wraps or translates."""
     seen: set[int] = set()
     cause: BaseException | None = error
     while cause is not None and id(cause) not in seen:
         seen.add(id(cause))
         yield cause
-        # Libraries translate errors without `raise ... from`. But a built-in exception in an
-        # `except` block, such as a NameError, is a failure of its own.
+        # Libraries translate errors without `raise ... from`, so follow `__context__` too. But a
+        # built-in exception in an `except` block, such as a NameError, is a failure of its own.
         is_translation = type(cause).__module__ != "builtins"
         cause = cause.__cause__ or (cause.__context__ if is_translation else None)
 

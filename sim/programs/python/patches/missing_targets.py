@@ -45,7 +45,7 @@ class LibraryPatches:
         except (ImportError, AttributeError, KeyError) as error:
             self.missing.append(str(error))
         if not self.missing or not (library := _name_and_version(package)):
-            return  # a module that is not installed is a test's stub, or the user's own
+            return  # a module without an installed distribution is a test's stub or the user's own
         what = f"{library}, whose internals have changed ({self.missing[0]}),"
         if package == "grpc" and not self.patches:  # its real core would use the real network
             self.patches = list(_grpc_refusals(what))

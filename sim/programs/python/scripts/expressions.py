@@ -30,9 +30,11 @@ class Expression:
         owners = [node.value for node in ast.walk(tree) if isinstance(node, ast.Attribute)]
         local = {name.id for name in names if isinstance(name.ctx, ast.Store)}
         self._names = {name.id for name in names}
+        # Built-ins and the expression's own variables are not looked up in other modules.
         self._main_only = local.union(vars(builtins))
         self._owners = {owner.id for owner in owners if isinstance(owner, ast.Name)}
-        # This keeps an instance alive, so that its last state is read even if `main` has returned.
+        # The variables of the last evaluation. Holding them keeps a watched instance alive, so that
+        # its final state can be read even after the program's `main` has returned.
         self._scope: dict[str, Any] = {}
         self.crowded_class = ""
 

@@ -142,7 +142,8 @@ class Interpreter:
             values[name] = values[f"__{name}__"] = text_stream(buffer)
         for name, value in values.items():
             self.overlay.set(sys, name, value)
-        # A shared package may have kept the list itself, as in `def main(argv=sys.argv)`.
+        # Change `sys.argv` in place, because a package that incarnations share may hold a reference
+        # to the list, as in `def main(argv=sys.argv)`.
         self.overlay.set_items(sys.argv, entry.argv)
         self.importer.optimize = entry.optimize
         # pkg_resources looks for distributions (*.dist-info, *.egg-info) only when it is imported.
@@ -353,7 +354,7 @@ _real_path = lru_cache(maxsize=1024)(os.path.realpath)
 
 
 def running_interpreter() -> Interpreter | None:
-    """Return the interpreter of the running host, if that runs a command."""
+    """Return the interpreter of the running host, if the host runs a command."""
     return None if running.host is None else interpreter_of(running.host)
 
 

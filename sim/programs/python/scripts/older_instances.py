@@ -27,7 +27,7 @@ def _has_constant_arguments(call: ast.Call) -> bool:
 
 
 def _attribute_chains(node: ast.AST) -> Iterator[tuple[str, ast.expr]]:
-    """Yield each longest part such as ``Node.state['term']`` or ``Node.role()``, and its root."""
+    """Yield (root name, chain) for each longest chain, such as ``Node.state['term']``."""
     root = node
     while True:
         if isinstance(root, ast.Attribute) or (
@@ -71,7 +71,8 @@ class OlderInstances:
             for name, chain in _attribute_chains(ast.parse(text.strip(), mode="eval")):
                 code = compile(ast.Expression(chain), "<watch>", "eval")
                 self._chains[ast.unparse(chain)] = name, code
-        # By chain and id of a weak reference: that reference, which reserves the id, and the value.
+        # Maps (chain, id of an instance's weak reference) to (that reference, the last value). The
+        # reference is stored so that its id cannot be reused.
         self._values: dict[tuple[str, int], tuple[object, object]] = {}
 
     def sample(self) -> None:
@@ -95,7 +96,8 @@ class OlderInstances:
 
     def _evaluate(self, code: CodeType, scope: dict[str, object]) -> object:
         host, threads = self._host, self._host.threads
-        # Without these, the program's methods cannot be preempted, block, print or send.
+        # Clear the context and the current thread, so that the program's methods cannot be
+        # preempted, block, print or send.
         before = host.ctx, threads.current, threads.budget
         host.ctx = threads.current = None
         try:

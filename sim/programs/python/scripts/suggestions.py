@@ -46,7 +46,11 @@ class _Reading(NamedTuple):
 
 @dataclass(slots=True)
 class _Holder:
-    """The globals, the instances of a class, or a dict, and the evidence that it is no message."""
+    """A container of variables: the globals, the instances of a class, or a dict.
+
+    Its variables are suggested only if it appears to hold a node's state and not a message: it must
+    have ``holds_state``, and must not be a class with several instances (``is_numerous``).
+    """
 
     is_numerous: bool = False
     holds_state: bool = False
@@ -95,8 +99,9 @@ class VariableHistory:
             old = before.get(expression, reading)
             variable.increases += reading.number > old.number
             variable.has_decreased |= reading.number < old.number
-            # The state changes in place, and a message is replaced. But we cannot count dicts as we
-            # count instances, so a dict needs stronger evidence: a role that messages seldom name.
+            # State changes in place, whereas each message is a new instance, which `is_numerous`
+            # detects. Dicts are not counted, so a changed entry may just be another message. A dict
+            # therefore needs stronger evidence: the role "follower", which messages seldom name.
             role = reading.word if reading.shape == "word" else ""
             if len(holders) == 1:
                 holders[0].holds_state |= reading != old or role in _ROLES
@@ -147,7 +152,7 @@ class VariableHistory:
             if is_state and has_shape and (score := _score(key, variable, readings, role)):
                 is_apart = role is not None and role.holders[-1] is not variable.holders[-1]
                 scores[expression] = (*score, is_apart, -len(readings), variable.increases)
-        # The first part of a score is whether it is a last resort.
+        # A score's first item marks a last resort, which is suggested only if nothing else fits.
         likely = [expression for expression, score in scores.items() if not score[0]]
         return sorted(likely or scores, key=scores.__getitem__)
 
@@ -213,7 +218,7 @@ def _fields(value: object) -> Iterable[object]:
         return value
     kind = type(value)
     own = object.__getattribute__(value, "__dict__") if kind.__dictoffset__ else {}
-    return [*own, *vars(kind)]  # the class has those of a named tuple, and slots
+    return [*own, *vars(kind)]  # named tuple fields and slots are attributes of the class
 
 
 def _is_actor(instance: object) -> bool:
