@@ -1,7 +1,7 @@
 """What Hypothesis has no public interface for: a machine's rules, and the state of a search.
 
-Any release may change these attributes, so each function has an answer for that case, and pytest's
-summary then names the version.
+Any release of Hypothesis may change these internals. Each function then falls back to a default,
+and pytest's summary names the Hypothesis version.
 """
 
 from __future__ import annotations
@@ -38,7 +38,8 @@ class _UnlessMoved:
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> bool:
         is_missing = isinstance(error, AttributeError | TypeError | StopIteration)
-        if is_missing and not isinstance(error, InvalidArgument):  # which means that no test runs
+        # InvalidArgument is a TypeError too, but only means that no Hypothesis test is running.
+        if is_missing and not isinstance(error, InvalidArgument):
             record_remark(
                 f"Hypothesis {hypothesis.__version__} has changed internals that splitbrain uses. "
                 "Tests may exceed their deadline, which settings(deadline=None) avoids, or search "
@@ -171,7 +172,8 @@ def simulating() -> Iterator[None]:
     try:
         yield
     finally:
-        # The deadline excludes draws. The health check, which counts them, comes after cleanups.
+        # Record the simulation as drawing time, which the deadline excludes. The `too_slow` health
+        # check counts drawing time, so a cleanup removes the entry before that check runs.
         with _UnlessMoved():
             times = control.current_build_context().data.draw_times
             _cleanups().callback(times.pop, "simulate", None)
@@ -188,6 +190,7 @@ def generating() -> Iterator[None]:
     seconds, key = perf_counter() - began, "generate:setup"
     with _UnlessMoved():
         times = control.current_build_context().data.draw_times
+        # The health check sums all entries, so a negative one cancels the time of this draw.
         _cleanups().callback(lambda: times.update({key: times.get(key, 0) - seconds}))
 
 
@@ -209,7 +212,7 @@ def stop_tracing() -> None:
 def track_saved_examples() -> None:
     """Note if the running test replays examples of another release, and mark new ones as ours.
 
-    Hypothesis saves its choices and not the scenario, so such an example may now be another one.
+    Hypothesis saves its choices and not the scenario, so they may now give a different scenario.
     """
     with _UnlessMoved():
         frames = {frame.f_code.co_qualname: frame for frame, _ in walk_stack(sys._getframe())}

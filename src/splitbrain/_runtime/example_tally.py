@@ -25,7 +25,7 @@ class Tally:
         examples: The scenarios, searches and state machine runs that the test started.
         conclusive: How many of them had a verdict, or had their result checked by the test itself.
         reason: Why the latest of the others was inconclusive.
-        ambiguous: Whether the test may have verified an example undetected.
+        ambiguous: Whether the test may have checked an example in a way that splitbrain cannot see.
         unobserved: The state machine runs for which it is unknown which invariants they evaluated.
         simulated: Whether the test ran a simulation or a search, through any interface.
         rules: Which required rules the examples tested.
@@ -38,7 +38,7 @@ class Tally:
         without_overrides: If the test inherits its checks from a scenario and overrides other keys,
             a function that runs a few examples without those overrides.
         failed_program: The latest run of a Python program that failed.
-        forms: The releases that introduced the ways in which the test made its examples.
+        forms: For each way in which the test made examples, the first release that supported it.
         could_have_failed: Whether a check held in full, or the protocol has assertions of its own.
         has_foreign_examples: Whether another release drew the examples that Hypothesis has saved.
         remarks: Lines for pytest's summary that are not about this test in particular.
@@ -99,7 +99,8 @@ class Tally:
             return False
         if self.ambiguous or self.unobserved:
             return True
-        if self.could_have_failed and "0.6" not in self.forms:  # as release 0.5 promised
+        # Release 0.5 only warned in this case, so a test that it could run must keep passing.
+        if self.could_have_failed and "0.6" not in self.forms:
             return True
         if not self.held:
             return False
@@ -108,6 +109,7 @@ class Tally:
             return True
         if self.without_overrides is None:
             return False
+        # Only warn if the test's overrides are the cause: without them, every idle check holds.
         control = self.without_overrides()
         return idle.keys() <= control.held - control._idle_checks().keys()
 

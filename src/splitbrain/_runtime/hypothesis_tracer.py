@@ -1,8 +1,8 @@
 """Suspends the tracer with which Hypothesis explains a failure, using only Python's interfaces.
 
-It would slow the simulator down, and then blame its lines for the failure. It also resolves the
-path of each file that it meets, which inside a program's host uses the simulated file system. The
-tracer of a debugger or of coverage.py is left alone.
+The tracer would slow the simulator down, and then blame the simulator's lines for the failure. It
+also resolves the path of each file that it meets, which inside a program's host uses the simulated
+file system. The tracer of a debugger or of coverage.py is left alone.
 """
 
 from __future__ import annotations
@@ -44,7 +44,8 @@ def _without_callbacks(tool: int) -> Iterator[None]:
     try:
         yield
     finally:
-        for event, callback in reversed(previous.items()):  # BRANCH also sets its two successors
+        # Restore in reverse, because registering BRANCH also sets BRANCH_LEFT and BRANCH_RIGHT.
+        for event, callback in reversed(previous.items()):
             register(tool, event, callback)
         if has_fired:
             _MONITORING.restart_events()

@@ -1,6 +1,6 @@
 """Combines what several runs showed about the users' properties.
 
-A comparison or a test is in doubt only if no run satisfied its probe. The pytest plugin imports
+A comparison or a test is reported only if no run satisfied its probe. The pytest plugin imports
 this module, so it does not import the simulator.
 """
 
@@ -15,7 +15,7 @@ _HOW_TO_SILENCE = "if that is intended, add `# splitbrain: ignore` to the line"
 
 
 class PropertyCoverage:
-    """The findings of the probes, which a run's row has under ``properties``, by check."""
+    """The probes' findings over several runs. Each run's row has them under ``properties``."""
 
     def __init__(self, rows: Iterable[Mapping[str, Any]] = ()) -> None:
         self._satisfied: set[str] = set()
