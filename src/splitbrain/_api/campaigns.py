@@ -230,7 +230,7 @@ def _validate_options(stop_after: int | None, out: str | Path | None, resume: bo
 def _load_with_runtimes(
     wanted: ScenarioLike, overrides: Mapping[str, Any], seed_s: float | None
 ) -> tuple[Scenario, Mapping[str, Any]]:
-    """Load a scenario and choose its runtimes. Return it, and the overrides with that choice."""
+    """Load a scenario, choosing which commands to trace. Add that choice to the overrides."""
     scenario = load_with(wanted, overrides)
     if runtimes := choose_runtimes(scenario, seed_s or 0):
         return load_with(scenario, runtimes), {**overrides, **runtimes}

@@ -271,7 +271,10 @@ class ModelChecker:
         *,
         symmetry: bool = False,
     ) -> ModelChecker:
-        """Build the model of a scenario or a protocol. ``symmetry`` needs links that reorder."""
+        """Build the model of a scenario or a protocol.
+
+        With ``symmetry``, the network never defaults to FIFO, which that reduction cannot handle.
+        """
         drop_stale_code()
         scenario, ignored = _untimed_scenario(source, overrides)
         remember(scenario.raw)

@@ -1,8 +1,8 @@
 """A line on stderr that says what a slow run of programs is doing, paced by wall time.
 
 The watchdog thread prints it, so it appears even while one step keeps simulated time from moving.
-That thread is stopped before each fork. It reads only the simulator's state, never a program's, and
-writes to the descriptor, because `sys.stderr` may belong to a program at that moment.
+That thread is stopped before each fork. It reads only the simulator's state, never a program's. It
+writes directly to the file descriptor, because `sys.stderr` may belong to a program at that moment.
 """
 
 from __future__ import annotations
