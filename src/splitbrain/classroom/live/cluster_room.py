@@ -23,8 +23,8 @@ if TYPE_CHECKING:
     from splitbrain.grpc_runner.observer.growing_trace import GrowingTrace
 
 UPDATE_S = 0.2
-"""The time between two updates. playground_cluster.js plays a little further behind than this."""
-_CHECK_SHARE = 0.02  # of the time, at most, goes to the checks
+"""The time between two updates. Playback in playground_cluster.js lags by more, to avoid stalls."""
+_CHECK_SHARE = 0.02  # the largest fraction of the time that the checks may take
 
 
 @dataclass
@@ -68,7 +68,7 @@ class ClusterRoom(Room):
     ) -> None:
         self._observe, self._act, self._out = observe, act, out
         self._trace = observe()
-        self._tracing = threading.Lock()  # saving takes seconds, so this is not the room's lock
+        self._tracing = threading.Lock()  # separate from the room's lock, as a save takes seconds
         self._observed = _ObservedSession(Branch("", self._trace.run.scenario))
         self._lines: list[bytes] = []
         self._about: dict[str, Any] = {}
@@ -89,7 +89,7 @@ class ClusterRoom(Room):
             time.sleep(UPDATE_S)
             try:
                 self._update()
-            except Exception as error:  # the picture must not freeze in silence
+            except Exception as error:  # report the error, or the picture would just freeze
                 with self._lock:
                     self._stop(f"{type(error).__name__}: {error}")
                     self._publish()
@@ -101,7 +101,7 @@ class ClusterRoom(Room):
     def _update(self) -> None:
         with self._tracing:
             self._trace.extend()
-            if self._trace.lacks_nodes():  # a trace lists its nodes first, so begin again
+            if self._trace.lacks_nodes():  # a node has joined, but the header fixes the nodes
                 self._trace, self._violation, self._guarantees = self._observe(), None, None
                 self._next_check_s = 0.0
                 self._trace.extend()
@@ -125,7 +125,7 @@ class ClusterRoom(Room):
     def _check(self) -> None:
         began_s = time.thread_time()
         self._trace.check()
-        if self._violation is None:  # the first one stays, also when a save checks again
+        if self._violation is None:  # keep the first violation, even if `save` checks again
             self._guarantees = guarantees_so_far(self._trace.run)
             if found := self._guarantees["violation"]:
                 text = f"{found['check']}: {found['happened']}"

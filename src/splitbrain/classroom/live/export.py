@@ -32,7 +32,7 @@ LIST = "branches.json"
 CLASS = "class.json"
 """Names of the branch index and the resumable state file in a session's folder."""
 MAX_SLUG_LENGTH = 50  # maximum number of characters of a branch name used in its file name
-_UNRECORDED = (Release(0, 5), Release(0, 6))
+_UNRECORDED = (Release(0, 5), Release(0, 6))  # candidates for a folder that names no release
 
 
 def free_folder(name: str) -> Path:
@@ -80,17 +80,20 @@ class SessionStore:
             raise SessionMismatchError from error
         self._own[path] = data
         if release is not None:
+            # Recording the release changes the branches' files. Write them in their old form first,
+            # which marks the unedited ones as this session's own, so that they may be overwritten.
             with suppress(OSError):
-                self.write(session)  # recognizes the unedited files, which are about to change
+                self.write(session)
             restore_session(session, saved | {"scenario": saved["scenario"] | {KEY: str(release)}})
         return True
 
     def _release_to_record(self, session: Session, saved: Any) -> Release | None:
-        """Return the release that the user has given, or else that of a folder which names none.
+        """Return the release to record in the saved session, or None to leave it as it is.
 
-        Releases 0.5 and 0.6 mostly write the same files. But the user may have added it to the
-        branches' files, or only one release draws the saved faults. Otherwise assume 0.6, which
-        resumed every such folder with its own defaults.
+        An earlier release given by the user comes first. Otherwise, if the folder names none, infer
+        it. Releases 0.5 and 0.6 mostly write the same files, but only one of them may draw the
+        saved faults, or the user may have added the release to the branches' files. If both remain
+        possible, assume 0.6, which resumed every such folder with its own defaults.
         """
         if session.given.release != CURRENT:
             return session.given.release

@@ -1,4 +1,4 @@
-"""What a playground adds to a session: sliders, starts, rules to remove, and an end to extend.
+"""A playground's commands: set a slider, pick a start, remove or restore a rule, extend the run.
 
 The caller holds the room's lock, and publishes the changed run.
 """
@@ -15,7 +15,7 @@ from splitbrain.sim.validation import FieldError, unknown_name_error
 from splitbrain.views.viewer.trace_window import MAX_PAGE_EVENTS
 
 MAX_EVENTS = MAX_PAGE_EVENTS * 9 // 10
-"""A playground's run ends here. The rest of the page's limit is room for the last time slice."""
+"""The number of events that ends a playground's run. The margin is for the last time slice."""
 
 
 class PlaygroundCommands:
@@ -34,12 +34,12 @@ class PlaygroundCommands:
         if value not in offered[path]:
             raise FieldError(value, f"one of {', '.join(map(str, offered[path]))}", path=("value",))
         scenario, text = self._session.branch.scenario, setting_text(path, value)
-        # A rule's script, deadline and sentences hold only for its own parameters.
+        # A rule's scripted run and its descriptions are valid only with the rule's own parameters.
         if any(rule.changes["name"] == scenario.name for rule in self.rules):
             allowed = "no change of parameters in a rule's run; start over to change them"
             raise FieldError(text, allowed, path=("path",))
         changes = {path: value}
-        if has_former_checks(scenario.raw):
+        if has_former_checks(scenario.raw):  # a correct protocol can fail those, so replace them
             changes["checks"] = self._session.given.raw.get("checks")
         dropped = self._session.repeat_with(text, changes, drop_invalid=True)
         if not dropped:

@@ -223,7 +223,7 @@ class Session:
         Raises FieldError or ScenarioError if that is not possible. The session is then unchanged.
         """
         branch = self.branch
-        start = branch.before(0)  # earlier settings
+        start = branch.before(0)  # the actions at time 0, such as earlier changes of settings
         changed = scenario_of(start[-1].scenario if start else branch.origin, changes)
         acts = [*start, Act(0, name, changed)]
         with suppress(ScenarioError) if drop_invalid else nullcontext():
@@ -243,7 +243,8 @@ class Session:
     def start_other(self, name: str, other: Scenario) -> None:
         """Start a branch without actions that runs ``other`` instead of the original scenario."""
         branch, raw = self.branch, pin_scenario(other, self.seed).raw
-        # The keys keep their order, as in a resumed session, whose files must be the same.
+        # Keep the original scenario's order of keys. A resumed session rebuilds the scenario in
+        # that order, and must write identical files.
         scenario = from_value({**dict.fromkeys(branch.origin.raw), **raw})
         self._add(branch, (), Act(0, name, scenario), fork=True)
 

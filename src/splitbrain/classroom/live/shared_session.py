@@ -135,7 +135,7 @@ class Room:
         return self.session.course.over or self._commands.is_page_full()
 
     def _rewind_stop(self) -> None:
-        """Simulate only the beginning of the next run, however far the last one has been played."""
+        """Reset the stop time and the teacher's position, so the next run plays from its start."""
         assert self._playground is not None
         self._stop_us = self._playground.lookahead_us
         self.session.look = {**self.session.look, "us": 0}

@@ -21,7 +21,7 @@ from splitbrain.scenarios.releases import CURRENT, KEY
 
 @dataclass(frozen=True, slots=True)
 class Rule(Start):
-    """A start without one rule of the protocol. ``label`` states the rule.
+    """A starting situation in which one rule of the protocol is removed. ``label`` states the rule.
 
     Attributes:
         mistake: The seeded bug that lacks the rule.
