@@ -128,7 +128,7 @@ def up(
 
 
 def _choose_recording(cluster: PersistentCluster, record: bool) -> None:
-    """Begin or end the cluster's recording. One that is running or being watched goes on."""
+    """Begin or end the cluster's recording, unless a node is running or a server is showing it."""
     recording = cluster.recording
     if recording.is_watched:
         if cluster.demonstration:

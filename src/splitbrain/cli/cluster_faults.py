@@ -4,7 +4,8 @@ A node keeps its faults only in memory, so a restarted or new node has none, and
 all. Partitions need the administrator's certificate, ``certificates/admin-operator.pem``, whose key
 only the folder's owner can read. ``pause`` and ``crash`` need permission to signal the process.
 
-A recorded cluster gives its partition to a node that restarts, since the picture shows only one.
+In a recorded cluster, a node that restarts is given the current partition, because the playground
+can show only one partition for the whole cluster.
 """
 
 from __future__ import annotations
@@ -130,7 +131,8 @@ def heal(folder: Path) -> None:
 
 
 def heal_cluster(cluster: PersistentCluster) -> Iterator[str]:
-    """End all faults, and yield what was done. A node that stayed paused would keep its rules."""
+    """End all faults, and yield what was done."""
+    # Resume first, because `_set_rules` skips paused nodes, which would then keep their rules.
     for node in filter(cluster.is_paused, cluster.nodes):
         cluster.resume(node)
         yield f"resumed: {node}"

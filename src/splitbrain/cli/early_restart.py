@@ -1,7 +1,9 @@
-"""Pins the hash seed before a command imports the simulator, so that it does so only once.
+"""Pins the hash seed before a command imports the simulator, so that the imports run only once.
 
-Loading a Python program or its stored run pins the same seed, but only after all the imports. That
-remains the way for a program that only its import reveals, such as ``protocol: module:main``.
+Pinning restarts the interpreter. Loading a Python program or its stored run pins the same seed, but
+only after all the imports. That later restart is still needed when only an import reveals that the
+scenario runs a program, as with ``protocol: module:main``.
+
 Other scenarios keep a random hash seed, which exposes a protocol that iterates over a set.
 """
 

@@ -21,7 +21,7 @@ from splitbrain.cli.error_handling import CommandError
 
 _NAME = re.compile(r"[a-z][a-z0-9]*(_[a-z0-9]+)*")
 _RESERVED_MODULES = ("grpc_demo", "protocols", "scenarios", "sim", "splitbrain", "tests")
-_PUBLIC = ("Announce", "Highest", "Propose")
+_PUBLIC = ("Announce", "Highest", "Propose")  # the starter's classes that its test imports
 _RESERVED_CLASSES = (
     *_PUBLIC,
     *("Context", "Fire", "Invoke", "NodeId", "Path", "Receive", "Reply", "Send", "Start"),
@@ -200,7 +200,8 @@ def _trust_and_list_missing(scenario: Path, *libraries: str) -> None:
         trust_commands(scenario)
     except ScenarioError as error:
         for problem in error.problems:
-            if problem.given not in missing:  # a queue's library also installs its worker's command
+            # A missing worker command, such as `celery`, comes with the library reported above.
+            if problem.given not in missing:
                 note(f"\nThe server cannot run yet: {problem.hint or problem}")
 
 

@@ -79,7 +79,7 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
     stored = read_run(run)
     warn_if_truncated(stored)
     trace, events = stored.trace, len(stored.trace.events)
-    if stored.path.is_file():  # can be re-read if needed; a million events take 50 MB
+    if stored.path.is_file():  # free the events (50 MB per million); they can be read again
         trace = replace(trace, events=())
         stored = replace(stored, trace=trace)
     with importing_for(run, stored.result, announce_file if trust else None):
@@ -149,8 +149,9 @@ def _rerun_in_recorded_environment(
 ) -> tuple[RunResult, list[str]]:
     """Repeat a run, and return it with the environment variables that had to be unset for it.
 
-    Even a variable that a Maelstrom program ignores can change its run. The current environment
-    comes first all the same, because the program may need a new variable in order to start here.
+    Even a variable that a Maelstrom program ignores can change its run. The current environment is
+    still tried first, because the program may need a new variable to start on this machine. If that
+    run stops or differs, a second one omits the variables that the recorded run lacked.
     """
     from splitbrain.scenarios.loader import ScenarioError
     from splitbrain.sim.programs.maelstrom.divergence import added_variables, without_variables
@@ -242,7 +243,7 @@ def rerun(trace: Trace, path: Path, *, quiet: bool = True) -> RunResult:
         raise CommandError(f"{path}: the trace holds no scenario, so it cannot be replayed")
     recorded = _recordings_folder(trace, path)
     raw = as_stored_by(header["scenario"], header.get("version"))
-    scenario = replace(from_value(raw, path), metrics=())  # no part of the trace
+    scenario = replace(from_value(raw, path), metrics=())  # metrics are not part of the trace
     plan = parse_scenario_plan(header["plan"], scenario)
     label = f"replay of {scenario.name} seed {header['seed']}"
     with progress(label, quiet=quiet) as report:

@@ -254,7 +254,8 @@ def with_server(
 def _note_size(room: Room) -> None:
     from splitbrain.views.viewer.network import MAX_NODES, size_notice
 
-    is_large = len(room.session.branch.scenario.nodes) > MAX_NODES  # building the page takes time
+    # Count the nodes first, because `room.data()` builds the page, which is slow.
+    is_large = len(room.session.branch.scenario.nodes) > MAX_NODES
     if is_large and (notice := size_notice(room.data().page.about)):
         note(notice)
 
@@ -360,7 +361,7 @@ def _open_in_browser(url: str, folder: Path) -> Iterator[None]:
     finally:
         Path(name).unlink(missing_ok=True)
         if is_new:
-            with suppress(OSError):  # there are branches in it
+            with suppress(OSError):  # the folder stays if branches were saved in it
                 folder.rmdir()
 
 

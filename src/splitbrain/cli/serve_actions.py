@@ -1,4 +1,4 @@
-"""The presenter's actions on a real cluster. Pages learn their effects from the recording alone."""
+"""The presenter's actions on a real cluster. Browsers see the effects only in the recording."""
 
 from __future__ import annotations
 
