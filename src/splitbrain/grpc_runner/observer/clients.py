@@ -1,8 +1,8 @@
 """Reconstructs the clients' operations from the requests and responses that nodes record.
 
-An operation lasts from when a node first handles its request until one sends the response. That is
-within the period that the client saw, so a history that is linearizable here was so for the client.
-Real clients have random names; here, each is named after the first node that it asks.
+An operation lasts from when a node first handles its request until a node sends the response. That
+interval lies within the one that the client saw, so if this history is linearizable, so is the
+client's. Real clients have random names; here, each is named after the first node that it asks.
 """
 
 from __future__ import annotations
@@ -20,9 +20,9 @@ from splitbrain.sim.cluster.network_rules import Envelope
 from splitbrain.sim.cluster.recorder import Recorder
 
 TIMEOUT_S = 10
-"""How long a client is taken to wait for a response. It is the default of ``cluster put``."""
+"""How long a client is assumed to wait for a response. It is the default of ``cluster put``."""
 RETRY_US = 1_000_000
-"""How soon a client that was refused is taken to try again, if it does."""
+"""A refused client that has not retried within this time is assumed to have given up."""
 _FIRST_ID = 1_000_000  # the nodes number their administrative operations from 1
 
 Key = tuple[str, int, int]
@@ -37,7 +37,7 @@ def client_names(nodes: Iterable[str]) -> dict[str, str]:
 @dataclass(slots=True)
 class _Call:
     record: OperationRecord
-    attempts_in_doubt: int = 0
+    attempts_in_doubt: int = 0  # attempts that no node has refused, so they may take effect
     deadline_us: int = 0
     outcome: Outcome | None = None  # of the latest attempt
 
@@ -50,7 +50,7 @@ class ObservedClients:
         self._names = client_names(cluster.nodes)
         self._ids = count(_FIRST_ID)
         self._open: dict[Key, _Call] = {}
-        self._ended: set[Key] = set()  # the operations that may have taken effect
+        self._ended: set[Key] = set()  # completed operations that may have taken effect
         for name in self._names.values():
             recorder.record_event(0, name, "start", -1)
 
@@ -112,7 +112,9 @@ class ObservedClients:
         """Complete an operation, and return the effect that says so in the trace."""
         call = self._open.pop(key)
         outcome = call.outcome or info("timeout")
-        if key in self._ended:  # the response may be a cached one, from before this request
+        # A retry of an operation that has already ended may get the earlier, cached response. That
+        # need not reflect the state during the retry, so the outcome counts as unknown.
+        if key in self._ended:
             outcome = info("retried late")
         elif outcome.kind == "fail" and call.attempts_in_doubt > 0:
             outcome = info(outcome.value)

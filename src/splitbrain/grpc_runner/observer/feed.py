@@ -23,8 +23,9 @@ from splitbrain.grpc_demo.recording import (
 )
 
 SETTLE_US = 100_000
-"""Records are merged once they are this old, because each node flushes on its own."""
-_LOOK_US = 0 if sys.platform == "linux" else 1_000_000  # without /proc, each look starts ps
+"""Records are merged once they are this old, because the nodes flush at different times."""
+# The minimum time between two polls of the processes' states. Without /proc, each poll runs ps.
+_LOOK_US = 0 if sys.platform == "linux" else 1_000_000
 
 Entry = tuple[str, Record | ProcessRecord]
 
@@ -46,8 +47,8 @@ class Feed:
 
     def take(self) -> tuple[list[Entry], int]:
         """Return the new records up to some recent time, and that time."""
-        # A node flushes a step before it sends the step's messages. So if a delivery is older than
-        # this, the files that are read afterwards have its send.
+        # Read the clock before the files. A node flushes a step before it sends its messages, so
+        # for any delivery before `now_us`, the files already contain the step that sent it.
         now_us = machine_us()
         self._read()
         if self._looked_us is None or now_us - self._looked_us >= _LOOK_US:
@@ -90,7 +91,8 @@ class Feed:
         self._read()  # the command that caused a change may have stored it meanwhile
         for node, pid, state in changes:
             if self._processes.get((node, pid)) is before.get((node, pid)):
-                # What happened while nobody watched is dated by the process's last sign of life.
+                # A death or pause found by the first poll happened at an unknown earlier time. Date
+                # it just after the process's last record.
                 last_us = self._last_record_us.get((node, pid))
                 was_missed = self._looked_us is None and last_us and state != "running"
                 at_us = max(last_us or 0, before[node, pid].at_us) + 1 if was_missed else None
@@ -104,7 +106,7 @@ class Feed:
                 yield node, holder, "unrecorded"
         for (node, pid), known in self._processes.items():
             if known.state == "starting":  # it may not hold its lock yet
-                if process_state(pid) in ("", "Z", "X"):
+                if process_state(pid) in ("", "Z", "X"):  # gone, zombie or dead
                     yield node, pid, "dead"
             elif known.state not in ("dead", "removed") and holders.get(node, pid) != pid:
                 yield node, pid, "dead"

@@ -42,7 +42,7 @@ class GrowingTrace:
         self.feed = Feed(folder, scenario.nodes)
         self.stopped = self.doubt = ""
         self._folder, self._has_all_writes = folder, True
-        self._signals: list[dict[str, str]] = []  # as the entries of a plan
+        self._signals: list[dict[str, str]] = []  # crashes, restarts and pauses, as plan entries
         self._make = scenario.maker()
         self._cluster = cluster = Cluster(seed=0, topology=scenario.topology)
         cluster.kinds = scenario.kinds.named
@@ -74,9 +74,10 @@ class GrowingTrace:
     def check(self) -> None:
         """Evaluate the scenario's checks on the run so far."""
         run = self.run
-        partitions = (one.fault for one in run.usage)  # first, since the trace has their indexes
+        # The partitions come first in the plan, because the trace refers to them by index.
+        partitions = (one.fault for one in run.usage)
         run.plan = Plan((*partitions, *parse_scenario_plan(self._signals, run.scenario)))
-        # Nothing says when the faults of this run have ended, so it owes no recovery.
+        # A live run has no known time at which its faults end, so recovery cannot be required.
         omitted = {recovers.NAME}
         if not (self._has_all_writes and run.history):
             omitted.add("linearizable")
@@ -90,9 +91,9 @@ class GrowingTrace:
         self._omit_linearizability()
 
     def _omit_linearizability(self) -> None:
-        """Note that a read may return a write that was not recorded.
+        """Stop checking linearizability, because a read may return a write that was not recorded.
 
-        The viewer checks the history again if the header asks for it, so that must change too.
+        The viewer repeats the check if the trace's header lists it, so remove it there too.
         """
         if self._has_all_writes:
             self._has_all_writes = False
@@ -123,7 +124,10 @@ class GrowingTrace:
         self._advance(until_us)
 
     def _advance(self, machine_us: int) -> None:
-        """Advance the clock. A record that was flushed late is thus moved to the present."""
+        """Advance the clock, and handle the message and client deadlines that pass on the way.
+
+        The clock never goes back, so a record that was flushed late gets the current time.
+        """
         if self._began_us is None or self.stopped:
             return
         until_us = machine_us - self._began_us
@@ -145,13 +149,14 @@ class GrowingTrace:
         before, stored = self._cluster.nodes[node].process, record.process.log.last_index
         if node in self._incarnations:
             self._add_to_plan("recover", node)
-            # Such a node commits and answers in the step that appends, and the fsync comes later.
+            # A sole voter commits and answers in the step that appends the entry, before the fsync.
             if before.configuration.voters == (node,) and before.commit_index > stored:
                 self._distrust(f"{node}, the only voter, was killed before it had stored an entry")
-        elif stored:
+        elif stored:  # the log has entries from before the recording began
             self._omit_linearizability()
-        # A reader of the trace knows neither the data from before the recording, nor the writes
-        # that a kill has cut short.
+        # A reader of the trace assumes that the node boots with the durable state traced so far.
+        # Data from before the recording, or a write that a kill cut short, makes the real state
+        # differ. Passing the assumed state as the baseline puts the difference into the trace.
         assumed = recovered(self._make(node), durable_state(before))
         self._replayer.boot_node(node, record.process, self._cluster.now, baseline=assumed)
         self._incarnations[node] = record
@@ -200,6 +205,7 @@ class GrowingTrace:
             elif sent := self._network.take(event.src, node, event.message):
                 cause, index = sent.cause, sent.index
             elif event.src not in self._incarnations or self._has_been_down(event.src):
+                # No recorded process can have sent this message.
                 self._distrust(_UNRECORDED.format(event.src))
         inputs = event, record.now_us, record.chosen, record.drawn, cause, index
         effects = self._replayer.replay_step(node, RecordedStep(self._cluster.now, *inputs))

@@ -14,9 +14,12 @@ from splitbrain.sim.faults.describe import describe_for_trace
 from splitbrain.sim.faults.usage import Usage, groups_of_cut
 
 MARGIN_US = 50_000
-"""How long after its latency a message is first looked for."""
+"""The time allowed beyond the latency before checking whether a message has arrived."""
 PATIENCE_US = 2_000_000
-"""A message is lost if it is this late while both ends run. A long pause breaks connections."""
+"""A message counts as lost if it is this late while both ends run.
+
+Such a loss needs no partition or crash, because a long pause can break a connection.
+"""
 
 
 class ObservedNetwork:
@@ -30,10 +33,11 @@ class ObservedNetwork:
         self.paused: set[str] = set()
         self._run, self._recorder, self._hop_us = run, recorder, latency_us + MARGIN_US
         self._in_flight: dict[tuple[str, str, Any], list[Envelope]] = {}
-        self._due: deque[tuple[int, Envelope, int]] = deque()  # when, what, and how late by then
-        self._held: list[Envelope] = []  # those that wait for a paused node
+        # Each entry is the time of the next check, the message, and how late it will be by then.
+        self._due: deque[tuple[int, Envelope, int]] = deque()
+        self._held: list[Envelope] = []  # messages whose sender or receiver is paused
         self._cuts: dict[str, Cut] = {}  # the rules of each node
-        self._shown: Cut = []
+        self._shown: Cut = []  # the partition that is in force in the trace
         self._fault_event = -1  # of the latest partition
         self._fault_entry: dict[str, Any] = {}
 
