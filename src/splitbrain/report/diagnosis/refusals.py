@@ -63,6 +63,7 @@ def find_refusals(
 
 
 def _refuses_sender(step: Event) -> bool:
+    """Return whether a step answers its sender with a message whose only bool field is False."""
     return any(
         [field for field in effect["value"].values() if type(field) is bool] == [False]
         for effect in step.get("effects", ())
@@ -107,7 +108,8 @@ def _find_raft_rule(step: Event, state: _Fields) -> Cause | None:
         return cause("stale-term", f"term {request['term']} is over")
     if is_vote and request["term"] == term and vote not in (None, "", src):
         return cause("already-voted", f"already voted for {'itself' if vote == node else vote}")
-    # Only a Log, or a sentinel of term 0, shows the indexes of the entries.
+    # The entries' indexes are known only for a `Log`, which stores its first index, or for a list
+    # that starts with a sentinel entry of term 0.
     log = state["log"]
     entries = log["entries"] if isinstance(log, dict) else log
     first = log["first"] if isinstance(log, dict) else 0 if entries[0]["term"] == 0 else None

@@ -84,12 +84,16 @@ class Past:
     def messages(
         self, node: str, matches: Callable[[str, str, Any], bool], first: int = 0
     ) -> Iterator[Sent]:
-        """Yield a node's sent and incoming messages, latest first, by (sender, receiver, value)."""
+        """Yield the messages from or to a node that ``matches`` accepts, latest first.
+
+        ``matches`` is called with the sender, the receiver and the value.
+        """
         fates: dict[tuple[int, int], Event] = {}
         for event in self.backwards(node, first):
             if event["kind"] in ("message", "drop"):
                 sent = event["cause"], event.get("index", -1)
-                if event["kind"] == "message" or sent not in fates:  # one copy may have arrived
+                # If the message was duplicated, the arrival of one copy outranks another's drop.
+                if event["kind"] == "message" or sent not in fates:
                     fates[sent] = event
             for index, effect in reversed([*enumerate(event.get("effects", ()))]):
                 if "send" in effect and matches(event["node"], effect["send"], effect["value"]):

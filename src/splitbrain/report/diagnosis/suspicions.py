@@ -30,7 +30,8 @@ def explain_suspicion(
         is_direct = _exchanges_only_heartbeats(past, node, peer) and not is_relayed(
             past, node, peer
         )
-        if not is_direct or past.last_of(node, "clock"):  # its clock may have made up the silence
+        # After a clock fault, the node may have measured a longer silence than there was.
+        if not is_direct or past.last_of(node, "clock"):
             return None
         own = (
             one for one in past.backwards(node) if one["node"] == node and one["id"] < step["id"]
@@ -39,7 +40,8 @@ def explain_suspicion(
         heard = next((one for one in inputs if one.get("src", peer) == peer), armed)
     gap_us, src = step["t"] - heard["t"], heard.get("src", peer)
     if src != peer:  # the news is relayed, so the link from the peer proves nothing
-        if not _exchanges_only_heartbeats(past, node, src):  # SWIM's timer starts with bad news
+        # In SWIM, the message that sets the timer reports a suspicion, and is no sign of life.
+        if not _exchanges_only_heartbeats(past, node, src):
             return None
         found = _find_stall(past, usage, (peer, node), heard["t"]) or Finding("", "")
         text = f"{node} had no news of {peer} for {duration(gap_us)} (the last came from {src})"
@@ -66,7 +68,10 @@ def explain_suspicion(
 
 
 def _exchanges_only_heartbeats(past: Past, node: str, peer: str) -> bool:
-    """Return whether two nodes use one class of message. Between probes, silence is normal."""
+    """Return whether the recent messages between two nodes are all of one class.
+
+    Several classes suggest probes and replies. Silence between probes is normal and proves nothing.
+    """
     both = (islice(past.between(*link), _SAMPLED_MESSAGES) for link in ((node, peer), (peer, node)))
     return len({one.name for one in chain(*both)}) == 1
 
@@ -88,7 +93,8 @@ def _explain_gap(
 ) -> Finding:
     """Say what became of the peer's messages that followed the last one that was heard."""
     node, first = step["node"], heard["cause"] + 1 if "src" in heard else heard["id"]
-    for one in past.backwards(peer, heard["id"] + 1):  # it may be a duplicate, or overtaken
+    # A later message may have arrived without renewing the timer, as a duplicate or out of order.
+    for one in past.backwards(peer, heard["id"] + 1):
         is_arrival = (one["kind"], one["node"], one.get("src")) == ("message", node, peer)
         if is_arrival and one["id"] < step["id"]:
             found = Sent(past.events[one["cause"]], node, one["value"], one).describe()
@@ -103,7 +109,8 @@ def _explain_gap(
         if one.step["id"] < step["id"]
     ]
     if any(one.describe().reason == "received" for one in sent):
-        return Finding("", "")  # it overtook the one that was heard last, so their order is no help
+        # A later message overtook `heard`, so the order of sending does not explain the gap.
+        return Finding("", "")
     if not sent:
         silent = f"{peer} sent it nothing more before the suspicion"
         if stall := _find_stall(past, usage, (peer,), heard["t"]):
@@ -121,9 +128,9 @@ def _explain_gap(
 def _find_stall(
     past: Past, usage: Sequence[Usage], nodes: Sequence[str], since_us: int
 ) -> Finding | None:
-    """Find one of some nodes that was down after a time, or paused or slow until now.
+    """Find the first of ``nodes`` that was down after ``since_us``, or paused or slow until now.
 
-    A node catches up after a pause, so one that ended earlier does not account for the silence.
+    A node catches up after a pause, so a pause that ended earlier does not explain the silence.
     """
     for node in nodes:
         for reason, start, end, after_us in (

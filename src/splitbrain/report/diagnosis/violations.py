@@ -53,16 +53,17 @@ def _waiting(node: str, peer: str, start: str, found: Finding) -> Cause:
 
 
 def _is_about(value: Any, tx: Any) -> bool:
-    if type(tx) is int:  # a number may as well be a round or an amount
+    if type(tx) is int:  # an equal number in another field could be a round or an amount
         return isinstance(value, dict) and value.get("tx") == tx
     return tx is None or mentions(value, tx)
 
 
 def _wait_for(past: Past, node: str, peer: str, start: str, about: Any = None) -> Cause | None:
-    """Say why ``peer`` does not answer: it does not run, or the exchange ended with a message."""
+    """Say why ``peer`` does not answer: it is down or paused, or how their last message fared."""
     if outage := past.outage(peer):
         last = next(past.between(peer, node), None)
-        is_answering = last is not None and last.fate is None  # it may have answered in time
+        # A message that is still in transit may be the answer, sent before the outage.
+        is_answering = last is not None and last.fate is None
         return None if is_answering else _waiting(node, peer, f"{start}, which", outage)
 
     def matches(src: str, dst: str, value: Any) -> bool:
@@ -73,7 +74,7 @@ def _wait_for(past: Past, node: str, peer: str, start: str, about: Any = None) -
     found, subject = last.describe(), "" if about is None else " about it"
     if last.fate and found.reason == "received" and last.dst == peer:
         if any(one.get("send") == node for one in last.fate.get("effects", ())):
-            return None  # the answer does not name the transaction
+            return None  # the peer did answer, in a message that does not name the transaction
         found = found._replace(text=f"{found.text} and got no answer")
     if (restart := past.last_of(node, "recover")) and restart["id"] > last.step["id"]:
         since = f"{node} restarted at {format_timestamp(restart['t'])} and has not asked since"
@@ -116,7 +117,7 @@ def _describe_doubt(past: Past, node: str, one: commit.Transaction) -> str:
 
 
 def _unanswered(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Cause]:
-    """Explain an operation that is still open, if its node has turned to only one other since."""
+    """Explain an open operation whose client has sent to only one node since invoking it."""
     (node,) = shown.nodes
     for record in (run.history[call.id] for call in shown.operations):
         if record.completed_us is not None and record.completed_us <= shown.time_us:
@@ -143,7 +144,7 @@ def _uninformed(run: RunResult, shown: Counterexample, past: Past) -> Iterator[C
 
 
 def _leaderless(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Cause]:
-    """Explain why the last candidate cannot win, unless a node wins before the next one stands."""
+    """Explain why the last candidate cannot win, unless a node wins before the next election."""
     events = past.events
     if (step := next(filter(_requests_votes, past.backwards("last_log_term")), None)) is None:
         return

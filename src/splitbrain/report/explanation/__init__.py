@@ -46,7 +46,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.check.result import Violated
 
 _MAX_OTHER_FAULTS = 3
-_LINK_LOSS = "loss"  # the reason of a drop; a fault's losses also give its index
+_LINK_LOSS = "loss"  # the drop reason of a lossy link; a loss caused by a fault adds its index
 _MAX_RERUN_MESSAGES = 1_000_000  # a longer run was probably left unrecorded to save memory
 _NOT_REPEATED = "The failure does not repeat when its seed runs again, so no steps are known"
 _NO_TRACE = "The steps are not known, because there is no trace of this failure"
@@ -82,7 +82,7 @@ def explain(run: RunResult, kind: str | None = None, *, rerun: bool = True) -> E
 
 
 def explained_program_steps(run: RunResult, kind: str) -> list[int]:
-    """Return the steps for whose lines `explain` would repeat a recorded run."""
+    """Return the ids of the steps whose source lines `explain` can find only by a rerun."""
     witness, events = _witness_and_events(run, kind)
     selected = explain_witness(*with_app_state(run, witness, events, states_at_start(run)))
     return program_steps(run, [events[step.event] for step in selected.steps])
@@ -101,7 +101,8 @@ def _explain_recorded(run: RunResult, kind: str, rerun: bool) -> Explanation:
     if rerun and _needs_clock_faults(run, kind):
         clocks, notes = tuple(describe_clocks(run.scenario)), (*witness.notes, _NEEDS_CLOCKS)
         witness = replace(witness, needs_clocks=True, clocks=clocks, notes=notes)
-    # A copy of the scenario, so that `_rerun` reuses nothing that this run has found out.
+    # Pass a copy of the scenario. Given the original, `_rerun` would call `repeat_run`, which
+    # reuses what the check `recovers` found in this run.
     repeat = partial(_rerun, run, kind, replace(run.scenario), trace=False)
     if rerun and (race := describe_start_race(run, kind, repeat)):
         witness = replace(witness, notes=(race, *witness.notes))

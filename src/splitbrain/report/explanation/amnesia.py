@@ -23,7 +23,10 @@ if TYPE_CHECKING:
 def describe_amnesia(
     run: RunResult, witness: Witness, repeat: Callable[..., RunResult | None]
 ) -> str:
-    """Return the note for a recorded run, or "". ``repeat`` runs it again with a ``plan``."""
+    """Return a note if a program that writes no file fails only with crashes, or else "".
+
+    ``repeat(plan=…)`` repeats the run with another fault plan.
+    """
     if not run.scenario.kinds.watched or run.cluster.recorder is None:
         return ""
     if any(type(seen) is FileWrite for _, _, seen, _ in run.observations):

@@ -23,7 +23,10 @@ _RANKS: dict[str, tuple[float, ...]] = {
     "state": (2.5, 2.75, 7, 9, 10),
     "sends": (3, 4, 7, 9),
 }
-"""The rank of each of an `Effect`'s forms. Up to `_FLAT`, objects lack their collections."""
+"""The rank of each of an `Effect`'s forms, by kind. `_fit` gives room to lower ranks first.
+
+Forms with a rank up to `_FLAT` show objects without their collections.
+"""
 _FLAT = 7
 _MINOR_STATE_RANKS = 6, 6.25, 7, 9, 10
 _ESSENTIAL_RANKS = 0.5, 2.25
@@ -82,7 +85,7 @@ def brief_lines(found: Explanation, faults: bool) -> Iterator[str]:
     for note in found.notes:
         title, *quoted = note.split("\n")
         yield from wrapped(title, "  ")
-        # Threads matter most at the start, and output at the end.
+        # Keep both ends: the start matters most in a list of threads, and the end in output.
         quoted = _without_middle(quoted, _QUOTED, "  ")
         yield from (truncate(one_line(f"  {line}"), WIDTH) for line in quoted)
 
@@ -96,7 +99,8 @@ def _step_lines(found: Explanation) -> Iterator[str]:
             groups[-1].append(step)
         else:
             groups.append([step])
-    # One node's repeats build up to the last. Other nodes' repeats merely follow the first.
+    # If one node repeats a step, show the last repeat, which the others lead up to. If several
+    # nodes take the same step, show the first.
     shown = [group[-1] if group[0].nodes == group[-1].nodes else group[0] for group in groups]
     times = [format_timestamp(step.time_us) for step in shown]
     nodes = [truncate(one_line(step.nodes[0]), _MAX_NODE) if step.nodes else "!" for step in shown]
@@ -218,7 +222,8 @@ def _effect_forms(step: Step) -> list[Forms]:
     """Rank the forms of each effect. One that is known only as text can only be truncated."""
     effects = step.short_effects or [Effect("text", (text,)) for text in step.effects]
     states = [one for one in effects if one.kind == "state"]
-    # An observation or a durable change says more than a further change does.
+    # Minor changes of state get less room. An observation says more than any change, unless the
+    # check named this step. Otherwise the first change, durable if any is, says the most.
     has_emitted = not step.witness and any(one.kind == "emits" for one in effects)
     minor = states if has_emitted else states[1:]
 
@@ -239,7 +244,7 @@ def _effect_forms(step: Step) -> list[Forms]:
 def _fit(parts: Sequence[Forms], room: int, *, is_filling: bool = False) -> str:
     """Join the parts of a step, trying their forms in order of rank and keeping those that fit.
 
-    With ``is_filling``, the room that is left takes the start of the best form that was too long.
+    With ``is_filling``, the lowest-ranked form that was too long is truncated to fill the room.
     """
     chosen = [forms.get(0, "") for forms in parts]
     too_long = []

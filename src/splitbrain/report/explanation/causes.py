@@ -17,7 +17,10 @@ if TYPE_CHECKING:
 
 
 def ignored_messages(run: RunResult, kind: str, events: LazyEvents) -> tuple[int, ...]:
-    """Return the deliveries that a cause names. Such a step did nothing, so no ranking finds it."""
+    """Return the ids of the deliveries that the violation's causes name.
+
+    The receiver ignored such a message, so the ranking of steps would not select its delivery.
+    """
     violation = next(found for name, found in failures(run) if name == kind)
     with suppress(Exception):  # `with_causes` meets the same error, and reports it
         causes = find_causes(run, violation, events)
@@ -32,6 +35,6 @@ def with_causes(known: Explanation, run: RunResult, events: LazyEvents, caveat: 
         stated = f"Cause: {'; '.join(one.text for one in causes)}"
         others = (note for note in known.notes if note != caveat)
         return replace(known, causes=causes, notes=(stated, *others))
-    # A refusal among the steps has a cause, but need not be that of the violation.
+    # A refusal among the steps has a cause, but that need not be the violation's cause.
     last = explain_refusals(run, events, [step.event for step in known.steps])[-1:]
     return replace(known, causes=(*last,), notes=(*(one.text for one in last), *known.notes))

@@ -43,6 +43,7 @@ class Chain:
         ]
         values = (spellings - found.servers for spellings in found.values[:_MAX_VALUES])
         self.writes = [number for value in values for number in self._last_write(value)]
+        # Add the last change to an entry of a map or log that the violation is about.
         self.writes += [
             number
             for number, one in found.pool.items()
@@ -98,7 +99,11 @@ class Chain:
         return [event for event in hits if not is_idle_pause(self._found, event)]
 
     def _fault_steps(self, hits: Iterable[list[Event]]) -> Iterator[int]:
-        """Yield the faults on each node. Of many, yield a node's last crash and last pause."""
+        """Yield up to `_MAX_FAULTS` fault events, with the restart that follows each crash.
+
+        If the run has more faults than that, consider only each node's last crash and last pause,
+        or its last fault if it has neither.
+        """
         are_few = len(self._found.faults.began) <= _MAX_FAULTS
         ranked: list[tuple[bool, int, int]] = []
         for place, events in enumerate(hits):

@@ -1,4 +1,4 @@
-"""Names the defaults of a failing run that release 0.5 had otherwise.
+"""Names the defaults that a failing run uses and that had other values in release 0.5.
 
 A scenario that held under 0.5 may fail only because of them, and no step shows that.
 """
@@ -59,12 +59,13 @@ def _detector_defaults(process: Any, checked: set[str | None]) -> Iterator[str]:
     spec = spec_of(type(process))
     for part in spec.inner:
         yield from _detector_defaults(getattr(process, part), checked)
-    if "detectors" not in spec.params:  # which also saves the imports
+    if "detectors" not in spec.params:  # returning here also avoids the imports below
         return
     from splitbrain.protocols.detectors.gossip_heartbeat import GossipHeartbeat
     from splitbrain.protocols.detectors.heartbeat import PushHeartbeat, default_grace_us
 
-    if not isinstance(process, PushHeartbeat) or isinstance(process, GossipHeartbeat):  # new in 0.6
+    # GossipHeartbeat is new in 0.6, so it has no former defaults.
+    if not isinstance(process, PushHeartbeat) or isinstance(process, GossipHeartbeat):
         return
     for name, estimator in process.detectors:
         if checked.isdisjoint((name, None)):
