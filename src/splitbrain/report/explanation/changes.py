@@ -41,7 +41,7 @@ class Change(NamedTuple):
 
 
 def differences(cell: Cell, name: str, old: Any, new: Any) -> Iterator[Change]:
-    """Yield the smallest parts in which two values differ, and a summary of many entries."""
+    """Yield the smallest parts that differ, after a summary if many keys are added or removed."""
     if old == new:
         return
     path, key = cell
@@ -59,7 +59,7 @@ def differences(cell: Cell, name: str, old: Any, new: Any) -> Iterator[Change]:
         return
     if type_name(new) and type_name(new) == type_name(old):
         parts = _differing_fields(old, new)
-        # If most fields change, it is another value, which reads better whole.
+        # An object reads better whole if most of its fields change. The `- 1` skips the key "$".
         if len(parts) == 1 or 2 * len(parts) < len(new) - 1 or has_containers(new):
             for field in parts:
                 inner = (f"{path}.{field}", None) if key is None else cell
@@ -114,7 +114,7 @@ def _without(items: list[Any], others: list[Any]) -> list[Any]:
 
 
 def describe_change(change: Change, text: Callable[[Any], Phrase], is_aside: bool) -> Phrase:
-    """Word a change, formatting values with ``text``. An aside omits a long old value."""
+    """Describe a change, formatting values with ``text``. ``is_aside`` omits a long old value."""
     name = change.name
     if change.part:
         edits = (("loses", change.old), ("gains", change.new))

@@ -63,7 +63,7 @@ class FaultIndex:
         elif kind == "drop" and (index := decode_drop_reason(event["reason"]).fault) is not None:
             found = [fault for fault in earlier if fault["fault"] == index][-1:]
         elif kind == "timer" and event["cause"] is None and (resets := self._resets_at(event)):
-            found = resets  # a program meets a reset in the step of a timer that nobody has set
+            found = resets  # a connection reset reaches a program as a timer step with no cause
         elif event.get("kernel") or (kind == "drop" and event["reason"] == "destination down"):
             outage = self.outage_before(event)
             return outage and self.behind(outage)
@@ -80,7 +80,8 @@ class FaultIndex:
         A slowdown or a reset has no event on the node, so its ``fault`` event stands for it.
         """
         own = (one for one in reversed(self._hits) if one["node"] == node)
-        firsts = {fault["id"]: one for one in own if (fault := self.behind(one))}  # not their ends
+        # Keep only each fault's first event on the node, since a later one may be the fault's end.
+        firsts = {fault["id"]: one for one in own if (fault := self.behind(one))}
         hits = [*firsts.values()]
         for fault in self.began:
             entry = self._entry(fault)
@@ -145,7 +146,8 @@ class FaultIndex:
     def _may_cause(self, fault: Event, event: Event) -> bool:
         """Return whether a fault of the right kind was in force on the event's node or link."""
         index, node, entry = fault["fault"], event["node"], self._entry(fault)
-        # A fault on single messages is healed just before the last of them is recorded.
+        # A fault on single messages heals just before the trace records its last message, so a
+        # fault still counts at the instant of its heal.
         ends_us = fault["t"] if "fire" in entry else self._healed.get(index, event["t"])
         keys = {*entry, entry.get("does")}
         if ends_us < event["t"] or "disk" in entry or _PLAN_KEYS[event["kind"]].isdisjoint(keys):
@@ -163,7 +165,7 @@ class FaultIndex:
         )
 
     def _may_name(self, target: Any, node: str) -> bool:
-        """Return False only if a target lists other nodes. One such as ``leader`` may be any."""
+        """Return whether a target may include a node. A role such as ``leader`` may be any node."""
         names = target if isinstance(target, list) else [target]
         return node in names or any(name not in self._nodes for name in names)
 

@@ -37,7 +37,7 @@ def _answering_step(found: Candidates, operation: WitnessOperation) -> list[int]
         step = pool[step.event["cause"]]
     if not is_relay(found, step):
         return [step.event["id"]]
-    return [operation.completed] if operation.outcome == "ok" else []  # it answered by itself
+    return [operation.completed] if operation.outcome == "ok" else []  # no other node answered
 
 
 def direct_cause(found: Candidates) -> list[int]:
@@ -62,7 +62,10 @@ def _overwrite(found: Candidates, number: int, spellings: set[Fact], last: int) 
 
 
 def last_changes(found: Candidates, answers: list[int], last: int) -> list[int]:
-    """Return the last changes of the offending state, at the suspects and the last to answer."""
+    """Return up to three steps, each the last in which its node changed the offending state.
+
+    Only the suspects count, and the node that ran the last of the steps in ``answers``.
+    """
     nodes = found.suspects | {found.pool[number].event["node"] for number in sorted(answers)[-1:]}
     latest = {
         one.event["node"]: number
@@ -82,7 +85,7 @@ def last_sightings(found: Candidates, last: int, changes: list[int]) -> list[int
     """Follow a value that is missing at the event ``last`` to where it was last seen.
 
     Returns the last steps of up to two servers that had the value, and the steps and crashes that
-    then erased it. Without those, a value that one of the last ``changes`` stored is not missing.
+    then erased it. A value is skipped if nothing erased it and a step in ``changes`` mentions it.
     """
     present = () if found.is_stalled or last not in found.pool else found.pool[last].facts
     for spellings in (one for one in found.values if one.isdisjoint(present)):
@@ -104,7 +107,7 @@ def last_sightings(found: Candidates, last: int, changes: list[int]) -> list[int
 
 
 def was_missed(found: Candidates, drop: EventFacts) -> bool:
-    """Return whether a node that went wrong never got a dropped message about the violation.
+    """Return whether a dropped message mattered to the violation, and no copy of it arrived.
 
     On a lossy link, many messages about a key are lost without harm, and most are sent again.
     """
@@ -148,7 +151,7 @@ def context(found: Candidates, answers: list[int]) -> Iterator[int]:
         event = found.pool[number].event
         if event["kind"] == "message" and event["cause"] in found.pool:
             yield event["cause"]
-    for sender in direct_cause(found):  # what left it in the state in which it sent that
+    for sender in direct_cause(found):  # add the previous write to the state that it changed
         writes = _other_writes(found, sender, found.pool[sender].cells)
         yield from [number for number in writes if number < sender][-1:]
     if found.named:
@@ -178,7 +181,10 @@ def _new_leaders(found: Candidates) -> list[int]:
 
 
 def missed_chances(found: Candidates) -> Iterator[int]:
-    """Yield the first message of each type that could have ended a stall, or else the last."""
+    """Yield, for each suspect and message type, a delivery that could have ended a stall.
+
+    This is the first delivery after the stall began or, if there is none, the last one before.
+    """
     firsts: dict[Hashable, int] = {}
     for number, one in found.pool.items():
         event = one.event

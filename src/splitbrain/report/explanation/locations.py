@@ -39,7 +39,8 @@ def with_locations(
 ) -> Explanation:
     """Add the locations of the steps to a run's explanation.
 
-    ``repeat`` runs it again, given ``prepare``. Without it, a class's step has its handler's line.
+    ``repeat(prepare=...)`` reruns the scenario, to trace which line of a process class acted in
+    each step. If ``repeat`` is None, such a step points to a line of its handler instead.
     """
     shown = [events[step.event] for step in explanation.steps]
     found = locate_steps(run, shown)
@@ -103,7 +104,7 @@ def raising_line(run: RunResult) -> Location | None:
 
 
 def _frames(run: RunResult) -> Iterator[tuple[Location, bool]]:
-    """Yield the frames outside splitbrain and the standard library, and if each is the user's."""
+    """Yield the exception's user and third-party frames, each with whether it is the user's."""
     processes = [node.process for node in run.cluster.nodes.values()]
     error = run.error and run.error.__cause__
     while error is not None:

@@ -30,7 +30,7 @@ def replay_steps(
     A collection or an object that a restart rebuilds is compared with its value before the crash.
     """
     state, changes = StateReplay(initial_states), {number: list[Change]() for number in chosen}
-    # What a disk lost is recorded with the recovery, and shown with the restart that it causes.
+    # The trace records a disk's losses in the `recover` event. Show them in the `start` after it.
     starts = (event for number in chosen if (event := found.events[number])["kind"] == "start")
     shown_in = {event["cause"]: changes[event["id"]] for event in starts} | changes
     # While a wrong result travels to its client, the servers may move on to a correct state.
@@ -55,6 +55,7 @@ def replay_steps(
             held = before_crash.get(field, ABSENT)
             # Of a collection or an object, only the parts that did not come back are of interest.
             spans_crash = is_reset and kind != "crash" and isinstance(held, dict | list)
+            # Do not list the field as lost in the crash if it came back, or if this step shows it.
             if spans_crash and crash in changes and (number in shown_in or held == new):
                 changes[crash][:] = [one for one in changes[crash] if one.field != field]
             was = held if spans_crash else was

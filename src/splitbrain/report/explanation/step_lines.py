@@ -20,7 +20,7 @@ from splitbrain.sim.cluster.recorder import SendEffect
 from splitbrain.sim.cluster.state_diff import has_changed
 
 _SEEDED_BUGS = "splitbrain/protocols/seeded_bugs/"
-_MAX_LINES = 20_000  # of one step; tracing is slow, and the watchdog would take it for a hang
+_MAX_LINES = 20_000  # per step; tracing more is so slow that the watchdog would report a hang
 
 Lines = dict[str | int | None, SourceLine]
 """The line that last changed each field, and the line of each effect by its index in the trace.
@@ -48,7 +48,7 @@ def trace_steps(steps: Collection[int], nodes: Collection[str], cluster: Cluster
     for name in (name for name in nodes if name in cluster.nodes):
         context = cluster.instrument_node(name)
         listener = context.listener
-        # The plan's faults already refer to this object, so it cannot be replaced.
+        # Change the context's class in place, because the plan's faults already refer to it.
         context.__class__, context.listener = _TracingContext, listener
 
 
@@ -80,9 +80,10 @@ class _TracingContext(InstrumentedContext):
 class _Tracer:
     """Attributes each change and effect to the innermost line of user code that decided it.
 
-    A helper that was given the message or the new value only passed it on, so its caller counts.
-    A bundled protocol acts on behalf of the last line of a subclass that ran, if there is one: an
-    override that only returns a value would otherwise never be named.
+    If a helper function received the message or the new value as an argument, it only passed that
+    on, so the line of its caller is reported. A line of a bundled protocol is replaced by the last
+    line that ran in the user's subclass, if any. Otherwise an override that only returns a value
+    would never be reported.
     """
 
     def __init__(self, context: _TracingContext, lines: Lines) -> None:
@@ -104,7 +105,7 @@ class _Tracer:
 
     def _on_line(self, frame: FrameType, kind: str, _: object) -> Callable[..., Any]:
         call = self._stack[-1]
-        # From Python 3.12 on, each round of a comprehension is such an event too.
+        # From Python 3.12 on, each round of a comprehension repeats the `line` event. Skip those.
         if kind != "line" or frame.f_lineno != call.line.line:
             self._attribute()
             self._count += 1

@@ -114,7 +114,7 @@ class StepWriter:
         )
 
     def _trigger(self, event: Event, sent_us: int | None) -> tuple[str, tuple[str, ...]]:
-        """Return a step's action, or else its `Step.action_parts` if it has a label."""
+        """Return (action, ()), or ("", `Step.action_parts`) if the action includes the label."""
         if event["kind"] == "start":
             return "restarts" if self._is_restart(event) else "starts", ()
         if event["kind"] == "timer" and not event.get("kernel"):
@@ -185,7 +185,8 @@ class StepWriter:
         changes = self._shown_changes(event)
         is_witness = number in self._found.named
         is_restart = self._is_restart(event) or number in self._chain.faults
-        # Observations usually say what matters, unless the check or the chain names the change.
+        # A step's observations usually say more than its changes. So a relevant change is essential
+        # only if the chain or the check names it, or if the step emitted no observation.
         is_link = number in self._chain.writes or self._found.changes_field(one) or not one.observed
         is_link = is_link and any(map(self._relevance, changes))
         for is_durable in (True, False):
@@ -253,7 +254,8 @@ class StepWriter:
         outputs = [n for n, effect in enumerate(effects) if "send" in effect or "reply" in effect]
         left_before_crash = decode_messages_out(why)
         stopped = outputs[left_before_crash:]
-        # That count leaves out what a node without a disk had sent before it triggered the crash.
+        # `left_before_crash` omits what a node without a disk sent before it triggered the crash.
+        # So count an output as stopped only if it follows the last one that reached the network.
         arrived = [n for n in stopped if self._found.has_left(step, n)]
         stopped = [n for n in stopped if n > max(arrived, default=-1)]
         return [effect for n, effect in enumerate(effects) if n not in stopped], len(stopped)
@@ -268,7 +270,7 @@ class StepWriter:
         return [item for item in items if item in ranked]
 
     def _list(self, items: list[_Item], limit: int) -> tuple[list[Phrase], str]:
-        """Word the ``limit`` most relevant items, and count the rest, as in " and 2 more"."""
+        """Format the ``limit`` most relevant items, and count the rest, as in " and 2 more"."""
         texts = (
             Phrase.join([item.before, self._text(item.value, _PAYLOAD), item.after])
             for item in self._most_relevant(items, limit)
@@ -292,7 +294,7 @@ class StepWriter:
     def _list_changes(
         self, changes: list[Change], lost: bool = False, room: int = _CHANGES
     ) -> Effect:
-        """List at most two changes of each field while there is room, and then other fields."""
+        """List up to two changes per field while there is room, then name the omitted fields."""
         items: list[Phrase] = []
         shown = Counter[str]()
         changes = sorted(changes, key=self._order)
