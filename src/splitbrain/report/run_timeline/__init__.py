@@ -6,9 +6,10 @@ repairs divide the run into periods, and the similar facts of one period share a
 
 A timeline has at most 12 lines, and ends at the first violation. If more happens than fits, similar
 events are counted instead of listed, and repeated or neighbouring faults share a line. What is
-notable follows the protocol's time scale, never the duration: a doubt of more than three round
-trips, and an outage of more than ten times the usual latency. Operations are listed only if there
-are at most eight. Undocumented observations appear with their class names and scalar fields.
+notable depends on the protocol's time scale, never on the run's duration: a node in doubt for more
+than three round trips, and an outage of more than ten times the usual latency. Operations are
+listed only if there are at most eight. Undocumented observations appear with their class names and
+scalar fields.
 """
 
 from __future__ import annotations
@@ -62,7 +63,7 @@ def timeline(run: RunResult, max_lines: int = MAX_LINES) -> Timeline:
 
 
 def stored_timeline(record: RunRecord, result: Mapping[str, Any] | None) -> Timeline:
-    """Return the timeline of a stored run. Only the line of its violation is taken as stored."""
+    """Rebuild the timeline of a stored run. Only the violation's line comes from ``result``."""
     result = result or {}
     entries = read_part(result, "timeline", list[Entry]) or ()
     last = next((one for one in entries if one.kind == "violation"), None)
@@ -110,9 +111,9 @@ def read_facts(
 
     Args:
         record: The run.
-        until_us: The time after which nothing is told; by default the end of the run.
+        until_us: The time after which facts are omitted; by default the end of the run.
         is_detailed: Whether to include routine events, for a page that plays the run.
-        is_over: Whether the run has ended, so that its results can be told.
+        is_over: Whether the run has ended, so that its final results can be included.
     """
     is_complete = until_us is None
     until_us = record.end_us if until_us is None else until_us
@@ -186,9 +187,11 @@ def _order(late: Container[tuple[int, str]], fact: Fact) -> tuple[int, int]:
 def summarize(facts: list[Fact], max_lines: int) -> list[list[Fact]]:
     """Group facts into lines, giving up the least useful detail until they fit."""
     starts = sorted({fact.at_us for fact in facts if fact.kind in _RANKS})
+    # A topic is a (period, `describe`) pair. A merged topic gets one line; None merges all topics.
     merged: set[Hashable] = set()
     detectors = [fact for fact in facts if fact.kind == "detector"]
-    apart = detectors if len(detectors) <= max_lines // 3 else []  # the point of a comparison
+    # Comparing detectors is the point of such a run, so each keeps its own line if there is room.
+    apart = detectors if len(detectors) <= max_lines // 3 else []
 
     def lines() -> list[list[Fact]]:
         def line_of(fact: Fact) -> Hashable:

@@ -133,7 +133,8 @@ def fault_facts(
 ) -> Iterator[Fact]:
     """Yield each fault, followed by its repair if it had one, and the exits of programs.
 
-    A partition that has blocked nothing is told only in detail: a teacher may just have drawn it.
+    A partition that has blocked nothing is included only with ``is_detailed``, because in a
+    playground a teacher may just have drawn it.
     """
     name, end_us = partial(_name, role_at), record.end_us
 
@@ -185,7 +186,7 @@ def fault_facts(
 
 
 def is_fact_of(fact: Fact, usage: Usage) -> bool:
-    """Return whether a fact of `fault_facts` tells of a fault that began at the same time."""
+    """Return whether a fact of `fault_facts` describes this fault, given equal start times."""
     if not isinstance(usage.fault, (f.Crash, f.Restart, f.Pause)):
         return fact.key == usage.index
     labels = ("pause",) if isinstance(usage.fault, f.Pause) else ("crash", "clean stop")
@@ -208,7 +209,7 @@ def _describe_fault(usage: Usage, name: Callable[[Sequence[str]], str]) -> str:
         times_out = "times out" if len(usage.targets) == 1 else "time out"
         return f"{format_nodes(usage.targets)} {times_out} early ({fault.type})"
     chosen = ""
-    if usage.has_failed_write:  # a traced command needs no option for that
+    if usage.has_failed_write:  # a traced command gets ENOSPC even without the option `enospc`
         fault = replace(fault, enospc=True)
     elif isinstance(fault, f.Disk) and fault.kind == "full" and usage.touched:
         fault, chosen = replace(fault, enospc=False), FULL_DISK_CRASH

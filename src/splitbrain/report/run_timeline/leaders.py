@@ -103,7 +103,7 @@ def _describe_leaders(facts: Sequence[Fact]) -> str:
 def election_facts(
     record: RunRecord, groups: Sequence[Sequence[Leadership]], is_detailed: bool
 ) -> Iterator[Fact]:
-    """Yield the candidacies in terms that nobody won, and in detail the others too."""
+    """Yield the candidacies in terms that nobody won, or all of them with ``is_detailed``."""
     group_of = record.group_of
     won = {(group_of.get(one.node), one.term) for own in groups for one in own}
     candidacies, listed = [], set()
@@ -117,7 +117,7 @@ def election_facts(
                 won.add((group_of[one.node], one.term))
     for one, until_us in candidacies:
         fact = Fact(one.at_us, "election", _describe_failed_elections, (one.node,), data=one.term)
-        # The roles of a node with a twin are not followed, and it may have won.
+        # The roles of Byzantine nodes are not tracked, so one of them may have won the term.
         if (group_of[one.node], one.term) not in won and not record.byzantine:
             yield replace(fact, key=group_of[one.node], until_us=until_us, is_period=True)
         elif is_detailed:
@@ -129,7 +129,7 @@ def election_facts(
 
 
 def _refusal_facts(record: RunRecord, candidacies: Container[tuple[str, int]]) -> Iterator[Fact]:
-    """Yield the votes that some candidates, given with their terms, were refused by a rule."""
+    """Yield the votes that a voting rule denied to ``candidacies``, which are (node, term)."""
     requests = {
         event["id"]: event
         for event in record.events_with(b'"last_log_term":')

@@ -44,7 +44,7 @@ _MIN_LASTING_FAILURES = 3
 
 
 class _Extent(NamedTuple):
-    """When an outage began, and its ``failures`` if its one client was idle between them."""
+    """When an outage began. ``failures`` is a count only if the client idled between failures."""
 
     from_us: int
     failures: int | None = None
@@ -77,7 +77,7 @@ def outage_facts(
     """
     calls, operations = _requests(record)
     if is_detailed and len(operations) <= MAX_DETAILED_OPERATIONS:
-        return  # each has its own line
+        return  # each operation has its own line
     found = _Outages(record, operations, fault_times)
     if any(one.kind != "ok" for one in operations) and not has_aborts:
         named = zip(calls, operations, strict=True)
@@ -95,7 +95,7 @@ class _Outages:
         self, record: RunRecord, operations: Sequence[ClientOperation], fault_times: Sequence[int]
     ) -> None:
         self._operations, self._fault_times, self._end_us = operations, fault_times, record.end_us
-        # The light load that extends a run leaves gaps of its own.
+        # The check `recovers` may extend a run with a light load, whose gaps are not outages.
         self._load_end_us = record.untraced.extended_us or record.end_us + 1
         self._whole = _outages(record, operations)
         self._successes = sorted(
@@ -110,7 +110,7 @@ class _Outages:
         return [gap for gap in gaps if gap.from_us < self._load_end_us]
 
     def _is_overtaken(self, from_us: int, to_us: int) -> bool:
-        """Return whether two requests began and succeeded within a period.
+        """Return whether at least two requests began and succeeded within a period.
 
         The successes of earlier requests do not count: behind a backlog, everyone waits in turn.
         """
@@ -193,7 +193,10 @@ class _Outages:
             yield self._after_fault(fact, gap, _Extent(gap.from_us, is_mostly_idle=is_idle))
 
     def _after_fault(self, fact: Fact, gap: Gap, extent: _Extent) -> Fact:
-        """List an outage after its fault, although it begins at the last success before it."""
+        """Move an outage to the time of the first fault in its first tenth, if there is one.
+
+        A gap begins at the last success, so the outage would otherwise be listed before its cause.
+        """
         soon_us = gap.from_us + ((fact.until_us or gap.to_us) - gap.from_us) // 10
         first, last = (bisect_left(self._fault_times, at) for at in (gap.from_us, soon_us))
         at_us = self._fault_times[first] if first < last else gap.from_us

@@ -44,8 +44,9 @@ class Separations:
         for number, peer in suspicions:
             peers_at.setdefault(number, []).append(peer)
         senders: dict[int | None, str] = {}
-        broken: dict[tuple[str | None, str | None], Usage] = {}  # since the first heard the second
-        has_answers = False  # if so, a lost request silences the peer too
+        # By (node, peer): the first partition to drop a message since the node last heard the peer.
+        broken: dict[tuple[str | None, str | None], Usage] = {}
+        has_answers = False  # whether nodes reply to messages; then a lost request silences a peer
         lines = self._record.all_lines or self._record.lines
         for one in map(msgspec.json.Decoder(_Event).decode, islice(lines(), 1, None)):
             has_answers |= one.src is not None and senders.get(one.cause, "") == one.node
@@ -67,7 +68,8 @@ class Separations:
     def find(self, event: int, at: int, node: str, peer: str) -> Usage | None:
         """Return the partition that dropped their messages since the node last heard the peer.
 
-        If news is relayed, or there is no trace, return the one that lies between them now.
+        If suspicions spread through third nodes, as in gossip, or if there is no trace, return the
+        partition that separates the two nodes at the time ``at``.
         """
         if self._is_direct:
             return self._dropped_by.get((event, peer))

@@ -53,7 +53,7 @@ class Untraced(msgspec.Struct, omit_defaults=True):
         extended_us: The time from which the check ``recovers`` extended the run.
         groups: The protocol and the nodes of each group, if there are several.
         commands: When each administrative command began, and its text, by node.
-        leaders: The leader events by ``role``, which may be a property.
+        leaders: The leader events derived from ``role``, which the trace lacks if it is a property.
         needs_began: False if ``watch`` reports decisions, which may come without ``Began``.
         lost_steps: The steps that emitted an observation and never became durable; None if no node
             has a disk, or the result does not tell.
@@ -88,7 +88,7 @@ class RunRecord:
         nodes: The scenario's nodes, without its clients.
         end_us: The end of the run.
         untraced: What the trace does not show.
-        lines: Returns the trace's lines, header first; none if the run was not recorded.
+        lines: Returns the trace's lines, header first; empty if the run was not recorded.
         initial_states: Returns the states to which the trace's deltas apply.
         stream: The notable observations of durable steps, and the node events, in order.
         history: The client operations in invocation order.
@@ -194,7 +194,7 @@ def record_run(run: RunResult) -> RunRecord:
 
 
 def untraced_of(run: RunResult) -> Untraced:
-    """Return what the trace of a run does not show. It is collected once, as it reads the trace."""
+    """Return what a run's trace does not show. This reads the trace, so the result is cached."""
     if Untraced not in run.known:
         run.known[Untraced] = _collect_untraced(run)
     untraced: Untraced = run.known[Untraced]
@@ -313,7 +313,8 @@ def _read_events(record: RunRecord, header: Mapping[str, Any], result: Mapping[s
     usage: dict[int, Usage] = {}
     visitors: set[str] = set()  # twins and administrative commands, whose stops are no faults
     stopping: set[str] = set()
-    unreported: dict[int, Usage] = {}  # by event id; only the events they cause show their targets
+    # Faults with no stored effects, by event id. Their targets come from the events they cause.
+    unreported: dict[int, Usage] = {}
     for event in record.events_with(*texts):
         at, node, kind, number = event["t"], event["node"], event["kind"], event["id"]
         replay.apply(event)

@@ -1,6 +1,6 @@
 """Folds the repetitions of a fault into one fact.
 
-A stored plan lists repetitions one by one, so they are recognized by being alike.
+A stored plan lists repetitions one by one, so they must be recognized by their similarity.
 """
 
 from __future__ import annotations

@@ -49,7 +49,7 @@ class Overwrite(NamedTuple):
 
 
 class LateCopy(NamedTuple):
-    """The step in which ``by``, in a later ``term`` than an entry's, brought it to a majority."""
+    """The step in which ``by``, in ``term``, copied an entry of an earlier term to a majority."""
 
     at_us: int
     by: str
@@ -67,10 +67,10 @@ class States:
     roles: list[RoleChange] = field(default_factory=list)
     overwrites: list[Overwrite] = field(default_factory=list)
     commits: list[tuple[int, str, int]] = field(default_factory=list)
-    log_ranges: dict[str, range] = field(default_factory=dict)  # the indexes that each holds last
+    log_ranges: dict[str, range] = field(default_factory=dict)  # each node's final log indexes
     installed: set[str] = field(default_factory=set)  # the nodes that received a snapshot
     late_copies: dict[tuple[int, int, int], LateCopy] = field(default_factory=dict)
-    has_sliced_logs: bool = False  # then the indexes of their entries are unknown
+    has_sliced_logs: bool = False  # a log was compacted by slicing, so its indexes are unknown
 
 
 class _Delta(TypedDict, total=False):
@@ -94,7 +94,7 @@ class _Step(msgspec.Struct):
 
 
 def _read_steps(lines: Iterable[bytes]) -> Iterator[_Step]:
-    """Decode events, and call the log that ``watch`` reads ``log``, like any other."""
+    """Decode events, and rename the field ``raft_log``, which ``watch`` records, to ``log``."""
     for step in map(msgspec.json.Decoder(_Step).decode, lines):
         if step.delta and "raft_log" in step.delta:
             step.delta["log"] = step.delta.pop("raft_log")
@@ -250,7 +250,7 @@ class _Reader:
             if term is not None and term != _entry_term(successor):
                 lost.append((index, term, successor))
         # A log that is a tuple may be compacted by slicing, which shifts its entries and so looks
-        # like an overwrite. It is one only if the message brought the first replacing entry.
+        # like an overwrite. It is a real overwrite only if the message carries the first new entry.
         first_successor = next((successor for _, _, successor in lost), None)
         if isinstance(change, list) and not _message_carries(step, first_successor):
             self._sliced.add(node)

@@ -51,7 +51,8 @@ def find_detectors(record: RunRecord) -> tuple[str, ...]:
 def suspicion_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
     """Yield suspicions, forgotten peers, and returns of trust in nodes that were down or apart.
 
-    A suspicion of a live peer before both have booted is the detector's initial state, and no news.
+    A suspicion of a live peer is omitted if it begins as the node boots, or before the peer's first
+    boot, because it is only the detector's initial state.
     """
     detectors, boots = find_detectors(record), record.boots
     down = group_by((stop for stop in stops if stop.kind != "pause"), lambda stop: stop.node)

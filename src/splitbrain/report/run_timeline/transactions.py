@@ -42,7 +42,7 @@ if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
 
 _LONG_DOUBT = 3
-"""A doubt is notable if it lasts more than this many round trips."""
+"""A period in doubt is notable if it lasts more than this many round trips."""
 
 
 class Transactions:
@@ -50,8 +50,8 @@ class Transactions:
 
     Attributes:
         found: The transactions by id, in the order in which they began.
-        names: The name of each: its id if that is a string or a number, and otherwise T1 for the
-            first that was invoked, whether or not that one began.
+        names: Each transaction's name: its id if that is a string or an integer, and otherwise T1,
+            T2, … in the order of invocation. An invocation that never began also uses up a number.
     """
 
     def __init__(self, record: RunRecord) -> None:
@@ -63,7 +63,7 @@ class Transactions:
         try:
             needs_began = record.untraced.needs_began
             self.found = collect_transactions(readable, record.byzantine, needs_began=needs_began)
-        except TypeError:  # users' observations whose fields only share the names
+        except TypeError:  # a user's observations may have the documented fields, with other types
             self.found = {}
         invocations = self._match_invocations()
         calls = {type(one.call) for one in invocations.values()}
@@ -94,7 +94,7 @@ class Transactions:
             queue = waiting.get(one.coordinator, [])
             place = bisect_left(queue, one.began_us, key=lambda call: call.invoked_us)
             if place == len(queue) or queue[place].invoked_us > one.began_us:
-                # A paused node begins later, and in the order of invocation.
+                # No call came at that instant. A paused node begins its calls late, in order.
                 waited = (n for n in range(place) if self._waited(queue[n], one.began_us))
                 place = next(waited, -1)
             if place >= 0:
@@ -118,8 +118,8 @@ class Transactions:
 
         Args:
             fault_times: When the faults began, in order.
-            until_us: The end of the story, which is earlier than the run's after a violation.
-            is_detailed: Whether to tell what is routine too, such as a short doubt.
+            until_us: The end of the timeline: the first violation, or else the end of the run.
+            is_detailed: Whether to include routine facts, such as a short period in doubt.
         """
         for call, name in self._refused:
             text = f"{name or format_call(call.call)[1]} does not begin: {call.node} is down"
@@ -166,7 +166,7 @@ class Transactions:
                 key = name, commit, src
                 yield Fact(at, "doubt", _describe_resolutions, (node,), name, key, data=at - since)
             if is_detailed or not is_told:
-                if until is None and not is_detailed:  # tell it after the fault that prolongs it
+                if until is None and not is_detailed:  # list it after the fault that prolongs it
                     later = fault_times[bisect_left(fault_times, since) :][:1]
                     since = next((at for at in later if at <= since + threshold_us), since)
                 yield Fact(
@@ -179,7 +179,7 @@ class Transactions:
     def _unasked_facts(
         self, doubts: Sequence[tuple[Any, str, int, int | None]], until_us: int
     ) -> Iterator[Fact]:
-        """Yield the nodes that stayed in doubt without a word to a reachable peer that voted no."""
+        """Yield the nodes that stayed in doubt and never asked a reachable peer that voted no."""
         for tx, node, since, until in doubts:
             end = until_us if until is None else min(until, until_us)
             voters = [
@@ -211,7 +211,7 @@ class Transactions:
         """Return the usual time from asking a remote participant until its vote arrives."""
         counted, voted = [], []
         for one in self.found.values():
-            if not one.participants:  # then its first vote may be the first that is known of it
+            if not one.participants:  # a watched transaction may first be seen at its first vote
                 since_us = min([one.began_us, *one.yes.values()])
                 voted += [at - since_us for at, *_ in one.decided[-1:]]
                 continue
@@ -268,7 +268,7 @@ class Transactions:
             if commit:  # a crash erased the vote, or the protocol ignores it
                 text = f"{votes} on {name}"
                 yield Fact(no_us, "transaction", _describe_conflicts, (*voters,), text, one.tx)
-            else:  # it needs nobody's consent, so the transaction is aborted from now on
+            else:  # a no vote is a unilateral abort, so the transaction aborts at that vote
                 events = (one.refused[voter][1] for voter in voters if voter in one.refused)
                 causes = tuple(locks[event] for event in events if event in locks)
                 reason = votes + self._describe_lock(causes[0], voters) if causes else votes
