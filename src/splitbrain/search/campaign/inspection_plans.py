@@ -1,9 +1,9 @@
 """Lets a campaign explain the failure of a program with one more run instead of three.
 
 An explanation needs a trace, then the values of ``node.app``, and then the lines of the steps that
-it selects from those. A worker repeats a failure anyway, to confirm it. For its first seed of each
-kind, it records that repetition and selects the steps. The campaign's own run, which shows whether
-the failure repeats in another process, can then record everything at once.
+it selects from those. A worker reruns a failing seed anyway, to confirm the failure. For its lowest
+seed with each kind of failure, the worker records that rerun and selects the steps. The campaign
+also reruns the seed, to see whether it fails in another process, and can then record all three.
 """
 
 from __future__ import annotations
@@ -55,7 +55,8 @@ def plan_inspection(run: RunResult, campaign_id: str, limit_s: float) -> Inspect
     kinds = [kind for kind, _ in failures(run) if run.seed <= lowest.get(kind, run.seed)]
     lowest |= dict.fromkeys(kinds, run.seed)
     if kinds and kinds[0] not in NOT_RERUN:
-        # Which seeds come here depends on the worker, so nothing may reach the seed's row.
+        # Which seeds get a plan depends on how they are divided among the workers. So no warning or
+        # error from planning may reach the seed's row, which must be reproducible.
         with warnings.catch_warnings(action="ignore"), suppress(Exception, TimeUp):
             return call_with_timeout(limit_s or math.inf, partial(_plan, run, kinds[0]))
     return None

@@ -6,8 +6,8 @@ earlier releases have only ``verdict`` and ``why``, so every other field is opti
 The runs are inconclusive if none of them tested a required rule (see `RuleCoverage`), or if a
 user's property cannot fail (see `PropertyCoverage`).
 
-A pass with a history check gets a warning if nodes recovered after a success in ten runs, and none
-of them read a value back across a crash.
+A pass with a history check gets a warning if at least ten runs crashed and restarted a node after a
+successful operation, and none of those runs read a value back across a crash.
 
 At most 10 distinct Python warnings are kept per seed, and 100 in all.
 """
@@ -57,7 +57,7 @@ NEMESIS_ACTS = Obligation(
     "check its kinds and targets, or run more seeds",
 )
 RULES_TESTED = Obligation("rules-tested", "required rules")
-_MIN_CRASH_RUNS = 10  # fewer may all lack later activity by chance
+_MIN_CRASH_RUNS = 10  # with fewer runs, all may lack a read after the crash by chance
 _NEVER_READ_BACK = (
     "no value written before a crash was read after the recovery, so lost data would go "
     "unnoticed; read more often, or use more keys"
@@ -155,7 +155,8 @@ def is_vacuous(run: RunResult) -> bool:
 def is_fault_free_seed(run: RunResult) -> bool:
     """Return whether ``nemesis: auto`` left a run without faults on purpose.
 
-    Many checks need a fault. So if such a run is vacuous, it does not count towards the limit.
+    Many checks need a fault, so such a run may be vacuous without counting towards
+    `tolerated_vacuous_runs`.
     """
     scenario = run.scenario
     return (
@@ -276,6 +277,7 @@ class Tally:
             evidence.violate(RUNS_PASS, f"{share}; {_describe(row)}", time_us=at_us)
         if self._properties.problem:
             evidence.undecided(RULES_TESTED, self._properties.problem)
+        # Excuse the vacuous runs that were meant to have no faults, unless no run passed at all.
         excused = self._vacuous_without_faults if counts["ok"] else 0
         is_rare = self._vacuous - excused <= tolerated_vacuous_runs(runs)
         if row := self._first.get("undecided") or (None if is_rare else self._first["unknown"]):

@@ -140,6 +140,7 @@ def with_fewer_repetitions(fault: Fault) -> Iterator[Fault]:
     if fault.after is None:
         return
     count = fault.after.repeat or MAX_REPETITIONS + 1
+    # Try 1, 2, 4, … repetitions, and the counts that are 1, 2, 4, … below the current one.
     steps = [2**power for power in range(count.bit_length())]
     for fewer in sorted({*steps, *(count - step for step in steps)} - {0, count}):
         yield replace(fault, after=replace(fault.after, repeat=fewer))
