@@ -158,8 +158,9 @@ def count_example(result: RunResult, tally: Tally) -> bool:
     undecided = {label: one.why for label, one in checks if one.verdict != "ok"}
     tally.undecided |= undecided
     tally.held |= {label for label, _ in checks if label not in undecided}
-    if result.passed:  # the implicit check has a result only if it does not hold
+    if result.passed:  # the implicit check `recovers` is listed only if it does not hold
         tally.held.add(recovers.NAME)
+    # Release 0.5 could not run local code, so its leniency (`Tally.only_warns`) does not apply.
     if local_names(result.scenario.raw):
         tally.forms.add("0.6")
     in_full = [one.verdict == "ok" and not untested_required_rules(one) for _, one in checks]
@@ -184,7 +185,7 @@ def _no_checks(result: RunResult) -> str:
 
 
 class _InconclusiveRun(LazyRun):
-    """A run that notices whether the test examines it, which makes the example deliberate."""
+    """A run that records whether the test reads its verdict, and so handles it deliberately."""
 
     _tally = Tally()  # for copies, which belong to no test
     _hidden_gap: RunResult | None = None  # the run, if it holds without testing a required rule
@@ -226,7 +227,9 @@ def _run_and_assert(
     try:
         _assert_no_failure(result)
     except Exception as error:
-        if result.error is None:  # the test may catch this, and no other run may test these rules
+        # Count the rules that this run evaluated: the test may catch the error, and this may be
+        # the only run that tests them.
+        if result.error is None:
             row = rule_fields(result)
             tally.rules.add({"evaluated": row["evaluated"]})
             tally.properties.add(row)

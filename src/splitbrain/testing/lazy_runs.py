@@ -2,8 +2,9 @@
 
 The check ``recovers`` extends most runs, but a test must see the state at the scenario's end. A
 snapshot has the history and the nodes' states, and the rest, such as the network, is simulated
-again on demand. If the test has undone a patch by then, that gives another run, and only the
-snapshot is right. So this is left to tests that have neither read nor kept an earlier run.
+again on demand. If the test has undone a monkeypatch by then, the rerun differs, and only the
+snapshot is right. So snapshots are used only for a call of `check` whose earlier runs the test has
+not kept, and whose final state it has never read.
 """
 
 from __future__ import annotations

@@ -227,7 +227,8 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
         loaded = runs.scenario(wanted, _overrides(changes, marked.get("mistake")))
         seeds: tuple[int, ...] = (splitbrain_seed if seed is None else seed,)
         if seed is None and not _seeds_are_given(request.node):
-            # One case for all of them: the test's own assertions may hold only for the first.
+            # Run all of the scenario's seeds in one case, because the test's own assertions may
+            # hold only for the first seed.
             shown = seeds if _reads_the_seed(request.node) else ()
             seeds = tuple(dict.fromkeys((*shown, *loaded.seeds)))
             runs.only_seed = splitbrain_seed
@@ -236,7 +237,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             __tracebackhide__ = True
             result = runs.run_loaded(loaded, number, trace)
             if number == seeds[0] or not result.passed:
-                # Like the record_property fixture, which warns under the default junit_family.
+                # Avoid the record_property fixture, which warns under the default junit_family.
                 request.node.user_properties.extend(runs.properties(result).items())
             if must_pass:
                 request.config.stash[_VACUOUS].add(request.node, result)
