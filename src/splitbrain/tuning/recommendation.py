@@ -95,7 +95,7 @@ class Split(NamedTuple):
 class Candidate:
     """A setting's results. Unless it is ``resolved``, the probes are too far apart to test it.
 
-    A candidate with an ``objection`` may be kept, but nothing is changed to it.
+    A candidate with an ``objection`` may stay as the baseline, but never replaces the baseline.
     """
 
     setting: Setting
@@ -259,7 +259,7 @@ class Tuning:
         return min(
             fit,
             key=lambda one: (
-                one.timeout_us < default_us,  # values that failed below the default go back to it
+                one.timeout_us < default_us,  # prefer a timeout of at least the default
                 rate(one).high > limit,  # prefer proof to an observed rate
                 baseline is not None and one.setting.series != baseline.setting.series,
                 one.detection_us,
@@ -311,7 +311,8 @@ def _assess(
         candidates.append(_evaluate(setting, recording.interval_us, split))
         if progress:
             progress(setting)
-    # A series is placed by its last candidate, because the baseline is replayed out of turn.
+    # Order the series by their last candidates, because the baseline is replayed first, ahead of
+    # the rest of its series.
     places = {one.setting.series: place for place, one in enumerate(candidates)}
     candidates.sort(key=lambda one: (places[one.setting.series], one.detection_us))
     baseline = _find_baseline(candidates)
@@ -341,8 +342,8 @@ def _find_baseline(candidates: Sequence[Candidate]) -> Candidate | None:
 def _object_to_slow(candidates: Sequence[Candidate], goal: Goal) -> tuple[Candidate, ...]:
     """Object to timeouts that hide outages at the price of slow detection of every real crash.
 
-    Most vendors give no upper limit, so this one is ours. It applies above what the default, the
-    link and the pause need, and ``--detect-within`` replaces it.
+    Most vendors give no upper limit, so this one is ours. It leaves room for the default timeout,
+    the link's round trip and the goal's pause. With ``--detect-within``, it does not apply.
     """
     default = next((one for one in candidates if one.setting.default), None)
     if default is None or goal.detection_us:
