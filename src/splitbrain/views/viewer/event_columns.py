@@ -89,7 +89,7 @@ class Columns:
         self.node.append(self.nodes[event.node])
         src, cause = self.nodes[event.src], event.cause
         if self._twins and src >= 0 and cause is not None and len(self.node) > number - cause:
-            src = self.node[cause - number - 1]  # a twin sends under the name of its node
+            src = self.node[cause - number - 1]  # a twin sends under its original's name
         self.src.append(src)
         self.kind.append(self.kinds[event.kind])
         self.type.append(self.types[class_of(event.value)])

@@ -56,7 +56,7 @@ class _Checkpoint(NamedTuple):
 
 
 class _ResumableScan(TraceScan):
-    """A scan that begins without events. ``notable`` has the ids of those that summaries need."""
+    """A scan that begins without events. ``notable`` lists the events that summaries need."""
 
     def __init__(self, header: bytes, beginnings: Mapping[str, Any]) -> None:
         super().__init__(Source(header + b'{"end":{"t":0}}\n', beginnings=beginnings), None, None)
@@ -86,7 +86,7 @@ class _ResumableScan(TraceScan):
             if (
                 event.kind not in _ROUTINE_KINDS
                 or marks & (REPLIES | OBSERVES)
-                or b'"last_log_term":' in line  # a refused vote changes nothing
+                or b'"last_log_term":' in line  # a vote request; a refusal may change no state
                 or (marks & CHANGES and not FOLLOWED_FIELDS.isdisjoint(_decode_changes(line).delta))
             ):
                 self._summarize(event, number, line)
@@ -155,7 +155,8 @@ class GrowingPage:
     def narrate(self, lines: Sequence[bytes], record: RunRecord) -> Narration:
         """Narrate the ``record`` of the run in progress whose trace is ``lines``."""
         notable = self._notable_lines(self._read(lines))
-        needed = lines if Transactions(record).found else notable  # they refer to routine messages
+        # The narration of transactions refers to routine messages, so it needs the whole trace.
+        needed = lines if Transactions(record).found else notable
         record = replace(record, lines=lambda: needed, all_lines=lambda: lines)
         return narrate(record, is_over=False)
 
@@ -164,7 +165,8 @@ class GrowingPage:
         key = scan, last, last and _decode(last).t < end_us  # a heal is narrated once it is past
         if key != self._narration[0]:
             lines = self._notable_lines(scan)
-            if any(b'"lost_writes":' in line for line in lines):  # they are counted in all steps
+            # Finding the steps that a crash lost requires every write, including the routine ones.
+            if any(b'"lost_writes":' in line for line in lines):
                 lines = self._lines
             record = record_trace(lines, end_us, None, scan.initial_states)
             self._narration = key, self.narrate(self._lines, record)
@@ -204,7 +206,7 @@ def _lines_of(lines: Sequence[bytes], first: int) -> Sequence[bytes]:
 
 
 def _count_unchanged(old: Sequence[bytes], new: Sequence[bytes]) -> int:
-    """Count the first events that are equal, apart from what the columns omit of a fault."""
+    """Count the leading events that are equal. Faults and heals need only have equal columns."""
     for number, (before, after) in enumerate(zip(old[1:], new[1:], strict=False)):
         if before != after:
             event = _decode(after)

@@ -23,7 +23,8 @@ Guarantees = Mapping[str, Any]
 def guarantees_data(checks: Sequence[CheckJson], first: Explanation | Witness | None) -> Guarantees:
     """Return the guarantees of ``checks``, as ``result.json`` has them, and the first violation.
 
-    Each of ``listed`` has its ``text``, whether it was tested and ``held``, and ``violated_us``.
+    Each entry of ``listed`` has ``text``, ``held`` (true only if the guarantee was tested and its
+    check passed) and ``violated_us`` (the time of its first violation, or None).
     """
     listed: dict[str, dict[str, Any]] = {}
     for check in checks:  # the results for several rumors or detectors share one guarantee
