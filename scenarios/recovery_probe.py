@@ -156,6 +156,10 @@ class RecoveryProbe:
             return result
         is_implicit = recovers.listed_bound_us(result.scenario) is None
         found = None if is_implicit and not failing else recovery.verdict(result, failing, excused)
+        if self._error is not None and not is_implicit:
+            cause = repr(self._error.__cause__ or self._error)
+            doubt = recovery.doubt_after_error(result, self._owed, cause)
+            found = found if doubt is None else doubt
         recovers.set_result(result, found)
         return result
 

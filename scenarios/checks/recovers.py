@@ -204,6 +204,20 @@ class Recovery:
             summary = f"no {_names(excused)} succeeded in time, but they fail without faults too"
         return evidence.verdict(summary)
 
+    def doubt_after_error(self, run: RunResult, owed: Sequence[type], error: str) -> Result | None:
+        """Return an inconclusive result if ``error`` ended the extension before a type's success.
+
+        The caller has seen an error without the faults too, so this one is not a violation.
+        """
+        served = self._served_types(run)
+        if not (missing := [kind for kind in owed if kind is not ANY and kind not in served]):
+            return None
+        why = (
+            f"no {_names(missing)} succeeded before an exception ended the extension, "
+            f"as one does without the faults: {error}"
+        )
+        return Evidence().lacks(SERVICE_RESUMES, why)
+
     def _types_stuck_in_backlog(self, run: RunResult) -> set[type]:
         unsent = {type(call.call) for call in run.history if call.id in self.backlog}
         return {

@@ -260,6 +260,16 @@ def test_an_exception_in_the_extension_is_the_runs_error():
         sb.run(loaded)
 
 
+def test_a_listed_check_is_inconclusive_if_the_extension_raises_without_faults_too():
+    traffic = {"clients": 1, "until": "900ms"}
+    writes = run(traffic=traffic, checks=[OFF]).cluster.nodes["n1"].process.writes
+    full = {"capacity": writes, "raises_when_full": True}  # the extension's first put raises
+    result = run(traffic=traffic, checks=[{"recovers": {"bound": "5s"}}], **full)
+    verdict = dict(result.checks)["recovers"]
+    assert verdict == "unknown" and "no put succeeded" in verdict.why
+    assert "AssertionError" in verdict.why
+
+
 class Finite(KvGenerator):
     def next_command(self):
         self.left = getattr(self, "left", [self.get(), self.put(), self.get()])
