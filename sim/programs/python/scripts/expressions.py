@@ -41,6 +41,7 @@ class Expression:
     def evaluate(self, given: Mapping[str, object] | None = None) -> Any:
         """Return the value, with the variables ``given``. Call this in the host's context."""
         main, scope = vars(self._overlay.modules["__main__"]), {}
+        crowded = []
         for name in self._names:
             value = main.get(name, ABSENT)
             if value is ABSENT and name not in self._main_only:
@@ -48,11 +49,12 @@ class Expression:
             if name in self._owners and (value is ABSENT or issubclass(type(value), type)):
                 class_name = name if value is ABSENT else value.__name__
                 if live := self._instances.live.get(class_name):
-                    self.crowded_class = class_name if len(live) > 1 else ""
+                    if len(live) > 1:
+                        crowded.append(class_name)
                     value = self._instances.newest(class_name)
             if value is not ABSENT:
                 scope[name] = value
-        self._scope = scope
+        self._scope, self.crowded_class = scope, min(crowded, default="")
         return eval(self._code, {**scope, **given} if given else scope)
 
     def _find_in_modules(self, name: str) -> Any:

@@ -226,6 +226,14 @@ def test_several_instances_give_a_warning(project):
         run(project, script, {"role": "Node.role"})
 
 
+@pytest.mark.parametrize("crowded", ["Node", "Peer"])
+def test_warning_of_several_instances_does_not_depend_on_the_order_of_names(project, crowded):
+    classes = "class Node:\n    role = 'follower'\nclass Peer:\n    role = 'follower'\n"
+    script = f"{classes}objects = Node(), Peer(), {crowded}()"
+    with pytest.warns(UserWarning, match=f"several instances of {crowded}"):
+        run(project, script, {"role": "Node.role and Peer.role"})
+
+
 def test_expression_that_changes_the_state_makes_the_run_inconclusive(project):
     watch = {"role": "role", "term": "next(terms)"}
     script = "role, terms = 'follower', iter(range(10**6))"
