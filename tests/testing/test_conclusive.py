@@ -117,6 +117,9 @@ def test_fails_if_one_of_two_closures_is_idle():
 def test_warns_if_it_reads_something_else():
     assert check(case()).end_us > 0
 
+def test_warns_if_it_only_prints_the_run():
+    print(check(case(LATE)))
+
 @pytest.mark.splitbrain(case(HOLDS))
 def test_fails_without_the_fixture():
     pass
@@ -274,7 +277,7 @@ def test_each_test_has_the_outcome_in_its_name(folder):
         vacuous = "conclusive" in text or "runs nothing" in text
         outcome = ("warns" if "UserWarning" in text else "fails") if vacuous else text or "passes"
         outcomes[f"{case.get('classname')}.{case.get('name')}"] = outcome
-    assert len(outcomes) == 45, done.stdout
+    assert len(outcomes) == 46, done.stdout
     assert {name: one for name, one in outcomes.items() if f"_{one}_" not in name} == {}
     assert "test_user.test_passes_on_its_own_seeds[seed4]" in outcomes
 

@@ -34,7 +34,7 @@ class Tired:
 def active(run, idle=0, undecided=0):
     rule = sb.Obligation("acts", "steps", if_none="nothing happened")
     evidence = sb.Evidence(rule)
-    evidence.count(rule, run.seed not in (1, 2, 4, 3)[:idle])  # seed 3 has no faults
+    evidence.count(rule, run.seed not in (1, 2, 4, 3, 23)[:idle])  # 3 and 23 have no faults
     return evidence.undecided(rule, "too hard") if run.seed == undecided else evidence
 
 def case(seeds="1..8", **parameters):
@@ -52,6 +52,9 @@ def test_fault_free(simulate):
 
 def test_fault_free_in_one_case(simulate):
     simulate(case(seeds="1..12", idle=4))
+
+def test_only_fault_free(simulate):
+    simulate(case(seeds=[3, 23], idle=5))
 
 @pytest.mark.splitbrain(seeds=4)
 def test_undecided(simulate):
@@ -93,6 +96,7 @@ def test_vacuous_seeds_fail_only_beyond_a_quarter(tmp_path, options):
         "test_cases3": {"passed": 5, "skipped": 2, "failure": 1},
         "test_fault_free": {"passed": 8, "skipped": 4},
         "test_fault_free_in_one_case": {"passed": 1},
+        "test_only_fault_free": {"failure": 1},
         "test_undecided": {"passed": 3, "failure": 1},
         "test_few": {"passed": 2, "failure": 1},
         "test_one_case2": {"passed": 1},

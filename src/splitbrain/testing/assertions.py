@@ -206,6 +206,14 @@ class _InconclusiveRun(LazyRun):
             self._tally.ambiguous = True
         return super().__getattribute__(name)
 
+    def __repr__(self) -> str:
+        # The text includes the verdict, but a test that prints it has not handled it.
+        tally = self._tally
+        before = tally.conclusive, tally.handled
+        text = super().__repr__()
+        tally.conclusive, tally.handled = before
+        return text
+
 
 def _run_and_assert(
     scenario: Mapping[str, Any],

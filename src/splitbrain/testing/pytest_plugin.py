@@ -210,6 +210,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
         trace: bool = True,
         **changes: object,
     ) -> RunResult:
+        from splitbrain.scenarios.auto.easy_cases import is_fault_free
         from splitbrain.search.campaign.tally import (
             is_fault_free_seed,
             is_vacuous,
@@ -242,7 +243,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             if must_pass:
                 request.config.stash[_VACUOUS].add(request.node, result)
             if must_pass and seed is None and is_vacuous(result):
-                if is_fault_free_seed(result) and len(seeds) > 1:
+                if is_fault_free_seed(result) and not all(map(is_fault_free, seeds)):
                     return result
                 if is_fault_free_seed(result):
                     request.config.stash[_VACUOUS].skip_if_among_others(request.node, result)
