@@ -10,7 +10,7 @@ only after some list has been seen to lose its first entries.
 
 A log is read after every step. While it only grows, a reading examines the last and the uncommitted
 entries, and a few others in turn. Raft's overwrites reach the last entry, so they are seen at once;
-any other change in place may be noticed late.
+any other change in place may be noticed late, and one inside a field's own list or dict never.
 """
 
 from __future__ import annotations
