@@ -94,9 +94,10 @@ class Cluster:
         self.history: list[OperationRecord] = []
         self.on_complete: list[Completed] = []
         self.lifecycle: list[tuple[int, NodeId, str]] = []
-        # When each `on_start` ran. On a slow, paused or real node, that is after it was started.
+        # When each `on_start` ran. On a slow, paused or real node, it lags the start of the node.
         self.boots: list[tuple[int, NodeId]] = []
-        # When each node of `bootstrap` or `run_at` joined, and its command. Its exit is no crash.
+        # The nodes that run a command of `bootstrap` or `run_at`: when each joined, and its
+        # command. They are meant to exit, so `lifecycle` omits them rather than record a crash.
         self.admin_nodes: dict[NodeId, tuple[int, str]] = {}
         self.last_admin_exit_us = 0
         self.finished: set[NodeId] = set()  # the one-shot clients that have ended, and stay down
@@ -167,7 +168,7 @@ class Cluster:
         self.departed[node] = None
 
     def get_or_create_shared_state(self, create: Callable[[Cluster], T]) -> T:
-        """Return this run's one result of ``create``, for state that several guests share."""
+        """Return ``create(self)``, computed once per run, so that all callers share the result."""
         if create not in self._shared:
             self._shared[create] = create(self)
         return cast(T, self._shared[create])

@@ -61,7 +61,7 @@ class Peers:
         return {id: nodes.pop() for id, nodes in nodes_by_id.items() if len(nodes) == 1}
 
     def _read_settings(self) -> list[dict[str, str]]:
-        """Return, for each argument position and environment variable, a node by its value."""
+        """Return a dict for each argument position and environment variable: value to its node."""
         settings: dict[object, dict[str, str]] = {}
         for node in self.watchers:
             process: Any = self._nodes[node].process
@@ -74,5 +74,6 @@ class Peers:
     def _is_id_setting(self, values: Collection[str]) -> bool:
         """Return whether a setting with these distinct values tells each node its own id."""
         differs_on_every_node = len(self.watchers) > 1 and len(values) == len(self.watchers)
-        # Host names are not ids: a setting may name each node's successor. `find` resolves them.
+        # A setting of host names may give each node another's name, such as its successor's. Read
+        # as ids, they would stand for the wrong nodes, so `find` resolves them as hosts instead.
         return differs_on_every_node and not all(self._find_host(value) for value in values)

@@ -52,6 +52,7 @@ def _record_log_loss_on_recovery(s: Step) -> str | None:
 
     This rule never reports a violation itself.
     """
+    # `before` is None in the first step after a crash, while `earlier` keeps the pre-crash state.
     earlier = s.earlier if s.before is None else None
     if earlier is not None and s.now.log.last_index < earlier.log.last_index:
         s.known.lossy.add(s.node.id)
@@ -185,6 +186,8 @@ def _check_leader_completeness(s: Step) -> str | None:
 def _check_state_machine_safety(s: Step) -> str | None:
     known, log, node = s.known, s.now.log, s.node.id
     commit = s.now.commit_index
+    # Skip the entries that were compared already, unless this step changed them. A restart may
+    # have changed any entry, so compare them all again.
     start = 1 if s.before is None else min(known.compared.get(node, 0), s.last_unchanged_index) + 1
     known.compared[node] = commit
     index = known.record_committed(log, max(start, log.first), min(commit, log.last_index))

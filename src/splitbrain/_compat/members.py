@@ -25,7 +25,7 @@ from splitbrain._compat.raft_bases import methods_that_left, restore_raft_extens
 
 _TABLE = "__former_names__"  # on a base class: the renames that it introduces
 _LINKED = "__linked_names__"  # on each subclass: the (former, current) pairs that apply to it
-_CLASHES = "__clashing_names__"  # likewise, the pairs whose current name the user had taken
+_CLASHES = "__clashing_names__"  # on each subclass: the pairs whose current name the user reuses
 
 
 def register(cls: type, names: Mapping[str, str], keywords: Mapping[str, dict[str, str]]) -> None:
@@ -34,7 +34,7 @@ def register(cls: type, names: Mapping[str, str], keywords: Mapping[str, dict[st
     Args:
         cls: The base class that defines the members.
         names: The current name for each former name.
-        keywords: For each method, by its current name, the same for its parameters.
+        keywords: By a method's current name, the current name for each former parameter name.
     """
     methods = {}
     for old, new in names.items():
@@ -103,13 +103,14 @@ def _add_aliases(cls: type) -> None:
     namespaces = [(base, vars(base)) for base in cls.__mro__[:-1]]
     for old, new, keywords in _rows(cls):
         for base, members in namespaces:
-            if old == new:
+            if old == new:  # only its parameters were renamed
                 _accept_both_keywords(base, new, dict(keywords))
-            elif old not in members:
+            elif old not in members:  # a definition under the current name needs the former one
                 if new in members and not isinstance(members[new], _MethodAlias):
                     setattr(base, old, _MethodAlias(base, (old, new), new, dict(keywords)))
             elif _is_alias_of(members[old], new) and _is_alias_of(members.get(new), old):
-                setattr(base, new, members[old].original)  # a patch has been undone
+                # Undoing a patch has left two aliases of each other, so restore the method.
+                setattr(base, new, members[old].original)
             elif _overrides_by_former_name(base, old, new, cls):
                 reverse = {current: former for former, current in keywords}
                 setattr(base, new, _MethodAlias(base, (old, new), old, reverse))
@@ -124,14 +125,15 @@ def _is_bundled(cls: type) -> bool:
 
 
 def _overrides_by_former_name(base: type, old: str, new: str, cls: type) -> bool:
-    """Return whether ``base``, a class in the MRO of ``cls``, needs ``new`` to lead to ``old``."""
+    """Return whether ``old`` in ``base``, a class in the MRO of ``cls``, overrides ``new``."""
     members = vars(base)
     if isinstance(members[old], _MethodAlias):
         return False
     if new in members:  # a bundled class has both only if the former name has been patched
         return _is_bundled(base) and not isinstance(members[new], _MethodAlias)
-    # New code may use a former name for a parameter, or for a helper with other arguments. An
-    # override that is merely wrong gets its alias, so that it fails instead of being ignored.
+    # New code may reuse a former name for a parameter or a helper. Assume so only if the class
+    # itself annotates or reads the name, and the member cannot take the bundled method's arguments.
+    # Any other mismatch counts as an override, so that it raises instead of being ignored.
     bundled = next((getattr(one, new) for one in cls.__mro__[::-1] if new in vars(one)), None)
     is_used = old in annotated_names(base) or any(
         old in attributes_of_self(member) for member in members.values()
@@ -174,7 +176,7 @@ def _accept_both_keywords(cls: type, name: str, keywords: dict[str, str]) -> Non
 
 
 def _find_clashes(cls: type, renames: frozenset[tuple[str, str]]) -> frozenset[tuple[str, str]]:
-    """Return the renames whose current name a user's class has for a member of its own."""
+    """Return the renames whose current name a user's class gives to an unrelated member."""
     users = [base for base in cls.__mro__[:-1] if not _is_bundled(base)]
     if not users:
         return frozenset()

@@ -25,7 +25,8 @@ from splitbrain._compat.inspection import (
 from splitbrain._user_warnings import warn_user
 
 _GUESSES = "__override_guesses__"  # on a user's class: the warnings about it
-_SPLIT_CLASSES = ("Pbft",)  # up to release 0.6, each defined all the methods that it now inherits
+# Up to release 0.6, these classes defined the methods that they now inherit, and so do old copies.
+_SPLIT_CLASSES = ("Pbft",)
 
 
 def is_own_member(
@@ -58,6 +59,8 @@ def is_own_member(
     callers = [other for other, one in members if other != name and name in names_used(one)]
     fits = accepts_calls_of(member, bundled)
     former = {old for old, new in renames if new == name}
+    # The member cannot be an override if it handles other events, if its class has a different
+    # member under the former name, if it calls that name, or if it is in use and does not fit.
     if (
         (_events(member) and _events(member) != _events(bundled))
         or any(own_members(owner).get(old, member) is not member for old in former)
@@ -74,9 +77,12 @@ def is_own_member(
     if any(new in inherited for _, new in renames):
         return False  # the code works only with the current names
     former_names = {old for old, _ in renames}
+    # The user's code never calls the member, so it is useful only as an override. But if it calls
+    # other bundled methods by their former names, it may predate the rename.
     if fits and not callers and not former_names & _methods_used(member) - declared - former:
-        return False  # if it were no override, nothing would call it
-    # Still undecided. A class that calls the method where bundled code does is probably new.
+        return False
+    # Guess that it is an override if the user's code has no former names, and calls it from a
+    # method whose bundled version does too: that call was probably copied from the current release.
     overrides = former_names.isdisjoint(declared | inherited) and any(
         name in names_used(vars(cls).get(caller)) for caller in callers for cls in bundled_classes
     )

@@ -22,7 +22,8 @@ IN_MEMORY = ("/run", "/dev/shm")
 class Storage:
     """The files of a node on a disk without faults or latency, as ``setup`` commands use them.
 
-    The subclass `linux.files.NodeStorage` adds those. The methods that do nothing here are for it.
+    The subclass `linux.files.NodeStorage` adds faults and latency, by overriding the methods that
+    do nothing here.
 
     Attributes:
         disk: The volume of the mounts `ON_DISK`.

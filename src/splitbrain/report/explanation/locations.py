@@ -25,7 +25,10 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.trace.validate import Event
 
+# For each kind of step, the attribute of the process's spec that has its handlers. A start has no
+# such table, because it always runs `on_start`.
 _TABLES = {"message": "handlers", "timer": "timers", "operation": "operations", "start": ""}
+# The simulator and the bundled clients are not under test, so their handlers get no location.
 _PLUMBING = ("splitbrain.sim.", "splitbrain.protocols.clients.")
 _HIDDEN_PACKAGES = {"", "splitbrain", *sys.stdlib_module_names}
 _MAX_FRAMES = 8
@@ -111,6 +114,8 @@ def _frames(run: RunResult) -> Iterator[tuple[Location, bool]]:
         for frame, line in walk_tb(error.__traceback__):
             own, module = is_user_frame(frame, *processes), frame.f_globals.get("__name__", "")
             in_library = module.partition(".")[0] not in _HIDDEN_PACKAGES
+            # Python 3.12 inlines comprehensions, so omit a library's `<listcomp>` and similar
+            # frames on 3.11 too.
             if own or (in_library and not frame.f_code.co_name.endswith("comp>")):
                 yield Location(*SourceLine.of(frame, line)), own
         error = error.exceptions[0] if isinstance(error, BaseExceptionGroup) else None
@@ -125,6 +130,7 @@ def handler_line(process: Any, event: Event) -> SourceLine | None:
     handler = inspect.unwrap(handler)
     if not isinstance(handler, FunctionType) or handler.__module__.startswith(_PLUMBING):
         return None
+    # The classes that the step emitted and the fields that it changed show which override ran.
     emitted = (one.get("observe") or one.get("value") for one in event.get("effects", ()))
     effects = {type_name(one) for one in emitted if isinstance(one, dict)}
     effects -= {received and received.__name__}  # it may have been forwarded, not created
