@@ -26,7 +26,7 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.checker_inputs import is_part_of_network
 from splitbrain.scenarios.checks.registry import evaluate_checks
-from splitbrain.scenarios.checks.violation_kinds import error_as_violation
+from splitbrain.scenarios.checks.violation_kinds import error_as_violation, error_kind
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.traffic.client_nodes import UNREAD, FinalReads
@@ -91,6 +91,7 @@ class RecoveryProbe:
         self._extended: RunResult | None = None  # by `extend_after_snapshot`
         self._error: RunError | None = None
         self._is_valid = True
+        self.is_cut_short = False  # whether an exception has left a listed check inconclusive
 
     @classmethod
     def needed_by(cls, run: RunResult, probing: Probing) -> list[RecoveryProbe]:
@@ -140,7 +141,7 @@ class RecoveryProbe:
         recovery = self._recovery
         if not self._is_valid:
             return result
-        if self._error is not None and self._run_control(execute).error is None:
+        if self._error is not None and not self._control_raises_alike(self._error, execute):
             result.error = self._error
             result.checks = [error_as_violation(self._error, result.end_us)]
             return result
@@ -152,16 +153,23 @@ class RecoveryProbe:
         ]
         failing = [kind for kind in failing if kind not in excused]
         result.is_recovery_probed = self._until_us > self._start_us
-        if self._is_for_relapse and not failing:  # keep the result for the initial recovery
-            return result
         is_implicit = recovers.listed_bound_us(result.scenario) is None
-        found = None if is_implicit and not failing else recovery.verdict(result, failing, excused)
         if self._error is not None and not is_implicit:
             cause = repr(self._error.__cause__ or self._error)
-            doubt = recovery.doubt_after_error(result, self._owed, cause)
-            found = found if doubt is None else doubt
+            if (doubt := recovery.doubt_after_error(result, self._owed, cause)) is not None:
+                self.is_cut_short = True
+                recovers.set_result(result, doubt)
+                return result
+        if self._is_for_relapse and not failing:  # keep the result for the initial recovery
+            return result
+        found = None if is_implicit and not failing else recovery.verdict(result, failing, excused)
         recovers.set_result(result, found)
         return result
+
+    def _control_raises_alike(self, error: RunError, execute: Execute) -> bool:
+        """Return whether the probe raises the same type of exception without the faults."""
+        other = self._run_control(execute).error
+        return other is not None and error_kind(other) == error_kind(error)
 
     def conclude_on_copy(self, execute: Execute) -> RunResult:
         """Probe a copy of the run. Return the copy if its verdict differs, and else the run."""

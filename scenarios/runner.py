@@ -361,7 +361,8 @@ def run_scenario(
         result = probe.conclude(result, execute) if is_extended else probe.conclude_on_copy(execute)
     if len(probes) > 1 and result.verdict.verdict != "violated":
         relapsed = probes[1].conclude_on_copy(execute)
-        result = relapsed if relapsed.verdict.verdict == "violated" else result
+        if relapsed.verdict.verdict == "violated" or (probes[1].is_cut_short and result.passed):
+            result = relapsed
     if raises and result.error is not None:
         raise result.error
     return result

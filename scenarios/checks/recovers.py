@@ -207,7 +207,7 @@ class Recovery:
     def doubt_after_error(self, run: RunResult, owed: Sequence[type], error: str) -> Result | None:
         """Return an inconclusive result if ``error`` ended the extension before a type's success.
 
-        The caller has seen an error without the faults too, so this one is not a violation.
+        The run without faults raises the same type of exception, so it is not a violation.
         """
         served = self._served_types(run)
         if not (missing := [kind for kind in owed if kind is not ANY and kind not in served]):

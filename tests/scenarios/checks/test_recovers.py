@@ -260,6 +260,12 @@ def test_an_exception_in_the_extension_is_the_runs_error():
         sb.run(loaded)
 
 
+def test_another_exception_without_faults_does_not_excuse_that_of_the_extension():
+    full = {"capacity": 30, "raises_when_full": True}  # only the run without faults gets that far
+    loaded = scenario({"until": "900ms"}, restart=FOREVER, symptom="raises", **full)
+    assert "the log is closed" in sb.run(loaded, raises=False).verdict.why
+
+
 def test_a_listed_check_is_inconclusive_if_the_extension_raises_without_faults_too():
     traffic = {"clients": 1, "until": "900ms"}
     writes = run(traffic=traffic, checks=[OFF]).cluster.nodes["n1"].process.writes

@@ -23,6 +23,7 @@ class Flaky:
     warm_up_us: int = 0
     is_silent: bool = False
     closes_us: int = 10**12
+    raises_us: int = 10**12
     machine: sb.Machine | None = sb.durable(None)
     last: sb.Map = sb.durable(sb.Map())
     restarted_us: int | None = sb.durable(None)
@@ -35,6 +36,7 @@ class Flaky:
 
     def refusal(self, now, m):
         is_write = isinstance(m.command, Put)
+        assert now < self.raises_us
         if now > self.closes_us:
             return "closed"
         if self.restarted_us is None:
@@ -99,6 +101,23 @@ def test_a_relapse_that_the_run_without_faults_has_too_is_excused():
     result = run(closes="3s")
     assert result.passed and result.end_us == 5 * sb.SECOND
     assert "happens without the faults too" in result.notes[0]
+
+
+@pytest.mark.parametrize("probing", ["copy", "in-place", "snapshot"])
+def test_a_listed_check_is_inconclusive_if_an_exception_cuts_a_relapse_short(probing):
+    more = {"checks": ["linearizable", {"recovers": {"bound": "5s"}}]}
+    verdict = run_scenario(scenario(more, down=FOREVER, raises="10s"), 1, probing=probing).verdict
+    assert verdict == "unknown" and "an exception ended the extension" in verdict.why
+
+
+def test_a_relapse_that_is_cut_short_counts_after_another_type_has_recovered():
+    # With this seed, no get follows the fault, so the run is first extended for a get.
+    traffic = {"clients": 1, "think": "100ms", "keys": 2, "mix": {"get": "5%", "put": "95%"}}
+    checks = ["linearizable", {"recovers": {"bound": "20s"}}]
+    more = {"duration": "3s", "traffic": traffic, "checks": checks}
+    loaded = scenario(more, up="500ms", down=FOREVER, refuses="writes", raises="15s")
+    verdict = run_scenario(loaded, 6, trace=False).verdict
+    assert verdict == "unknown" and "no put succeeded before an exception" in verdict.why
 
 
 def test_a_stored_run_of_0_6_keeps_its_verdict_and_gets_a_note():
