@@ -110,7 +110,7 @@ class CommitRun(Run):
         self.timeline = result.timeline.entries
 
 
-@pytest.fixture(scope="module", params=seed_ranges(sample=30, ci=300))
+@pytest.fixture(scope="module", params=seed_ranges(sample=30, ci=300, rare=[650]))
 def runs(request):
     return [CommitRun(generate(seed)) for seed in request.param]
 
@@ -129,7 +129,7 @@ def safety(run, transaction):
 
 def termination(run):
     """AC5: once the failures are repaired, every correct node that takes part decides."""
-    finding, has_met_a_deadline = Finding(), False
+    finding, has_met_a_deadline, still_open = Finding(), False, []
     for transaction in run.transactions:
         deadline = max(run.experiment.stable_from, transaction.began) + BOUND
         may_block = run.experiment.may_block != "never" and transaction.coordinator in run.crashed
@@ -142,12 +142,25 @@ def termination(run):
             if may_block or transaction.decided_at(node, since) <= deadline:
                 finding += Finding(held=1)
                 has_met_a_deadline |= not may_block and deadline <= run.end
+            elif deadline <= run.end:
+                finding += Finding([deadline])
             else:
-                finding += Finding([deadline]) if deadline <= run.end else Finding(owed=1)
-    if has_met_a_deadline:
-        # What is still open began after the faults. Under load, every run ends with such work.
-        finding.owed = 0
+                still_open.append(transaction)
+    # Under load, every run ends with open transactions, so those with a precedent are not owed.
+    finding.owed = sum(not (has_met_a_deadline and has_precedent(run, one)) for one in still_open)
     return finding
+
+
+def has_precedent(run, transaction):
+    """Whether one that began after the faults was decided, although it lacked the same nodes."""
+    lacking = {transaction.coordinator, *transaction.participants}.intersection(run.crashed)
+    for other in run.transactions:
+        takers = {other.coordinator, *other.yes}.intersection(run.correct)
+        is_decided = takers and all(other.decided_at(node) < NEVER for node in takers)
+        lacks_them = lacking <= {other.coordinator, *other.participants}
+        if other.began >= run.experiment.stable_from and is_decided and lacks_them:
+            return True
+    return False
 
 
 def atomic_commitment(run):
