@@ -61,7 +61,7 @@ class Peers:
         return {id: nodes.pop() for id, nodes in nodes_by_id.items() if len(nodes) == 1}
 
     def _read_settings(self) -> list[dict[str, str]]:
-        """Return a dict for each argument position and environment variable: value to its node."""
+        """Map values to their nodes, for each argument position and environment variable."""
         settings: dict[object, dict[str, str]] = {}
         for node in self.watchers:
             process: Any = self._nodes[node].process
