@@ -17,10 +17,10 @@ import pytest
 from splitbrain.scenarios.cli import main
 
 HERE = Path(__file__).resolve().parent
-RELEASES = ("baf7fe6", "4b29ed2", "d67757be", "3308a4ea", "75ed3dd2", "6e3e0986")
+RELEASES = ("baf7fe6", "4b29ed2", "d67757be", "3308a4ea", "75ed3dd2", "6e3e0986", "53a1f651")
 """The commits of all releases, oldest first."""
 VERSIONS = {commit: f"0.{minor}" for minor, commit in enumerate(RELEASES, 1)}
-REDUCED = {"6e3e0986": "75ed3dd2"}
+REDUCED = {"6e3e0986": "75ed3dd2", "53a1f651": "6e3e0986"}
 """The releases whose folder has only what differs from that of another release."""
 UNCHANGED = "unchanged.txt"
 
@@ -55,13 +55,26 @@ def missing(expected: Iterable[Any], actual: Container[Any]) -> list[Any]:
     return [item for item in expected if item not in actual]
 
 
+def stored_files(release: str) -> dict[str, Path]:
+    """Map each stored file of a release to its fixture, which may be an earlier release's."""
+    folder = HERE / release / "stored"
+    files = {
+        path.relative_to(folder).as_posix(): path
+        for path in folder.rglob("*")
+        if path.is_file() and "__pycache__" not in path.parts
+    }
+    if release in REDUCED:
+        earlier = stored_files(REDUCED[release])
+        for name in (HERE / release / UNCHANGED).read_text().splitlines():
+            files[name] = earlier[name]
+    return files
+
+
 def copy_stored(release: str, folder: Path) -> None:
     """Copy the stored data of a release as if it had been written in ``folder``."""
-    shutil.copytree(HERE / release / "stored", folder, ignore=shutil.ignore_patterns("__pycache__"))
-    if release in REDUCED:
-        for name in (HERE / release / UNCHANGED).read_text().splitlines():
-            (folder / name).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy(HERE / REDUCED[release] / "stored" / name, folder / name)
+    for name, fixture in stored_files(release).items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(fixture, folder / name)
     for path in folder.glob("runs/*/result.json"):
         path.write_bytes(path.read_bytes().replace(b"FOLDER", bytes(folder)))
 

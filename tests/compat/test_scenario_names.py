@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from inspect import Signature
+from pathlib import Path
 from pkgutil import resolve_name
 
 import pytest
@@ -101,10 +102,16 @@ def test_models_plots_and_reproduce_targets_are_registered(names: Json) -> None:
     assert missing(names.get("reproduce targets", ()), TARGETS) == []
 
 
-def test_loader_accepts_nemeses_machines_client_options_and_detectors(names: Json) -> None:
-    from_value(
-        BASE | {"nodes": 5, "duration": "20s", "nemesis": {"kinds": names["kinds of a nemesis"]}}
-    )
+def test_loader_accepts_nemeses_machines_client_options_and_detectors(
+    names: Json, workdir: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    kinds = [kind for kind in names["kinds of a nemesis"] if kind != "reset"]
+    from_value(BASE | {"nodes": 5, "duration": "20s", "nemesis": {"kinds": kinds}})
+    if "reset" in names["kinds of a nemesis"]:  # it has always needed a program with sockets
+        monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
+        (workdir / "server.py").write_text("import socket\n")
+        program = {"protocol": "command", "parameters": {"command": "python server.py"}}
+        from_value(BASE | program | {"nemesis": {"kinds": ["reset"]}})
     for machine in names["machines"]:
         from_value(BASE | {"parameters": {"machine": machine}, "traffic": {"machine": machine}})
     client = {key: CLIENT_OPTIONS[key] for key in names["keys of a client"]}

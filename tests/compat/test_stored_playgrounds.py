@@ -21,7 +21,7 @@ pytestmark = [
 
 
 @pytest.mark.slow
-def test_playground_resumes_with_its_actions_and_parameters(name: str) -> None:
+def test_playground_resumes_with_its_actions_and_parameters(release: str, name: str) -> None:
     folder = Path("playgrounds", name)
     branches = read_json(folder / "branches.json")["branches"]
     expected = {one["name"]: load(folder / one["file"]).raw for one in branches if one["file"]}
@@ -31,7 +31,9 @@ def test_playground_resumes_with_its_actions_and_parameters(name: str) -> None:
         saved = read_json(f"runs/saved-{name}/result.json")
         reply = request(address, "/do", {"do": "save", "us": saved["simulated_us"]}, token)
         current = from_bytes(json.loads(reply)["text"].encode())
-        assert current.raw == load(f"playgrounds/{name}.yaml").raw | {"release": "0.6"}
+        # A folder of 0.5 names no release, and is taken for one of 0.6.
+        resumed_as = "0.6" if release == "75ed3dd2" else VERSIONS[release]
+        assert current.raw == load(f"playgrounds/{name}.yaml").raw | {"release": resumed_as}
         for branch, raw in expected.items():
             request(address, "/do", {"do": "switch", "branch": branch}, token)
             resumed = from_bytes(request(address, f"/scenario?token={token}")).raw

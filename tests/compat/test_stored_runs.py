@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from splitbrain import __version__
 from splitbrain.sim.trace.read import read_trace
 from tests.compat.support import (
     cli,
@@ -61,8 +62,10 @@ def test_replay_gives_the_recorded_verdict(run: str) -> None:
     if same_code or run != "real":  # Newer code may respond differently to a recorded step.
         assert replay["verdict"] == read_json(f"runs/{run}/result.json")["verdict"]
     diverged = (replay["divergence"] or {}).get("event") is not None
-    outcome = "identical" if same_code else "different-code" if diverged else "same-events"
-    assert (replay["outcome"], replay["identical"]) == (outcome, same_code)
+    header = read_trace(f"runs/{run}/trace.jsonl.gz").header
+    is_identical = same_code and header.get("version") == __version__
+    outcome = "identical" if is_identical else "different-code" if diverged else "same-events"
+    assert (replay["outcome"], replay["identical"]) == (outcome, is_identical)
 
 
 @since("d67757be")

@@ -13,6 +13,7 @@ import pytest
 
 import splitbrain as sb
 from tests.compat.support import (
+    RELEASES,
     VERSIONS,
     cli,
     cli_json,
@@ -27,8 +28,8 @@ pytestmark = pytest.mark.usefixtures("stored")
 def resume(command: str, folder: Path) -> Any:
     """Resume a campaign or a sweep and return its JSON output.
 
-    ``--resume`` must refuse results of other code and leave them unchanged. To test that their
-    rows are still readable, give them the header of a folder that the current code wrote.
+    ``--resume`` must refuse results of other code or another version, and leave them unchanged. To
+    test that their rows are still readable, give them the header that the current code writes.
     """
     command += " --workers 1"
     before = {path: path.read_bytes() for path in folder.iterdir()}
@@ -38,7 +39,8 @@ def resume(command: str, folder: Path) -> Any:
     assert {path: path.read_bytes() for path in folder.iterdir()} == before
     cli_json(f"{command} --out new")
     if (folder / "campaign.json").exists():
-        assert read_json("new/campaign.json")["code"] != read_json(folder / "campaign.json")["code"]
+        new, old = read_json("new/campaign.json"), read_json(folder / "campaign.json")
+        assert (new["code"], new["version"]) != (old["code"], old["version"])
         shutil.copy("new/campaign.json", folder)
     else:
         rows = folder / "rows.jsonl"
@@ -178,5 +180,7 @@ def test_failure_under_automatic_faults_replays_and_stays_a_regression_test() ->
 def test_refused_resume_names_the_release_that_wrote_the_folder(release: str) -> None:
     with pytest.raises(ValueError, match=rf"results of splitbrain {VERSIONS[release]}\.0, "):
         sb.campaign("highest.yaml", seeds=6, out="campaigns/finished", resume=True)
-    with pytest.raises(ValueError, match=r"results of splitbrain 0\.6 or earlier, "):
+    has_version = RELEASES.index(release) >= RELEASES.index("53a1f651")
+    writer = f"{VERSIONS[release]}.0" if has_version else "0.6 or earlier"
+    with pytest.raises(ValueError, match=f"results of splitbrain {writer}, "):
         sb.sweep("cut.yaml", {"nodes": [3, 5]}, seeds=2, out="sweep", resume=True)

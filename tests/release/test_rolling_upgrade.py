@@ -37,6 +37,7 @@ OLD_VERSIONS = {
     "3308a4ea": "0.4.0",
     "75ed3dd2": "0.5.0",
     "6e3e0986": "0.6.0",
+    "53a1f651": "0.7.0",
 }
 """The commit of each old release, and the version that its nodes report; 0.2 reports none."""
 WRITES = 20

@@ -1,0 +1,2 @@
+- {at: 5s, until: 6.9s, crash: all}
+- {at: 6s, recover: all}

@@ -1,0 +1,4 @@
+- at: 1s
+  until: 2s
+  disk: [n1, n2]
+  fault: full

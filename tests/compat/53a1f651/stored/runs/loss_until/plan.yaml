@@ -1,0 +1,1 @@
+- {at: 0s, until: 1s, link: all, loss: 20%, optional: true}
