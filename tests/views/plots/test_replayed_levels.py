@@ -5,8 +5,9 @@ from itertools import permutations
 
 import pytest
 
-from splitbrain.views.plots.replayed_levels import replay_levels
+from splitbrain.views.plots.replayed_levels import heartbeat_arrivals, replay_levels
 from splitbrain.views.plots.single_run_results import view
+from splitbrain.views.plots.suspicion_data import choose_pairs
 from tests.views.plots.plot_scenarios import ran
 
 PHI = {
@@ -35,6 +36,15 @@ def test_replayed_levels_equal_the_recorded_ones():
         assert series[0] == (t, pytest.approx(seen["milli"] / 1000, abs=0.0005))
     while_down = [t for t, _ in replay_levels(bare, PAIRS)["phi", "n3", "n1"] if 4e6 < t < 7e6]
     assert while_down == []
+
+
+def test_only_the_heartbeats_of_the_plotted_pairs_are_kept():
+    parameters = {"detectors": {"phi": {"threshold": 8}}}
+    run = view(ran({**PHI, "parameters": parameters, "faults": [{"at": "9s", "crash": "n3"}]}))
+    chosen, kept = choose_pairs(run, {}), heartbeat_arrivals(run)
+    assert {(event["node"], event["src"]) for event in kept} == set(chosen) < set(PAIRS)
+    levels = replay_levels(replace(run, recorded=run.recorded().copy), chosen)
+    assert levels and replay_levels(replace(run, recorded=kept.copy), chosen) == levels
 
 
 def test_a_monitor_whose_clock_drifts_gets_no_curve():

@@ -9,7 +9,7 @@ import pytest
 import splitbrain as sb
 from splitbrain.sim.faults.usage import format_chosen_nodes
 from splitbrain.views.plots import view
-from splitbrain.views.plots.swimlanes import cut_off_intervals, fault_lanes
+from splitbrain.views.plots.swimlanes import Lane, cut_off_intervals, draw_lanes, fault_lanes
 from tests.views.plots.plot_scenarios import SECOND, ran
 
 pytest.importorskip("matplotlib")
@@ -32,6 +32,19 @@ def test_groups_are_the_sides_that_the_trace_cuts(shape, tmp_path) -> None:
         assert f"partition: {', '.join(small)} | {', '.join(large)}" in fault_lanes(data)[0].text
         cut_off = small + large if len(small) == len(large) else small
         assert cut_off_intervals(data) == {node: [(SECOND, 3 * SECOND)] for node in cut_off}
+
+
+def test_lane_has_one_artist_for_all_its_bars_and_one_for_its_marks() -> None:
+    from matplotlib.figure import Figure
+
+    axes = Figure().add_subplot()
+    starts = range(0, 50 * SECOND, SECOND)
+    lane = Lane("busy", [(at, at + SECOND // 2) for at in starts], marks=starts)
+    draw_lanes(axes, [lane, Lane("idle", [])], (0, 50 * SECOND))
+    (bars,), (marks,) = axes.collections, axes.lines
+    extents = [tuple(path.get_extents().intervalx) for path in bars.get_paths()]
+    assert extents == [(at, at + 0.5) for at in range(50)]
+    assert list(marks.get_xdata()) == list(range(50)) and marks.get_linestyle() == "None"
 
 
 def test_bridge_is_named_after_the_sides() -> None:

@@ -8,10 +8,13 @@ jumps, and for traces of more than 200,000 events.
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from splitbrain.sim.trace.query import value_type_name
+from splitbrain.views.plots.recorded_events import RecordedEvents
+from splitbrain.views.plots.suspicion_data import choose_pairs
 
 if TYPE_CHECKING:
     from splitbrain.protocols.detectors.estimator import Estimator
@@ -23,14 +26,21 @@ _SAMPLES = 2000
 """Points on each curve: about one for each pixel of the plot."""
 
 
-def heartbeat_arrivals(run: RunView) -> list[Event]:
-    """Return the trace events that `replay_levels` reads; none if it has nothing to compute."""
+def heartbeat_arrivals(run: RunView, pairs: Sequence[tuple[str, str]] | None = None) -> list[Event]:
+    """Return the trace events that `replay_levels` reads; none if it has nothing to compute.
+
+    ``pairs`` are (monitor, target), and default to those of the run's default plot.
+    """
     if not run.accrual_detectors or any(run.of_kind("SuspicionLevel")):
         return []
+    wanted = set(choose_pairs(run, {}) if pairs is None else pairs)
+    source = run.recorded
+    events = source.containing(b"Heartbeat") if isinstance(source, RecordedEvents) else source()
     return [
         event
-        for event in run.recorded()
-        if event["kind"] == "message" and value_type_name(event["value"]) == "Heartbeat"
+        for event in events
+        if event["kind"] == "message" and (event["node"], event["src"]) in wanted
+        if value_type_name(event["value"]) == "Heartbeat"
         if event.get("effects")  # a stale heartbeat has none
     ]
 
@@ -41,7 +51,7 @@ def replay_levels(run: RunView, pairs: Sequence[tuple[str, str]]) -> dict[Key, l
     A series is left out unless the replay reproduces every deadline in the trace. It does not if
     the monitor's clock drifts or jumps, for example.
     """
-    events, found = heartbeat_arrivals(run), {}
+    events, found = heartbeat_arrivals(run, pairs), {}
     for monitor, target in pairs:
         own = [e for e in events if (e["node"], e["src"]) == (monitor, target)]
         for name, fresh in run.accrual_detectors.items():
@@ -79,7 +89,8 @@ def _sample(run: RunView, monitor: str, states: Sequence[tuple[int, Estimator]])
     crashes = [start for start, _ in run.downs(monitor)]
     for index, (since, state) in enumerate(states):
         following = states[index + 1][0] if index + 1 < len(states) else run.end_us
-        until = min([following, run.end_us, *(at for at in crashes if at >= since)])
+        next_crash = bisect_left(crashes, since)
+        until = min([following, run.end_us, *crashes[next_crash : next_crash + 1]])
         if (start := max(since, run.begin_us)) < until:
             for at in (*range(start, until, step), until):
                 if (level := state.suspicion_level(at)) is not None:

@@ -32,6 +32,7 @@ from splitbrain.sim.trace.replay import OperationReplay, TraceOperation
 from splitbrain.sim.trace.validate import ENVIRONMENT, TraceError
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.views.plots.errors import PlotError
+from splitbrain.views.plots.recorded_events import RecordedEvents
 from splitbrain.views.plots.story import Story, read_story
 from splitbrain.views.plots.trace_observations import ObservationReader, TraceObservation
 from splitbrain.views.stored_states import build_initial_states, read_initial_states
@@ -263,7 +264,7 @@ def _from_result(run: RunResult) -> RunView:
             for one in to_client_operations(run.history, run.cluster.lifecycle)
             if one.reason != f"{one.client} is down"  # rejected operations are not in traces
         ),
-        recorded=lambda: () if recorder is None else recorder.events(),
+        recorded=tuple if recorder is None else RecordedEvents(recorder),
         story=story,
     )
     return _with_first_violation(shown, [found.to_json() for _, found in run.checks])

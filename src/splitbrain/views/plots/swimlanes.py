@@ -69,8 +69,9 @@ def draw_lanes(axes: Axes, lanes: Sequence[Lane], span: Span) -> None:
             _annotate_above(axes, row, lane, span, columns)
             height, thick = row + 0.3, 0.22
         draw_bars(axes, height, lane, span, thick)
-        for at in lane.marks:
-            axes.plot([seconds(at)], [height], marker="v", markersize=5, color=ink(), clip_on=False)
+        if lane.marks:
+            times = [seconds(at) for at in lane.marks]
+            axes.plot(times, [height] * len(times), "v", markersize=5, color=ink(), clip_on=False)
     axes.set_ylim(len(lanes) - 0.4, -0.6)
     axes.set_yticks(range(len(lanes)), [lane.label for lane in lanes], fontsize=7.5 * font_scale())
     axes.tick_params(axis="y", length=0)
@@ -83,14 +84,16 @@ def draw_bars(
 ) -> None:
     """Draw one lane's bars. ``thick`` is a fraction of the row height.
 
-    Extra keyword arguments are passed to matplotlib.
+    Extra keyword arguments are passed to matplotlib. An artist costs milliseconds, however many
+    bars it has, so pass all bars of a row in one call.
     """
     colour = ink() if lane.colour == BLACK else lane.colour
     colours = {"facecolor": paper() if lane.hatch else colour, "edgecolor": colour}
     look = {**colours, "hatch": lane.hatch or None, "linewidth": 0.6, **more}
-    for start, end in clip_spans(lane.bars, span):
-        bar = (seconds(start), seconds(end) - seconds(start))
-        axes.broken_barh([bar], (row - thick / 2, thick), **look)
+    visible = clip_spans(lane.bars, span)
+    if visible:
+        bars = [(seconds(start), seconds(end) - seconds(start)) for start, end in visible]
+        axes.broken_barh(bars, (row - thick / 2, thick), **look)
 
 
 def clip_spans(bars: Iterable[Span], span: Span) -> list[Span]:
