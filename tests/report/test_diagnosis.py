@@ -14,6 +14,8 @@ from splitbrain.report.diagnosis.violations import explain_refusals
 from splitbrain.report.explanation import Explanation, explain
 from splitbrain.report.metrics_brief import describe_transactions
 from splitbrain.report.run_brief import brief_report
+from splitbrain.report.run_timeline.narration import narrate
+from splitbrain.report.run_timeline.record import record_run
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.sim.check.detectors import check_strong_completeness
 from splitbrain.sim.check.suspicion_timeline import PairRecord
@@ -198,9 +200,10 @@ def test_partition_accounts_for_a_suspicion_only_if_it_dropped_the_heartbeats():
 
 
 @pytest.mark.slow
-def test_detectors_have_the_same_mistakes_in_the_timeline_as_in_the_metric():
+def test_detectors_have_the_same_mistakes_in_the_narration_as_in_the_metric():
     runs = [generated.random_run(generated.detectors, seed, metrics=["qos"]) for seed in range(8)]
-    lines = [(run, text) for run in runs for text in texts(run, "detector")]
+    told = [(run, line) for run in runs for line in narrate(record_run(run))]
+    lines = [(run, line["wordings"][-1][2]) for run, line in told if line["kind"] == "detector"]
     assert lines
     for run, text in lines:
         assert f"makes {run.metrics['qos'][text.split()[0]]['mistakes'] or 'no'} mistake" in text

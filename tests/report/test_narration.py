@@ -8,7 +8,13 @@ from pathlib import Path
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.run_timeline import fault_words, narration, stored_timeline, timeline
+from splitbrain.report.run_timeline import (
+    current_timeline,
+    fault_words,
+    narration,
+    stored_timeline,
+    timeline,
+)
 from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.record import record_run, record_trace
 from splitbrain.scenarios.runs.initial_states import initial_states
@@ -44,6 +50,16 @@ def detectors(rng):
         "link": "10ms..400ms",
         "parameters": {"detectors": rng.choice([one, several])},
     }
+
+
+def measured_detectors(rng):
+    end_ms, scenario = detectors(rng)
+    return end_ms, scenario | {"metrics": ["qos"]}
+
+
+def isolated_leader(rng):
+    faults = [{"at": "1s", "for": "1s", "partition": {"isolate": "leader"}}]
+    return 2500, {"protocol": "raft", "nodes": rng.choice([3, 4, 5]), "faults": faults}
 
 
 def gossiped_heartbeats(rng):
@@ -224,6 +240,7 @@ SEEDS = {raft: 11, detectors: 8, gossiped_heartbeats: 3, gossip: 10, commit: 40}
 SEEDS |= {unequal_stale_logs: 2, three_nodes_cut_off: 1}  # for sentences that are rare at random
 SEEDS |= {slow_server: 2, sparse_client: 1, clients_cut_off: 6, overload: 2, short_partition: 2}
 SEEDS |= {old_entry_on_a_majority: 1, no_vote_before_a_crash: 1, stale_candidate: 2}
+SEEDS |= {measured_detectors: 4, isolated_leader: 2}
 
 
 def check_families(seeds_of):
@@ -244,6 +261,15 @@ def test_every_kind_of_sentence_agrees_with_the_trace():
 @pytest.mark.long
 def test_sentences_of_many_more_runs_agree_with_the_trace():
     assert check_families(lambda count: range(count, 4 * count))
+
+
+def test_timeline_in_a_result_is_reused_only_if_this_version_wrote_it_and_it_is_intact():
+    run = random_run(commit, 1)
+    record, result = record_run(run), source_of(run).result
+    shortened = {**result, "timeline": result["timeline"][:1]}
+    assert current_timeline(record, shortened).entries == run.timeline.entries[:1]
+    assert current_timeline(record, {**shortened, "version": "0.6.0"}) == run.timeline
+    assert current_timeline(record, {**result, "timeline": [{"text": 1}]}) == run.timeline
 
 
 def test_oracle_rejects_a_sentence_with_another_node():

@@ -1,11 +1,13 @@
 """The timeline tells how a protocol did what it did, and why."""
 
+import re
 import warnings
 from dataclasses import replace
 
 import pytest
 
 import splitbrain as sb
+from splitbrain.report.number_format import duration
 from splitbrain.report.run_timeline import fault_words
 from splitbrain.report.run_timeline.record import record_run
 from splitbrain.views.viewer.page_data import page_data
@@ -336,11 +338,36 @@ def test_each_compared_detector_gets_its_detection_time_and_mistakes():
     }
     scenario = {"protocol": "heartbeat", "nodes": 2, "link": "1ms..300ms", "duration": "30s"}
     faults = [{"at": "20s", "crash": "n2"}]
-    run = run_of(scenario, parameters={"detectors": detectors}, faults=faults, metrics=["qos"])
-    short, long, patient = texts(run, "detector")
-    assert short.endswith(f"and makes {run.metrics['qos']['short']['mistakes']} mistakes")
+    scenario |= {"parameters": {"detectors": detectors}, "faults": faults}
+    short, long, patient = texts(run_of(scenario), "detector")
+    qos = run_of(scenario, metrics=["qos"]).metrics["qos"]
+    assert short.endswith(f"and makes {qos['short']['mistakes']} mistakes")
     assert long.startswith("long detects a crash in 4.08s") and long.endswith("makes no mistake")
     assert patient == "patient does not react to a crash and makes no mistake"
+
+
+HASTY, CALM = {"use": "fixed", "timeout": "1100ms"}, {"use": "fixed", "timeout": "5s"}
+JITTERY = {"protocol": "heartbeat", "nodes": 3, "link": "1ms..300ms", "duration": "30s"}
+
+
+@pytest.mark.parametrize("detectors", [{"hasty": HASTY}, {"hasty": HASTY, "calm": CALM}])
+def test_timeline_leaves_the_count_of_mistakes_to_the_table(detectors):
+    scenario = JITTERY | {"parameters": {"detectors": detectors}}
+    measured = run_of(scenario, metrics=["qos"])
+    count = str(measured.metrics["qos"]["hasty"]["mistakes"])
+    assert count in re.findall(r"\w+", " ".join(texts(run_of(scenario))))
+    (line,) = texts(measured)
+    assert "wrongly suspect" in line and count not in re.findall(r"\w+", line)
+
+
+def test_approximate_detection_time_is_the_mean_that_the_table_gives():
+    scenario = JITTERY | {"parameters": {"detectors": {"hasty": HASTY, "calm": CALM}}, "nodes": 5}
+    scenario["faults"] = [{"at": "20500ms", "crash": "n2"}]
+    detection = run_of(scenario, metrics=["qos"]).metrics["qos"]["calm"]["t_d"]
+    mean, longest = duration(detection["value"]), duration(detection["largest"])
+    assert mean != longest
+    _, calm = texts(run_of(scenario), "detector")
+    assert calm.startswith(f"calm detects a crash in about {mean} ")
 
 
 @pytest.mark.slow

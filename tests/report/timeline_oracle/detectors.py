@@ -103,9 +103,12 @@ def mistakes_by_detector(run, line, pairs, counts):
         assert not any(one["detector"] in faultless[1] for one in suspicions(run, None, False))
 
 
-@sentence(r"([^;]* wrongly [^;]*) \(([a-z]+)\)")
-def mistakes_of_one_detector(run, line, pairs, name):
-    assert {row["detector"] for row in check_pairs(pairs, mistakes(run, line))} == {name}
+@sentence(
+    r"([^;]* wrongly [^;]*) \((?!repeatedly)([a-z][a-z, ]*)\)|live nodes are suspected by ([^;]*)"
+)
+def detectors_with_mistakes(run, line, pairs, names, names_alone):
+    rows = check_pairs(pairs, mistakes(run, line)) if pairs else mistakes(run, line)
+    assert {row["detector"] for row in rows} == {*re.split(", | and ", names or names_alone)}
 
 
 @sentence(r"([^;]*) take 100 times as long for every step \(senders served in any order\)")
@@ -128,7 +131,7 @@ def check_slow_nodes(run, text, rows, field):
         assert nodes(part) <= (slow if "(slow)" in part else {row[field] for row in rows} - slow)
 
 
-@sentence(r"(\d+) false suspicions? of ([^;]*?)(?: by ([^;]*?))?(?:, eachLASTING)?")
+@sentence(r"(?:(\d+) |a )?false suspicions? of ([^;]*?)(?: by ([^;]*?))?(?:, eachLASTING)?")
 def counted_mistakes(run, line, count, peers, monitors, lasting):
     check_slow_nodes(run, peers, mistakes(run, line), "peer")
     check_slow_nodes(run, monitors or "", mistakes(run, line), "node")
@@ -136,10 +139,12 @@ def counted_mistakes(run, line, count, peers, monitors, lasting):
 
 
 @sentence(
-    r"(?:([^;]* wrongly [^;]*?)|(\d+) false suspicions?(?:, each)?)LASTING(?: \((\d+) times\))?"
+    r"(?:([^;]* wrongly [^;]*?)|(?:(\d+) )?false suspicions?(?:, each)?)LASTING"
+    r"(?: \((?:(\d+) times|(repeatedly))\))?"
 )
-def mistake(run, line, pairs, count, lasting, times):
+def mistake(run, line, pairs, count, lasting, times, is_repeated=None):
     rows = check_pairs(pairs, mistakes(run, line)) if pairs else mistakes(run, line)
+    assert not is_repeated or len(rows) > len({(row["node"], row["peer"]) for row in rows})
     assert int(count or times or 1) <= len(rows)
     lengths = []
     for row in rows:

@@ -26,6 +26,21 @@ def step_down(run, line, names, term, src):
     )
 
 
+@sentence(r"(n\d) steps down, having heard from no majority \(CheckQuorum\)")
+def step_down_without_a_quorum(run, line, node):
+    """Count the senders of the replies between the leader's last two checks."""
+    own = [event for event in run.events if event["node"] == node]
+    (last,) = (
+        event
+        for event, before, after in run.steps()
+        if event["node"] == node and line.from_us <= event["t"] <= line.to_us
+        if (before[node]["role"], after[node]["role"]) == ("leader", "follower")
+    )
+    since = [event for event in own if last["cause"] < event["id"] < last["id"]]
+    replies = (e for e in since if e["kind"] == "message" and "success" in e["value"])
+    assert 2 * len({node, *(event["src"] for event in replies)}) <= len(run.servers)
+
+
 @sentence(r"NODES stands? for election in TERMS")
 def candidacy(run, line, names, terms):
     stood = [(e["node"], s[e["node"]]["current_term"]) for e, s in run.entered("candidate", line)]

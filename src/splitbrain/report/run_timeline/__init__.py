@@ -9,7 +9,8 @@ events are counted instead of listed, and repeated or neighbouring faults share 
 notable depends on the protocol's time scale, never on the run's duration: a node in doubt for more
 than three round trips, and an outage of more than ten times the usual latency. Operations are
 listed only if there are at most eight. Undocumented observations appear with their class names and
-scalar fields.
+scalar fields. Detection times and counts of mistakes are left to the metric ``qos``, if the
+scenario has it.
 """
 
 from __future__ import annotations
@@ -21,6 +22,7 @@ from functools import partial
 from itertools import chain, pairwise
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._version import __version__
 from splitbrain.report.run_timeline import leaders, logs, operations, outages, progress, suspicions
 from splitbrain.report.run_timeline.facts import Fact, group_by, nodes_of
 from splitbrain.report.run_timeline.faults import (
@@ -74,6 +76,15 @@ def stored_timeline(record: RunRecord, result: Mapping[str, Any] | None) -> Time
     return _timeline(record, last, MAX_LINES)
 
 
+def current_timeline(record: RunRecord, result: Mapping[str, Any] | None) -> Timeline:
+    """Return the timeline in ``result`` if this version wrote it, and rebuild it otherwise."""
+    if result and result.get("version") == __version__:
+        entries = read_part(result, "timeline", list[Entry])
+        if entries is not None:
+            return Timeline(tuple(entries))
+    return stored_timeline(record, result)
+
+
 def _timeline(record: RunRecord, violation: Entry | None, max_lines: int) -> Timeline:
     last = [violation] if violation else []
     facts = read_facts(record, until_us=violation.from_us if violation else None)
@@ -123,7 +134,9 @@ def read_facts(
     starts = sorted(fact.at_us for fact in faults if fact.kind == "fault")
     edges = sorted(fact.at_us for fact in faults if fact.kind in _RANKS)
     spread = [*progress.spread_facts(record), *progress.extinction_facts(record)]
-    suspected = [*suspicions.suspicion_facts(record, stops)]
+    # A report prints the table of this metric below the timeline. A page that plays a run does not.
+    has_qos_table = not is_detailed and "qos" in (record.scenario.get("metrics") or ())
+    suspected = [*suspicions.suspicion_facts(record, stops, counts_mistakes=not has_qos_table)]
     facts = [
         *faults,
         *leaders.election_facts(record, groups, is_detailed),
@@ -145,7 +158,8 @@ def read_facts(
     }
     if is_over:
         facts += logs.lag_facts(record, stops)
-    if is_over and is_complete:  # totals up to a violation would contradict the metric ``qos``
+    # Totals up to a violation would contradict the metric ``qos``, which covers the whole run.
+    if is_over and is_complete and not has_qos_table:
         facts += suspicions.detector_facts(record, stops, suspected)
     return sorted((fact for fact in facts if fact.at_us <= until_us), key=partial(_order, late))
 

@@ -87,13 +87,16 @@ def format_repeats(facts: Sequence[Fact]) -> str:
     return f" ({len(facts):,} times in all)" if len(facts) > len(nodes_of(facts)) else ""
 
 
-def format_range(lengths_us: Sequence[int]) -> str:
-    """Format the shortest and longest of some durations."""
+def format_range(lengths_us: Sequence[int], typical: Callable[[Sequence[int]], float] = max) -> str:
+    """Format the shortest and longest of some durations, or a ``typical`` one if they are close.
+
+    ``typical`` should be the statistic that the metrics report for the same quantity.
+    """
     shortest, longest = (duration(us) if us else "0s" for us in (min(lengths_us), max(lengths_us)))
     if shortest == longest:
         return longest
     is_narrow = min(lengths_us) > 0.95 * max(lengths_us)
-    return f"about {longest}" if is_narrow else f"{shortest} to {longest}"
+    return f"about {duration(typical(lengths_us))}" if is_narrow else f"{shortest} to {longest}"
 
 
 def format_lengths(facts: Sequence[Fact]) -> str:

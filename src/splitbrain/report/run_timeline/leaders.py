@@ -33,11 +33,12 @@ if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
 
 _RULES = {"stale-term": "stale term", "already-voted": "already voted", "log-behind": "log behind"}
+_CHECK_QUORUM_TIMER = "QuorumDue"
 
 
 def _leader_events(roles: Sequence[RoleChange]) -> Iterator[LeaderEvent]:
     leading: dict[str, int] = {}
-    for at, node, role, term, kind, _ in roles:
+    for at, node, role, term, kind, *_ in roles:
         before = leading.pop(node, None)
         if role == "leader":
             leading[node] = term
@@ -82,6 +83,8 @@ def leader_facts(tenures: Sequence[Leadership], roles: Sequence[RoleChange] = ()
             cause = causes.get((one.node, one.to_us))
             if cause and cause.src and cause.term > one.term > 0:
                 text += f" on seeing term {cause.term} from {cause.src}"
+            elif cause and cause.timer == _CHECK_QUORUM_TIMER:
+                text += ", having heard from no majority (CheckQuorum)"
             yield Fact(one.to_us, "leader", _describe_leaders, (one.node,), text, one.to_us)
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from splitbrain.protocols.contract import field_of, has_role, kind_of
@@ -63,11 +63,16 @@ _IS_READABLE: Mapping[str, Callable[[object], bool]] = {
 }
 
 
-def documented_kind(seen: object) -> str:
-    """Return an observation's kind if it has that kind's documented fields, or else ""."""
-    if (fields := _FIELDS.get(kind := kind_of(seen))) is None:
+def documented_kind(seen: object, among: Container[str] = _FIELDS) -> str:
+    """Return an observation's kind if it has that kind's documented fields, or else "".
+
+    Validating the fields is the costly part, so a reader of a whole run should name the kinds that
+    it wants as ``among``. Any other kind gives "".
+    """
+    kind = kind_of(seen)
+    if kind not in among:
         return ""
-    for name in fields:
+    for name in _FIELDS[kind]:
         is_readable = _IS_READABLE.get(name)
         if not has_role(seen, name) or (is_readable and not is_readable(getattr(seen, name))):
             return ""
@@ -76,7 +81,7 @@ def documented_kind(seen: object) -> str:
 
 def is_routine(seen: object) -> bool:
     """Return whether an observation is of a documented kind that is too common to mention."""
-    return kind_of(seen) in _ROUTINE and bool(documented_kind(seen))
+    return bool(documented_kind(seen, _ROUTINE))
 
 
 def observation_facts(

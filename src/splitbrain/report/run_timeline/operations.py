@@ -134,7 +134,7 @@ def find_configurations(record: RunRecord) -> list[tuple[int, str, Any]]:
     """Return when and where each configuration was first committed, and the configuration."""
     first: dict[object, tuple[int, str, Any]] = {}
     for at, node, seen, _ in record.honest:
-        if documented_kind(seen) == "ConfigurationChanged":
+        if documented_kind(seen, ["ConfigurationChanged"]):
             first.setdefault(field_of(seen, "index"), (at, node, field_of(seen, "configuration")))
     return [*first.values()]
 

@@ -28,7 +28,7 @@ _SPREADING = ("Learned", "Updated")
 
 def _find_receivers(record: RunRecord) -> set[str]:
     """Return the nodes that an update can reach: those of the protocols that report any."""
-    reporting = {n for _, n, seen, _ in record.stream if documented_kind(seen) in _SPREADING}
+    reporting = {n for _, n, seen, _ in record.stream if documented_kind(seen, _SPREADING)}
     groups = record.untraced.groups or [("", tuple(record.nodes))]
     names = {protocol for protocol, nodes in groups if not reporting.isdisjoint(nodes)}
     return reporting.union(*(nodes for protocol, nodes in groups if protocol in names))
@@ -51,7 +51,7 @@ def spread_facts(record: RunRecord) -> Iterator[Fact]:
             down.add(node)
         elif seen in (NodeEvent.RECOVER, NodeEvent.JOIN):
             down.discard(node)
-        if (kind := documented_kind(seen)) == "Learned":
+        if (kind := documented_kind(seen, _SPREADING)) == "Learned":
             update = repr(as_data(seen.rumor))
             names.setdefault(update, (at, f"the rumor {_rumor(seen)}", False))
         elif kind == "Updated" and seen.writer:
@@ -84,7 +84,7 @@ def is_running_count(facts: Sequence[Fact]) -> bool:
 
 def find_origins(record: RunRecord) -> list[tuple[int, str]]:
     """Return when and where each rumor started."""
-    learned = (one for one in record.honest if documented_kind(one[2]) == "Learned")
+    learned = (one for one in record.honest if documented_kind(one[2], ["Learned"]))
     return [own[0][:2] for own in group_by(learned, lambda one: _rumor(one[2])).values()]
 
 
@@ -106,7 +106,7 @@ def extinction_facts(record: RunRecord) -> Iterator[Fact]:
     spreading: dict[str, set[str]] = {}
     last_us: dict[str, int] = {}
     for at, node, seen, _ in record.honest:
-        if (kind := documented_kind(seen)) == "Learned":
+        if (kind := documented_kind(seen, ["Learned", "Removed"])) == "Learned":
             for nodes in (informed, spreading):
                 nodes.setdefault(_rumor(seen), set()).add(node)
         elif kind == "Removed" and (rumor := _rumor(seen)) in spreading:

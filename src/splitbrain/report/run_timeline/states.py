@@ -12,6 +12,7 @@ import msgspec
 
 from splitbrain.sim.check.elections import TERM_FIELDS
 from splitbrain.sim.cluster.recorder import encode_json
+from splitbrain.sim.trace.query import value_type_name
 from splitbrain.sim.trace.replay import UP_AFTER, StateReplay
 
 CANDIDATES = ("candidate", "precandidate", "pre_candidate", "pre-candidate")
@@ -20,7 +21,8 @@ CANDIDATES = ("candidate", "precandidate", "pre_candidate", "pre-candidate")
 class RoleChange(NamedTuple):
     """A node's new role and term, after an event of some ``kind``, perhaps a message from ``src``.
 
-    A node that is down has the role "", and a node without a term has the term 0.
+    A node that is down has the role "", and a node without a term has the term 0. ``timer`` is the
+    class name of the timer that fired, if the event was one.
     """
 
     at_us: int
@@ -29,6 +31,7 @@ class RoleChange(NamedTuple):
     term: int
     kind: str
     src: str | None
+    timer: str | None = None
 
 
 class Overwrite(NamedTuple):
@@ -186,7 +189,7 @@ class _Reader:
             self._roles[node] = now
             if now[0] == "leader":
                 self._leaders[self._groups[node], now[1]] = node
-            self.states.roles.append(RoleChange(step.t, node, *now, *cause))
+            self.states.roles.append(RoleChange(step.t, node, *now, *cause, _timer_of(step)))
         if type(index := fields.get("commit_index")) is int:
             if self._initial.get(node, {}).get("fields", {}).get("commit_index") == -1:
                 index += 1  # reports count from 1
@@ -270,6 +273,12 @@ class _Reader:
             self.states.overwrites.append(
                 Overwrite(step.t, node, step.src, index, term, is_committed, copies, len(servers))
             )
+
+
+def _timer_of(step: _Step) -> str | None:
+    if step.kind != "timer" or not step.value:
+        return None
+    return value_type_name(msgspec.json.decode(step.value))
 
 
 def _message_carries(step: _Step, entry: Any) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from statistics import fmean
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain._runtime.text import join_with_and, pluralize
@@ -36,11 +37,12 @@ class _Mistake(NamedTuple):
     detectors: tuple[str, ...]
     faultless: list[str]
     slow: list[str]
+    is_counted: bool
 
 
 def find_detectors(record: RunRecord) -> tuple[str, ...]:
     """Return the names of the detectors that a run compares; none if it has only one."""
-    suspicions = (seen for *_, seen, _ in record.honest if documented_kind(seen) == "Suspect")
+    suspicions = (seen for *_, seen, _ in record.honest if documented_kind(seen, ["Suspect"]))
     names = {format_value(field_of(seen, "detector")): None for seen in suspicions}
     listed = (record.scenario.get("parameters") or {}).get("detectors")
     if isinstance(listed, Mapping) and names.keys() <= listed.keys():
@@ -48,11 +50,14 @@ def find_detectors(record: RunRecord) -> tuple[str, ...]:
     return tuple(names) if len(names) > 1 else ()
 
 
-def suspicion_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
+def suspicion_facts(
+    record: RunRecord, stops: Sequence[Stop], *, counts_mistakes: bool = True
+) -> Iterator[Fact]:
     """Yield suspicions, forgotten peers, and returns of trust in nodes that were down or apart.
 
     A suspicion of a live peer is omitted if it begins as the node boots, or before the peer's first
-    boot, because it is only the detector's initial state.
+    boot, because it is only the detector's initial state. Unless ``counts_mistakes``, the lines
+    say who is wrongly suspected and by which detectors, but not how often.
     """
     detectors, boots = find_detectors(record), record.boots
     down = group_by((stop for stop in stops if stop.kind != "pause"), lambda stop: stop.node)
@@ -61,7 +66,7 @@ def suspicion_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
     detected: set[tuple[str, str, str, int]] = set()
     initial: set[Fact] = set()
     faultless = [*detectors]
-    suspects = (one for one in record.honest if documented_kind(one[2]) == "Suspect")
+    suspects = (one for one in record.honest if documented_kind(one[2], ["Suspect"]))
     separations = Separations(record, [(event, str(seen.peer)) for *_, seen, event in suspects])
     for at, node, seen, event in record.honest:
         if seen in STOPS:
@@ -69,7 +74,7 @@ def suspicion_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
                 fact.until_us = fact.until_us or at
             for fact in false.pop(node, ()):  # a suspicion of this node is now right
                 fact.until_us = fact.until_us or at
-        if (kind := documented_kind(seen)) == "Forgot":
+        if (kind := documented_kind(seen, ["Suspect", "Trust", "Forgot"])) == "Forgot":
             yield Fact(at, "suspicion", _describe_forgetting, (node,), seen.peer, is_minor=True)
         if kind not in ("Suspect", "Trust"):
             continue
@@ -91,7 +96,8 @@ def suspicion_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
                 fact.data = at - cut.start_time_us
             else:
                 slow = [one for one in (node, peer) if is_slowed(record.usage, one, at)]
-                fact.is_period, fact.data = not detectors, _Mistake(detectors, faultless, slow)
+                fact.is_period = not detectors
+                fact.data = _Mistake(detectors, faultless, slow, counts_mistakes)
                 false.setdefault(peer, []).append(fact)
             if stop is None and fact not in initial and detector in faultless:
                 faultless.remove(detector)  # earlier facts share the list
@@ -122,7 +128,7 @@ def detector_facts(
         if apart := sum(fact.label == name and fact.describe in cut_off for fact in suspicions):
             text += f", {'all' if apart >= count else apart} across the partition"
         if detections := [us for one in own for us in one.t_d_us]:
-            delays = format_range(detections)
+            delays = format_range(detections, typical=fmean)
             brief, text = f"{delays}, {brief}", f"detects a crash in {delays} and {text}"
         elif any(one.t_d_us for others in samples.values() for one in others):
             text = f"does not react to a crash and {text}"
@@ -137,7 +143,7 @@ def _pair_records(record: RunRecord, stops: Sequence[Stop]) -> Iterator[PairReco
         if seen is NodeEvent.RECOVER:  # a restart clears the suspicions
             for own in outputs.get(node, {}).values():
                 own.append((at, False))
-        elif (kind := documented_kind(seen)) in ("Suspect", "Trust") and seen.peer != node:
+        elif (kind := documented_kind(seen, ["Suspect", "Trust"])) and seen.peer != node:
             key = format_value(field_of(seen, "detector")), str(seen.peer)
             outputs.setdefault(node, {}).setdefault(key, []).append((at, kind == "Suspect"))
     downs: dict[str, list[tuple[int, int]]] = {}
@@ -220,6 +226,9 @@ def _describe(circumstance: str, facts: Sequence[Fact], by_name: bool) -> str:
 def _describe_false(facts: Sequence[Fact]) -> str:
     who, lengths = _who(facts, "wrongly suspects", "wrongly suspect"), format_lengths(facts)
     is_repeated = len(facts) > len({(fact.nodes, fact.text) for fact in facts})
+    if facts[0].data.detectors and not facts[0].data.is_counted:
+        names = join_with_and([*{fact.label: None for fact in facts}])
+        return first_fitting(f"{who} ({names})", f"live nodes are suspected by {names}")
     if facts[0].data.detectors:
         made = group_by(facts, lambda fact: fact.label)
         (name, first), *rest = made.items()
@@ -231,8 +240,12 @@ def _describe_false(facts: Sequence[Fact]) -> str:
             return first_fitting(f"{who} ({name})", f"live nodes are suspected: {clauses[0]}")
         counts = ", ".join(clauses)
         return first_fitting(f"{who}: {counts}", f"live nodes are suspected: {counts}", counts)
-    times = f" ({len(facts)} times)" if is_repeated else ""
-    total = pluralize(len(facts), "false suspicion")
+    if facts[0].data.is_counted:
+        times = f" ({len(facts)} times)" if is_repeated else ""
+        total = pluralize(len(facts), "false suspicion")
+    else:
+        times = " (repeatedly)" if is_repeated else ""
+        total = "false suspicions" if len(facts) > 1 else "a false suspicion"
     slow, each = {node for fact in facts for node in fact.data.slow}, lengths and f", each{lengths}"
 
     def name_nodes(nodes: Iterable[str]) -> str:

@@ -20,7 +20,9 @@ class _Revived:
     def __getattr__(self, name: str) -> Any:
         if name not in self._data:
             raise AttributeError(name)
-        return revive(self._data[name])
+        value = revive(self._data[name])
+        vars(self)[name] = value  # later reads find it without calling this method
+        return value
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, _Revived) and self._data == other._data

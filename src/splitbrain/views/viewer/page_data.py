@@ -16,7 +16,7 @@ from typing import Any
 import msgspec
 
 from splitbrain.report.explanation import explain_stored
-from splitbrain.report.run_timeline import stored_timeline
+from splitbrain.report.run_timeline import current_timeline
 from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.record import record_trace
 from splitbrain.sim.cluster.recorder import encode_json
@@ -226,7 +226,8 @@ class TraceScan:
             return {"narration": self.source.narration, "timeline": []}
         result = self.source.result
         record = record_trace(self._text, self.end["t"], result, self.initial_states)
-        return {"narration": narrate(record), "timeline": stored_timeline(record, result).to_json()}
+        timeline = current_timeline(record, result)
+        return {"narration": narrate(record), "timeline": timeline.to_json()}
 
     def about(self, *, check_history: bool) -> dict[str, Any]:
         """Return the run's metadata and summaries as JSON-compatible values."""
