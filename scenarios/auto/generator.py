@@ -157,6 +157,12 @@ class AutoSettings:
             lines.append(f"  variations:  {', '.join(variations)}")
         return lines + [f"  note: {note}" for note in self._notes()]
 
+    def brief_lines(self) -> list[str]:
+        """Describe the time scale and the assumptions in one line, which the notes follow."""
+        scale = format_duration(self.time_scale_us)
+        heading = f"nemesis: auto, with time_scale {scale} and assumptions: {self.model}"
+        return [heading, *(f"  note: {note}" for note in self._notes())]
+
     def _notes(self) -> Iterator[str]:
         pilot, scenario = self.pilot, self.scenario
         slow_us = max(pilot.slow_timer_us, pilot.recovery_us)

@@ -38,3 +38,21 @@ def test_checked_row_counts_in_the_unit_of_its_rule():
     assert "checked 1,234 decided transactions" in text_of(summary)
     summary["evaluated"] = {"always[bank:balanced]": {"always[bank:balanced]": 7}}
     assert "checked 7 instances of always[balanced]" in text_of(summary)
+
+
+def test_coverage_gaps_are_listed_only_after_a_pass():
+    passing = dict(sb.campaign("one-way-partition", seeds=1).summary)
+    failing = dict(sb.campaign("raft-figure-8", mistake="commits-old-terms", seeds=1).summary)
+    for summary in (passing, failing):
+        summary["coverage"] = {**summary["coverage"], "faults_never_bit": ["disk:torn"]}
+    assert "disk:torn" in text_of(passing) and "disk:torn" not in text_of(failing)
+    assert "run raft-figure-8 --mistake commits-old-terms --seed 1" in text_of(failing)
+
+
+def test_a_kind_of_fault_that_took_effect_is_not_called_untried():
+    summary = dict(sb.campaign("one-way-partition", seeds=1).summary)
+    lacking = {"clock-drift": ["max_drift"], "slow-disk": ["max_fsync"]}
+    summary["auto_nemesis"] = {"not_tried": lacking}
+    assert "not tried: drift and disk faults" in text_of(summary)
+    summary["coverage"] = {**summary["coverage"], "faults": {"clock_drift": {"bit": 1}}}
+    assert "not tried: disk faults; add assumptions max_fsync" in text_of(summary)

@@ -109,8 +109,8 @@ def command(
     """Fuzz a scenario with many seeds, and report failures, their rates and coverage.
 
     The report explains the most frequent kind of failure. With --verbose, it explains up to three
-    kinds, and also shows the metrics and the coverage tables. To minimize the failures, pass the
-    campaign's folder to splitbrain shrink.
+    kinds, and also shows the metrics, the coverage and the faults that the nemesis draws from. To
+    minimize the failures, pass the campaign's folder to splitbrain shrink.
 
     In the campaign's folder, seeds.jsonl has one line per seed and summary.json the totals. The
     files do not depend on the number of workers. Ctrl-C keeps the completed seeds; --resume
@@ -143,7 +143,7 @@ def command(
     more: dict[str, Any] = {"chunk": chunk, "seed_s": seed_us / 1e6, "explains": True}
     pool, quiet = pool_of(on, workers), quiet or as_json
     if not quiet:
-        more["announce"] = note
+        more |= {"announce": note, "is_brief": not verbose}
     ended = run_seeds(campaign, chosen, folder, pool, stop=stop, quiet=quiet, **more)
     summary, notes = folder.finish(), client_links(campaign.scenario)
     if ended:

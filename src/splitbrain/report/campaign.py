@@ -21,6 +21,15 @@ MAX_EXPLAINED_KINDS = 3
 _MAX_METRICS = 24
 _MAX_POINTS = 8
 _NOT_TRIED = {"clock-drift": "drift", "slow-disk": "disk", "crash-in-write": "disk"}
+_CLOCK_FAULTS = ("clock_offset", "clock_step", "clock_drift")
+_TRIED_BY = {
+    "clock-skew": _CLOCK_FAULTS,
+    "clock-step": _CLOCK_FAULTS,
+    "clock-drift": _CLOCK_FAULTS,
+    "slow-disk": ("disk:slow",),
+    "reset": ("reset",),
+}
+"""For a kind of ``nemesis: auto``, the kinds in a campaign's coverage that take its place."""
 
 
 def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) -> Iterator[str]:
@@ -61,7 +70,14 @@ def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) 
 
 def not_tried_lines(summary: Mapping[str, Any]) -> Iterator[str]:
     """Say which faults ``nemesis: auto`` left out of a campaign without failures, if any."""
-    lacking = summary.get("auto_nemesis", {}).get("not_tried")
+    # A scenario can list or draw faults of a kind that its nemesis leaves out.
+    counts = summary.get("coverage", {}).get("faults", {})
+    effective = {kind for kind, count in counts.items() if count["bit"]}
+    lacking = {
+        kind: keys
+        for kind, keys in summary.get("auto_nemesis", {}).get("not_tried", {}).items()
+        if effective.isdisjoint(_TRIED_BY.get(kind, ()))
+    }
     if lacking and not summary["failures"]:
         names = [_NOT_TRIED.get(kind, kind) for kind in lacking]
         if "clock-skew" in lacking and "clock-drift" in lacking:

@@ -51,9 +51,10 @@ def brief_report(
     yield ""
     yield from _verdicts(summary)
     yield from note_lines(summary)
-    yield from _gaps(summary)
-    for line in not_tried_lines(summary):
-        yield from wrapped(line)
+    if not failures:  # coverage says what a pass is worth, and does not help with a failure
+        yield from _gaps(summary)
+        for line in not_tried_lines(summary):
+            yield from wrapped(line)
     yield from notes
     for warning in warning_lines(summary, "seed"):
         yield from wrapped(warning)
@@ -137,16 +138,13 @@ def _verdicts(summary: Summary) -> Iterator[str]:
 
 
 def _gaps(summary: Summary) -> Iterator[str]:
-    coverage, conditions = summary["coverage"], summary.get("situations", {})
-    # Without a failure, each of these has a warning.
-    unreached = [n for n, one in conditions.items() if summary["failures"] and not one["seeds"]]
+    coverage = summary["coverage"]
     gaps = {
         "faults that never took effect": coverage["faults_never_bit"],
         "faults never drawn": coverage["faults_never_drawn"],
-        "never reached": [*unreached, *coverage["roles_never"], *coverage["never_handled"]],
+        "never reached": [*coverage["roles_never"], *coverage["never_handled"]],
     }
-    # A violation ends its check, which then leaves the remaining rules unevaluated.
-    for check, rules in () if summary["failures"] else summary.get("evaluated", {}).items():
+    for check, rules in summary.get("evaluated", {}).items():
         gaps[f"never evaluated by {check}"] = [rule for rule, count in rules.items() if not count]
     lists = [wrapped(f"{what}: {_names(names)}") for what, names in gaps.items() if names]
     yield from first_few(lists, _MAX_ROWS, "lists")

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.search.campaign.campaign import Campaign, plan_campaign
 from splitbrain.search.campaign.summary import ranges
@@ -26,9 +27,22 @@ def test_the_faults_that_are_drawn_are_summed(campaign: Campaign, tmp_path: Path
     found = run(campaign, tmp_path / "out", range(1, 41))[2]["coverage"]
     assert {kind: counts["planned"] for kind, counts in found["faults"].items()} == planned
     assert {kind: counts["touched"] for kind, counts in found["faults"].items()} == touched
-    assert found["faults_never_bit"] == sorted(kind for kind in touched if not touched[kind])
+    idle = [kind for kind in sorted(touched) if not touched[kind] and not kind.startswith("link")]
+    assert [kind for kind in found["faults_never_bit"] if not kind.startswith("link")] == idle
     assert set(found["faults_never_drawn"]).isdisjoint(planned)
     assert len(planned) > 10
+
+
+def test_each_effect_of_a_link_fault_counts_by_itself() -> None:
+    brief = {"at": "1us", "for": "1us", "link": "all", "optional": True}
+    faults = [
+        {"at": "1s", "for": "2s", "link": "all", "loss": "50%", "delay": "5ms"},
+        brief | {"loss": "1%"},
+        brief | {"delay": "1ms", "duplicate": "1%"},
+    ]
+    scenario = {"protocol": "heartbeat", "nodes": 2, "duration": "4s", "faults": faults}
+    coverage = sb.campaign(scenario, seeds=1).summary["coverage"]
+    assert coverage["faults_never_bit"] == ["link:duplicate"]
 
 
 def test_summary_reports_metric_distributions(tmp_path: Path) -> None:

@@ -108,6 +108,7 @@ def run_campaign(
     explains: bool = False,
     progress: Callable[[Row | None], None] = lambda row: None,
     announce: Callable[[str], None] = lambda line: None,
+    is_brief: bool = False,
     clock: Callable[[], float] = time.monotonic,
 ) -> bool:
     """Run the seeds that have no result in ``folder`` yet, and return whether all are now done.
@@ -121,6 +122,7 @@ def run_campaign(
     A seed that exceeds ``seed_s`` seconds (0 for no limit) is recorded as hung, and the others
     continue. ``progress`` is called with each new result row, and periodically with None.
     ``announce`` receives the lines that describe what ``nemesis: auto`` chose, before any seed.
+    With ``is_brief``, they leave out the kinds of fault and their variations.
     KeyboardInterrupt propagates, with notes giving the source location of each running seed, and
     any failure that is discarded because an earlier seed is unfinished.
 
@@ -133,7 +135,7 @@ def run_campaign(
     )
     if campaign.scenario.nemesis == AUTO:
         passes.job, settings = with_pilot(campaign.scenario, job, pool, folder.inputs)
-        for line in settings.lines():
+        for line in settings.brief_lines() if is_brief else settings.lines():
             announce(line)
     for some, highest in _rounds(seeds):
         # This pass may end early, to leave time for the deferred seeds. The last one completes it.

@@ -317,6 +317,18 @@ def fault_kind(fault: f.Fault) -> str:
     return name
 
 
+def single_effects(kinds: Iterable[str]) -> list[str]:
+    """Split each kind such as ``link:loss+delay`` into ``link:loss`` and ``link:delay``."""
+    found: list[str] = []
+    for kind in kinds:
+        family, _, effects = kind.partition(":")
+        if family == f.NAMES[f.Link] and effects:
+            found += (f"{family}:{effect}" for effect in effects.split("+"))
+        else:
+            found.append(kind)
+    return [*dict.fromkeys(found)]
+
+
 def _link_effects(fault: f.Link) -> str:
     settings = {
         "loss": fault.loss,

@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
+from splitbrain.search.campaign.coverage import single_effects
 from splitbrain.search.campaign.scenario_edits import predicate_digests
 from splitbrain.search.campaign.tally import MAX_LISTED_SEEDS as MAX_LISTED_SEEDS
 from splitbrain.search.campaign.tally import Tally
@@ -133,7 +134,7 @@ def _kinds(
 def _kind(
     kind: str, seeds: Sequence[int], first: Mapping[str, Any], runs: int, command: Sequence[str]
 ) -> dict[str, Any]:
-    words = [*command, "--seed", str(seeds[0])]
+    words = [*_with_mistake_option(command), "--seed", str(seeds[0])]
     commands: dict[str, Any] = {"run": shell.with_trust(shell.join(["splitbrain", "run", *words]))}
     if "traceback" in first:
         commands["traceback"] = list(first["traceback"])
@@ -151,6 +152,14 @@ def _kind(
         **({"drawn": first["drawn"]} if first["drawn"] else {}),
         **commands,
     }
+
+
+def _with_mistake_option(command: Sequence[str]) -> Sequence[str]:
+    """Write a final ``--set mistake=NAME`` as ``--mistake NAME``, which is how users type it."""
+    key, _, name = command[-1].partition("=")
+    if len(command) > 2 and command[-2] == "--set" and key == "mistake":
+        return [*command[:-2], "--mistake", name]
+    return command
 
 
 def _share(count: int, runs: int) -> dict[str, Any]:
@@ -205,12 +214,16 @@ def _coverage(declared: Mapping[str, Sequence[str]], found: _Totals) -> dict[str
         kind: dict(zip(("planned", "bit", "touched", "seeds", "seeds_bit"), counts, strict=True))
         for kind, counts in sorted(found.faults.items())
     }
+    drawn = single_effects(faults)
+    effective = single_effects(kind for kind, count in faults.items() if count["bit"])
     return {
         "delivered": found.delivered,
         "faults": faults,
         **({"crash_damage": dict(found.crash_damage)} if found.crash_damage else {}),
-        "faults_never_bit": [kind for kind, count in faults.items() if not count["bit"]],
-        "faults_never_drawn": [kind for kind in declared["faults"] if kind not in faults],
+        "faults_never_bit": sorted(kind for kind in drawn if kind not in effective),
+        "faults_never_drawn": [
+            kind for kind in single_effects(declared["faults"]) if kind not in drawn
+        ],
         "handled": _seed_counts(declared["handled"], found.handled),
         "never_handled": [name for name in declared["handled"] if name not in found.handled],
         "roles": _seed_counts(declared["roles"], found.roles),
