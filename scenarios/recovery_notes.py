@@ -51,19 +51,24 @@ def recovery_notes(run: RunResult) -> tuple[str, ...]:
     recovery, since_us = recovers.recovery_of(run), max(times_us)
     late = [call for call in calls if call.outcome is None or (call.completed_us or 0) > since_us]
     if not any(map(has_succeeded, late)):
-        return () if run.is_recovery_probed else (*_untested(run, late),)
+        return () if run.is_recovery_probed else (*_untested(run, calls, since_us),)
     if recovery is None:
         return ()
     at_end = [*_final_failures(run, recovery)] or [*_final_silence(run, late)]
     return (*at_end, *(_stranded(run, recovery) if run.on == "simulator" else ()))
 
 
-def _untested(run: RunResult, late: Calls) -> Iterator[str]:
-    # If no call was left to serve, a liveness check that held is enough evidence of recovery.
+def _untested(run: RunResult, calls: Calls, since_us: int) -> Iterator[str]:
+    """Say why a run in which nothing succeeded after ``since_us`` shows no recovery."""
+    # An earlier call may have died with its server, so only the later ones count.
+    if later := [call for call in calls if call.invoked_us >= since_us]:
+        outcomes = recovers.describe_calls(run, later)
+        yield f"recovery was not tested: no operation succeeded after the last fault ({outcomes})"
+        return
+    # With no call to serve, a liveness check that held is enough evidence of recovery.
     rules = (one for _, found in run.checks if found == "ok" for one in found.evaluated)
-    if late or not any(rule.liveness and count for rule, count in rules):
-        outcomes = f" ({recovers.describe_calls(run, late)})" if late else ""
-        yield f"recovery was not tested: no operation succeeded after the last fault{outcomes}"
+    if not any(rule.liveness and count for rule, count in rules):
+        yield "recovery was not tested: no operation was invoked after the last fault"
 
 
 def _final_failures(run: RunResult, recovery: recovers.Recovery) -> Iterator[str]:

@@ -164,6 +164,20 @@ def test_the_report_says_if_recovery_was_not_tested():
     assert extended.passed and extended.notes == []
 
 
+def test_the_note_on_untested_recovery_counts_only_calls_after_the_last_fault():
+    def transact(at):
+        return {"at": at, "node": "n1", "invoke": "Transact", "with": {"write": {"n2/x": 1}}}
+
+    commit = {"protocol": "2pc", "nodes": 2, "link": "10ms", "duration": "4s"}
+    commit["checks"] = [{"atomic-commit": {"bound": "1s"}}]
+    restart = {"at": "1005ms", "for": "200ms", "crash": "n1"}
+    idle = sb.run(commit, workload=[transact("1s")], faults=[restart])
+    assert idle.passed and idle.notes == []
+    workload = [transact("1s"), transact("3500ms")]
+    (note,) = sb.run(commit, workload=workload, faults=[restart, {"at": "3s", "crash": "n1"}]).notes
+    assert note.startswith("recovery was not tested") and note.count("×") == 1 and "(1 ×" in note
+
+
 def test_a_relapse_in_the_middle_of_a_backlog_is_violated():
     traffic = {"clients": 2, "loop": "open", "rate": "50/s", "mix": {"get": "50%", "put": "50%"}}
     more = {"traffic": traffic, "link": "12ms", "faults": [CRASH | {"for": "4s"}], "duration": "9s"}
