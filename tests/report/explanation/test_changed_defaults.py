@@ -1,4 +1,4 @@
-"""A violation names the defaults that 0.5 had otherwise, if they can bear on it."""
+"""A violation names the defaults that have changed, if the run passes with their former values."""
 
 import pytest
 from hypothesis import given, settings
@@ -27,13 +27,13 @@ LATE_BOOT = {
 def note_of(scenario, **changes):
     run = sb.run(scenario, **changes)
     assert run.verdict == "violated"
-    return next((note for note in sb.explain(run).notes if "since 0.5" in note), "")
+    return next((note for note in sb.explain(run).notes if "Defaults have changed" in note), "")
 
 
 def test_a_timeout_that_follows_the_interval_is_named_with_its_cure():
     note = note_of(LATE_DETECTION)
     assert "timeout of the detector heartbeat is 7.5s (was 3s)" in note
-    assert "does not fail" in note and 'add `release: "0.5"`' in note
+    assert "passes" in note and 'add `release: "0.5"`' in note
     assert sb.run(LATE_DETECTION, release="0.5").passed
 
 
@@ -43,8 +43,8 @@ def test_only_the_default_that_differs_is_named():
     assert "timeout of" not in note
 
 
-def test_it_says_if_the_former_values_would_not_help():
-    assert "fails too" in note_of(LATE_BOOT, faults=[{"at": "0s", "for": "15s", "pause": "n2"}])
+def test_nothing_is_named_if_the_former_values_would_not_help():
+    assert note_of(LATE_BOOT, faults=[{"at": "0s", "for": "15s", "pause": "n2"}]) == ""
 
 
 def test_only_the_checked_detector_is_named():
@@ -72,19 +72,73 @@ def test_nothing_is_named_without_a_changed_default_in_use(changes):
     assert note_of(LATE_BOOT, **changes) == ""
 
 
-def test_the_clients_deadline_is_named_only_for_a_check_of_operations():
+def calls_end_within_6s(run):
+    return all((one.completed_us or run.end_us) - one.invoked_us < 6e6 for one in run.history)
+
+
+def test_the_clients_deadline_is_named_if_a_call_outlasts_the_former_one():
     patient = {
-        "protocol": "raft",
-        "nodes": 3,
-        "duration": "14s",
-        "parameters": {"election_timeout": "1s..2s", "heartbeat": "500ms"},
-        "traffic": {"clients": 1, "think": "1s", "from": "3s", "client": {"timeout": "6s"}},
-        "faults": [{"at": "4s", "for": "1500ms", "partition": [["c1"], ["n1", "n2", "n3"]]}],
+        "protocol": "single-copy",
+        "nodes": 1,
+        "duration": "12s",
+        "traffic": {"clients": 1, "think": "1s", "client": {"timeout": "6s"}},
+        "faults": [{"at": "2s", "partition": [["c1"]]}],
     }
-    late = note_of(patient, checks=[{"progress": {"bound": "2s", "from": "3s"}}])
-    assert "deadline of the clients is 30s (was 5s)" in late
-    deposed = [*patient["faults"], {"at": "12s", "crash": "leader"}]
-    assert note_of(patient, faults=deposed, checks=[{"eventual-leader": {"bound": "1us"}}]) == ""
+
+    note = note_of(patient, checks=[calls_end_within_6s])
+    assert "deadline of the clients is 30s (was 5s)" in note
+
+
+@sb.message
+class Stamp:
+    sent_us: int
+
+
+@sb.timer
+class StampDue:
+    pass
+
+
+@sb.process(clock=True)
+class Stamper:
+    """Expects messages in the order of sending, which a constant latency gives."""
+
+    peers: tuple[sb.NodeId, ...]
+    latest_us: int = sb.volatile(0)
+    is_ordered: bool = sb.volatile(True)
+
+    def on_start(self, ctx):
+        ctx.set_timer(StampDue(), after=(20 * sb.MS, 80 * sb.MS))
+
+    @sb.on_timer(StampDue)
+    def stamp(self, ctx, t):
+        for peer in self.peers:
+            ctx.send(peer, Stamp(ctx.now()))
+        self.on_start(ctx)
+
+    @sb.on(Stamp)
+    def receive(self, ctx, src, m):
+        self.is_ordered &= m.sent_us >= self.latest_us
+        self.latest_us = m.sent_us
+
+
+def stamps_are_ordered(state):
+    return all(one.is_ordered for one in state.processes)
+
+
+STAMPS = {"protocol": Stamper, "nodes": 3, "link": "1ms", "duration": "2s", "seeds": [4]}
+STAMPS["checks"] = [{"always": {"that": stamps_are_ordered}}]
+
+
+def test_a_generated_pause_that_interleaves_is_named_with_its_cure():
+    nemesis = {"mode": "liveness", "kinds": ["pause"], "stop": "1500ms", "intensity": "100%"}
+    assert 'release: "0.6"' in note_of(STAMPS, nemesis=nemesis)
+    assert sb.run(STAMPS, nemesis=nemesis, release="0.6").passed
+
+
+def test_a_listed_pause_that_interleaves_is_no_default():
+    pause = {"at": "100ms", "for": "1s", "pause": "n1", "interleave": True}
+    assert note_of(STAMPS, faults=[pause]) == ""
 
 
 def test_a_property_test_written_for_0_5_gets_the_note():

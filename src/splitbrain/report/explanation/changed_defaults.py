@@ -1,6 +1,6 @@
-"""Names the defaults that a failing run uses and that had other values in release 0.5.
+"""Points out a run that fails only because a default has changed since an earlier release.
 
-A scenario that held under 0.5 may fail only because of them, and no step shows that.
+No step shows that, so the run is repeated with the former values.
 """
 
 from __future__ import annotations
@@ -13,12 +13,12 @@ from splitbrain.protocols.derived_defaults import fix_defaults, is_default
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios import releases
 from splitbrain.scenarios.checks.registry import CHECKS
-from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.sim.faults.faults import Fault, Pause, Slow
+from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
     from splitbrain.report.explanation.witness import Witness
-    from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
 
 
@@ -29,12 +29,45 @@ class _WithFormerDefaults(releases.Release):
 
 
 def describe_changed_defaults(
-    run: RunResult, witness: Witness, rerun: Callable[[Scenario], RunResult | None]
+    run: RunResult, witness: Witness, rerun: Callable[..., RunResult | None]
 ) -> str:
-    """Name the changed defaults that can bear on a violation; return "" if there are none."""
-    scenario = run.scenario
-    if releases.KEY in scenario.raw or run.error is not None:
+    """Name the changed defaults without which a failing run passes; return "" if there are none.
+
+    ``rerun(scenario, plan=…)`` runs another scenario or fault plan with the run's seed.
+    """
+    if releases.KEY in run.scenario.raw or run.error is not None:
         return ""
+    return _describe_interleaving(run, rerun) or _describe_timeouts(run, witness, rerun)
+
+
+def _describe_interleaving(run: RunResult, rerun: Callable[..., RunResult | None]) -> str:
+    scenario = run.scenario
+
+    def in_order_of_arrival(fault: Fault) -> Fault:
+        # `nemesis: auto` lists its faults in the scenario, as optional ones.
+        is_listed = fault in scenario.faults.faults
+        is_generated = not is_listed or (scenario.from_auto_nemesis and fault.optional)
+        if isinstance(fault, Pause | Slow) and is_generated:
+            return replace(fault, interleave=False)
+        return fault
+
+    plan = Plan(tuple(map(in_order_of_arrival, run.initial_plan)))
+    if plan.faults == run.initial_plan.faults:
+        return ""
+    # A copy, because the run's own scenario stands for an exact repetition.
+    former = rerun(replace(scenario), plan=plan)
+    if former is None or not former.passed:
+        return ""
+    return (
+        "Defaults have changed since 0.6: generated pauses and slowdowns have `interleave: true`. "
+        'The run passes without it; to leave it out, add `release: "0.6"` to the scenario'
+    )
+
+
+def _describe_timeouts(
+    run: RunResult, witness: Witness, rerun: Callable[..., RunResult | None]
+) -> str:
+    scenario = run.scenario
     processes = (node.process for node in run.cluster.nodes.values())
     specs = (spec for spec in scenario.checks if witness.check.startswith(spec.id))
     checked = {spec.parameters.get("detector") for spec in specs} or {None}  # None means all
@@ -45,14 +78,12 @@ def describe_changed_defaults(
         return ""
     release, traffic = _WithFormerDefaults(*releases.CURRENT), fix_defaults(scenario.traffic)
     former = rerun(replace(scenario, release=release, traffic=traffic))
-    if former is not None and _behaviour(former) == _behaviour(run):
-        return ""  # none of these timeouts expired, with either value
-    advice = 'To use the former values, add `release: "0.5"` to the scenario'
-    if former is not None and witness.kind in dict(failures(former)):
-        advice = 'The run fails too with the former values, which `release: "0.5"` restores'
-    elif former is not None:
-        advice += "; with them, the run does not fail this way"
-    return f"Defaults have changed since 0.5: {'; '.join(dict.fromkeys(changed))}. {advice}"
+    if former is None or not former.passed:
+        return ""
+    return (
+        f"Defaults have changed since 0.5: {'; '.join(dict.fromkeys(changed))}. The run passes "
+        'with the former values; to use them, add `release: "0.5"` to the scenario'
+    )
 
 
 def _detector_defaults(process: Any, checked: set[str | None]) -> Iterator[str]:
@@ -88,8 +119,3 @@ def _changed_fields(value: Any, owner: str) -> Iterator[str]:
 def _if_changed(key: str, owner: str, now_us: int, default: Any) -> Iterator[str]:
     if now_us != (former_us := fix_defaults(default)):
         yield f"{key} of {owner} is {format_duration(now_us)} (was {format_duration(former_us)})"
-
-
-def _behaviour(run: RunResult) -> object:
-    operations = [(one.invoked_us, one.completed_us) for one in run.history]
-    return [seen[:3] for seen in run.observations], operations
