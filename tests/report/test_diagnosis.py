@@ -20,6 +20,7 @@ from splitbrain.report.trace_index import LazyEvents
 from splitbrain.sim.check.detectors import check_strong_completeness
 from splitbrain.sim.check.suspicion_timeline import PairRecord
 from splitbrain.sim.units import parse_duration
+from tests.report import own_protocols as own
 from tests.report import test_narration as generated
 from tests.report.test_timeline_mechanisms import TEXTBOOK, run_of, texts
 from tests.report.timeline_oracle import KnownRun
@@ -162,6 +163,35 @@ def test_silence_between_probes_is_not_called_the_cause_of_a_suspicion():
     assert not explain(run_of(scenario, faults=faults)).causes
 
 
+def test_dropped_message_is_mentioned_but_not_called_the_cause():
+    loss = {"at": "1015ms", "for": "10ms", "link": DELAY["link"], "loss": "100%"}
+    found = explain(run_of(COMMIT, faults=[loss], checks=NEVER_BLOCKS))
+    (cause,) = found.causes
+    assert cause.is_circumstantial and "was dropped" in cause.text
+    assert found.notes[0] == cause.text
+
+
+WRITES = {"clients": 1, "think": "100ms", "from": "600ms", "mix": {"put": "100%"}}
+TWO_DOWN = {"nodes": 3, "duration": "2s", "traffic": WRITES}
+TWO_DOWN["faults"] = [{"at": "500ms", "crash": ["n1", "n2"]}]
+TWO_DOWN["checks"] = [{"progress": {"bound": "1s", "from": "600ms"}}]
+
+
+def test_missing_majority_is_the_cause_if_the_servers_elect_a_leader():
+    (note, *_) = explain(run_of(TWO_DOWN, protocol="raft")).notes
+    assert note.startswith("Cause: no operation") and note.endswith("n1, n2 were down")
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [{"protocol": "abd"}, {"protocol": "raft", "parameters": {"learners": ["n1"]}}],
+    ids=["no leader", "a learner"],
+)
+def test_missing_majority_is_only_mentioned_if_the_quorum_may_be_another(changes):
+    (cause,) = explain(run_of(TWO_DOWN, **changes)).causes
+    assert cause.kind == "no-majority" and cause.is_circumstantial
+
+
 def test_refusal_that_no_rule_explains_gets_no_cause():
     request = {"term": 2, "last_log_index": 0, "last_log_term": 0}
     step = {"id": 0, "node": "n1", "kind": "message", "src": "n2", "value": request}
@@ -240,6 +270,16 @@ def split_votes(rng):
     return 2000, {"protocol": "raft", "nodes": 3, "parameters": parameters, "faults": []}
 
 
+def raft_without_majority(rng):
+    nodes = rng.choice([3, 5])
+    faults = own.lasting_faults(rng, nodes, "500ms")
+    if "from" in faults[0].get("partition", ()):
+        faults = [{"at": "500ms", "partition": {"from": "follower", "to": "leader"}}]
+    traffic = {"clients": 1, "think": "100ms", "from": "600ms", "client": {"timeout": "80ms"}}
+    scenario = {"protocol": "raft", "nodes": nodes, "parameters": {"check_quorum": False}}
+    return 2000, scenario | {"traffic": traffic, "faults": faults}
+
+
 def paused_gossiper(rng):
     end_ms, scenario = generated.gossiped_heartbeats(rng)
     return end_ms // 2, scenario | {"faults": [{"at": "5s", "pause": "n2"}]}
@@ -290,34 +330,74 @@ CHECKS = [
     (paused_gossiper, "strong-accuracy", 4),
     (generated.raft, {"eventual-leader": {"bound": "1ms"}}, 12),
     (split_votes, {"eventual-leader": {"bound": "1s"}}, 1),
+    (raft_without_majority, {"progress": {"bound": "1s", "from": "600ms"}}, 16),
     (single_server, {"progress": {"bound": "1s"}}, 2),
     (lossy_gossip, {"delivered-to-all": {"bound": "100ms"}}, 10),
 ]
 
 
-@pytest.mark.slow
-def test_causes_of_generated_violations_agree_with_the_trace():
+def checked_forms(families, default_timeout_us=None):
+    """Check the causes of generated violations against the oracle, and return their forms."""
     met = set()
-    for family, check, seeds in CHECKS:
+    for family, check, seeds in families:
         for seed in range(seeds):
             run = generated.random_run(family, seed, checks=[check])
-            if (found := explain(run)) is None:
+            if (found := explain(run, rerun=False)) is None:
                 continue
             detectors = run.scenario.raw.get("parameters", {}).get("detectors", {})
             timeout = detectors.get("fixed", {}).get("timeout")
             tx = next(iter(dict(run.checks)[found.check].counterexample.keys), None)
             facts = {"tx": tx if "atomic-commit" in check else None}
-            facts["timeout_us"] = timeout and parse_duration(timeout)
+            facts["timeout_us"] = parse_duration(timeout) if timeout else default_timeout_us
+            facts["invoked_us"] = next((one.start_us for one in found.operations), None)
             before, whole = known(run, found.time_us), known(run, run.end_us)
             for cause in found.causes:
-                if cause.kind != "no-vote":  # the timeline's oracle checks locks
-                    met.add(check_cause(before, whole, cause.text, **facts))
-    assert met >= {
-        *(("in doubt", why) for why in ("down", "arrived", "was sent", "was dropped", "restarted")),
+                if cause.kind == "no-vote":  # the timeline's oracle checks locks
+                    continue
+                kind, form, is_proved = check_cause(before, whole, cause.text, **facts)
+                is_called_cause = any(note.startswith("Cause:") for note in found.notes)
+                assert is_proved in (None, is_called_cause), (family, seed, cause.text)
+                met.add((kind, form))
+    return met
+
+
+@pytest.mark.slow
+def test_causes_of_generated_violations_agree_with_the_trace():
+    assert checked_forms(CHECKS) >= {
+        *(("in doubt", why) for why in ("down", "silent", "last message", "restarted")),
         *(("gap", why) for why in ("not sent", "was sent", "was dropped", "relayed", "ignored")),
-        *((kind, answer) for kind in ("lacks a vote", "rumor") for answer in (False, True)),
+        *(("vote", why) for why in ("down", "was dropped")),
+        *(("rumor", why) for why in ("not sent", "last message")),
+        *(("majority", why) for why in ("down", "split", "deaf leader")),
         *(("client", "down"), ("counting", "down")),
-        *(("refusal", "already voted"), ("still suspects", True)),
+        *(("refusal", "already voted"), ("still suspects", "last message")),
+    }
+
+
+PROGRESS = {"progress": {"bound": "500ms", "from": "400ms"}}
+OWN_CHECKS = [
+    (own.commit, NEVER_BLOCKS[0], 80),
+    (own.detector, "strong-accuracy", 30),
+    (own.polled_relays, "strong-accuracy", 12),
+    (own.detector, {"eventual-strong-accuracy": {"bound": "1ms"}}, 4),
+    (own.gossip, {"delivered-to-all": {"bound": "300ms"}}, 12),
+    (own.quorum, PROGRESS, 40),
+    (own.lone_server, PROGRESS, 4),
+    (own.election, {"eventual-leader": {"bound": "200ms"}}, 12),
+]
+
+
+@pytest.mark.slow
+def test_causes_agree_with_the_trace_if_messages_name_nothing():
+    waits = ("down", "silent", "restarted", "first answer", "last message")
+    assert checked_forms(OWN_CHECKS, default_timeout_us=450_000) >= {
+        *(("in doubt", why) for why in waits),
+        *(("gap", why) for why in ("not sent", "was sent", "was dropped", "relayed")),
+        *(("vote", why) for why in ("down", "was dropped")),
+        *(("rumor", why) for why in ("not sent", "last message")),
+        *(("majority", why) for why in ("down", "split", "deaf leader", "disks")),
+        *(("client", "down"), ("client", "silent"), ("counting", "down")),
+        ("still suspects", "last message"),
     }
 
 
@@ -350,5 +430,5 @@ def test_the_request_that_got_no_answer_is_one_of_the_steps(tmp_path, monkeypatc
     monkeypatch.syspath_prepend(tmp_path)
     found = explain(sb.run(tmp_path / "mute.yaml"))
     (cause,) = found.causes
-    assert cause.text.endswith("got no answer")
+    assert "although DecisionRequest from n4 arrived" in cause.text
     assert cause.event in [step.event for step in found.steps]

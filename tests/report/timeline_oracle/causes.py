@@ -1,6 +1,11 @@
-"""The sentences that state the cause of a violation. Each is checked as of its time."""
+"""The sentences that state the cause of a violation. Each is checked as of its time.
+
+No check looks into a message for a transaction or a node: what a sentence denies must be true of
+all messages.
+"""
 
 import re
+from itertools import combinations, product
 
 from tests.report.timeline_oracle.raft import refusals
 from tests.report.timeline_oracle.sentences import TIME, is_span, nodes
@@ -54,21 +59,38 @@ def status(run, node):
     return found
 
 
-def check_wait(run, node, peer, text, tx=None):
+def check_wait(run, node, peer, text, since_us, answerable_us):
+    """Return the form of a sentence on a wait, and whether it proves that the peer is to blame."""
+    messages = [one for one in sent(run, (node, peer), (peer, node)) if one[0]["t"] >= since_us]
+    replies = [one for one in messages if one[1] == node]
+    answers = [one for one in replies if answerable_us is not None and one[0]["t"] >= answerable_us]
+    is_unanswered = all(one[3] for one in replies) and "arrived" not in map(fate_of, answers)
     state, since = status(run, peer)
     if match := re.fullmatch(rf", which has been (down|paused) since {_AT}", text):
-        assert match[1] == state and is_at(match[2], since)
-        return match[1]
+        assert match[1] == state and is_at(match[2], since) and is_unanswered
+        return match[1], True
     assert state == "up"
-    last = [one for one in sent(run, (node, peer), (peer, node)) if one[2].get("tx") == tx][-1]
-    text = re.fullmatch(r", which is up; their last message(?: about it)?, (.*)", text)[1]
-    rest, *restarts = check_message(text, last).split("; ")
-    is_unanswered = fate_of(last) == "arrived" and last[1] == peer
-    assert rest == (" and got no answer" if is_unanswered else "")
-    later = [e for e in run.events[last[0]["id"] :] if (e["node"], e["kind"]) == (node, "recover")]
-    said = [f"{node} restarted at {e['t'] / 1e6:.3f}s and has not asked since" for e in later[-1:]]
-    assert restarts == said
-    return "restarted" if restarts else fate_of(last)
+    text = re.fullmatch(r", which is up; (.*)", text)[1]
+    pattern = rf"{node} restarted at {_AT}, and neither has sent the other anything since"
+    if match := re.fullmatch(pattern, text):
+        restart = [event for event in run.of_kind("recover") if event["node"] == node][-1]
+        assert is_at(match[1], restart) and messages[-1][0]["id"] < restart["id"]
+        return "restarted", is_unanswered
+    pattern = (
+        rf"it has sent {node} nothing since {_AT}, although (\w+) from {node} arrived at {_AT}"
+    )
+    if match := re.fullmatch(pattern, text):
+        arrivals = (e for e in run.of_kind("message") if (e["src"], e["node"]) == (node, peer))
+        *_, request = arrivals
+        assert match[2] == request["value"]["$"] and is_at(match[3], request)
+        assert is_at(match[1], replies[-1][0] if replies else {"t": since_us})
+        assert all(one[0]["id"] < request["id"] for one in replies)
+        return "silent", is_unanswered
+    if match := re.fullmatch(rf"its first message to {node} after [\w ]+, (.*)", text):
+        assert not check_message(match[1], answers[0])
+        return "first answer", False
+    assert not check_message(text.removeprefix("their last message, "), messages[-1])
+    return "last message", False
 
 
 def check_stall(run, text, since_us):
@@ -82,16 +104,82 @@ def check_stall(run, text, since_us):
     assert not ends or ends[0]["t"] > since_us
 
 
+def news_of(run, node, peer):
+    """Return the messages after which a detector's state shows a new sign of life of its peer."""
+    return [
+        event
+        for event in run.of_kind("message")
+        for field in ("watched", "heard_us")
+        if event["node"] == node
+        if peer in (change := event.get("delta", {}).get(field, {})).get("~set", change)
+    ]
+
+
+def check_relayed_gap(run, whole, match, timeout_us):
+    node, peer, gap, relay, timeout, stall = match.groups()
+    step = run.observed("Suspect", node=node, peer=peer, t=run.now)[0]["step"]
+    starts = [event for event in run.of_kind("start") if event["node"] == node]
+    news = sorted(news_of(whole, node, peer) + starts, key=lambda event: event["id"])
+    *_, last = (event for event in news if event["id"] < step["id"])
+    closed_us = next((event["t"] for event in news if event["id"] > step["id"]), whole.now)
+    assert last.get("src") == relay and is_span(gap, [closed_us - last["t"]])
+    assert is_span(timeout, [timeout_us])
+    if stall:
+        check_stall(run, stall, last["t"])
+
+
+def check_majority(run, text, since_us):
+    """Check a sentence against the crashes and partitions, which must last from ``since_us`` on."""
+    pattern = rf"no operation invoked from {_AT} to {_AT} succeeded in that time, and (.*)"
+    start, end, why = re.fullmatch(pattern, text).groups()
+    assert is_at(start, {"t": since_us}) and is_at(end, {"t": run.now})
+    assert not [one for one in run.replies() if one["t"] >= since_us and one.get("outcome") == "ok"]
+    for names, state in re.findall(r"([n\d, –]+) (?:was|were) (down|paused)", why):
+        for node in nodes(names):
+            assert status(run, node)[0] == state and status(run, node)[1]["t"] <= since_us
+    up = sorted(node for node in run.servers if status(run, node)[0] == "up")
+    paths = {(a, b) for a, b in product(up, up) if a == b or not run.is_cut(a, b, since_us)}
+    for via, a, b in product(up, up, up):
+        if (a, via) in paths and (via, b) in paths:
+            paths.add((a, b))
+    majority = len(run.servers) // 2 + 1
+    if why.startswith(f"no majority of the {len(run.servers)} servers was up and connected: "):
+        assert not any({*product(some, some)} <= paths for some in combinations(up, majority))
+        return "split" if "separated" in why else "down"
+    if match := re.match(r"the leader (\w+) could not hear a majority: .*from (.*) were dr", why):
+        roles = [
+            after[match[1]]["role"] for event, _, after in run.steps() if event["t"] >= since_us
+        ]
+        assert set(roles) == {"leader"}
+        unheard = {node for node in up if (node, match[1]) not in paths}
+        assert nodes(match[2]) == unheard and len(up) - len(unheard) < majority
+        return "deaf leader"
+    disks = dict(re.findall(rf"of (\w+) since {_AT}", why))
+    assert "messages have waited for the disk" in why
+    *_, (_, _, states) = run.steps()
+    assert len(up) - len(disks) < majority or any(states[n]["role"] == "leader" for n in disks)
+    for node, at in disks.items():
+        own = sent(run, *((node, other) for other in (*run.servers, "c1", "c2")))
+        unsent = [one for one in own if one[0]["t"] >= (float(at) - 0.0005) * 1e6]
+        assert is_at(at, unsent[0][0]) and not any(one[3] for one in unsent)
+    return "disks"
+
+
 def check_gap(run, whole, text, timeout_us):
-    pattern = rf"(\w+) heard nothing from (\w+) for ({TIME}) in all, "
-    pattern += rf"and its timeout was ({TIME}); (.*)"
+    pattern = rf"(\w+) heard nothing from (\w+) for ({TIME}) in all"
+    pattern += rf"(?:, and its timeout was ({TIME}))?; (.*)"
     node, peer, gap, timeout, why = re.fullmatch(pattern, text).groups()
     step = run.observed("Suspect", node=node, peer=peer, t=run.now)[0]["step"]
     own = [e for e in whole.events if e["node"] == node and e["kind"] in ("message", "start")]
     heard = [e for e in own if e["id"] < step["id"] and e.get("src", peer) == peer][-1]
     later = [e["t"] for e in own if e["id"] > step["id"] and e.get("src") == peer]
     assert is_span(gap, [(later or [whole.now])[0] - heard["t"]])
-    assert heard["kind"] == "start" or not timeout_us or is_span(timeout, [timeout_us])
+    assert (
+        heard["kind"] == "start" or not (timeout and timeout_us) or is_span(timeout, [timeout_us])
+    )
+    # The gap in the direct messages must also be the gap in the news.
+    news = [e["t"] for e in news_of(whole, node, peer) if e["id"] > heard["id"]]
+    assert not news or (later and news[0] >= later[0])
     first = heard["cause"] + 1 if "src" in heard else heard["id"]
     missing = [one for one in sent(run, (peer, node)) if first <= one[0]["id"] < step["id"]]
     missing = [(*m[:3], m[3] if m[3] and m[3]["id"] < step["id"] else None) for m in missing]
@@ -108,29 +196,45 @@ def check_gap(run, whole, text, timeout_us):
     return fate_of(missing[0])
 
 
-def check_cause(run, whole, text, tx=None, timeout_us=None):
-    """Check a sentence, and name its kind. ``whole`` is the run until its end."""
+def first_time(observations):
+    return observations[0]["t"] if observations else None
+
+
+def check_cause(run, whole, text, tx=None, timeout_us=None, invoked_us=None):
+    """Check a sentence. Return its kind, its form, and whether it may be called the cause.
+
+    ``whole`` is the run until its end.
+    """
     pattern = r"(\w+) voted yes and waits for (?:(.*) \(in doubt too\) or )?the coordinator (\w+)"
     if match := re.match(f"{pattern}(.*)", text):
         node, others, peer, rest = match.groups()
         others = nodes(others) if others else set()
         links = ((node, other) for other in run.servers if other not in (node, peer))
-        assert others == {one[1] for one in sent(run, *links) if one[2].get("tx") == tx}
+        voted_us = first_time(run.observed("Voted", node=node, tx=tx))
+        assert others == {one[1] for one in sent(run, *links) if one[0]["t"] >= voted_us}
         for voter in (node, *others):
             assert run.observed("Voted", node=voter, tx=tx, yes=True)
             assert not run.observed("Decided", node=voter, tx=tx)
-        assert run.observed("Began", node=peer, tx=tx)
-        return "in doubt", check_wait(run, node, peer, rest, tx)
+        (began,) = run.observed("Began", node=peer, tx=tx)
+        decided_us = first_time(run.observed("Decided", node=peer, tx=tx))
+        return "in doubt", *check_wait(run, node, peer, rest, began["t"], decided_us)
     if match := re.match(r"the coordinator (\w+) has counted no yes from (\w+)(.*)", text):
         node, peer, rest = match.groups()
-        assert peer in run.observed("Began", node=node, tx=tx)[0]["participants"]
+        (began,) = run.observed("Began", node=node, tx=tx)
+        assert peer in began["participants"]
         assert not run.observed("Counted", tx=tx, participant=peer)
-        return "counting", check_wait(run, node, peer, rest, tx)
+        voted_us = first_time(run.observed("Voted", node=peer, tx=tx))
+        return "counting", *check_wait(run, node, peer, rest, began["t"], voted_us)
     if match := re.match(r"(\w+) waits for (\w+)(.*)", text):
-        return "client", check_wait(run, *match.groups())
+        node, peer, rest = match.groups()
+        requests = sent(run, *((node, server) for server in run.servers))
+        assert {one[1] for one in requests if one[0]["t"] >= invoked_us} == {peer}
+        return "client", *check_wait(run, node, peer, rest, invoked_us, requests[-1][0]["t"])
+    if text.startswith("no operation"):
+        return "majority", check_majority(run, text, invoked_us), bool(run.entered("leader"))
     if match := re.match(r"(\w+) still suspects (\w+), whose last message to it, (.*)", text):
         assert not check_message(match[3], sent(run, (match[2], match[1]))[-1])
-        return "still suspects", True
+        return "still suspects", "last message", False
     if match := re.match(rf"(\w+) refuses (to vote for|an append from) (\w+) at {_AT}: (.*)", text):
         (rule,) = {
             rule
@@ -138,18 +242,25 @@ def check_cause(run, whole, text, tx=None, timeout_us=None):
             if (event["node"], event["src"], words) == match.group(1, 3, 5)
             if is_at(match[4], event) and ("entries" in event["value"]) == ("append" in match[2])
         }
-        return "refusal", rule
-    if match := re.match(r"(\w+) lacks the vote of (\w+)(: its request, )?(.*)", text):
+        return "refusal", rule, None  # it is the cause only of a lost election
+    if match := re.match(r"(\w+) asked for the vote of (\w+)(, but its request, )?(.*)", text):
         node, peer, is_lost, rest = match.groups()
         request = [one for one in sent(run, (node, peer)) if "last_log_term" in one[2]][-1]
         assert fate_of(request) == "was dropped"
-        assert not check_message(rest, request) if is_lost else check_wait(run, node, peer, rest)
-        return "lacks a vote", bool(is_lost)
-    if match := re.match(r"(no node sent|the last message to) (\w+) .*?the rumor(?:, (.*))?", text):
-        links = [(src, match[2]) for src in run.servers]
+        if is_lost:
+            assert not check_message(rest, request)
+            return "vote", "was dropped", True
+        return "vote", *check_wait(run, node, peer, rest, run.now + 1, None)
+    if match := re.fullmatch(r"the last message to (\w+) that names the rumor, (.*)", text):
+        links = [(src, match[1]) for src in run.servers]
         carriers = [one for one in sent(run, *links) if "'news'" in repr(one[2])]
-        assert not check_message(match[3], carriers[-1]) if match[3] else not carriers
-        return "rumor", bool(carriers)
+        assert not check_message(match[2], carriers[-1])
+        return "rumor", "last message", False
+    if match := re.fullmatch(r"no node has sent (\w+) any message after learning the rumor", text):
+        for learned in run.observed("Learned"):
+            own = sent(run, (learned["node"], match[1]))
+            assert all(one[0]["id"] < learned["step"]["id"] for one in own)
+        return "rumor", "not sent", True
     if match := re.match(rf"(\w+) had accepted no heartbeat from (\w+) for ({TIME}), .*?; ", text):
         node, peer, gap = match.groups()
         arrived = [one for one in sent(run, (peer, node)) if fate_of(one) == "arrived"]
@@ -159,20 +270,10 @@ def check_cause(run, whole, text, tx=None, timeout_us=None):
         accepted = [one[3]["t"] for one in arrived if one[3].get("effects")]
         assert rest == " and did not renew the timer" and accepted[-1] < arrived[-1][3]["t"]
         assert is_span(gap, [run.now - accepted[-1]])
-        return "gap", "ignored"
-    pattern = rf"(\w+) had no news of (\w+) for ({TIME}) \(the last came from (\w+)\), .* ({TIME})"
-    if match := re.fullmatch(rf"{pattern}(?:; (.*))?", text):
-        node, peer, gap, relay, timeout, stall = match.groups()
-        step = run.observed("Suspect", node=node, peer=peer, t=run.now)[0]["step"]
-        own = (
-            e
-            for e in run.events[: step["id"]]
-            if e["node"] == node and "watched" in e.get("delta", ())
-        )
-        *_, news = (e for e in own if peer in e["delta"]["watched"].get("~set", ()))
-        assert news["src"] == relay and is_span(gap, [run.now - news["t"]])
-        assert is_span(timeout, [timeout_us])
-        if stall:
-            check_stall(run, stall, news["t"])
-        return "gap", "relayed"
-    return "gap", check_gap(run, whole, text, timeout_us)
+        return "gap", "ignored", True
+    pattern = rf"(\w+) accepted no news of (\w+) for ({TIME}) in all"
+    pattern += rf"(?: \(the last came from (\w+)\))?, and its timeout was ({TIME})(?:; (.*))?"
+    if match := re.fullmatch(pattern, text):
+        check_relayed_gap(run, whole, match, timeout_us)
+        return "gap", "relayed", True
+    return "gap", check_gap(run, whole, text, timeout_us), True

@@ -9,20 +9,24 @@ class Cause(Struct, frozen=True, omit_defaults=True):
     """Why a node waited, suspected or refused, as far as the trace proves it.
 
     Attributes:
-        kind: ``waiting``, ``false-suspicion``, ``no-vote``, ``refused-vote`` or ``refused-append``.
+        kind: ``waiting``, ``no-majority``, ``false-suspicion``, ``no-vote``, ``refused-vote`` or
+            ``refused-append``.
         reason: Why nothing came from ``peer``: ``down``, ``paused``, ``slow``, ``not-sent``,
             ``dropped``, ``in-transit`` or ``received``, if a message did arrive. For a refusal,
             the rule: ``locked``, ``stale-term``, ``already-voted``, ``log-behind``,
-            ``missing-entry`` or ``conflicting-entry``.
+            ``missing-entry`` or ``conflicting-entry``. For ``no-majority``: ``disconnected``,
+            ``deaf-leader`` or ``disk``.
         text: The cause in words.
         node: The node that waited, suspected or refused.
         peer: The node that it waited for, suspected or refused; empty if any node would do.
         event: The trace event that shows the reason.
-        gap_us: For a false suspicion, the gap between heartbeats. One that the run does not
-            close counts until its end, and one in relayed news until the suspicion.
+        gap_us: For a false suspicion, the gap between heartbeats, direct or relayed. One that the
+            run does not close counts until its end.
         timeout_us: The timeout that ran out then, if a timer for that peer shows it.
         key: For a vote of no, the key that was locked.
         holder: The id of the transaction that held the lock, such as ``n1.1.3``.
+        is_circumstantial: Whether the trace proves ``text``, but not that the violation follows
+            from it. A report does not call such a fact the cause.
     """
 
     kind: str
@@ -35,3 +39,4 @@ class Cause(Struct, frozen=True, omit_defaults=True):
     timeout_us: int | None = None
     key: str = ""
     holder: str = ""
+    is_circumstantial: bool = False

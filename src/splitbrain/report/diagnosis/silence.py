@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple
 
+from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.sim.faults.faults import Slow
@@ -20,6 +21,19 @@ class Finding(NamedTuple):
     reason: str
     text: str
     event: int | None = None
+
+    def to_cause(self, node: str, peer: str, start: str, is_circumstantial: bool = False) -> Cause:
+        """Return the reason why ``node`` waits, as a sentence that begins with ``start``."""
+        text = f"{start} {self.text}"
+        return Cause(
+            "waiting",
+            self.reason,
+            text,
+            node,
+            peer,
+            self.event,
+            is_circumstantial=is_circumstantial,
+        )
 
 
 class Sent(NamedTuple):
@@ -36,9 +50,19 @@ class Sent(NamedTuple):
         fields = self.value if isinstance(self.value, dict) else {}
         return str(fields.get("$", "a message"))
 
+    @property
+    def has_arrived(self) -> bool:
+        """Whether the receiver has handled the message."""
+        return self.fate is not None and self.fate["kind"] == "message"
+
+    @property
+    def last_event(self) -> Event:
+        """The message's arrival or loss, or until then the step that sent it."""
+        return self.fate or self.step
+
     def describe(self) -> Finding:
         """Name the message, and say what became of it."""
-        name, last = f"{self.name} from {self.step['node']}", self.fate or self.step
+        name, last = f"{self.name} from {self.step['node']}", self.last_event
         at = format_timestamp(last["t"])
         if self.fate is None:
             text = f"{name}, was sent at {at} and not yet handled"  # it may still await an fsync
@@ -63,6 +87,10 @@ class Past:
     def __init__(self, events: LazyEvents, until_us: int) -> None:
         self.events, self.until_us = events, until_us
         self.last = bisect_right(events, until_us, key=lambda event: event["t"]) - 1
+
+    def first_at(self, time_us: int) -> int:
+        """Return the id of the first event at or after a time."""
+        return bisect_left(self.events, time_us, key=lambda event: event["t"])
 
     def backwards(self, word: Any, first: int = 0) -> Iterator[Event]:
         """Yield the events whose JSON contains a value, latest first, down to the id ``first``."""

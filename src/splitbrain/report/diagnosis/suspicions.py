@@ -12,7 +12,7 @@ from splitbrain.report.number_format import duration, format_timestamp
 from splitbrain.sim.faults.usage import Usage
 from splitbrain.sim.trace.validate import Event
 
-_SAMPLED_MESSAGES = 20
+SAMPLED_MESSAGES = 20
 
 
 def explain_suspicion(
@@ -21,50 +21,106 @@ def explain_suspicion(
     """Explain why a timer made a node suspect a live peer. The run ends at ``end_us``."""
     if step["kind"] != "timer" or step["cause"] is None:
         return None
-    node, armed, timeout_us = step["node"], past.events[step["cause"]], None
+    node, armed = step["node"], past.events[step["cause"]]
+    mentioning = map(past.events.__getitem__, past.events.containing(peer, len(past.events)))
+    own = [one for one in mentioning if one["node"] == node]
     # A timer that polls all peers, or one that probes, does not show the timeout of a heartbeat.
+    timeout_us = None
     if armed["kind"] in ("message", "start") and mentions(step["value"], peer):
         timeout_us = timer_length_us(armed, step)
-    heard = armed
     if timeout_us is None:
-        is_direct = _exchanges_only_heartbeats(past, node, peer) and not is_relayed(
-            past, node, peer
-        )
-        # After a clock fault, the node may have measured a longer silence than there was.
-        if not is_direct or past.last_of(node, "clock"):
+        heard = _last_direct_heartbeat(past, step, peer)
+        if heard is None:
             return None
-        own = (
-            one for one in past.backwards(node) if one["node"] == node and one["id"] < step["id"]
-        )
-        inputs = (one for one in own if one["kind"] in ("message", "start"))
-        heard = next((one for one in inputs if one.get("src", peer) == peer), armed)
-    gap_us, src = step["t"] - heard["t"], heard.get("src", peer)
-    if src != peer:  # the news is relayed, so the link from the peer proves nothing
-        # In SWIM, the message that sets the timer reports a suspicion, and is no sign of life.
-        if not _exchanges_only_heartbeats(past, node, src):
-            return None
-        found = _find_stall(past, usage, (peer, node), heard["t"]) or Finding("", "")
-        text = f"{node} had no news of {peer} for {duration(gap_us)} (the last came from {src})"
     else:
-        found = _explain_gap(past, usage, step, heard, peer)
-        if found.reason == "received":
-            text = f"{node} had accepted no heartbeat from {peer} for {duration(gap_us)}"
-        else:
-            ahead = (
-                past.events[n] for n in past.events.containing(peer, len(past.events), step["id"])
-            )
-            ends = (
-                e["t"]
-                for e in ahead
-                if (e["kind"], e["node"], e.get("src")) == ("message", node, peer)
-            )
-            gap_us = next(ends, end_us) - heard["t"]
-            if gap_us < (timeout_us or 0):  # the timer ran fast, and the peer was in time
-                return None
-            text = f"{node} heard nothing from {peer} for {duration(gap_us)} in all"
-    text += "" if timeout_us is None else f", and its timeout was {duration(timeout_us)}"
-    text += f"; {found.text}" if found.text else ""
+        heard = armed
+        # News is whatever renews the timer. The message need not name the peer.
+        news = [one for one in own if one["kind"] == "message" and _sets_timer_of(one, step)]
+        if any(one["src"] != peer for one in news):
+            return _explain_relayed_gap(past, usage, step, peer, timeout_us, news, end_us)
+    found = _explain_gap(past, usage, step, heard, peer)
+    if found.reason == "received":
+        gap_us = step["t"] - heard["t"]
+        text = f"{node} had accepted no heartbeat from {peer} for {duration(gap_us)}"
+    else:
+        later = [one for one in own if one["id"] > step["id"]]
+        direct = (one for one in later if (one["kind"], one.get("src")) == ("message", peer))
+        closed_us = next((one["t"] for one in direct), end_us)
+        gap_us = closed_us - heard["t"]
+        if gap_us < (timeout_us or 0):  # the timer ran fast, and the peer was in time
+            return None
+        if any(one["t"] < closed_us and _trusts_again(one, peer) for one in later):
+            return None  # news has come by another way, so the direct link explains nothing
+        text = f"{node} heard nothing from {peer} for {duration(gap_us)} in all"
+    return _false_suspicion(node, peer, text, found, gap_us, timeout_us)
+
+
+def _false_suspicion(
+    node: str, peer: str, text: str, found: Finding, gap_us: int, timeout_us: int | None
+) -> Cause:
+    if timeout_us is not None:
+        text += f", and its timeout was {duration(timeout_us)}"
+    if found.text:
+        text += f"; {found.text}"
     return Cause("false-suspicion", found.reason, text, node, peer, found.event, gap_us, timeout_us)
+
+
+def _explain_relayed_gap(
+    past: Past,
+    usage: Sequence[Usage],
+    step: Event,
+    peer: str,
+    timeout_us: int,
+    news: Sequence[Event],
+    end_us: int,
+) -> Cause | None:
+    """Measure the gap between the messages, from any node, that renewed the timer of ``step``."""
+    node, heard = step["node"], past.events[step["cause"]]
+    # In SWIM, the message that sets the timer reports a suspicion, and is no sign of life.
+    if not _exchanges_only_heartbeats(past, node, heard.get("src", peer)):
+        return None
+    gap_us = next((one["t"] for one in news if one["id"] > step["id"]), end_us) - heard["t"]
+    if gap_us < timeout_us:  # the timer ran fast
+        return None
+    text = f"{node} accepted no news of {peer} for {duration(gap_us)} in all"
+    if "src" in heard:
+        text += f" (the last came from {heard['src']})"
+    found = _find_stall(past, usage, (peer, node), heard["t"]) or Finding("", "")
+    return _false_suspicion(node, peer, text, found, gap_us, timeout_us)
+
+
+def _last_direct_heartbeat(past: Past, step: Event, peer: str) -> Event | None:
+    """Return a polling node's last message from its peer, or its start, if no news can be later."""
+    node = step["node"]
+    # After a clock fault, the node may have measured a longer silence than there was.
+    if not _exchanges_only_heartbeats(past, node, peer) or past.last_of(node, "clock"):
+        return None
+    has_heard_others = False
+    for one in past.backwards(node):
+        if one["node"] != node or one["id"] >= step["id"]:
+            continue
+        if one["kind"] == "message" and one["src"] != peer:
+            has_heard_others = True
+        elif one["kind"] in ("message", "start"):
+            # Any message of a third node may relay what the peer has told others since.
+            first = one["cause"] + 1 if one["kind"] == "message" else 0
+            to_others = past.messages(peer, lambda src, dst, _: src == peer and dst != node, first)
+            may_be_relayed = has_heard_others and any(sent.has_arrived for sent in to_others)
+            return None if may_be_relayed else one
+    return None
+
+
+def _sets_timer_of(step: Event, fired: Event) -> bool:
+    return any(one.get("set") == fired["value"] for one in step.get("effects", ()))
+
+
+def _trusts_again(step: Event, peer: str) -> bool:
+    if step["kind"] == "start":  # a restart forgets a suspicion without any news
+        return False
+    seen = (one.get("observe") for one in step.get("effects", ()))
+    return any(
+        isinstance(one, dict) and (one.get("$"), one.get("peer")) == ("Trust", peer) for one in seen
+    )
 
 
 def _exchanges_only_heartbeats(past: Past, node: str, peer: str) -> bool:
@@ -72,14 +128,8 @@ def _exchanges_only_heartbeats(past: Past, node: str, peer: str) -> bool:
 
     Several classes suggest probes and replies. Silence between probes is normal and proves nothing.
     """
-    both = (islice(past.between(*link), _SAMPLED_MESSAGES) for link in ((node, peer), (peer, node)))
+    both = (islice(past.between(*link), SAMPLED_MESSAGES) for link in ((node, peer), (peer, node)))
     return len({one.name for one in chain(*both)}) == 1
-
-
-def is_relayed(past: Past, node: str, peer: str) -> bool:
-    """Return whether third nodes have lately sent a node messages that name its peer."""
-    others = past.messages(node, lambda src, dst, _: dst == node and src not in (node, peer))
-    return any(mentions(one.value, peer) for one in islice(others, _SAMPLED_MESSAGES))
 
 
 def timer_length_us(armed: Event, fired: Event) -> int | None:

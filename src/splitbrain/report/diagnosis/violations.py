@@ -7,15 +7,20 @@ is in the messages, so it is read here, when a failure is explained.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from itertools import islice
+from math import inf
 from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
+from splitbrain.report.diagnosis.majorities import explain_missing_majority
 from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.diagnosis.refusals import find_refusals
-from splitbrain.report.diagnosis.silence import Finding, Past, mentions
-from splitbrain.report.diagnosis.suspicions import explain_suspicion, is_relayed
+from splitbrain.report.diagnosis.silence import Past, mentions
+from splitbrain.report.diagnosis.suspicions import SAMPLED_MESSAGES, explain_suspicion
+from splitbrain.report.diagnosis.waits import Wait, explain_wait
 from splitbrain.report.number_format import format_timestamp
+from splitbrain.scenarios.checks.checker_inputs import rumor_arrivals
 from splitbrain.scenarios.checks.leadership import ONE_LEADER
 from splitbrain.scenarios.runs.initial_states import initial_states
 from splitbrain.sim.check import commit, detector_timing, detectors, gossip
@@ -27,6 +32,7 @@ if TYPE_CHECKING:
     from splitbrain.report.trace_index import LazyEvents
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Counterexample, Violated
+    from splitbrain.sim.cluster import OperationRecord
     from splitbrain.sim.trace.validate import Event
 
 _MAX_VOTERS = 3
@@ -48,99 +54,83 @@ def explain_refusals(run: RunResult, events: LazyEvents, steps: list[int]) -> li
     ]
 
 
-def _waiting(node: str, peer: str, start: str, found: Finding) -> Cause:
-    return Cause("waiting", found.reason, f"{start} {found.text}", node, peer, found.event)
-
-
-def _is_about(value: Any, tx: Any) -> bool:
-    if type(tx) is int:  # an equal number in another field could be a round or an amount
-        return isinstance(value, dict) and value.get("tx") == tx
-    return tx is None or mentions(value, tx)
-
-
-def _wait_for(past: Past, node: str, peer: str, start: str, about: Any = None) -> Cause | None:
-    """Say why ``peer`` does not answer: it is down or paused, or how their last message fared."""
-    if outage := past.outage(peer):
-        last = next(past.between(peer, node), None)
-        # A message that is still in transit may be the answer, sent before the outage.
-        is_answering = last is not None and last.fate is None
-        return None if is_answering else _waiting(node, peer, f"{start}, which", outage)
-
-    def matches(src: str, dst: str, value: Any) -> bool:
-        return {src, dst} == {node, peer} and _is_about(value, about)
-
-    if (last := next(past.messages(node, matches), None)) is None:
-        return None
-    found, subject = last.describe(), "" if about is None else " about it"
-    if last.fate and found.reason == "received" and last.dst == peer:
-        if any(one.get("send") == node for one in last.fate.get("effects", ())):
-            return None  # the peer did answer, in a message that does not name the transaction
-        found = found._replace(text=f"{found.text} and got no answer")
-    if (restart := past.last_of(node, "recover")) and restart["id"] > last.step["id"]:
-        since = f"{node} restarted at {format_timestamp(restart['t'])} and has not asked since"
-        found = found._replace(text=f"{found.text}; {since}")
-    return _waiting(node, peer, f"{start}, which is up; their last message{subject},", found)
-
-
 def _undecided(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Cause]:
     (node,), (tx,) = shown.nodes, shown.keys
     known = [one for one in run.stream if one[0] <= shown.time_us]
     for one in commit.collect_transactions(known, run.cluster.byzantine).values():
         if to_trace_form(one.tx) != tx:
             continue
-        if node != one.coordinator:
-            peer, start = one.coordinator, _describe_doubt(past, node, one)
-        elif one.counted and (missing := [p for p in one.participants if p not in one.counted]):
-            peer, start = missing[0], f"the coordinator {node} has counted no yes from"
+        if node == one.coordinator:
+            wait = _wait_for_vote(one)
         else:
-            return
-        if start and peer != node and (cause := _wait_for(past, node, peer, f"{start} {peer}", tx)):
+            wait = _wait_for_decision(past, node, one)
+        if wait and (cause := explain_wait(past, wait)):
             yield cause
 
 
-def _describe_doubt(past: Past, node: str, one: commit.Transaction) -> str:
-    """Say for whom a participant waits, or return "" if the coordinator may not be the cause."""
-    tx = to_trace_form(one.tx)
-    sent = past.messages(node, lambda src, _, value: src == node and _is_about(value, tx))
-    others = sorted({message.dst for message in sent} - {node, one.coordinator})
+def _wait_for_vote(one: commit.Transaction) -> Wait | None:
+    missing = [node for node in one.participants if node not in one.counted]
+    if not (one.counted and missing) or missing[0] == one.coordinator:
+        return None
+    node, peer = one.coordinator, missing[0]
+    text = f"the coordinator {node} has counted no yes from {peer}"
+    return Wait(node, peer, text, one.began_us, one.yes.get(peer, one.no.get(peer)), "its vote")
+
+
+def _wait_for_decision(past: Past, node: str, one: commit.Transaction) -> Wait | None:
+    """Return a participant's wait for the coordinator, unless another node may hold it up."""
+    peer = one.coordinator
     in_doubt = one.yes.keys() - {decider for _, decider, *_ in one.decided}
     if node not in in_doubt:
-        return ""
-    if not others:
-        return f"{node} voted yes and waits for the coordinator"
-    # With cooperative termination or acceptors, any of these may be the one that holds it up.
-    are_blocked = in_doubt.issuperset(others) and not any(map(past.outage, others))
-    if are_blocked and past.outage(one.coordinator):
+        return None
+    text = f"{node} voted yes and waits for the coordinator {peer}"
+    # With cooperative termination or acceptors, it may wait for any node that it has written to.
+    sent = past.messages(node, lambda src, *_: src == node, past.first_at(one.yes[node]))
+    if others := sorted({message.dst for message in sent} - {node, peer}):
+        are_blocked = in_doubt.issuperset(others) and not any(map(past.outage, others))
+        if not (are_blocked and past.outage(peer)):
+            return None
         peers = f"{format_nodes(others)} (in doubt too)"
-        return f"{node} voted yes and waits for {peers} or the coordinator"
-    return ""
+        text = f"{node} voted yes and waits for {peers} or the coordinator {peer}"
+    return Wait(node, peer, text, one.began_us, one.decided_us(peer), "its decision")
 
 
 def _unanswered(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Cause]:
+    for call in (run.history[one.id] for one in shown.operations):
+        candidates = explain_missing_majority(run, past, call), _explain_open_call(run, past, call)
+        found = [cause for cause in candidates if cause]
+        yield from sorted(found, key=lambda cause: cause.is_circumstantial)[:1]
+
+
+def _explain_open_call(run: RunResult, past: Past, call: OperationRecord) -> Cause | None:
     """Explain an open operation whose client has sent to only one node since invoking it."""
-    (node,) = shown.nodes
-    for record in (run.history[call.id] for call in shown.operations):
-        if record.completed_us is not None and record.completed_us <= shown.time_us:
-            return
-        first = Past(past.events, record.invoked_us - 1).last + 1
-        asked = {one.dst for one in past.messages(node, lambda src, *_: src == node, first)}
-        if len(asked) == 1 and node not in run.scenario.nodes and not past.outage(node):
-            peer = asked.pop()
-            if cause := _wait_for(past, node, peer, f"{node} waits for {peer}"):
-                yield cause
+    node = call.node
+    is_open = call.completed_us is None or call.completed_us > past.until_us
+    if not is_open or node in run.scenario.nodes or past.outage(node):
+        return None
+    sent = [*past.messages(node, lambda src, *_: src == node, past.first_at(call.invoked_us))]
+    if len({one.dst for one in sent}) != 1:
+        return None
+    peer, asked_us = sent[0].dst, sent[0].step["t"]
+    text = f"{node} waits for {peer}"
+    return explain_wait(past, Wait(node, peer, text, call.invoked_us, asked_us, "the last request"))
 
 
 def _uninformed(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Cause]:
     (node,), (rumor,) = shown.nodes, shown.values or (None,)
-    if not isinstance(rumor, str):  # a number would be found in any message
-        return
-    carriers = past.messages(node, lambda _, dst, value: dst == node and mentions(value, rumor))
+    arrivals = rumor_arrivals(run).get(str(rumor), [])
+    learned_us = {knower: at_us for at_us, knower in sorted(arrivals, reverse=True)}
+    received = [*past.messages(node, lambda src, dst, _: dst == node != src)]
+    # A number would be found in any message.
+    carriers = (one for one in received if isinstance(rumor, str) and mentions(one.value, rumor))
     if last := next(carriers, None):
         start = f"the last message to {node} that names the rumor,"
-        yield _waiting(node, last.step["node"], start, last.describe())
-    elif any(mentions(e.get("value"), rumor) for e in past.backwards(rumor) if "src" in e):
-        found = Finding("not-sent", f"{node} a message that names the rumor")
-        yield _waiting(node, "", "no node sent", found)
+        yield last.describe().to_cause(node, last.step["node"], start, is_circumstantial=True)
+    elif arrivals and all(
+        one.step["t"] < learned_us.get(one.step["node"], inf) for one in received
+    ):
+        text = f"no node has sent {node} any message after learning the rumor"
+        yield Cause("waiting", "not-sent", text, node)
 
 
 def _leaderless(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Cause]:
@@ -162,13 +152,17 @@ def _leaderless(run: RunResult, shown: Counterexample, past: Past) -> Iterator[C
         return
     sent = past.messages(node, lambda src, *_: src == node, step["id"])
     requests = [one for one in sent if one.step["id"] == step["id"]][::-1]
+    if {one.dst for one in requests} | {node} != {*run.scenario.nodes}:
+        return  # the others may have been asked in an earlier step, and have granted their votes
     arrivals = [one.fate["id"] for one in requests if one.fate]
     causes = explain_refusals(run, past.events, arrivals)
     for request in requests:
         if (found := request.describe()).reason == "dropped":
-            outage, start = past.outage(request.dst), f"{node} lacks the vote of {request.dst}"
-            start += ", which" if outage else ": its request,"
-            causes.append(_waiting(node, request.dst, start, outage or found))
+            start = f"{node} asked for the vote of {request.dst}"
+            if outage := past.outage(request.dst):
+                causes.append(outage.to_cause(node, request.dst, f"{start}, which"))
+            else:
+                causes.append(found.to_cause(node, request.dst, f"{start}, but its request,"))
     if 2 * len(causes) > len(requests):  # otherwise the rest and the candidate are a majority
         yield from causes[:_MAX_VOTERS]
 
@@ -184,9 +178,15 @@ def _suspected(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Ca
         if step["t"] == shown.time_us:
             yield from filter(None, [explain_suspicion(past, step, peer, run.usage, run.end_us)])
         # An earlier suspicion may have been right. What matters is why it has not ended.
-        elif (last := next(past.between(peer, node), None)) and not is_relayed(past, node, peer):
+        elif (last := next(past.between(peer, node), None)) and not _is_named(past, node, peer):
             start = f"{node} still suspects {peer}, whose last message to it,"
-            yield _waiting(node, peer, start, last.describe())
+            yield last.describe().to_cause(node, peer, start, is_circumstantial=True)
+
+
+def _is_named(past: Past, node: str, peer: str) -> bool:
+    """Return whether third nodes have lately sent a node messages that name its peer."""
+    others = past.messages(node, lambda src, dst, _: dst == node and src not in (node, peer))
+    return any(mentions(one.value, peer) for one in islice(others, SAMPLED_MESSAGES))
 
 
 _REFUSES = {

@@ -50,7 +50,6 @@ _LINK_LOSS = "loss"  # the drop reason of a lossy link; a loss caused by a fault
 _MAX_RERUN_MESSAGES = 1_000_000  # a longer run was probably left unrecorded to save memory
 _NOT_REPEATED = "The failure does not repeat when its seed runs again, so no steps are known"
 _NO_TRACE = "The steps are not known, because there is no trace of this failure"
-_BEST_GUESS = "The cause is not known: the check names no event, so these steps are a best guess"
 _NEEDS_CLOCKS = "With exact clocks, the same run does not have this failure"
 
 
@@ -110,15 +109,15 @@ def _explain_recorded(run: RunResult, kind: str, rerun: bool) -> Explanation:
             run.error.is_start_race = True
     if rerun and (amnesia := describe_amnesia(run, witness, repeat)):
         witness = replace(witness, notes=(*witness.notes, amnesia))
-    with_other = partial(_rerun, run, kind, trace=False) if rerun else lambda scenario: None
-    if defaults := describe_changed_defaults(run, witness, with_other):
+    with_other = partial(_rerun, run, kind, trace=False)
+    if rerun and (defaults := describe_changed_defaults(run, witness, with_other)):
         witness = replace(witness, notes=(*witness.notes, defaults))
     selected = explain_witness(*with_app_state(run, witness, events, states_at_start(run)))
     # An exception's stack already names its line, and raising must not run the code again.
     repeat_with = partial(_rerun, run, kind, run.scenario, trace=True)
     tracer = repeat_with if rerun and run.error is None and not run.nondeterminism else None
     located = _or_else(partial(with_locations, selected, run, events, tracer), selected)
-    located = _or_else(partial(with_causes, located, run, events, _BEST_GUESS), located)
+    located = _or_else(partial(with_causes, located, run, events), located)
     return with_threads(with_exception(located, run), run)
 
 
@@ -256,13 +255,9 @@ def _link_loss(found: Candidates, steps: tuple[Step, ...]) -> str:
 def _caveats(
     found: Candidates, chosen: list[int], faults: list[str], others: list[str]
 ) -> Iterator[str]:
-    """Say what is not known about the cause, and which faults the steps do not show."""
+    """Say which faults the steps do not show."""
     steps = [found.pool[number] for number in chosen if number in found.pool]
     shown = [one.event for one in steps]
-    if not chosen:
-        yield "The cause is not known: no event of the trace concerns this violation"
-    elif not (found.named or found.operation_ends or any(map(found.changes_field, steps))):
-        yield _BEST_GUESS
     if len(others) > _MAX_OTHER_FAULTS or (others[1:] and len(faults) > _MAX_OTHER_FAULTS):
         yield f"{len(others)} earlier faults do not appear in these steps"
     elif others:

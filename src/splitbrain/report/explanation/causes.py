@@ -28,13 +28,15 @@ def ignored_messages(run: RunResult, kind: str, events: LazyEvents) -> tuple[int
     return ()
 
 
-def with_causes(known: Explanation, run: RunResult, events: LazyEvents, caveat: str) -> Explanation:
-    """Add the check's causes in place of the note ``caveat``, or explain the last refusal shown."""
+def with_causes(known: Explanation, run: RunResult, events: LazyEvents) -> Explanation:
+    """Add the check's causes, or else explain the last refusal among the steps."""
     violation = next(found for kind, found in failures(run) if kind == known.kind)
     if causes := find_causes(run, violation, events):
-        stated = f"Cause: {'; '.join(one.text for one in causes)}"
-        others = (note for note in known.notes if note != caveat)
-        return replace(known, causes=causes, notes=(stated, *others))
+        stated = "; ".join(one.text for one in causes)
+        if not any(one.is_circumstantial for one in causes):
+            stated = f"Cause: {stated}"
+        return replace(known, causes=causes, notes=(stated, *known.notes))
     # A refusal among the steps has a cause, but that need not be the violation's cause.
     last = explain_refusals(run, events, [step.event for step in known.steps])[-1:]
-    return replace(known, causes=(*last,), notes=(*(one.text for one in last), *known.notes))
+    causes = tuple(replace(one, is_circumstantial=True) for one in last)
+    return replace(known, causes=causes, notes=(*(one.text for one in causes), *known.notes))

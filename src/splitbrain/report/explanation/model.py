@@ -142,8 +142,8 @@ class Explanation(Struct, frozen=True, kw_only=True):
         faults: The faults that affected those steps.
         state: The offending state at the violation, as (nodes, values) pairs.
         frames: For an exception, the stack from the user's code to the frame that raised it.
-        notes: Further remarks, such as that the cause is not known. A note that contains line
-            breaks quotes a program's output.
+        notes: Further remarks, such as the cause. A note that contains line breaks
+            quotes a program's output.
         idle_threads: For each node, the stacks of its idle threads, which the short form omits.
         causes: Who waited for whom, or why a node suspected or refused another, where the trace
             proves it. ``notes`` states them too.

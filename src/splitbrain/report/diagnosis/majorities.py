@@ -1,0 +1,205 @@
+"""Explains why no operation succeeded for a while: the servers could not form a majority.
+
+Connectivity is read from what became of the messages, so it does not matter which fault dropped
+them. A link that carried no message counts as working, and a path may lead through other servers.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING
+
+from splitbrain._runtime.text import join_first
+from splitbrain.report.diagnosis.model import Cause
+from splitbrain.report.number_format import format_timestamp
+from splitbrain.scenarios.checks.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.leadership import leadership_changes
+from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
+from splitbrain.sim.check.elections import leader_tenures
+from splitbrain.sim.node_lists import format_nodes
+
+if TYPE_CHECKING:
+    from splitbrain.report.diagnosis.silence import Finding, Past
+    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.check.elections import Leadership
+    from splitbrain.sim.cluster import OperationRecord
+
+_MAX_LISTED = 4
+
+
+def explain_missing_majority(run: RunResult, past: Past, call: OperationRecord) -> Cause | None:
+    """Explain why neither ``call`` nor any later operation has succeeded."""
+    since_us, until_us = call.invoked_us, past.until_us
+    later = (one for one in run.history if one.invoked_us >= since_us)
+    if any(has_succeeded(one) and (one.completed_us or 0) <= until_us for one in later):
+        return None
+    tenures = leader_tenures(leadership_changes(run), run.cluster.lifecycle, run.end_us)
+    servers = _servers(run, tenures)
+    needs_majority = _needs_majority(run, servers, tenures)
+    if len(servers) < (2 if needs_majority else 3):  # a pair is usually a primary and its backup
+        return None
+    links = _Links(past, servers, since_us)
+    leader = _only_leader(tenures, since_us, until_us)
+    found = (
+        _find_no_majority(links)
+        or _find_deaf_leader(links, leader)
+        or _find_waiting_disks(run, past, links, leader, call)
+    )
+    if found is None:
+        return None
+    reason, why = found
+    period = f"from {format_timestamp(since_us)} to {format_timestamp(until_us)}"
+    return Cause(
+        "no-majority",
+        reason,
+        f"no operation invoked {period} succeeded in that time, and {why}",
+        call.node,
+        is_circumstantial=not needs_majority,
+    )
+
+
+def _servers(run: RunResult, tenures: Sequence[Leadership]) -> Sequence[str]:
+    """Return the nodes of the leaders' kind, or without a leader those that clients talk to."""
+    kinds = run.scenario.kinds
+    leading = (one for one in kinds.each if tenures and tenures[0].node in one.nodes)
+    return next((one.nodes for one in leading), kinds.servers)
+
+
+def _only_leader(tenures: Sequence[Leadership], since_us: int, until_us: int) -> str | None:
+    """Return the node that led throughout a period, if no other led in any part of it."""
+    begun = (one for one in tenures if one.from_us <= until_us)
+    leaders = [one for one in begun if not one.ended or one.to_us > since_us]
+    if len(leaders) != 1:
+        return None
+    (only,) = leaders
+    return only.node if only.from_us <= since_us and only.to_us >= until_us else None
+
+
+def _needs_majority(run: RunResult, servers: Sequence[str], tenures: Sequence[Leadership]) -> bool:
+    """Return whether the servers elect leaders by term or ballot, and all of them always vote.
+
+    No trace shows the size of a quorum. Other systems may well work with a minority of their nodes.
+    """
+    processes = [run.cluster.nodes[node].process for node in servers if node in run.cluster.nodes]
+    has_non_voters = len(processes) < len(servers) or any(
+        getattr(one, "voters", None) or getattr(one, "learners", None) for one in processes
+    )
+    changes_members = any(map(is_administrative, run.history))
+    return any(one.term for one in tenures) and not (has_non_voters or changes_members)
+
+
+class _Links:
+    """Which servers could reach each other, from ``since_us`` to the end of ``past``.
+
+    Attributes:
+        outages: The servers that were down or paused all that time.
+        up: The other servers.
+    """
+
+    def __init__(self, past: Past, servers: Sequence[str], since_us: int) -> None:
+        self.servers = servers
+        self.outages: dict[str, Finding] = {}
+        for node in servers:
+            outage = past.outage(node)
+            if outage and past.events[outage.event or 0]["t"] <= since_us:
+                self.outages[node] = outage
+        self.up = [node for node in servers if node not in self.outages]
+        first = past.first_at(since_us)
+        dropped, delivered = set(), set()
+        for event in map(past.events.__getitem__, range(first, past.last + 1)):
+            if event["kind"] == "drop":
+                dropped.add((event["src"], event["node"]))
+            elif event["kind"] == "message" and (event["cause"] or 0) >= first:
+                delivered.add((event["src"], event["node"]))
+        self._broken = dropped - delivered
+
+    def is_majority(self, nodes: Sequence[str]) -> bool:
+        return 2 * len(nodes) > len(self.servers)
+
+    def connected_to(self, node: str, *, is_inbound: bool) -> list[str]:
+        """Return a node, and the servers that can reach it or else those that it can reach."""
+        found, others = [node], [other for other in self.up if other != node]
+        for known in found:  # grows during the loop
+            cut_off: list[str] = []
+            for other in others:
+                link = (other, known) if is_inbound else (known, other)
+                (cut_off if link in self._broken else found).append(other)
+            others = cut_off
+        return found
+
+    def groups(self) -> Iterator[list[str]]:
+        """Yield the groups of running servers in which each can reach every other."""
+        left = self.up
+        while left:
+            group = {*self.connected_to(left[0], is_inbound=True)}
+            group &= {*self.connected_to(left[0], is_inbound=False)}
+            yield [node for node in left if node in group]
+            left = [node for node in left if node not in group]
+
+    def describe_outages(self) -> Iterator[str]:
+        by_reason: dict[str, list[str]] = defaultdict(list)
+        for node, outage in self.outages.items():
+            by_reason[outage.reason].append(node)
+        for reason, nodes in by_reason.items():
+            yield f"{format_nodes(nodes)} {'was' if len(nodes) == 1 else 'were'} {reason}"
+
+
+def _find_no_majority(links: _Links) -> tuple[str, str] | None:
+    groups = [*links.groups()]
+    if any(map(links.is_majority, groups)):
+        return None
+    facts = [*links.describe_outages()]
+    if links.is_majority(links.up):
+        sides = [format_nodes(group) for group in groups[:_MAX_LISTED]]
+        if len(groups) > _MAX_LISTED:
+            sides.append("…")
+        facts.append(f"dropped messages separated {' | '.join(sides)}")
+    what = f"no majority of the {len(links.servers)} servers was up and connected"
+    return "disconnected", f"{what}: {'; '.join(facts)}"
+
+
+def _find_deaf_leader(links: _Links, leader: str | None) -> tuple[str, str] | None:
+    if leader is None or leader not in links.up:
+        return None
+    heard = links.connected_to(leader, is_inbound=True)
+    if links.is_majority(heard):
+        return None
+    unheard = format_nodes(node for node in links.up if node not in heard)
+    facts = [*links.describe_outages(), f"the messages to it from {unheard} were dropped"]
+    return "deaf-leader", f"the leader {leader} could not hear a majority: {'; '.join(facts)}"
+
+
+def _find_waiting_disks(
+    run: RunResult, past: Past, links: _Links, leader: str | None, call: OperationRecord
+) -> tuple[str, str] | None:
+    """Find servers whose messages wait for an fsync: the leader, or too many for a majority."""
+    waiting = dict(_waiting_since(run, past, links.up))
+    others = [node for node in links.up if node not in waiting]
+    if leader not in waiting and links.is_majority(others):
+        return None
+    # Every write waits for a moment. This one must have begun when the call first reached its node.
+    first = past.first_at(call.invoked_us)
+    requests = past.messages(call.node, lambda src, *_: src == call.node, first)
+    arrivals = [one.last_event for one in requests if one.has_arrived]
+    first_us = {one["node"]: one["t"] for one in arrivals}  # the earliest comes last
+    if not any(node in first_us and waiting[node] <= first_us[node] for node in waiting):
+        return None
+    return "disk", "; ".join([*links.describe_outages(), _describe_disks(waiting)])
+
+
+def _waiting_since(run: RunResult, past: Past, nodes: Iterable[str]) -> Iterator[tuple[str, int]]:
+    """Yield the running nodes with a message that never left, and the time of the oldest one."""
+    for node in nodes:
+        state = run.cluster.nodes.get(node)
+        if state is None or not state.up or state.paused:
+            continue
+        steps = [one.cause for one in state.unsent_messages() if 0 <= one.cause <= past.last]
+        if steps:
+            yield node, past.events[min(steps)]["t"]
+
+
+def _describe_disks(waiting: Mapping[str, int]) -> str:
+    in_order = sorted(waiting, key=waiting.__getitem__)
+    disks = [f"of {node} since {format_timestamp(waiting[node])}" for node in in_order]
+    return f"messages have waited for the disk {join_first(disks, _MAX_LISTED)}"
