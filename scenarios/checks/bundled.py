@@ -305,7 +305,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
         Check(
             watched_logs.NAME,
             "the logs that `watch` reads satisfy Raft's Log Matching, Leader Completeness and "
-            "State Machine Safety",
+            "State Machine Safety, and keep their committed entries",
             {},
             check_watched_logs,
             lambda cluster, p: cluster.get_or_create_shared_state(watched_logs.LogRecord),

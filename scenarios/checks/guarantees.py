@@ -47,6 +47,7 @@ MAIN_RULES: Mapping[str, Mapping[str, str]] = {
 _OTHER_RULES = {
     "AC2": "decisions are final",
     "AC4": "commit if all vote yes and nothing fails",
+    "committed-entries-stay": "committed entries stay",
     "terms are monotone": "terms never decrease",
     "commit is monotone": "commit indexes never decrease",
 }

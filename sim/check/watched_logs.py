@@ -2,6 +2,9 @@
 
 Unlike ``replicated-log``, this assumes nothing about how a program keeps its log. It compares
 *readings*, which may skip states, and accepts a commit index that goes back.
+
+A follower that removes a committed entry breaks those properties only if an election follows before
+the entry is sent again. A fourth rule therefore objects to the removal itself.
 """
 
 from __future__ import annotations
@@ -11,6 +14,7 @@ from typing import NamedTuple
 
 from splitbrain.protocols.api import Log
 from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.overwrites import Commit, Removal, RemovalKind, classify_removal
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.programs.command.watch import LogEntry
 
@@ -38,13 +42,23 @@ COMPLETENESS = Obligation(
     text="a leader has every entry that was committed in an earlier term",
     standalone=True,
 )
-OBLIGATIONS = (MATCHING, SAFETY, COMPLETENESS)
+RETENTION = Obligation(
+    "committed-entries-stay",
+    "committed commands",
+    kind="a committed entry was removed",
+    text="no running node removes a committed entry, once it has reached the term of the commit",
+    anomaly=True,
+)
+OBLIGATIONS = (MATCHING, SAFETY, COMPLETENESS, RETENTION)
 _UNREAD_SNAPSHOTS = "not tested: snapshots, and entries that a node commits and compacts at once"
 _COLUMNS, _AGREEING_COLUMNS = 5, 1
 
 
 class Reading(NamedTuple):
-    """A node's state between two steps. Indexes count from 1, whatever the program's own do."""
+    """A node's state between two steps. Indexes count from 1, whatever the program's own do.
+
+    ``is_after_boot`` marks the first reading of an incarnation.
+    """
 
     at_us: int
     node: str
@@ -53,13 +67,14 @@ class Reading(NamedTuple):
     commit_index: int
     term: int
     leads: bool
+    is_after_boot: bool = False
 
 
 class LogRecord:
     """What ``watch`` and ``submit`` have found out about a run's logs.
 
     Attributes:
-        readings: Each change of a node's log, commit index or leadership.
+        readings: Each change of a node's log, commit index, term or leadership.
         unread: The first and the last time of the steps after which a node could not be read, by
             node, if it has not been read since.
         commit_doubt: Why the commit indexes may be misread, or "".
@@ -96,6 +111,14 @@ class _Conflict(Exception):
         self.rule, self.what, self.index, self.readings = rule, what, index, readings
 
 
+class _Loss(NamedTuple):
+    """Two successive readings of a node, of which only the first has a committed entry."""
+
+    before: Reading
+    after: Reading
+    log_index: int
+
+
 class _Checker:
     def __init__(self) -> None:
         self._latest: dict[str, Reading] = {}
@@ -103,8 +126,10 @@ class _Checker:
         self._committers: dict[int, Reading] = {}  # the first to commit each index
         self._last_committed = 0
         self._leaders: dict[tuple[str, int], Reading] = {}  # the latest, by node and term
+        self._emptied: dict[str, _Loss] = {}  # by node, until its log shows where it begins
+        self._unclear_loss = ""
         self.has_snapshots = False
-        # What each of the three rules was tested on:
+        # What the rules were tested on:
         self.shared: set[str] = set()  # the commands that reached two logs
         self.committed: set[str] = set()  # the commands that were committed
         self.successors: set[tuple[str, int]] = set()  # (node, term) of the leaders after a commit
@@ -129,6 +154,74 @@ class _Checker:
             for index in range(changed if was_leading else 1, self._last_committed + 1):
                 if index in self._committers:
                     self._check_completeness(now, index)
+        if before is not None:
+            self._check_removals(before, now, changed)
+
+    def why_unclear(self) -> str:
+        """Describe a removal of a committed entry that may or may not be a bug, or return ""."""
+        for node, loss in self._emptied.items():
+            self._doubt_emptied_log(loss, self._latest[node])
+        return self._unclear_loss
+
+    def _check_removals(self, before: Reading, now: Reading, changed: int) -> None:
+        """Check the entries from ``changed`` on that a node has lost since its previous reading."""
+        if now.node in self._emptied and (now.log or now.is_after_boot):
+            self._resolve_emptied_log(self._emptied.pop(now.node), before, now)
+        if now.is_after_boot:
+            return
+        # Where an empty log begins is only a guess, so none of its entries counts as compacted.
+        first = max(changed, before.log.first) if now.log else before.log.first
+        for index in range(first, before.log.last_index + 1):
+            if entry_at(now.log, index) != before.log[index]:
+                self._check_retention(_Loss(before, now, index), is_start_unknown=not now.log)
+
+    def _check_retention(self, loss: _Loss, *, is_start_unknown: bool) -> None:
+        """Require a good reason for the removal of an entry, if it was committed."""
+        before, now, index = loss
+        if (committer := self._committers.get(index)) is None:
+            return
+        successor = entry_at(now.log, index)
+        removal = Removal(
+            entry_term=before.log[index].term,
+            successor_term=None if successor is None else successor.term,
+            min_term=before.term,
+            max_term=now.term,
+            has_new_snapshot=bool(now.log) and now.log.first > before.log.first,
+            is_start_unknown=is_start_unknown,
+        )
+        kind = classify_removal(removal, Commit(committer.log[index].term, committer.term))
+        if kind is RemovalKind.COMMITTED:
+            raise _Conflict(RETENTION, self._describe_loss(loss), index, committer, now)
+        if kind is RemovalKind.COMMITTED_OR_BY_SNAPSHOT:
+            self._emptied[now.node] = loss  # the last index is the hardest for a snapshot to cover
+        elif kind is RemovalKind.COMMITTED_OR_BY_DEPOSED_LEADER and not self._unclear_loss:
+            self._unclear_loss = (
+                f"at {_time_of(now)} {self._describe_loss(loss)}, while it went from term "
+                f"{before.term} to {now.term}; either that is a bug, or it first obeyed a leader "
+                f"of a term before {committer.term}"
+            )
+
+    def _resolve_emptied_log(self, loss: _Loss, last_empty: Reading, now: Reading) -> None:
+        """Tell a snapshot from a truncation by where a log that was emptied begins afterwards."""
+        if now.is_after_boot:
+            self._doubt_emptied_log(loss, last_empty)
+        elif now.log.first == 1:  # it has no snapshot at all
+            self._check_retention(loss, is_start_unknown=False)
+        elif now.log.first <= loss.before.log.first:  # it may have installed its snapshot again
+            self._doubt_emptied_log(loss, now)
+
+    def _doubt_emptied_log(self, loss: _Loss, later: Reading) -> None:
+        """Note that a loss is unclear, unless a later reading's snapshot seems to cover it."""
+        covered = later.log.first - 1 if later.log else max(later.log.first - 1, later.commit_index)
+        if covered < loss.log_index and not self._unclear_loss:
+            self._unclear_loss = (
+                f"at {_time_of(loss.after)} {self._describe_loss(loss)}, and its log became empty; "
+                "either it installed a snapshot, or it truncated committed entries, which is a bug"
+            )
+
+    def _describe_loss(self, loss: _Loss) -> str:
+        commit = _describe_commit(self._committers[loss.log_index], loss.log_index)
+        return f"{loss.after.node} removed the entry at index {loss.log_index}, where {commit}"
 
     def _check_matching(self, now: Reading, index: int) -> None:
         """Compare an entry and its predecessor. By induction, that covers all earlier entries."""
@@ -188,7 +281,7 @@ class _Checker:
 def check_logs(
     readings: Iterable[Reading], *, has_commit: bool, doubt: str = "", why_unshared: str = ""
 ) -> Result:
-    """Check Log Matching, State Machine Safety and Leader Completeness.
+    """Check Log Matching, State Machine Safety, Leader Completeness, and that commits stay.
 
     Args:
         readings: The readings of all nodes, in the order in which they were taken.
@@ -214,18 +307,21 @@ def check_logs(
         )
     if doubt:
         return evidence.undecided(MATCHING, doubt)
+    if why := checker.why_unclear():
+        return evidence.undecided(RETENTION, why)
     if not checker.shared:
         return evidence.lacks(MATCHING, f"{MATCHING.if_none}: {why_unshared}")
     facts = {"caveat": _UNREAD_SNAPSHOTS} if checker.has_snapshots else {}
     if not has_commit:
         evidence = Evidence(MATCHING)
         evidence.count(MATCHING, len(checker.shared))
-        for rule in (SAFETY, COMPLETENESS):
+        for rule in (SAFETY, COMPLETENESS, RETENTION):
             evidence.skip(rule, "the key `commit` of `watch`")
         return evidence.verdict("the logs match", facts)
     evidence.count(MATCHING, len(checker.shared))
     evidence.count(SAFETY, len(checker.committed))
     evidence.count(COMPLETENESS, len(checker.successors))
+    evidence.count(RETENTION, len(checker.committed))
     return evidence.verdict("the logs match, and no committed entry was lost", facts)
 
 

@@ -32,9 +32,9 @@ from splitbrain.sim.units import format_seconds
 
 _AUDITED_ENTRIES = 8
 _LOST_FRONT = (
-    "lost its first entries, as to a snapshot, so the indexes of the rest are unknown; write "
-    "dict(enumerate(LOG, FIRST)), where FIRST is the index of LOG[0], such as snapshot_index + 1, "
-    "or 1 if the program takes no snapshots"
+    "lost its first entries, either to a snapshot or to a bug that removes committed entries. To "
+    "tell which, write dict(enumerate(LOG, FIRST)), where FIRST is the index of LOG[0], such as "
+    "snapshot_index + 1, or 1 if the program takes no snapshots"
 )
 
 
@@ -152,14 +152,14 @@ class RaftLog(Feed):
         return tuple(self._parsed)
 
     def update(self, state: _State, checkpoint: Checkpoint) -> None:
-        """Take a reading if the log, the commit index or the leadership has changed."""
+        """Take a reading if the log, the commit index, the term or the leadership has changed."""
         host, process, numbering = self._host, self._host.process, self._numbering
         self._record.unread.pop(host.node.id, None)
         self._next_audit += _AUDITED_ENTRIES
         if self._next_audit >= self._settled:
             self._next_audit = 0
         leads = process.role == "leader"
-        current = state, process.term if leads else None
+        current = state, process.term, leads
         if current == self._last or numbering.is_lost:
             return
         if numbering.placeholders is None:
@@ -176,7 +176,8 @@ class RaftLog(Feed):
         # Without an entry, nothing shows how much a snapshot covers.
         is_placed = bool(log) or not numbering.may_compact
         position = host.cluster.now, host.node.id, host.node.step_cause
-        now = Reading(*position, log, commit, process.term, leads and is_placed)
+        is_after_boot = self._before is None
+        now = Reading(*position, log, commit, process.term, leads and is_placed, is_after_boot)
         self._check_interpretation(now)
         self._record.readings.append(now)
         self._last = current

@@ -26,9 +26,17 @@ def broken_rules(readings):
                     broken.add("log-matching")
                 if length <= min(one.commit_index, other.commit_index):
                     broken.add("state-machine-safety")
+    latest = {}
     for one in readings:
         for place, entry in enumerate(list(one.log)[: one.commit_index]):
             committed.setdefault(place, (entry, one.term))
+        before, latest[one.node] = latest.get(one.node, one), one
+        for place, (entry, term) in committed.items():
+            had, has = (list(r.log)[place : place + 1] == [entry] for r in (before, one))
+            if had and not has and one.term >= term:
+                # tests/sim/check/test_overwrites.py has the cases that readings may leave open.
+                is_certain = before.term >= term and len(one.log) > 0
+                broken |= {"committed-entries-stay"} if is_certain else {"perhaps"}
     # A leader's log only grows, so one that has dropped an entry is held to its latest reading.
     for place, (entry, term) in committed.items():
         for number, one in enumerate(readings):
@@ -80,10 +88,12 @@ def test_first_violation_is_that_of_the_definitions():
         outcomes[result.rule if result == "violated" else result.verdict] += 1
         if result == "violated":
             count = result.counterexample.time_us // 1_000_000
-            assert result.rule in broken_rules(readings[:count]), seed
+            broken = broken_rules(readings[:count])
+            is_open = result.rule == "committed-entries-stay" and "perhaps" in broken
+            assert result.rule in broken or is_open, seed
             readings = readings[: count - 1]
         assert broken_rules(readings) <= {"perhaps"}, seed
-    assert len(outcomes) == 5 and min(outcomes.values()) > 10, outcomes
+    assert len(outcomes) == 6 and min(outcomes.values()) > 10, outcomes
 
 
 def test_snapshots_add_no_violation():
@@ -91,12 +101,11 @@ def test_snapshots_add_no_violation():
         rng = Random(seed)
         readings = random_readings(rng)
         if not broken_rules(readings):
-            compacted = [
-                one._replace(
-                    log=one.log.discard(rng.randint(0, min(one.commit_index, len(one.log))))
-                )
-                for one in readings
-            ]
+            compacted, snapshots = [], Counter()
+            for one in readings:
+                index = max(snapshots[one.node], rng.randint(0, one.commit_index))
+                snapshots[one.node] = min(index, len(one.log))
+                compacted.append(one._replace(log=one.log.discard(snapshots[one.node])))
             assert check_logs(compacted, has_commit=True) != "violated", seed
 
 
@@ -140,7 +149,7 @@ def test_pass_needs_a_shared_and_a_committed_command():
     assert check_logs(shared[:1], has_commit=False) == "unknown"
     assert check_logs(shared, has_commit=True).why == "no command was committed"
     without_commit = check_logs(shared, has_commit=False)
-    assert without_commit == "ok" and len(without_commit.skipped) == 2
+    assert without_commit == "ok" and len(without_commit.skipped) == 3
     committed = [*shared, reading(3, "n1", [A], commit=1)]
     assert [rule.id for rule in check_logs(committed, has_commit=True).not_tested] == [
         "leader-completeness"

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple, TypedDict
 import msgspec
 
 from splitbrain.sim.check.elections import TERM_FIELDS
+from splitbrain.sim.check.overwrites import Commit, Removal, RemovalKind, classify_removal
 from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.sim.trace.query import value_type_name
 from splitbrain.sim.trace.replay import UP_AFTER, StateReplay
@@ -37,8 +38,9 @@ class RoleChange(NamedTuple):
 class Overwrite(NamedTuple):
     """A log entry that ``node`` removed on a message from ``by``.
 
-    ``is_committed`` is None if the trace does not tell. ``copies`` of the ``servers`` held the
-    entry just before.
+    ``is_committed`` is True if the entry was committed and the node had to keep it, and False if it
+    was not committed. It is None if the trace does not tell, or if the node had a reason to remove
+    a committed entry. ``copies`` of the ``servers`` held the entry just before.
     """
 
     at_us: int
@@ -160,9 +162,10 @@ class _Reader:
         self._leaders: dict[tuple[int, int], str] = {}  # by group and term
         self._roles: dict[str, tuple[str, int]] = {}
         self._commits: dict[str, int] = {}
-        # By group: the highest commit index, and the terms of the entries that were seen to commit.
+        # By group: the highest commit index, and the entries that were seen to commit.
         self._highest: dict[int, int] = defaultdict(int)
-        self._committed: dict[int, dict[int, int | None]] = defaultdict(dict)
+        self._committed: dict[int, dict[int, Commit]] = defaultdict(dict)
+        self._unread: set[str] = set()  # watched nodes with no sign of a reading since their boot
         self._sliced: set[str] = set()
 
     def add(self, node: str, step: _Step) -> None:
@@ -173,6 +176,10 @@ class _Reader:
         if step.delta and "log" in step.delta and step.kind == "message":
             self._replace_entries(node, step, step.delta["log"])
             last_before = self._last_entry(node)
+        if node in self._watched and step.kind in UP_AFTER:
+            self._unread.add(node)
+        elif step.delta and ("log" in step.delta or "commit_index" in step.delta):
+            self._unread.discard(node)
         self._replay.apply({"node": node, "kind": step.kind, "delta": step.delta})
         fields = self._replay.fields(node)
         if last_before and (last := self._last_entry(node)) != last_before:
@@ -199,7 +206,7 @@ class _Reader:
                 self._note_committed(node, index)
 
     def _as_message_from_leader(self, node: str, step: _Step, delta: _Delta) -> _Step:
-        """Attribute new entries in a watched log to the leader of the node's term.
+        """Attribute a change of a watched log's end to the leader of the node's term.
 
         The log may be read several steps after the message arrived, as when an fsync returns.
         """
@@ -207,14 +214,24 @@ class _Reader:
             return step
         term = delta.get("term", _term_of(self._replay.fields(node)))
         leader = self._leaders.get((self._groups[node], term), node)
-        is_from_leader = leader != node and (step.src == leader or delta["log"].get("~entries"))
+        has_followed = delta["log"].get("~entries") or self._is_truncation(node, delta["log"])
+        is_from_leader = leader != node and (step.src == leader or has_followed)
         return msgspec.structs.replace(step, kind="message" if is_from_leader else "", src=leader)
+
+    def _is_truncation(self, node: str, change: Mapping[str, Any]) -> bool:
+        """Return whether a watched log has lost its end, other than to a crash or a snapshot."""
+        if node in self._unread or "~from" not in change:
+            return False
+        first, entries = _entries_of(self._replay.fields(node).get("log"))
+        return bool(first == change["~first"] < change["~from"] < first + len(entries))
 
     def _note_committed(self, node: str, index: int) -> None:
         group = self._groups[node]
-        first, entries = _entries_of(self._replay.fields(node).get("log"))
+        fields = self._replay.fields(node)
+        first, entries = _entries_of(fields.get("log"))
         for at in range(max(first, self._highest[group] + 1), min(index + 1, first + len(entries))):
-            self._committed[group][at] = self._term_at(node, at)
+            if (entry_term := self._term_at(node, at)) is not None:
+                self._committed[group][at] = Commit(entry_term, _term_of(fields))
         self._highest[group] = max(self._highest[group], index)
 
     def _last_entry(self, node: str) -> tuple[int, int | None]:
@@ -262,17 +279,36 @@ class _Reader:
             return
         group = self._groups[node]
         servers = [other for other, own in self._groups.items() if own == group]
-        known = self._committed[group]
-        for index, term, _ in lost:
-            if index > self._highest[group]:
-                is_reported = "commit_index" in self._replay.fields(node)
-                is_committed = False if is_reported else None
-            else:
-                is_committed = None if known.get(index) is None else known[index] == term
+        fields, is_watched = self._replay.fields(node), node in self._watched
+        new_term = _term_of({**fields, **(step.delta or {})})
+        for index, term, successor in lost:
+            removal = Removal(
+                entry_term=term,
+                successor_term=_entry_term(successor),
+                # A script may handle several messages between two readings.
+                min_term=_term_of(fields) if is_watched else new_term,
+                max_term=new_term,
+                has_new_snapshot=kept_from > first,
+                is_start_unknown=is_watched and not new and start <= kept_from,
+            )
+            is_committed = self._is_committed(node, index, removal)
             copies = sum(self._term_at(other, index) == term for other in servers)
             self.states.overwrites.append(
                 Overwrite(step.t, node, step.src, index, term, is_committed, copies, len(servers))
             )
+
+    def _is_committed(self, node: str, index: int, removal: Removal) -> bool | None:
+        """Return the value of `Overwrite.is_committed`."""
+        group = self._groups[node]
+        if index > self._highest[group]:
+            return False if "commit_index" in self._replay.fields(node) else None
+        if (commit := self._committed[group].get(index)) is None:
+            return None
+        kind = classify_removal(removal, commit)
+        if kind is RemovalKind.UNCOMMITTED:
+            return False
+        # What the first reading after a boot lacks may have been lost in the crash.
+        return True if kind is RemovalKind.COMMITTED and node not in self._unread else None
 
 
 def _timer_of(step: _Step) -> str | None:

@@ -22,7 +22,7 @@ OPTIONS = {
     "SNAPSHOTS": "",
     "RUNTIME": "threads",  # or asyncio
     "STORES": "yes",
-    "BUG": "",  # vote, match or commit
+    "BUG": "",  # vote, match, commit or truncate
 }
 option = {name: os.environ.get(name, default) for name, default in OPTIONS.items()}
 SHIFT = int(option["FIRST"]) - 1
@@ -166,6 +166,8 @@ class Server:
             return self.send(sender, "accepted", self.dropped)
         if previous > self.last or (self.term_at(previous) != term and option["BUG"] != "match"):
             return self.send(sender, "refused", min(max(previous - 3, 0), self.last))
+        if option["BUG"] == "truncate":  # even if the message is late, and nothing conflicts
+            del self.entries[previous - self.dropped + 1 :]
         for index, entry in enumerate(entries, previous + 1):
             if index > self.last or self.term_at(index) != entry[0]:
                 self.entries[index - self.dropped :] = [entry]

@@ -128,6 +128,17 @@ def test_bug_violates_its_rule(project, bug, shape, rule):
 
 
 @pytest.mark.slow
+def test_follower_that_truncates_on_a_late_message_is_violated_where_the_timeline_says(project):
+    fields = {"faults": [], "link": "1ms..300ms"}
+    scenario = shaped_raft(project, {**SHAPES["dict"], "BUG": "truncate"}, **fields)
+    runs = (run_scenario(scenario, seed) for seed in range(1, 7))
+    run = next(run for run in runs if run.verdict.rule == "committed-entries-stay")
+    first = next(one for one in record_run(run).states.overwrites if one.is_committed)
+    assert first.at_us == run.verdict.counterexample.time_us
+    assert any(one.text.endswith(" (committed)") for one in run.timeline.entries)
+
+
+@pytest.mark.slow
 def test_compacted_list_without_indexes_is_followed_only_as_the_message_advises(project):
     run = run_scenario(shaped_raft(project, {"SNAPSHOTS": 1}), 1, trace=False)
     test_watch.assert_unknown(run, "lost its first entries", "dict(enumerate(LOG, FIRST))")
@@ -200,6 +211,37 @@ def test_leader_with_an_empty_dict_lacks_the_committed_entries_unless_logs_are_c
     elect = "role, term = 'leader' if me == 2 else 'follower', 2"
     assert scripted(project, append, elect, start=start).verdict.rule == "leader-completeness"
     assert scripted(project, append, "log.clear()\ncommit = 1", elect, start=start).passed
+
+
+@pytest.mark.parametrize("own_commit", [0, 1])
+def test_emptied_dict_was_truncated_if_it_begins_at_the_first_entry_again(project, own_commit):
+    append = f"log[1] = (1, 'cmd1x')\ncommit = {own_commit} if me else 1"
+    steps, start = [append, "if me == 2: log.clear()"], START.replace("[]", "{}")
+    refilled = scripted(project, *steps, append, start=start)
+    assert refilled.verdict.rule == "committed-entries-stay"
+    continued = scripted(project, *steps, "log[2] = (1, 'cmd2x')", start=start)
+    assert continued.verdict.rule != "committed-entries-stay"
+
+
+def test_dict_that_stays_empty_may_have_been_truncated_or_replaced_by_a_snapshot(project):
+    steps = "log[1] = (1, 'cmd1x')\ncommit = 0 if me else 1", "if me == 2: log.clear()"
+    run = scripted(project, *steps, start=START.replace("[]", "{}"))
+    test_watch.assert_unknown(run, "n3 removed the entry", "installed a snapshot", "truncated")
+
+
+def test_follower_must_keep_a_committed_entry_once_it_has_heard_of_the_term(project):
+    append = "log += [(1, 'cmd1x'), (1, 'cmd2x')]\nrole = 'follower'"
+    commit = "if me == 0: role, term, commit = 'leader', 3, 2"
+    remove = "if me == 2: log.pop()"
+    assert scripted(project, append, commit, remove).passed
+    run = scripted(project, append, commit, "term = 3", remove)
+    assert run.verdict.rule == "committed-entries-stay"
+
+
+def test_entry_that_a_restart_loses_was_not_removed(project):
+    append = "log += [(1, 'cmd1x'), (1, 'cmd2x')]\ncommit = 0 if me else 2"
+    faults = [{"at": "500ms", "for": "100ms", "crash": "n3"}]
+    assert scripted(project, append, faults=faults).passed
 
 
 def test_commit_index_may_run_ahead_of_an_empty_dict(project):
@@ -294,7 +336,7 @@ def test_follower_may_remove_an_uncommitted_first_entry(project):
         (["log = {1: (1, 'cmd1x'), 3: (1, 'cmd3x')}"], ["no entry 2"]),
         (["log.append((1, 'cmd1x'))", "commit = 2"], ["committed 2 entries of 1"]),
         (["log.append([1, 'cmd2x'])", "log[0].append('cmd1x')"], ["perhaps as results"]),
-        (["log.append((1, 'cmd1x'))\ncommit = 1", "log.clear()"], ["lost its first entries"]),
+        (["log.append((1, 'cmd1x'))\ncommit = 1", "log.clear()"], ["a snapshot or to a bug"]),
         (
             ["if me < 2: log = {1: (1, 'cmd1x')}", "if me == 2: log = {2: (1, 'cmd2x')}"],
             ["n3 began at index 2", "no node was seen to take a snapshot"],
