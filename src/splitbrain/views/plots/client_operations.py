@@ -93,14 +93,22 @@ def _occupied_spans(times: Iterable[int], span: Span) -> list[Span]:
     return found
 
 
+def _shade_outages(axes: Axes, out: Unavailability) -> None:
+    from matplotlib.collections import PolyCollection
+
+    edges = [(seconds(gap.from_us), seconds(gap.to_us)) for gap in out.windows]
+    boxes = [[(left, 0), (left, 1), (right, 1), (right, 0)] for left, right in edges]
+    bands = PolyCollection(boxes, transform=axes.get_xaxis_transform(), zorder=0.5, **_OUTAGE_STYLE)
+    axes.add_collection(bands, autolim=False)
+
+
 def draw_latencies(axes: Axes, run: RunView, out: Unavailability, *, letters: bool = False) -> None:
     """Draw a scatter plot of operation latency against completion time.
 
     If ``letters`` is true, the shaded fault intervals are labelled A, B, and so on.
     """
     shade(axes, run, letters=letters)
-    for gap in out.windows:
-        axes.axvspan(seconds(gap.from_us), seconds(gap.to_us), zorder=0.5, **_OUTAGE_STYLE)
+    _shade_outages(axes, out)
     axes.set_yscale("log")
     for kind, (colour, marker) in _OUTCOME_STYLES.items():
         points = _downsample((o for o in run.operations if o.kind == kind), run.span)

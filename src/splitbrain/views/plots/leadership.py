@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
@@ -108,28 +109,29 @@ def _draw_leaders(
         draw_bars(
             axes, row, Lane(node, bars, CANDIDATE_COLOUR), run.span, linewidth=1.5, zorder=1.5
         )
-    for one in led:
-        if one.node in nodes:
-            row = nodes.index(one.node)
-            lane = Lane(one.node, [(one.from_us, one.to_us)], LEADER_COLOUR)
-            draw_bars(axes, row, lane, run.span, linewidth=0.3, edgecolor="white")
-            if _WITHOUT_TERMS.isdisjoint(run.protocols):
-                _label_term(axes, row, one, run, led)
+        own = [one for one in led if one.node == node]
+        lane = Lane(node, [(one.from_us, one.to_us) for one in own], LEADER_COLOUR)
+        draw_bars(axes, row, lane, run.span, linewidth=0.3, edgecolor="white")
+        if _WITHOUT_TERMS.isdisjoint(run.protocols):
+            _label_terms(axes, row, node, run, own)
 
 
-def _label_term(
-    axes: Axes, row: int, one: Leadership, run: RunView, led: Sequence[Leadership]
+def _label_terms(
+    axes: Axes, row: int, node: str, run: RunView, tenures: Sequence[Leadership]
 ) -> None:
-    """Write the term number inside a leader's bar or to its right, if there is space."""
+    """Write each term number of a node inside its bar or to the right of it, if there is space."""
     label_width = _LABEL_WIDTH * text_magnification(axes) * (run.end_us - run.begin_us)
-    fits = one.to_us - one.from_us > label_width
-    at = (one.from_us + one.to_us) // 2 if fits else one.to_us
-    if not fits:
-        outages = sorted([*run.downs(one.node), *run.pauses(one.node)])
-        at = max([at, *(end for start, end in outages if start <= at)])
-        later = [x.from_us for x in led if x.node == one.node] + [start for start, _ in outages]
-        if min([run.end_us, *(t for t in later if t >= at)]) - at < label_width:
-            return
-    place = {"xytext": (0 if fits else 3, -0.5), "ha": "center" if fits else "left"}
-    colour = "white" if fits else ink()
-    annotate(axes, f"term {one.term}", (seconds(at), row), va="center", color=colour, **place)
+    outages = sorted([*run.downs(node), *run.pauses(node)])
+    obstacles = sorted([*(one.from_us for one in tenures), *(start for start, _ in outages)])
+    for one in tenures:
+        fits = one.to_us - one.from_us > label_width
+        at = (one.from_us + one.to_us) // 2 if fits else one.to_us
+        if not fits:
+            if begun := bisect_right(outages, at, key=lambda outage: outage[0]):
+                at = max(at, outages[begun - 1][1])
+            following = bisect_left(obstacles, at)
+            if min([run.end_us, *obstacles[following : following + 1]]) - at < label_width:
+                continue
+        place = {"xytext": (0 if fits else 3, -0.5), "ha": "center" if fits else "left"}
+        colour = "white" if fits else ink()
+        annotate(axes, f"term {one.term}", (seconds(at), row), va="center", color=colour, **place)

@@ -222,13 +222,21 @@ def _stop_lanes(run: RunView, pairs: Sequence[Pair]) -> list[Lane]:
 
 
 def _mark_crashes(axes: Axes, run: RunView, pairs: Sequence[Pair], *, text: bool) -> None:
+    from matplotlib.collections import LineCollection
+
     shown = {node for pair in pairs for node in pair}
     crashes: dict[int, list[str]] = {}
     for t, node, what in run.lifecycle:
         if what == "crash" and node in shown:
             crashes.setdefault(t, []).append(node)
-    for t in crashes:
-        axes.axvline(seconds(t), color=ink(), linewidth=1.0, linestyle=(0, (1, 1)))
+    lines = LineCollection(
+        [[(seconds(t), 0), (seconds(t), 1)] for t in crashes],
+        transform=axes.get_xaxis_transform(),
+        color=ink(),
+        linewidth=1.0,
+        linestyle=(0, (1, 1)),
+    )
+    axes.add_collection(lines, autolim=False)
     if text:
         _label_crashes(axes, crashes, run.end_us)
 
