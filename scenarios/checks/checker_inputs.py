@@ -12,11 +12,14 @@ from copy import copy
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._user_warnings import warn_user
-from splitbrain.protocols.contract import declaration_of, field_of, kind_of
+from splitbrain.protocols.contract import declaration_of, field_of
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
-from splitbrain.sim.check.stream import NodeEvent
+from splitbrain.sim.check.node_stops import collect_stops, spans_by_node
+from splitbrain.sim.check.rumors import Rumor, collect_rumors
+from splitbrain.sim.check.stream import NodeEvent, Record
 from splitbrain.sim.check.suspicion_timeline import PairRecord, Span
+from splitbrain.sim.check.suspicions import DetectorOutput, collect_detector_outputs
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.programs.output import UntracedDetails
 
@@ -25,8 +28,6 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
 Pair = tuple[str, NodeId, NodeId]
-Change = tuple[int, int, bool, int]
-"""A detector's output: ``(position in the stream, time in µs, suspected, trace event id)``."""
 
 _COLLECTIONS = (tuple, frozenset, Mapping)
 DETECTOR_NEEDS = (
@@ -117,21 +118,27 @@ def describe_stray_output(run: RunResult, detector: str, checked: Container[str]
 
 
 def pair_records(
-    run: RunResult, start_us: int = 0, *, silent: bool = True
+    run: RunResult,
+    start_us: int = 0,
+    *,
+    silent: bool = True,
+    stream: Sequence[Record] | None = None,
 ) -> dict[str, list[PairRecord]]:
     """Return each failure detector's suspicion history for every (monitor, target) node pair.
 
     The pairs are in node order. If one node runs a detector, all nodes of the same node kind are
     treated as monitors for that detector. Without ``silent``, pairs for which the detector emitted
-    nothing are left out, which spares a large cluster most of its pairs.
+    nothing are left out, which spares a large cluster most of its pairs. ``stream``
+    replaces the run's own, which has only the durable steps.
     """
-    changes, downs, kinds = _changes(run), down_times(run), run.scenario.kinds
+    changes = _changes(run) if stream is None else _scan_for_changes(run, stream)
+    downs, kinds = down_times(run), run.scenario.kinds
     hosts, boots = dict.fromkeys(_detector_hosts(run, changes)), boot_times(run)
     # A restarted monitor has lost its suspicions: it trusts the target until it emits Suspect.
-    resets: dict[NodeId, list[Change]] = {node: [] for node in run.cluster.nodes}
-    for position, (at, node, seen, _) in enumerate(run.stream):
+    resets: dict[NodeId, list[DetectorOutput]] = {node: [] for node in run.cluster.nodes}
+    for position, (at, node, seen, _) in enumerate(run.stream if stream is None else stream):
         if seen is NodeEvent.RECOVER:
-            resets[node].append((position, at, False, -1))
+            resets[node].append(DetectorOutput(position, at, False, -1))
     node_kinds = {node: kind.name for kind in kinds for node in kind.nodes}  # not clients
     hosting = {(node_kinds.get(node), name) for node, name in hosts}
     named: dict[tuple[str, NodeId], list[NodeId]] = {}
@@ -213,25 +220,22 @@ def _default_detector(run: RunResult, node: NodeId) -> str:
     return next(iter(() if host is None else _detectors(host.process)), "detector")
 
 
-def _changes(run: RunResult) -> dict[Pair, list[Change]]:
+def _changes(run: RunResult) -> dict[Pair, list[DetectorOutput]]:
     """Return each pair's suspicions. All checks and metrics of a run share the result."""
     # The cache key must change if the run continues, or if a copy of it has other observations.
     # The entry holds on to the list of observations, so that its id cannot be reused.
     stamp = id(run.observations), len(run.observations), run.unstored, len(run.cluster.lifecycle)
     if ("suspicions", stamp) not in run.known:
-        run.known["suspicions", stamp] = _scan_for_changes(run), run.observations
-    changes: dict[Pair, list[Change]] = run.known["suspicions", stamp][0]
+        run.known["suspicions", stamp] = _scan_for_changes(run, run.stream), run.observations
+    changes: dict[Pair, list[DetectorOutput]] = run.known["suspicions", stamp][0]
     return changes
 
 
-def _scan_for_changes(run: RunResult) -> dict[Pair, list[Change]]:
-    changes: dict[Pair, list[Change]] = {}
-    for position, (at, monitor, seen, event) in enumerate(run.stream):
-        kind = kind_of(seen)
-        if kind in ("Suspect", "Trust"):
-            name = field_of(seen, "detector") or _default_detector(run, monitor)
-            key = (name, monitor, seen.peer)  # type: ignore[attr-defined]
-            changes.setdefault(key, []).append((position, at, kind == "Suspect", event))
+def _scan_for_changes(run: RunResult, stream: Sequence[Record]) -> dict[Pair, list[DetectorOutput]]:
+    changes: dict[Pair, list[DetectorOutput]] = {}
+    for (detector, monitor, peer), outputs in collect_detector_outputs(stream).items():
+        key = detector or _default_detector(run, monitor), monitor, peer
+        changes[key] = sorted([*changes.get(key, ()), *outputs])
     return changes
 
 
@@ -241,16 +245,12 @@ def down_times(run: RunResult) -> dict[NodeId, list[Span]]:
     If a node never recovers, its last interval extends past the end of the run. A restart within
     one microsecond gives an empty interval.
     """
-    downs: dict[NodeId, list[Span]] = {node: [] for node in run.cluster.nodes}
-    since: dict[NodeId, int] = {}
-    for at, node, kind in run.cluster.lifecycle:
-        if kind == "crash":
-            since[node] = at
-        elif kind == "recover" and node in since:
-            downs[node].append((since.pop(node), at))
-    for node, at in since.items():
-        downs[node].append((at, run.end_us + 1))
-    return downs
+    return _stop_times(run, "crash")
+
+
+def _stop_times(run: RunResult, kind: str) -> dict[NodeId, list[Span]]:
+    spans = spans_by_node(collect_stops(run.cluster.lifecycle), (kind,), run.end_us + 1)
+    return {node: spans.get(node, []) for node in run.cluster.nodes}
 
 
 def crashed_nodes(run: RunResult) -> list[NodeId]:
@@ -267,7 +267,7 @@ def _record(
     run: RunResult,
     monitor: NodeId,
     target: NodeId,
-    changes: list[Change],
+    changes: list[DetectorOutput],
     downs: dict[NodeId, list[Span]],
     boots: dict[NodeId, tuple[int, ...]],
     start_us: int,
@@ -292,14 +292,21 @@ def _record(
     )
 
 
-def rumor_arrivals(run: RunResult) -> dict[str, list[tuple[int, str]]]:
-    """Map each rumor to the (time, node) pairs at which nodes learned it."""
-    informed: dict[str, list[tuple[int, str]]] = {}
+def rumor_arrivals(
+    run: RunResult, rumors: Mapping[str, Rumor] | None = None
+) -> dict[str, list[tuple[int, str]]]:
+    """Map each rumor to the (time, node) pairs at which the scenario's nodes learned it.
+
+    By default, the ``rumors`` are those of the durable steps.
+    """
+    if rumors is None:
+        rumors = collect_rumors(run.honest(run.settled))
     servers = set(run.scenario.nodes)
-    for at, node, seen, _ in run.honest(run.settled):
-        if kind_of(seen) == "Learned" and node in servers:
-            informed.setdefault(str(seen.rumor), []).append((at, node))  # type: ignore[attr-defined]
-    return informed
+    informed = {
+        text: [(one.at_us, one.node) for one in rumor.arrivals.values() if one.node in servers]
+        for text, rumor in rumors.items()
+    }
+    return {text: arrivals for text, arrivals in informed.items() if arrivals}
 
 
 def correct_nodes(run: RunResult) -> list[NodeId]:
@@ -326,16 +333,7 @@ def stable_from(run: RunResult) -> int:
 
 def pause_times(run: RunResult) -> dict[NodeId, list[Span]]:
     """Return the intervals during which each node was paused."""
-    pauses: dict[NodeId, list[Span]] = {node: [] for node in run.cluster.nodes}
-    since: dict[NodeId, int] = {}
-    for at, node, kind in run.cluster.lifecycle:
-        if kind == "pause":
-            since.setdefault(node, at)
-        elif kind in ("resume", "crash") and node in since:
-            pauses[node].append((since.pop(node), at))
-    for node, at in since.items():
-        pauses[node].append((at, run.end_us + 1))
-    return pauses
+    return _stop_times(run, "pause")
 
 
 def disturbances(run: RunResult) -> list[Span]:

@@ -15,6 +15,7 @@ from splitbrain.protocols.commit.transactions import Transact, Work
 from splitbrain.protocols.contract import MAY_BLOCK, MayBlock, declaration_of, kind_of
 from splitbrain.protocols.values import Map
 from splitbrain.scenarios.checks.checker_inputs import crashed_nodes, is_bundled, stable_from
+from splitbrain.scenarios.checks.run_facts import facts_of
 from splitbrain.scenarios.checks.search_budget import search_budget
 from splitbrain.sim.check.commit import (
     AC1,
@@ -25,7 +26,6 @@ from splitbrain.sim.check.commit import (
     Transaction,
     check_commit_properties,
     collect_transactions,
-    in_doubt_periods,
 )
 from splitbrain.sim.check.commit_evidence import NO_COUNTED, ONE_DECIDER, find_inconclusive_reasons
 from splitbrain.sim.check.evidence import Evidence
@@ -194,27 +194,28 @@ def in_doubt(run: RunResult) -> dict[str, Any]:
     """Measure transaction outcomes, time spent in doubt (µs) and log writes.
 
     A participant is in doubt from its yes vote until its decision or the end of the run, even while
-    it is down. The metric is empty if no transaction began.
+    it is down. If a crash erases its decision, it is in doubt again when it recovers. Only durable
+    steps count. The metric is empty if no transaction began.
 
     * ``transactions``, ``committed`` and ``aborted`` count the transactions and their outcomes.
     * ``doubts`` counts the periods of doubt, and ``still`` those that are open at the end.
       ``longest_us`` and ``mean_us`` give their length, and ``still_us`` the oldest open one's.
     * ``forced`` and ``lazy`` count the log records by kind.
     """
-    needs_began = "decisions" not in run.scenario.kinds.watched
-    started = collect_transactions(run.settled, run.cluster.byzantine, needs_began=needs_began)
-    if not started:
+    facts = facts_of(run)
+    if not facts.transactions:
         return {}
-    spans = in_doubt_periods(started, run.end_us)
-    lengths = [(until or run.end_us) - since for _, _, since, until in spans]
-    outcomes = [one.outcome for one in started.values()]
+    open_us = [run.end_us - one.start.at_us for one in facts.doubts if one.until_us is None]
+    ended_us = [one.until_us - one.start.at_us for one in facts.doubts if one.until_us is not None]
+    lengths = open_us + ended_us
+    outcomes = [one.outcome for one in facts.transactions.values()]
     return {
-        "transactions": len(started),
+        "transactions": len(outcomes),
         "committed": outcomes.count(True),
         "aborted": outcomes.count(False),
-        "doubts": len(spans),
-        "still": sum(until is None for _, _, _, until in spans),
-        "still_us": max((run.end_us - at for _, _, at, end in spans if end is None), default=0),
+        "doubts": len(lengths),
+        "still": len(open_us),
+        "still_us": max(open_us, default=0),
         "longest_us": max(lengths, default=0),
         "mean_us": round(mean(lengths)) if lengths else 0,
         "forced": _records(run, "Forced"),
@@ -223,6 +224,6 @@ def in_doubt(run: RunResult) -> dict[str, Any]:
 
 
 def _records(run: RunResult, kind: str) -> dict[str, int]:
-    observed = [seen for _, _, seen, _ in run.observations if kind_of(seen) == kind]
+    observed = [seen for _, _, seen, _ in facts_of(run).durable if kind_of(seen) == kind]
     counts = Counter(str(seen.record) for seen in observed if hasattr(seen, "record"))
     return dict(sorted(counts.items()))

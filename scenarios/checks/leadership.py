@@ -26,7 +26,6 @@ from splitbrain.sim.check.elections import (
     STEPPED,
     TERM_FIELDS,
     LeaderEvent,
-    extract_leader_events,
     term_or_ballot_of,
 )
 from splitbrain.sim.check.evidence import Evidence
@@ -264,21 +263,27 @@ def _caches(process: object) -> bool:
 class RoleMonitor:
     """Derives leader events from ``role``, for protocols that do not emit them.
 
-    An ``optional`` monitor must not change the run, so it ignores properties that raise.
+    A crash removes the events of the steps that it undoes. An ``optional`` monitor must not change
+    the run, so it ignores properties that raise.
     """
 
     def __init__(self, cluster: Cluster, optional: bool = False) -> None:
         self.events: list[LeaderEvent] = []
         self._ignored = suppress(Exception) if optional else nullcontext()
         self._leading: dict[str, tuple[object, int]] = {}  # node → incarnation, term
+        self._pending: dict[str, list[LeaderEvent]] = {}  # by node: those that await an fsync
         for node in cluster.non_byzantine_nodes.values():
             with self._ignored:
                 if not (optional and _caches(node.process)) and has_role(node.process, "role"):
                     add_after_step_callback(node, self._after_step)
 
         def note_stop(node: str, kind: str, event: int) -> None:
-            if NODE_EVENTS.get(kind) in STOPS and node in self._leading:
-                del self._leading[node]
+            if NODE_EVENTS.get(kind) not in STOPS:
+                return
+            undone = self._pending.pop(node, [])
+            for one in undone:
+                self.events.remove(one)
+            if self._leading.pop(node, None) or undone:
                 self.events.append((cluster.now, node, kind, 0))
 
         cluster.lifecycle_observers.append(note_stop)
@@ -291,9 +296,17 @@ class RoleMonitor:
         if term is not None:
             self._leading[node.id] = process, term
             if before is None or before[0] is not process or before[1] != term:
-                self.events.append((node.cluster.now, node.id, BECAME, term))
+                self._record(node, BECAME, term)
         elif before is not None:
-            self.events.append((node.cluster.now, node.id, STEPPED, before[1]))
+            self._record(node, STEPPED, before[1])
+
+    def _record(self, node: Node, kind: str, term: int) -> None:
+        event = node.cluster.now, node.id, kind, term
+        self.events.append(event)
+        if node.disk is not None:
+            pending = self._pending.setdefault(node.id, [])
+            pending.append(event)
+            node.when_durable(lambda: pending.remove(event))
 
 
 def final_term(run: RunResult) -> int:
@@ -303,20 +316,3 @@ def final_term(run: RunResult) -> int:
         with suppress(Exception):  # a property may not be defined for a node that is down
             terms.append(term_or_ballot_of(run.cluster.nodes[node].process))
     return max(terms)
-
-
-def leadership_changes(run: RunResult) -> list[LeaderEvent]:
-    """Return a run's leader events: the emitted ones if both kinds occur, else those by role."""
-    events = extract_leader_events(run.honest(run.stream))
-    monitor: RoleMonitor | None = run.attached.get(ROLE_MONITOR)
-    return events if monitor is None else choose_leader_events(events, monitor.events)
-
-
-def choose_leader_events(
-    observed: list[LeaderEvent], by_role: list[LeaderEvent]
-) -> list[LeaderEvent]:
-    """Return the more complete of two accounts of a run's leaders, preferring the observed one."""
-    emitted = [kind for _, _, kind, _ in observed if kind in (BECAME, STEPPED)]
-    changes = sum(kind in (BECAME, STEPPED) for _, _, kind, _ in by_role)
-    is_complete = len(set(emitted)) == 2 or (bool(emitted) and changes <= len(emitted))
-    return observed if is_complete else by_role

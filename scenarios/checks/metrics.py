@@ -22,9 +22,10 @@ from splitbrain.scenarios.checks.commit import in_doubt
 from splitbrain.scenarios.checks.contracts import is_measurable, skipped_metrics
 from splitbrain.scenarios.checks.goodput import goodput
 from splitbrain.scenarios.checks.histories import operations_of
-from splitbrain.scenarios.checks.leadership import final_term, leadership_changes
+from splitbrain.scenarios.checks.leadership import final_term
 from splitbrain.scenarios.checks.ordering import clocks, critical_sections
 from splitbrain.scenarios.checks.rumor_traffic import RUMOR_TRAFFIC
+from splitbrain.scenarios.checks.run_facts import facts_of
 from splitbrain.scenarios.checks.training import collectives, training
 from splitbrain.scenarios.checks.user_functions import load_metric
 from splitbrain.scenarios.process.plugins import Registry
@@ -36,7 +37,7 @@ from splitbrain.sim.check.availability import (
     summarize_operations,
     to_client_operations,
 )
-from splitbrain.sim.check.elections import summarize_elections
+from splitbrain.sim.check.elections import Elections
 from splitbrain.sim.check.gossip import measure_spread
 from splitbrain.sim.check.qos import summarise_pooled_qos
 from splitbrain.sim.check.stale_reads import failed_and_stale_fractions
@@ -85,6 +86,12 @@ def further_seeds(scenario: Scenario, seed: int) -> list[int]:
     return [other for other in scenario.seeds if other != seed]
 
 
+def _pair_records(run: RunResult, *, silent: bool = True) -> dict[str, list[PairRecord]]:
+    """Return the checks' records, but with the outputs whose fsync is pending, as plots show."""
+    has_pending = bool(run.unstored) and facts_of(run).has_pending
+    return pair_records(run, silent=silent, stream=facts_of(run).stream if has_pending else None)
+
+
 def _qos(run: RunResult) -> dict[str, Any]:
     """Measure each failure detector's quality of service (Chen et al.), pooling all node pairs.
 
@@ -112,7 +119,7 @@ def _qos(run: RunResult) -> dict[str, Any]:
     rng = random.Random(f"bootstrap/{run.seed}")
     return {
         name: summarise_pooled_qos(records, rng=rng, by="target").to_json()
-        for name, records in pair_records(run).items()
+        for name, records in _pair_records(run).items()
         if records
     }
 
@@ -121,7 +128,7 @@ def _qos_over_seeds(run: RunResult, others: Iterable[RunResult] = ()) -> dict[st
     """Measure failure-detector quality of service over all seeds, treating runs as independent."""
     pooled: dict[str, list[PairRecord]] = {}
     for one in chain((run,), others):
-        for name, records in pair_records(one).items() if is_measurable(one, OVER_SEEDS) else ():
+        for name, records in _pair_records(one).items() if is_measurable(one, OVER_SEEDS) else ():
             pooled.setdefault(name, []).extend(replace(r, run=str(one.seed)) for r in records)
     return {
         name: {
@@ -137,7 +144,7 @@ def _qos_pairs(run: RunResult) -> dict[str, Any]:
     """Measure failure-detector quality of service for each (monitor, target) pair."""
     return {
         name: {f"{r.monitor}→{r.target}": summarise_pooled_qos((r,)).to_json() for r in records}
-        for name, records in pair_records(run).items()
+        for name, records in _pair_records(run).items()
     }
 
 
@@ -147,7 +154,7 @@ def _false_suspicions(run: RunResult) -> dict[str, Any]:
     These are the mistakes of ``qos``, summed over all detectors.
     """
     found: dict[str, Counter[str]] = {}
-    for record in chain.from_iterable(pair_records(run, silent=False).values()):
+    for record in chain.from_iterable(_pair_records(run, silent=False).values()):
         if mistakes := len(record.mistakes()):
             found.setdefault(record.monitor, Counter())[record.target] += mistakes
     return {
@@ -172,7 +179,7 @@ def _gossip(run: RunResult) -> dict[str, Any]:
     nodes, downs = correct_nodes(run), down_times(run)
     live = {node for node in nodes if all(end <= run.end_us for _, end in downs[node])}
     counter, found = run.attached.get(RUMOR_TRAFFIC), {}
-    for rumor, informed in rumor_arrivals(run).items():
+    for rumor, informed in rumor_arrivals(run, facts_of(run).rumors).items():
         reached = {node for _, node in informed}
         messages = None if counter is None else counter.messages[rumor]
         if not messages and len(reached) > 1:  # it travelled in some encoding
@@ -239,8 +246,9 @@ def _elections(run: RunResult) -> dict[str, Any]:
     * ``elected`` counts the leaders, ``highest_term`` is the last term that any server reached, and
       ``unled_terms`` counts the terms up to it without a winner.
     """
-    held = summarize_elections(leadership_changes(run), (), run.end_us)
-    return {} if held is None else replace(held, final_term=final_term(run)).to_json()
+    if not (tenures := facts_of(run).tenures):
+        return {}
+    return Elections(tuple(tenures), run.end_us, final_term(run)).to_json()
 
 
 def _decisions(run: RunResult) -> dict[str, Any]:

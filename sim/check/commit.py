@@ -21,7 +21,7 @@ from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
-from typing import Any
+from typing import Any, Literal, NamedTuple
 
 from splitbrain._runtime.text import join_nodes
 from splitbrain.protocols.contract import MAY_BLOCK as MAY_BLOCK
@@ -60,6 +60,42 @@ AC5 = Obligation(
 OBLIGATIONS = (DECISIONS, AC1, AC2, AC3, AC4, AC5)
 
 
+Act = Literal["yes", "no", "recovered", "commit", "abort"]
+"""A vote, a recovery without the decision, or a decision."""
+Status = Literal["undecided", "committed", "aborted", "split"]
+
+
+class TransactionStep(NamedTuple):
+    """What a node did about a transaction, in the trace event ``event``, which may be -1."""
+
+    at_us: int
+    node: str
+    act: Act
+    event: int
+
+    @property
+    def is_decision(self) -> bool:
+        """Whether the node committed or aborted."""
+        return self.act in ("commit", "abort")
+
+
+class Doubt(NamedTuple):
+    """A period in which a participant may neither commit nor abort alone.
+
+    It begins with a yes vote, or with a recovery after a crash has erased the node's decision.
+    ``decision`` is None if it lasts until the end of the run.
+    """
+
+    tx: Any
+    start: TransactionStep
+    decision: TransactionStep | None
+
+    @property
+    def until_us(self) -> int | None:
+        """When the node decided, if it did."""
+        return None if self.decision is None else self.decision.at_us
+
+
 @dataclass(slots=True)
 class Transaction:
     """The votes and decisions of one transaction; ``decided`` lists every decision in order."""
@@ -77,6 +113,18 @@ class Transaction:
     # participant → its number of crashes and the event, at a no vote that it has not forgotten
     refused: dict[str, tuple[int, int]] = field(default_factory=dict)
     counted_in: list[int] = field(default_factory=list)  # trace events, before the first decision
+    began_event: int = -1
+    steps: list[TransactionStep] = field(default_factory=list)
+
+    def status_at(self, at_us: int) -> Status:
+        """Return what the nodes had decided by some time.
+
+        A no vote alone decides nothing, because a crash may erase it.
+        """
+        commits = {commit for decided_us, _, commit, _ in self.decided if decided_us <= at_us}
+        if len(commits) == 1:
+            return "committed" if True in commits else "aborted"
+        return "split" if commits else "undecided"
 
     @property
     def outcome(self) -> bool | None:
@@ -145,11 +193,11 @@ def collect_transactions(
         kind, tx = kind_of(observation), field_of(observation, "tx")
         one: Any = observation
         if not needs_began and tx not in found and kind in ("Voted", "InDoubt", "Decided"):
-            found[tx] = Transaction(tx, "", (), at)
+            found[tx] = Transaction(tx, "", (), at, began_event=event)
         if kind == "Began":
             nodes = one.participants
             ordered = sorted(nodes) if isinstance(nodes, frozenset) else nodes
-            found.setdefault(tx, Transaction(tx, node, tuple(ordered), at))
+            found.setdefault(tx, Transaction(tx, node, tuple(ordered), at, began_event=event))
         elif observation is NodeEvent.CRASH:
             crashes[node] += 1
         elif tx not in found:
@@ -157,14 +205,20 @@ def collect_transactions(
         elif kind in ("Voted", "InDoubt"):
             yes = kind == "InDoubt" or bool(parse_vote_or_decision(one.yes))
             found[tx].record_vote(node, yes, at, event, crashes[node])
+            act: Act = "yes" if yes else "no"
             if kind == "InDoubt":
+                act = "recovered"
                 found[tx].recovered[node] = len(found[tx].decided)
+            found[tx].steps.append(TransactionStep(at, node, act, event))
         elif kind == "Counted":
             found[tx].counted.setdefault(one.participant, at)
             if event >= 0 and not found[tx].decided:
                 found[tx].counted_in.append(event)
         elif kind == "Decided" and node not in byzantine:
-            found[tx].decided.append((at, node, bool(parse_vote_or_decision(one.commit)), event))
+            commit = bool(parse_vote_or_decision(one.commit))
+            found[tx].decided.append((at, node, commit, event))
+            act = "commit" if commit else "abort"
+            found[tx].steps.append(TransactionStep(at, node, act, event))
     return found
 
 
@@ -405,18 +459,29 @@ def _describe_blocking(
     )
 
 
+def collect_doubts(found: Mapping[Any, Transaction]) -> list[Doubt]:
+    """Return the periods of doubt, sorted by start. Downtime counts, because locks stay held."""
+    doubts: list[Doubt] = []
+    for one in found.values():
+        waiting: dict[str, TransactionStep] = {}
+        decided: set[str] = set()
+        for step in one.steps:
+            if step.is_decision:
+                decided.add(step.node)
+                if step.node in waiting:
+                    doubts.append(Doubt(one.tx, waiting.pop(step.node), step))
+            elif step.act == "recovered" or (step.act == "yes" and step.node not in decided):
+                waiting.setdefault(step.node, step)
+        doubts += (Doubt(one.tx, start, None) for start in waiting.values())
+    return sorted(doubts, key=lambda one: (one.start.at_us, format_tx_id(one.tx), one.start.node))
+
+
 def in_doubt_periods(
     found: Mapping[Any, Transaction], end_us: int
 ) -> list[tuple[Any, str, int, int | None]]:
-    """Return each in-doubt period as (transaction, participant, start µs, end µs or None).
-
-    A participant is in doubt from its yes vote until its decision. Downtime counts, because its
-    locks stay held. The periods are sorted by start.
-    """
-    spans = [
-        (one.tx, node, since, one.decided_us(node))
-        for one in found.values()
-        for node, since in one.yes.items()
-        if since <= end_us
+    """Return the `collect_doubts` as (transaction, participant, start µs, end µs or None)."""
+    return [
+        (one.tx, one.start.node, one.start.at_us, one.until_us)
+        for one in collect_doubts(found)
+        if one.start.at_us <= end_us
     ]
-    return sorted(spans, key=lambda span: (span[2], format_tx_id(span[0]), span[1]))

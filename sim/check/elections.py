@@ -151,6 +151,16 @@ def extract_leader_events(observations: Iterable[tuple[int, str, Any, int]]) -> 
     ]
 
 
+def choose_leader_events(
+    observed: list[LeaderEvent], by_role: list[LeaderEvent]
+) -> list[LeaderEvent]:
+    """Return the more complete of two accounts of a run's leaders, preferring the observed one."""
+    emitted = [kind for _, _, kind, _ in observed if kind in (BECAME, STEPPED)]
+    changes = sum(kind in (BECAME, STEPPED) for _, _, kind, _ in by_role)
+    is_complete = len(set(emitted)) == 2 or (bool(emitted) and changes <= len(emitted))
+    return observed if is_complete else by_role
+
+
 def summarize_elections(
     role_changes: Iterable[LeaderEvent], lifecycle: Iterable[Lifecycle], end_us: int
 ) -> Elections | None:

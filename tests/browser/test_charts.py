@@ -7,6 +7,7 @@ from xml.etree import ElementTree
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.scenarios.runs.result import RunResult
 from tests.browser.conftest import Open, run_first_seed
 
@@ -81,6 +82,14 @@ def test_exported_image_has_a_caption_and_converts_to_png(open_page: Open, run: 
         page.keyboard.press("y")
         page.get_by_role("button", name="Save as SVG").click()
     assert download.value.suggested_filename == "two-phase-commit-seed1-3.200s.svg"
+
+
+def test_protocol_that_only_has_roles_gets_the_chart_of_leaders(open_page: Open) -> None:
+    scenario = {"protocol": "examples.textbook.raft:Server", "nodes": 3, "duration": "1s"}
+    page = open_page(sb.run(scenario), "#panels=charts&at=0s")
+    assert "Nodes acting as leader" in titles(page)
+    page.get_by_role("button", name="next", exact=True).click()
+    assert page.evaluate("splitbrain.event(splitbrain.cursor).delta.role").lower() == "leader"
 
 
 def test_root_cause_chart_links_to_the_deciding_event(open_page: Open) -> None:

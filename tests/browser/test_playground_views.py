@@ -355,6 +355,25 @@ def test_transactions_are_numbered_as_in_the_narration_after_a_refused_one(open_
     teacher.page.close()
 
 
+def test_vote_that_a_crash_kept_from_the_disk_is_not_in_the_table(open_page):
+    begin = {"node": "n1", "invoke": "Transact", "with": {"write": {"n2/a": 1, "n3/b": 1}}}
+    scenario = {
+        "protocol": "2pc",
+        "nodes": 3,
+        "link": "5ms",
+        "disk": {"sync": "40ms"},
+        "workload": [{"at": "100ms", **begin}],
+        "faults": [{"at": "120ms", "for": "100ms", "crash": "n3"}],
+        "duration": "1s",
+    }
+    teacher = Teacher(show(open_page, run_scenario(from_value(scenario), 1)))
+    go(teacher, 300_000)
+    rows = {name: teacher.page.locator(f".state [data-key={name}]") for name in ("n2", "n3")}
+    assert " ".join(rows["n2"].inner_text().split()) == "n2 in doubt voted yes prepared T1"
+    assert rows["n3"].inner_text().split() == ["n3"]
+    teacher.page.close()
+
+
 def test_matrix_has_no_opinion_of_a_client_or_of_a_peer_without_contact(open_page):
     scenario = {
         "protocol": {"member": "heartbeat", "client": "rumor"},

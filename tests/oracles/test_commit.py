@@ -2,7 +2,7 @@
 
 Bernstein, Hadzilacos and Goodman, "Concurrency Control and Recovery in Database Systems", 1987,
 §7.3. A participant that votes no thereby decides to abort, and one that votes yes is in doubt until
-it decides.
+it decides. It is in doubt again if it recovers from a crash that has erased its decision.
 """
 
 import re
@@ -64,6 +64,7 @@ def generate(seed):
 
 @dataclass
 class Transaction:
+    tx: tuple = ()
     began: int = 0
     coordinator: str = ""
     participants: tuple = ()
@@ -71,10 +72,19 @@ class Transaction:
     no: dict = field(default_factory=dict)
     decisions: list = field(default_factory=list)  # (time, node, whether to commit)
     recovered_in_doubt: dict = field(default_factory=dict)  # node: the last such time
+    recoveries: list = field(default_factory=list)  # (node, time) of each recovery in doubt
 
     def decided_at(self, node, since=0):
         times = (time for time, who, _ in self.decisions if who == node and time >= since)
         return min(times, default=NEVER)
+
+    @property
+    def doubts(self):
+        """Each (node, start, end) of a period in doubt."""
+        starts = {}  # by node and end, so that a recovery during a period starts no other
+        for node, time in [*self.yes.items(), *self.recoveries]:
+            starts.setdefault((node, self.decided_at(node, time)), time)
+        return [(node, start, end) for (node, end), start in starts.items()]
 
     @property
     def outcomes(self):
@@ -92,6 +102,7 @@ class CommitRun(Run):
             transaction = found[tuple(one.fields["tx"])]
             if one.kind == "Began":
                 transaction.began, transaction.coordinator = one.time, one.node
+                transaction.tx = tuple(one.fields["tx"])
                 transaction.participants = one.fields["participants"]
             elif one.kind == "Voted":
                 votes = transaction.yes if one.fields["yes"] else transaction.no
@@ -100,6 +111,7 @@ class CommitRun(Run):
                 transaction.decisions.append((one.time, one.node, one.fields["commit"]))
             else:
                 transaction.recovered_in_doubt[one.node] = one.time
+                transaction.recoveries.append((one.node, one.time))
         self.transactions = list(found.values())
         self.by_invocation = {
             event["operation"]: found[tuple(one.fields["tx"])]
@@ -181,11 +193,7 @@ def reported(*names):
 
 def test_doubt_lasts_from_a_yes_vote_until_the_decision(runs):
     def doubts(run):
-        return [
-            (voted, transaction.decided_at(node))
-            for transaction in run.transactions
-            for node, voted in transaction.yes.items()
-        ]
+        return [(start, end) for one in run.transactions for _, start, end in one.doubts]
 
     def oracle(run):
         lengths = [min(decided, run.end) - voted for voted, decided in doubts(run)]

@@ -210,7 +210,8 @@ def test_decision_that_a_crash_lost_is_not_told_from_a_result_of_an_earlier_rele
     run = run_of(COMMIT, disk={"sync": "5ms"}, faults=faults)
     source = source_of(run)
     assert source.result["untraced"]["lost_steps"]
-    old = replace(source, result={k: v for k, v in source.result.items() if k != "untraced"})
+    result = {k: v for k, v in source.result.items() if k not in ("untraced", "timeline")}
+    old = replace(source, result=result, record=None)
     assert page_data(old).about["timeline"] == run.timeline.to_json()
 
 
@@ -218,7 +219,7 @@ def test_decision_that_a_crash_lost_is_not_told_from_a_result_of_an_earlier_rele
 def test_damaged_part_of_a_result_is_ignored(damage):
     run = run_of(COMMIT)
     source = source_of(run)
-    damaged = replace(source, result=json.loads(json.dumps(source.result)) | damage)
+    damaged = replace(source, result=json.loads(json.dumps(source.result)) | damage, record=None)
     assert page_data(damaged).about["timeline"] == run.timeline.to_json() != []
 
 

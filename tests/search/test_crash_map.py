@@ -78,3 +78,20 @@ def test_second_crash_blocks_paxos_commit_but_not_three_phase_commit(name: str) 
     else:
         assert two["counts"]["blocked"] > 0
         assert two["examples"]["blocked"].count("crashes permanently") == 2
+
+
+def test_decision_that_a_crash_kept_from_the_disk_neither_splits_nor_blocks() -> None:
+    write = {"invoke": "Transact", "with": {"write": {"n2/a": 1, "n3/b": 1}}}
+    scenario = {
+        "protocol": "two-phase-commit",
+        "nodes": 3,
+        "duration": "5s",
+        "link": "5ms",
+        "disk": {"sync": "30ms"},
+        "workload": [{"at": "1s", "node": "n1", **write}],
+    }
+    found = crash_map(scenario_of(scenario))
+    assert found.to_json()["counts"]["split"] == 0
+    assert [(row.node, row.recovers) for row in found.rows if "blocked" in row.fates] == [
+        ("n1", False)
+    ]

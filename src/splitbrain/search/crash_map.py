@@ -11,6 +11,8 @@ records the outcome of the last transaction that the fault-free run began:
     split       nodes decided differently (violates AC1 or AC2)
     nothing     the transaction never began, or no node voted or decided
 
+A vote or a decision counts once it is durable, as in the check ``atomic-commit``.
+
 With two crashes, each run is repeated with a second crash at each of its own later crash points,
 which include recovery and termination, and the map records the worst outcome. To limit the number
 of runs, a node then crashes only at the earliest point and at its own steps and sends. That omits
@@ -27,10 +29,11 @@ from dataclasses import asdict, dataclass, replace
 from hashlib import blake2b
 from typing import Any, Literal, NamedTuple
 
+from splitbrain.scenarios.checks.run_facts import facts_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.sim.check.commit import Transaction, collect_transactions, format_tx_id
+from splitbrain.sim.check.commit import Transaction, format_tx_id
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.network_rules import PASS, Drop, Envelope, Rule, Stage, Verdict
@@ -202,7 +205,7 @@ def crash_map(
         known = ", ".join(scenario.nodes)
         raise CrashMapError(f"no node {unknown[0]!r}; the nodes are {known}")
     base, _ = _run(fault_free, seed, 0)
-    begun = list(collect_transactions(base.observations).values())
+    begun = list(facts_of(base).transactions.values())
     if not begun:
         raise CrashMapError(
             f"{scenario.name}: no transaction begins, and a crash map needs one; "
@@ -289,13 +292,11 @@ def _run(
 
 def _fate(run: RunResult, wanted: Transaction) -> Fate:
     """Classify the outcome of the transaction ``wanted`` in this run."""
-    one = collect_transactions(run.observations).get(wanted.tx)
-    if one is None:
+    facts = facts_of(run)
+    if wanted.tx not in facts.transactions:
         return "nothing"
-    if len({commit for _, _, commit, _ in one.decided}) > 1:
-        return "split"
-    if any(run.cluster.nodes[n].up and one.durably_decided_us(n) is None for n in one.yes):
-        return "blocked"  # a live node voted yes and does not know the decision
-    if not one.decided:
-        return "nothing"
-    return "committed" if one.outcome else "aborted"
+    status = facts.transactions[wanted.tx].status_at(run.end_us)
+    undecided = [one.start.node for one in facts.doubts if one.tx == wanted.tx and not one.decision]
+    if status != "split" and any(run.cluster.nodes[node].up for node in undecided):
+        return "blocked"
+    return "nothing" if status == "undecided" else status

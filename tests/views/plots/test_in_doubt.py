@@ -40,7 +40,7 @@ def test_doubts_overlap_and_return_after_a_lost_decision(run: RunResult) -> None
         ("InDoubt", 1),
     ]
     seen = tuple(
-        TraceObservation(t, "n1", kind, {"tx": tx, "yes": True})
+        TraceObservation(t, "n1", kind, {"tx": tx, "yes": True, "commit": True})
         for t, (kind, tx) in enumerate(steps)
     )
     assert doubt_intervals(replace(view(run), observations=seen)) == {
@@ -92,3 +92,20 @@ def test_label_that_does_not_fit_at_its_transaction_is_dropped(run: RunResult) -
     axes = sb.figure(replace(view(run), observations=tuple(seen)), "in-doubt").axes[0]
     labels = {text.get_text(): text.xy[0] for text in axes.texts if text.get_text()[1:2] == " "}
     assert labels == {"b committed": 2.1, "d aborted": 12}
+
+
+@sb.observation
+class Voted:
+    tx: str
+    yes: bool
+
+
+@sb.process
+class LoneVoter:
+    def on_start(self, ctx: sb.Context) -> None:
+        ctx.observe(Voted("t", yes=True))
+
+
+def test_doubt_is_plotted_for_a_protocol_that_emits_no_began() -> None:
+    run = sb.run({"protocol": LoneVoter, "nodes": 1, "duration": "1s"})
+    assert doubt_intervals(view(run)) == {"n1": [(0, 1_000_000)]}

@@ -13,7 +13,7 @@ from splitbrain.views.plots import (
     plot_run,
     view,
 )
-from splitbrain.views.plots.single_run_results import FaultSpan, spans
+from splitbrain.views.plots.single_run_results import FaultSpan
 from tests.views.plots.plot_scenarios import DETECTORS, SECOND, ran
 
 pytest.importorskip("matplotlib")
@@ -33,10 +33,14 @@ def test_thresholds_are_on_the_scale_of_each_detector(run: RunResult) -> None:
     assert view(run).thresholds == {"timeout": 1.0, "phi": 8.0}
 
 
-def test_spans_pair_beginnings_with_ends() -> None:
-    events = [(1, "on"), (2, "on"), (5, "off"), (6, "off"), (9, "on")]
-    assert spans(events, ("on",), ("off",), 20) == [(1, 5), (9, 20)]
-    assert spans([(3, "on"), (3, "off")], ("on",), ("off",), 20) == []
+def test_stops_are_paired_with_their_ends_and_cut_off_by_the_window() -> None:
+    lifecycle = (
+        *((1, "a", "pause"), (2, "a", "pause"), (5, "a", "crash"), (6, "a", "recover")),
+        *((7, "a", "crash"), (7, "a", "recover"), (9, "a", "leave")),
+    )
+    run = RunView("x", "", 1, None, ("a",), 20, (), lifecycle, (), {})
+    assert (run.pauses("a"), run.downs("a")) == ([(1, 5)], [(5, 6), (9, 20)])
+    assert (run.within((0, 3)).pauses("a"), run.within((0, 3)).downs("a")) == ([(1, 3)], [])
 
 
 def test_faults_are_in_order_of_time_and_end_with_the_run(tmp_path: Path) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import splitbrain as sb
+from splitbrain.views.plots.shown_facts import facts_from_observations
 from splitbrain.views.plots.trace_observations import TraceObservation
 from splitbrain.views.viewer.lane_states import lane_states
 from splitbrain.views.viewer.page_data import page_data
@@ -10,7 +11,8 @@ from splitbrain.views.viewer.page_data import page_data
 
 def periods(*seen, lifecycle=()):
     observations = [TraceObservation(t, "n1", kind, fields) for t, kind, fields in seen]
-    return [row["periods"]["n1"] for row in lane_states(observations, lifecycle, {}, 100)]
+    facts = facts_from_observations(observations, lifecycle, ["n1"], 100)
+    return [row["periods"]["n1"] for row in lane_states(facts, 100)]
 
 
 def test_suspicions_accumulate_and_end_with_trust_or_a_crash():
@@ -30,7 +32,7 @@ def test_doubt_lasts_from_a_yes_vote_to_the_decision_despite_a_crash():
         (30, "Decided", {"tx": "b", "commit": True}),
         (40, "Voted", {"tx": "b", "yes": True}),
         lifecycle=[(20, "n1", "crash")],
-    ) == [[[10, 30, "T2"]]]
+    ) == [[[10, 30, "b"]]]
 
 
 def test_leader_is_shown_until_it_steps_down():

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.classroom.live.branch_simulation import BranchRun
 from splitbrain.classroom.live.session import Branch, Session
-from splitbrain.report.run_timeline.record import record_run
+from splitbrain.report.run_timeline.record import RunRecord, record_run
 from splitbrain.scenarios.checks.guarantees import check_so_far
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.views.viewer.growing_page import GrowingPage
@@ -45,6 +45,7 @@ class RunSnapshot(NamedTuple):
     whole: bool
     narration: Sequence[Mapping[str, Any]] | None = None
     guarantees: Guarantees | None = None
+    record: RunRecord | None = None
 
     @classmethod
     def of(cls, session: Session, growing: GrowingPage) -> RunSnapshot:
@@ -52,14 +53,18 @@ class RunSnapshot(NamedTuple):
         course = session.course
         lines = (next(iter(course.recorder.lines())), *course.lines())
         whole = course.over and not course.error
-        narration = guarantees = None  # a completed run has these from its trace and result
+        narration = guarantees = record = (
+            None  # a completed run has these from its trace and result
+        )
         if not whole:
             run = course.result(checked=False)
-            narration = growing.narrate(lines, record_run(run))
+            record = record_run(run)
+            narration = growing.narrate(lines, record)
             # An error may have left the nodes in a state that the checks cannot read.
             with suppress(Exception) if course.error else nullcontext():
                 guarantees = guarantees_so_far(check_so_far(run))
-        return cls(session.branch, course, lines, course.until_us, whole, narration, guarantees)
+        until_us = course.until_us
+        return cls(session.branch, course, lines, until_us, whole, narration, guarantees, record)
 
     def payload(
         self, version: int, run: int, guiding: GuideFactory | None, growing: GrowingPage
@@ -70,13 +75,17 @@ class RunSnapshot(NamedTuple):
             end_us = max(0, self.until_us - 1)
             if self.course.error:  # the run ends here, so check its history
                 trace = b"".join((*self.lines, b'{"end":{"t":%d}}\n' % end_us))
-                source = Source(trace, narration=self.narration, guarantees=self.guarantees)
+                source = Source(
+                    trace, narration=self.narration, guarantees=self.guarantees, record=self.record
+                )
                 page = page_data(source)
             else:
-                page = growing.update(self.lines, end_us, self.narration, self.guarantees)
+                page = growing.update(
+                    self.lines, end_us, self.narration, self.guarantees, self.record
+                )
             return LivePayload(version, run, page, None, None)
         result = self.course.result(checked=True)
         guide, finding = (None, None) if guiding is None else guiding(self.branch, result)
         trace = b"".join((*self.lines, self.course.recorder.footer_line(result.end_us)))
-        page = page_data(Source(trace, explained_result(result)))
+        page = page_data(Source(trace, explained_result(result), record=record_run(result)))
         return LivePayload(version, run, page, guide, finding)

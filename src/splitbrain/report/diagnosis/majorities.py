@@ -14,9 +14,8 @@ from splitbrain._runtime.text import join_first
 from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
-from splitbrain.scenarios.checks.leadership import leadership_changes
+from splitbrain.scenarios.checks.run_facts import facts_of
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
-from splitbrain.sim.check.elections import leader_tenures
 from splitbrain.sim.node_lists import format_nodes
 
 if TYPE_CHECKING:
@@ -34,7 +33,7 @@ def explain_missing_majority(run: RunResult, past: Past, call: OperationRecord) 
     later = (one for one in run.history if one.invoked_us >= since_us)
     if any(has_succeeded(one) and (one.completed_us or 0) <= until_us for one in later):
         return None
-    tenures = leader_tenures(leadership_changes(run), run.cluster.lifecycle, run.end_us)
+    tenures = facts_of(run).tenures
     servers = _servers(run, tenures)
     needs_majority = _needs_majority(run, servers, tenures)
     if len(servers) < (2 if needs_majority else 3):  # a pair is usually a primary and its backup

@@ -137,6 +137,7 @@ def read_facts(
     # A report prints the table of this metric below the timeline. A page that plays a run does not.
     has_qos_table = not is_detailed and "qos" in (record.scenario.get("metrics") or ())
     suspected = [*suspicions.suspicion_facts(record, stops, counts_mistakes=not has_qos_table)]
+    has_transactions = bool(transactions.found) or record.facts.has_pending_transaction
     facts = [
         *faults,
         *leaders.election_facts(record, groups, is_detailed),
@@ -147,7 +148,7 @@ def read_facts(
         *transactions.facts(starts, until_us, is_detailed),
         *operations.operation_facts(record, edges, bool(spread or transactions.found), is_detailed),
         *operations.membership_facts(record),
-        *observation_facts(record.honest, bool(transactions.found)),
+        *observation_facts(record.honest, has_transactions),
     ]
     if not 0 < len(transactions.found) < MAX_LINES:  # else each outcome has its own line
         facts += outages.outage_facts(record, starts, bool(transactions.found), is_detailed)
@@ -160,7 +161,7 @@ def read_facts(
         facts += logs.lag_facts(record, stops)
     # Totals up to a violation would contradict the metric ``qos``, which covers the whole run.
     if is_over and is_complete and not has_qos_table:
-        facts += suspicions.detector_facts(record, stops, suspected)
+        facts += suspicions.detector_facts(record, suspected)
     return sorted((fact for fact in facts if fact.at_us <= until_us), key=partial(_order, late))
 
 

@@ -63,23 +63,17 @@ class Stop:
 
 def find_stops(record: RunRecord) -> list[Stop]:
     """Return the nodes' stops, except those that only delay a command's start."""
-    stops: list[Stop] = []
-    current: dict[tuple[str, str], Stop] = {}
     exits = sorted(record.programs.exits.items(), reverse=True)
     statuses: dict[str, int] = {}  # of the programs that have exited, and wait for an fsync
-    for at, node, kind in record.lifecycle:
+    stops = []
+    for node, kind, at, until_us, ended_by in record.facts.stops:
         while exits and exits[-1][0][0] <= at:
             (_, program), statuses[program] = exits.pop()
         status = statuses.pop(node, None) if kind == "crash" else None
         is_delayed = (at, node) in record.programs.delayed_starts
-        has_started = at >= record.untraced.startup_us and not is_delayed
-        if kind in _VERBS and has_started and (node, kind) not in current:
-            current[node, kind] = Stop(node, kind, at, status=status)
-            stops.append(current[node, kind])
-        if kind == "crash":  # a paused node that crashes never resumes
-            current.pop((node, "pause"), None)
-        elif stop := current.pop((node, _ENDED_BY.get(kind, "")), None):
-            stop.until_us = at
+        if at >= record.untraced.startup_us and not is_delayed:
+            is_repaired = _ENDED_BY.get(ended_by) == kind  # a paused node may crash instead
+            stops.append(Stop(node, kind, at, until_us if is_repaired else None, status))
     return stops
 
 

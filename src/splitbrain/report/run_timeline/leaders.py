@@ -19,14 +19,11 @@ from splitbrain.report.run_timeline.facts import (
 )
 from splitbrain.report.run_timeline.logs import format_terms
 from splitbrain.report.run_timeline.states import CANDIDATES, RoleChange
-from splitbrain.scenarios.checks.leadership import choose_leader_events
 from splitbrain.sim.check.elections import (
     BECAME,
     STEPPED,
     LeaderEvent,
     Leadership,
-    extract_leader_events,
-    leader_tenures,
 )
 
 if TYPE_CHECKING:
@@ -49,12 +46,16 @@ def _leader_events(roles: Sequence[RoleChange]) -> Iterator[LeaderEvent]:
 
 def tenures_by_group(record: RunRecord) -> list[list[Leadership]]:
     """Return the tenures in each group of nodes, in the order in which they began."""
-    by_role = record.untraced.leaders or [*_leader_events(record.states.roles)]
-    changes = choose_leader_events(extract_leader_events(record.honest), by_role)
-    tenures = leader_tenures(changes, (), record.end_us)
+    return record.cached(_group_tenures)
+
+
+def _group_tenures(record: RunRecord) -> list[list[Leadership]]:
+    facts = record.facts
+    traced = [] if facts.role_events else [*_leader_events(record.states.roles)]
+    tenures = facts.tenures_given(traced) if traced else facts.tenures
     groups = group_by(tenures, lambda one: record.group_of.get(one.node)).values()
-    shows_roles = record.is_bundled or by_role
-    if shows_roles or any(kind == STEPPED for _, _, kind, _ in changes):
+    shows_roles = record.is_bundled or facts.role_events or traced
+    if shows_roles or any(kind == STEPPED for _, _, kind, _ in facts.observed_leader_events):
         return [*groups]
     # Stepping down is invisible, so a tenure is known to last only until the next one begins.
     return [

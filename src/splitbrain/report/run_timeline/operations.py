@@ -16,11 +16,11 @@ from splitbrain.report.run_timeline.facts import (
     format_nodes,
     group_by,
 )
-from splitbrain.report.run_timeline.observations import documented_kind
 from splitbrain.report.run_timeline.values import as_data, format_data
 from splitbrain.sim.check.availability import (
     OUTAGE_LATENCY_FACTOR,
 )
+from splitbrain.sim.check.observation_kinds import documented_kind
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.history.from_simulation import traced_call_to_op_key_value
 

@@ -11,13 +11,12 @@ from splitbrain.report.run_timeline.facts import (
     Fact,
     first_fitting,
     format_nodes,
-    group_by,
     joined,
     nodes_of,
 )
 from splitbrain.report.run_timeline.faults import cuts_at
-from splitbrain.report.run_timeline.observations import documented_kind
 from splitbrain.report.run_timeline.values import as_data, format_value
+from splitbrain.sim.check.observation_kinds import documented_kind
 from splitbrain.sim.check.stream import STOPS, NodeEvent
 
 if TYPE_CHECKING:
@@ -46,15 +45,20 @@ def spread_facts(record: RunRecord) -> Iterator[Fact]:
     names: dict[str, tuple[int, str, bool]] = {}  # by update: its start, name, whether it deletes
     latest: dict[tuple[str, str], str] = {}  # by node and key
     down: set[str] = set()
-    for at, node, seen, _ in record.honest:
+    arrivals = {
+        arrival.position: rumor
+        for rumor in record.facts.rumors.values()
+        for arrival in rumor.arrivals.values()
+    }
+    for position, (at, node, seen, _) in enumerate(record.honest):
         if seen in STOPS and node in receivers:
             down.add(node)
         elif seen in (NodeEvent.RECOVER, NodeEvent.JOIN):
             down.discard(node)
-        if (kind := documented_kind(seen, _SPREADING)) == "Learned":
-            update = repr(as_data(seen.rumor))
-            names.setdefault(update, (at, f"the rumor {_rumor(seen)}", False))
-        elif kind == "Updated" and seen.writer:
+        if rumor := arrivals.get(position):
+            update = repr(as_data(rumor.value))
+            names.setdefault(update, (at, f"the rumor {_format_rumor(rumor.value)}", False))
+        elif documented_kind(seen, ["Updated"]) and seen.writer:
             key = format_value(seen.key)
             update, is_delete = f"{seen.writer} {key} {seen.version}", (at, node, key) in deletes
             name = f"{seen.writer}'s {'delete' if is_delete else 'write'} of {key}"
@@ -84,8 +88,8 @@ def is_running_count(facts: Sequence[Fact]) -> bool:
 
 def find_origins(record: RunRecord) -> list[tuple[int, str]]:
     """Return when and where each rumor started."""
-    learned = (one for one in record.honest if documented_kind(one[2], ["Learned"]))
-    return [own[0][:2] for own in group_by(learned, lambda one: _rumor(one[2])).values()]
+    origins = (next(iter(rumor.arrivals.values())) for rumor in record.facts.rumors.values())
+    return [(origin.at_us, origin.node) for origin in origins]
 
 
 def _format_side(record: RunRecord, node: str, at: int) -> str:
@@ -95,21 +99,18 @@ def _format_side(record: RunRecord, node: str, at: int) -> str:
     return f", on the partition's side with {pluralize(len(sides[0]), 'node')}"
 
 
-def _rumor(seen: object) -> str:
-    rumor = field_of(seen, "rumor")
+def _format_rumor(rumor: object) -> str:
     return f"“{rumor}”" if isinstance(rumor, str) else format_value(rumor)
 
 
 def extinction_facts(record: RunRecord) -> Iterator[Fact]:
     """Yield each rumor that every node that knew it stopped spreading before it reached all."""
-    informed: dict[str, set[str]] = {}
     spreading: dict[str, set[str]] = {}
     last_us: dict[str, int] = {}
     for at, node, seen, _ in record.honest:
         if (kind := documented_kind(seen, ["Learned", "Removed"])) == "Learned":
-            for nodes in (informed, spreading):
-                nodes.setdefault(_rumor(seen), set()).add(node)
-        elif kind == "Removed" and (rumor := _rumor(seen)) in spreading:
+            spreading.setdefault(str(seen.rumor), set()).add(node)
+        elif kind == "Removed" and (rumor := str(seen.rumor)) in spreading:
             spreading[rumor].discard(node)
             last_us[rumor] = at
         elif seen in STOPS:
@@ -119,9 +120,11 @@ def extinction_facts(record: RunRecord) -> Iterator[Fact]:
                 active.discard(node)
     total = len(_find_receivers(record))
     for rumor, at in last_us.items():
-        if not spreading[rumor] and len(informed[rumor]) < total:
-            text = f"the rumor {rumor} dies out after reaching {len(informed[rumor])} of {total}"
-            yield Fact(at, "spread", _describe_extinctions, (), f"{text} nodes", rumor)
+        value, arrivals = record.facts.rumors[rumor]
+        if not spreading[rumor] and len(arrivals) < total:
+            name = _format_rumor(value)
+            text = f"the rumor {name} dies out after reaching {len(arrivals)} of {total} nodes"
+            yield Fact(at, "spread", _describe_extinctions, (), text, name)
 
 
 def _describe_extinctions(facts: Sequence[Fact]) -> str:

@@ -1,4 +1,4 @@
-"""The input of the timeline: a run as data, read from memory or from its trace and result.
+"""The input of every front end: a run as data, read from memory or from its trace and result.
 
 A trace lacks a few things, such as an operation that was invoked at a crashed node. A result stores
 them under the key ``untraced``. Results of release 0.5 and before have no such key, and the lines
@@ -18,16 +18,19 @@ import msgspec
 from splitbrain.protocols.client import Outcome
 from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.diagnosis.refusals import find_refusals
-from splitbrain.report.run_timeline.observations import is_routine
 from splitbrain.report.run_timeline.states import States, read_states
 from splitbrain.report.run_timeline.values import as_data, revive
 from splitbrain.scenarios.checks.checker_inputs import boot_times, is_bundled
 from splitbrain.scenarios.checks.leadership import ROLE_MONITOR
+from splitbrain.scenarios.checks.run_facts import facts_of
 from splitbrain.scenarios.runs.initial_states import initial_states
 from splitbrain.sim import reasons
+from splitbrain.sim.check.observation_kinds import is_routine
+from splitbrain.sim.check.run_facts import RunFacts
 from splitbrain.sim.check.stream import NODE_EVENTS, NodeEvent
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.cluster.twins import SUFFIX
+from splitbrain.sim.faults.faults import Disk
 from splitbrain.sim.faults.recorded import recorded_fault
 from splitbrain.sim.faults.usage import Usage, groups_of_cut
 from splitbrain.sim.programs.output import UntracedDetails
@@ -43,6 +46,7 @@ Observed = tuple[int, str, Any, int]
 T = TypeVar("T")
 _decode = msgspec.json.Decoder().decode
 _LINES_PER_BATCH = 1024
+_LYING = "lose-unsynced"
 
 
 class Untraced(msgspec.Struct, omit_defaults=True):
@@ -81,7 +85,7 @@ class _FaultEffect(msgspec.Struct):
 
 @dataclass
 class RunRecord:
-    """A run, as far as the timeline reads it. Make one with `record_run` or `record_trace`.
+    """A run, as far as it is presented. Make one with `record_run` or `record_trace`.
 
     Attributes:
         scenario: The scenario as data.
@@ -90,13 +94,14 @@ class RunRecord:
         untraced: What the trace does not show.
         lines: Returns the trace's lines, header first; empty if the run was not recorded.
         initial_states: Returns the states to which the trace's deltas apply.
-        stream: The notable observations of durable steps, and the node events, in order.
+        facts: What the observations and the node events show.
         history: The client operations in invocation order.
         usage: The faults that began, with their effects.
         boots: The times at which each node booted.
         programs: The exits and delayed starts of programs.
-        byzantine: The nodes that have a twin, and their twins.
         is_bundled: Whether all protocols are bundled ones, which report every step-down.
+        counts_lost_writes: Whether the writes that a crash event counts are exactly those of the
+            steps that it undid. They are not if a disk loses writes that it has acknowledged.
         all_lines: Returns the whole trace, if ``lines`` leaves out the routine events.
         known: A cache that all records of one run share.
     """
@@ -107,25 +112,49 @@ class RunRecord:
     untraced: Untraced
     lines: Callable[[], Iterable[bytes]]
     initial_states: Callable[[], Mapping[str, Any]]
-    stream: list[Observed] = field(default_factory=list)
+    facts: RunFacts = field(default_factory=lambda: RunFacts((), 0))
     history: list[OperationRecord] = field(default_factory=list)
     usage: list[Usage] = field(default_factory=list)
     boots: dict[str, tuple[int, ...]] = field(default_factory=dict)
     programs: UntracedDetails = field(default_factory=UntracedDetails)
-    byzantine: Collection[str] = ()
     is_bundled: bool = False
+    counts_lost_writes: bool = False
     all_lines: Callable[[], Iterable[bytes]] | None = None
     known: dict[Any, Any] = field(default_factory=dict, repr=False)
 
-    @cached_property
+    @property
+    def stream(self) -> list[Observed]:
+        """The node events, and the notable observations that no crash undid, in order."""
+        return self.facts.stream
+
+    @property
     def honest(self) -> list[Observed]:
         """The stream without the Byzantine nodes."""
-        return [one for one in self.stream if one[1] not in self.byzantine]
+        return self.facts.honest
 
-    @cached_property
+    @property
     def lifecycle(self) -> list[tuple[int, str, str]]:
         """The node events, as (time in µs, node, kind)."""
-        return [(at, n, seen.value) for at, n, seen, _ in self.stream if type(seen) is NodeEvent]
+        return self.facts.lifecycle
+
+    @property
+    def byzantine(self) -> Collection[str]:
+        """The nodes that have a twin, and their twins."""
+        return self.facts.byzantine
+
+    def cached(self, compute: Callable[[RunRecord], T]) -> T:
+        """Return ``compute(self)``, which is called only once for all records of a run."""
+        if compute not in self.known:
+            self.known[compute] = compute(self)
+        result: T = self.known[compute]
+        return result
+
+    def undone_steps(self) -> set[int]:
+        """Return the events that a crash rolled back, including those that emitted nothing."""
+        undone = self.facts.undone_steps
+        if self.counts_lost_writes and any(stop.kind == "crash" for stop in self.facts.stops):
+            undone = undone | self.cached(_find_steps_of_lost_writes)
+        return undone
 
     @cached_property
     def group_of(self) -> dict[str, int]:
@@ -139,7 +168,7 @@ class RunRecord:
         if States not in self.known:
             groups = {node: n for node, n in self.group_of.items() if node not in self.byzantine}
             events = islice(self.lines(), 1, None)
-            self.known[States] = read_states(events, groups, self.initial_states)
+            self.known[States] = read_states(events, groups, self.initial_states, self.undone_steps)
         states: States = self.known[States]
         return states
 
@@ -174,20 +203,21 @@ class RunRecord:
 
 def record_run(run: RunResult) -> RunRecord:
     """Read a run that is in memory, with or without a trace."""
-    cluster = run.cluster
+    cluster, untraced = run.cluster, untraced_of(run)
+    has_lying_disk = any(isinstance(one, Disk) and one.kind == _LYING for one in run.plan.faults)
     return RunRecord(
         run.scenario.raw,
         run.scenario.nodes,
         run.end_us,
-        untraced_of(run),
+        untraced,
         cluster.recorder.lines if cluster.recorder else tuple,
         partial(initial_states, run),
-        stream=[one for one in run.stream if not is_routine(one[2])],
+        facts=facts_of(run),
         history=run.history,
         usage=[u for u in run.usage if u.fault_with_actual_times and u.start_time_us <= run.end_us],
         boots=boot_times(run),
         programs=cluster.get_or_create_shared_state(UntracedDetails),
-        byzantine=cluster.byzantine,
+        counts_lost_writes=untraced.lost_steps is not None and not has_lying_disk,
         is_bundled=is_bundled(run.scenario),
         known=run.known,
     )
@@ -258,8 +288,18 @@ def record_trace(
     record.is_bundled = not any(":" in name for name in protocols)  # else `module:Class`
     twinned = [fault.get("twin", ()) for fault in header.get("plan") or ()]
     names = [name for one in twinned for name in ([one] if isinstance(one, str) else one)]
-    record.byzantine = {*names, *(name + SUFFIX for name in names)}
-    _read_events(record, header, result)
+    record.counts_lost_writes = all(one.get("fault") != _LYING for one in header.get("plan") or ())
+    stream = _read_events(record, header, result)
+    unstored_steps = _unstored_steps(record)
+    emitters = (event for _, _, seen, event in stream if type(seen) is not NodeEvent)
+    record.facts = RunFacts(
+        stream,
+        end_us,
+        unstored={number for number, event in enumerate(emitters) if event in unstored_steps},
+        byzantine={*names, *(name + SUFFIX for name in names)},
+        needs_began=untraced.needs_began,
+        role_events=untraced.leaders,
+    )
     return record
 
 
@@ -271,13 +311,18 @@ def read_part(result: Mapping[str, Any], key: str, shape: type[T]) -> T | None:
         return None
 
 
-def _find_lost_steps(record: RunRecord, plan: Iterable[Mapping[str, Any]]) -> set[int]:
-    """Find the steps from a node's first unsynced write until the crash that lost that write."""
+def _unstored_steps(record: RunRecord) -> set[int]:
+    """Return the steps that never became durable. Without a result, a pending one looks durable."""
     if record.untraced.lost_steps is not None:
         return {*record.untraced.lost_steps}
+    return record.cached(_find_steps_of_lost_writes) if record.counts_lost_writes else set()
+
+
+def _find_steps_of_lost_writes(record: RunRecord) -> set[int]:
+    """Find the steps from a node's first unsynced write until the crash that lost that write."""
+    if record.all_lines is not None:  # routine steps write too
+        record = replace(record, lines=record.all_lines)
     lost: set[int] = set()
-    if any(fault.get("fault") == "lose-unsynced" for fault in plan):
-        return lost  # such a disk also loses the writes of steps that took effect
     for node in {event["node"] for event in record.events_with(b'"lost_writes":')}:
         durable = {*record.initial_states().get(node, {}).get("durable", ())}
         steps: list[int] = []
@@ -304,11 +349,14 @@ def _written_groups(scenario: Mapping[str, Any], nodes: Sequence[str]) -> list[A
     ]
 
 
-def _read_events(record: RunRecord, header: Mapping[str, Any], result: Mapping[str, Any]) -> None:
+def _read_events(
+    record: RunRecord, header: Mapping[str, Any], result: Mapping[str, Any]
+) -> list[Observed]:
+    """Fill in the record from its trace, and return the stream of all steps, durable or not."""
+    stream: list[Observed] = []
     kinds = (*NODE_EVENTS, "start", "operation", "fault", "heal")
     texts = b'"observe":', b'"reply":', *(f'"kind":"{kind}"'.encode() for kind in kinds)
     replay, contracts = OperationReplay(), result.get("contracts")
-    lost = _find_lost_steps(record, header.get("plan") or ())
     effects = read_part(result, "faults", list[_FaultEffect]) or ()
     usage: dict[int, Usage] = {}
     visitors: set[str] = set()  # twins and administrative commands, whose stops are no faults
@@ -324,7 +372,7 @@ def _read_events(record: RunRecord, header: Mapping[str, Any], result: Mapping[s
             record.boots[node] = (*record.boots.get(node, ()), at)
             stopping.discard(node)
         elif kind in NODE_EVENTS and node not in visitors:
-            record.stream.append((at, node, NODE_EVENTS[kind], number))
+            stream.append((at, node, NODE_EVENTS[kind], number))
             if (cause := unreported.get(event.get("cause", -1))) and node not in cause.targets:
                 cause.targets += (node,)
         elif kind == "fault" and (one := _read_usage(header, event, effects)):
@@ -338,10 +386,8 @@ def _read_events(record: RunRecord, header: Mapping[str, Any], result: Mapping[s
             effect["observe"] for effect in event.get("effects", ()) if "observe" in effect
         ):
             seen = revive(data, contracts)
-            if not is_routine(seen):
-                if number not in lost:
-                    record.stream.append((at, node, seen, number))
-            elif data.get("stream") == "simulator":
+            stream.append((at, node, seen, number))
+            if isinstance(data, dict) and data.get("stream") == "simulator" and is_routine(seen):
                 _read_program_note(record.programs, stopping, at, node, data["text"])
     record.usage = [usage[index] for index in sorted(usage)]
     rows = {
@@ -352,6 +398,7 @@ def _read_events(record: RunRecord, header: Mapping[str, Any], result: Mapping[s
         outcome = ending and Outcome(ending, revive(value))
         operation = OperationRecord(number, node, revive(call), invoked_us, completed_us, outcome)
         record.history.append(operation)
+    return stream
 
 
 def _read_usage(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
 from typing import Any, NamedTuple, TypedDict
@@ -90,6 +90,7 @@ class _Delta(TypedDict, total=False):
 
 
 class _Step(msgspec.Struct):
+    id: int = -1
     t: int = 0
     node: str | None = None
     kind: str = ""
@@ -117,14 +118,20 @@ def _new_replay(initial: Mapping[str, Any]) -> StateReplay:
 
 
 def read_states(
-    lines: Iterable[bytes], groups: Mapping[str, int], initial: Callable[[], Mapping[str, Any]]
+    lines: Iterable[bytes],
+    groups: Mapping[str, int],
+    initial: Callable[[], Mapping[str, Any]],
+    undone_steps: Callable[[], Container[int]] = tuple,
 ) -> States:
-    """Read the events' lines. ``groups`` gives the group of each node that is to be followed."""
+    """Read the events' lines. ``groups`` gives the group of each node that is to be followed.
+
+    The roles leave out the ``undone_steps``, which a crash rolled back.
+    """
     reader = None
     for step in _read_steps(lines):
         if step.node is not None and step.node in groups:
             if step.delta and reader is None:  # most protocols have none of the fields
-                reader = _Reader(groups, initial())
+                reader = _Reader(groups, initial(), undone_steps())
             if reader and (step.delta or step.kind in UP_AFTER):
                 reader.add(step.node, step)
     return reader.states if reader else States()
@@ -155,8 +162,11 @@ def read_log_terms(
 
 
 class _Reader:
-    def __init__(self, groups: Mapping[str, int], initial: Mapping[str, Any]) -> None:
+    def __init__(
+        self, groups: Mapping[str, int], initial: Mapping[str, Any], undone_steps: Container[int]
+    ) -> None:
         self.states = States()
+        self._undone_steps = undone_steps
         self._groups, self._initial, self._replay = groups, initial, _new_replay(initial)
         self._watched = _watched_nodes(initial)
         self._leaders: dict[tuple[int, int], str] = {}  # by group and term
@@ -192,7 +202,7 @@ class _Reader:
             self.states.log_ranges[node] = range(first, first + len(entries))
         role = fields.get("role") if UP_AFTER.get(step.kind, True) else ""
         now = role.lower() if isinstance(role, str) else "", _term_of(fields)
-        if now != self._roles.get(node, ("", 0)):
+        if now != self._roles.get(node, ("", 0)) and step.id not in self._undone_steps:
             self._roles[node] = now
             if now[0] == "leader":
                 self._leaders[self._groups[node], now[1]] = node

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from operator import itemgetter
 from statistics import fmean
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain._runtime.text import join_with_and, pluralize
-from splitbrain.protocols.contract import field_of
 from splitbrain.report.diagnosis.silence import is_slowed
 from splitbrain.report.run_timeline.facts import (
     Fact,
@@ -20,12 +21,13 @@ from splitbrain.report.run_timeline.facts import (
     with_verb,
 )
 from splitbrain.report.run_timeline.faults import Stop, stop_at
-from splitbrain.report.run_timeline.observations import documented_kind
 from splitbrain.report.run_timeline.partitions import Separations
 from splitbrain.report.run_timeline.values import format_value
 from splitbrain.sim.check.detector_episodes import extract_qos_samples
-from splitbrain.sim.check.stream import STOPS, NodeEvent
-from splitbrain.sim.check.suspicion_timeline import PairRecord
+from splitbrain.sim.check.node_stops import spans_by_node
+from splitbrain.sim.check.observation_kinds import documented_kind
+from splitbrain.sim.check.suspicion_timeline import PairRecord, Span
+from splitbrain.sim.check.suspicions import MonitoredPair, Suspicion
 
 if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
@@ -42,8 +44,7 @@ class _Mistake(NamedTuple):
 
 def find_detectors(record: RunRecord) -> tuple[str, ...]:
     """Return the names of the detectors that a run compares; none if it has only one."""
-    suspicions = (seen for *_, seen, _ in record.honest if documented_kind(seen, ["Suspect"]))
-    names = {format_value(field_of(seen, "detector")): None for seen in suspicions}
+    names = {format_value(one.pair.detector): None for one in record.facts.suspicions}
     listed = (record.scenario.get("parameters") or {}).get("detectors")
     if isinstance(listed, Mapping) and names.keys() <= listed.keys():
         names = dict.fromkeys(listed)  # includes one that never suspects anybody
@@ -59,66 +60,90 @@ def suspicion_facts(
     boot, because it is only the detector's initial state. Unless ``counts_mistakes``, the lines
     say who is wrongly suspected and by which detectors, but not how often.
     """
-    detectors, boots = find_detectors(record), record.boots
-    down = group_by((stop for stop in stops if stop.kind != "pause"), lambda stop: stop.node)
-    held: dict[str, dict[tuple[str, str], Fact]] = {}
-    false: dict[str, list[Fact]] = {}
-    detected: set[tuple[str, str, str, int]] = set()
-    initial: set[Fact] = set()
-    faultless = [*detectors]
-    suspects = (one for one in record.honest if documented_kind(one[2], ["Suspect"]))
-    separations = Separations(record, [(event, str(seen.peer)) for *_, seen, event in suspects])
-    for at, node, seen, event in record.honest:
-        if seen in STOPS:
-            for fact in held.pop(node, {}).values():
-                fact.until_us = fact.until_us or at
-            for fact in false.pop(node, ()):  # a suspicion of this node is now right
-                fact.until_us = fact.until_us or at
-        if (kind := documented_kind(seen, ["Suspect", "Trust", "Forgot"])) == "Forgot":
-            yield Fact(at, "suspicion", _describe_forgetting, (node,), seen.peer, is_minor=True)
-        if kind not in ("Suspect", "Trust"):
-            continue
-        peer, own = str(seen.peer), held.setdefault(node, {})
-        detector = format_value(field_of(seen, "detector")) if detectors else ""
-        stop = stop_at(down.get(peer, ()), at)
-        if kind == "Suspect" and peer != node and (peer, detector) not in own:
-            fact = Fact(at, "suspicion", _describe_false, (node,), peer, label=detector)
-            if stop is not None:
-                since_us = max([stop.at_us, *(us for us in boots.get(node, ()) if us <= at)])
-                is_first = (node, peer, detector, since_us) not in detected
-                detected.add((node, peer, detector, since_us))
-                fact.describe = _describe_down if is_first else _describe_down_again
-            elif at in boots.get(node, ()) or at < min(boots.get(peer, ()), default=0):
-                initial.add(fact)
-            elif cut := separations.find(event, at, node, peer):
-                has_healed = at >= (cut.fault_with_actual_times.until_us or at + 1)
-                fact.describe = _describe_after_partition if has_healed else _describe_apart
-                fact.data = at - cut.start_time_us
-            else:
-                slow = [one for one in (node, peer) if is_slowed(record.usage, one, at)]
-                fact.is_period = not detectors
-                fact.data = _Mistake(detectors, faultless, slow, counts_mistakes)
-                false.setdefault(peer, []).append(fact)
-            if stop is None and fact not in initial and detector in faultless:
-                faultless.remove(detector)  # earlier facts share the list
-            own[peer, detector] = fact
-            if fact not in initial:
-                yield fact
-        elif kind == "Trust" and (was := own.pop((peer, detector), None)) and was not in initial:
-            if stop is not None:
-                yield Fact(at, "suspicion", _describe_false_trust, (node,), peer)
-            elif was.describe is _describe_false and was.until_us is None:
-                was.until_us = at
-            else:
-                yield Fact(at, "suspicion", _describe_trust, (node,), peer, is_minor=True)
+    reader = _SuspicionReader(record, stops, counts_mistakes)
+    placed = [one for suspicion in record.facts.suspicions for one in reader.read(suspicion)]
+    for position, (at, node, seen, _) in enumerate(record.honest):
+        if documented_kind(seen, ["Forgot"]):
+            fact = Fact(at, "suspicion", _describe_forgetting, (node,), seen.peer, is_minor=True)
+            placed.append((position, fact))
+    return (fact for _, fact in sorted(placed, key=itemgetter(0)))
 
 
-def detector_facts(
-    record: RunRecord, stops: Sequence[Stop], suspicions: Sequence[Fact]
-) -> Iterator[Fact]:
+class _SuspicionReader:
+    """Turns suspicions into facts. It must be given them in the order in which they began."""
+
+    def __init__(self, record: RunRecord, stops: Sequence[Stop], counts_mistakes: bool) -> None:
+        self._record, self._counts_mistakes = record, counts_mistakes
+        self._detectors = find_detectors(record)
+        self._faultless = [*self._detectors]
+        self._down = group_by((one for one in stops if one.kind != "pause"), lambda one: one.node)
+        self._detected: set[tuple[MonitoredPair, int]] = set()
+        asked = [(one.suspect.event, one.pair.peer) for one in record.facts.suspicions]
+        self._separations = Separations(record, asked)
+
+    def read(self, suspicion: Suspicion) -> Iterator[tuple[int, Fact]]:
+        """Yield a suspicion's start, and its end if that is news, with their stream positions."""
+        _, node, peer = suspicion.pair
+        if node == peer or (fact := self._classify(suspicion)) is None:
+            return
+        yield suspicion.suspect.position, fact
+        trust = suspicion.trust
+        if trust is None:
+            fact.until_us = suspicion.until_us
+        is_mistake = fact.describe is _describe_false
+        if is_mistake and (crash_us := self._crash_during(suspicion)) is not None:
+            fact.until_us, is_mistake = crash_us, False  # from then on, it is right
+        if trust is None:
+            return
+        if stop_at(self._down.get(peer, ()), trust.at_us):
+            end = Fact(trust.at_us, "suspicion", _describe_false_trust, (node,), peer)
+            yield trust.position, end
+        elif is_mistake:
+            fact.until_us = trust.at_us
+        else:
+            end = Fact(trust.at_us, "suspicion", _describe_trust, (node,), peer, is_minor=True)
+            yield trust.position, end
+
+    def _crash_during(self, suspicion: Suspicion) -> int | None:
+        """Return when the suspected peer next stopped, if it was still suspected then."""
+        stops = self._down.get(suspicion.pair.peer, ())
+        later = bisect_left(stops, suspicion.suspect.at_us, key=lambda stop: stop.at_us)
+        if later == len(stops):
+            return None
+        crash_us = stops[later].at_us
+        return crash_us if suspicion.until_us is None or crash_us <= suspicion.until_us else None
+
+    def _classify(self, suspicion: Suspicion) -> Fact | None:
+        """Return the fact of a suspicion's start, or None for a detector's initial state."""
+        name, node, peer = suspicion.pair
+        at, boots = suspicion.suspect.at_us, self._record.boots
+        detector = format_value(name) if self._detectors else ""
+        fact = Fact(at, "suspicion", _describe_false, (node,), peer, label=detector)
+        if stop := stop_at(self._down.get(peer, ()), at):
+            since_us = max([stop.at_us, *(us for us in boots.get(node, ()) if us <= at)])
+            is_first = (suspicion.pair, since_us) not in self._detected
+            self._detected.add((suspicion.pair, since_us))
+            fact.describe = _describe_down if is_first else _describe_down_again
+            return fact
+        if at in boots.get(node, ()) or at < min(boots.get(peer, ()), default=0):
+            return None
+        if cut := self._separations.find(suspicion.suspect.event, at, node, peer):
+            has_healed = at >= (cut.fault_with_actual_times.until_us or at + 1)
+            fact.describe = _describe_after_partition if has_healed else _describe_apart
+            fact.data = at - cut.start_time_us
+        else:
+            slow = [one for one in (node, peer) if is_slowed(self._record.usage, one, at)]
+            fact.is_period = not self._detectors
+            fact.data = _Mistake(self._detectors, self._faultless, slow, self._counts_mistakes)
+        if detector in self._faultless:
+            self._faultless.remove(detector)  # earlier facts share the list
+        return fact
+
+
+def detector_facts(record: RunRecord, suspicions: Sequence[Fact]) -> Iterator[Fact]:
     """Yield each compared detector's detection time and mistakes, as in the metric ``qos``."""
     detectors = find_detectors(record)
-    pairs = group_by(_pair_records(record, stops) if detectors else (), lambda one: one.run)
+    pairs = group_by(_pair_records(record) if detectors else (), lambda one: one.run)
     samples = {name: [*map(extract_qos_samples, pairs.get(name, ()))] for name in detectors}
     cut_off = (_describe_apart, _describe_after_partition)
     for name, own in samples.items():
@@ -136,31 +161,32 @@ def detector_facts(
         yield Fact(at, "detector", _describe_detectors, (), f"{name} {text}", name, data=brief)
 
 
-def _pair_records(record: RunRecord, stops: Sequence[Stop]) -> Iterator[PairRecord]:
-    """Yield the outputs of each detector about each pair. ``run`` holds the detector's name."""
-    outputs: dict[str, dict[tuple[str, str], list[tuple[int, bool]]]] = {}
-    for at, node, seen, _ in record.honest:
-        if seen is NodeEvent.RECOVER:  # a restart clears the suspicions
-            for own in outputs.get(node, {}).values():
-                own.append((at, False))
-        elif (kind := documented_kind(seen, ["Suspect", "Trust"])) and seen.peer != node:
-            key = format_value(field_of(seen, "detector")), str(seen.peer)
-            outputs.setdefault(node, {}).setdefault(key, []).append((at, kind == "Suspect"))
-    downs: dict[str, list[tuple[int, int]]] = {}
-    for stop in (stop for stop in stops if stop.kind == "crash"):
-        until_us = record.end_us + 1 if stop.until_us is None else stop.until_us
-        downs.setdefault(stop.node, []).append((stop.at_us, until_us))
-    for node, by_peer in outputs.items():
-        for (name, peer), own in by_peer.items():
-            boots = [record.boots.get(one, ()) for one in (node, peer)]
+def _pair_records(record: RunRecord) -> Iterator[PairRecord]:
+    """Yield the suspicions of each pair in the checks' form. ``run`` holds the detector's name."""
+    downs = spans_by_node(record.facts.stops, ("crash",), record.end_us + 1)
+    by_pair = group_by(record.facts.suspicions, lambda one: one.pair)
+    for (detector, node, peer), suspicions in by_pair.items():
+        transitions = []
+        for one in suspicions:
+            transitions.append((one.suspect.at_us, True))
+            if one.trust is not None:
+                transitions.append((one.trust.at_us, False))
+            elif (restart_us := _restart_us(downs.get(node, ()), one.until_us)) is not None:
+                transitions.append((restart_us, False))  # a restart clears the suspicions
+        boots = [record.boots.get(one, ()) for one in (node, peer)]
+        if node != peer:
             yield PairRecord(
-                *(node, peer, 0, record.end_us, tuple(own)),
+                *(node, peer, 0, record.end_us, tuple(transitions)),
                 downs=tuple(downs.get(peer, ())),
                 monitor_downs=tuple(downs.get(node, ())),
-                run=name,
+                run=format_value(detector),
                 monitor_boots=boots[0],
                 booted_us=max(min(times, default=record.end_us) for times in boots),
             )
+
+
+def _restart_us(downs: Sequence[Span], crash_us: int | None) -> int | None:
+    return next((until_us for from_us, until_us in downs if from_us == crash_us), None)
 
 
 def _count_mistakes(count: int) -> str:

@@ -26,15 +26,12 @@ from splitbrain.report.run_timeline.facts import (
 )
 from splitbrain.report.run_timeline.faults import find_stops, stop_at
 from splitbrain.report.run_timeline.model import MAX_LINES
-from splitbrain.report.run_timeline.observations import documented_kind
 from splitbrain.report.run_timeline.operations import format_call
 from splitbrain.sim.check.commit import (
+    Doubt,
     Transaction,
-    collect_transactions,
     format_tx_id,
-    in_doubt_periods,
 )
-from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.cluster import OperationRecord
 
 if TYPE_CHECKING:
@@ -59,12 +56,7 @@ class Transactions:
         self._stops = group_by(
             (stop for stop in find_stops(record) if stop.kind != "pause"), lambda stop: stop.node
         )
-        readable = [r for r in record.stream if type(r[2]) is NodeEvent or documented_kind(r[2])]
-        try:
-            needs_began = record.untraced.needs_began
-            self.found = collect_transactions(readable, record.byzantine, needs_began=needs_began)
-        except TypeError:  # a user's observations may have the documented fields, with other types
-            self.found = {}
+        self.found = record.facts.transactions
         invocations = self._match_invocations()
         calls = {type(one.call) for one in invocations.values()}
         others = [one.id for one in record.history if type(one.call) not in calls]
@@ -130,16 +122,15 @@ class Transactions:
             yield fact
         threshold_us = 0 if is_detailed else _LONG_DOUBT * self._round_trip_us()
         doubts = [
-            (tx, node, since, until)
-            for tx, node, since, until in in_doubt_periods(self.found, self._record.end_us)
-            if (self._record.end_us if until is None else until) - since > threshold_us
-            or (is_detailed and until is None)
+            one
+            for one in self._record.facts.doubts
+            if self._length_us(one) > threshold_us or (is_detailed and one.decision is None)
         ]
         decisions = {
             (tx, one[1]): one for tx, own in self.found.items() for one in reversed(own.decided)
         }
         aborts = [one.decided[0][3] for one in self.found.values() if one.outcome is False]
-        ends = [decisions[tx, node][3] for tx, node, _, until in doubts if until is not None]
+        ends = [one.decision.event for one in doubts if one.decision is not None]
         no_votes = [event for one in self.found.values() for _, event in one.refused.values()]
         steps = self._record.events({*aborts, *ends, *no_votes})
         timers = (steps[n] for n in aborts if steps.get(n, {}).get("kind") == "timer")
@@ -154,10 +145,12 @@ class Transactions:
                 text = f"{one.coordinator} begins {self.names[tx]} with {others}"
                 yield Fact(one.began_us, "transaction", joined, nodes, text, tx, is_minor=True)
             yield from self._outcome_facts(one, steps, silent.get(tx, ()), locks)
-        for tx, node, since, until in doubts:
-            name, is_told = self.names[tx], until is not None and until <= until_us
-            if is_told:
-                at, _, commit, step = decisions[tx, node]
+        for tx, start, decision in doubts:
+            name, node, since = self.names[tx], start.node, start.at_us
+            until = None if decision is None else decision.at_us
+            is_told = until is not None and until <= until_us
+            if decision is not None and is_told:
+                at, commit, step = decision.at_us, decision.act == "commit", decision.event
                 src = steps.get(step, {}).get("src")
                 known = decisions.get((tx, src or ""))
                 is_informed = known is not None and known[2] == commit and known[3] < step
@@ -176,12 +169,14 @@ class Transactions:
             yield from self._unasked_facts(doubts, until_us)
         yield from self._conflict_facts()
 
-    def _unasked_facts(
-        self, doubts: Sequence[tuple[Any, str, int, int | None]], until_us: int
-    ) -> Iterator[Fact]:
+    def _length_us(self, doubt: Doubt) -> int:
+        until_us = self._record.end_us if doubt.until_us is None else doubt.until_us
+        return until_us - doubt.start.at_us
+
+    def _unasked_facts(self, doubts: Sequence[Doubt], until_us: int) -> Iterator[Fact]:
         """Yield the nodes that stayed in doubt and never asked a reachable peer that voted no."""
-        for tx, node, since, until in doubts:
-            end = until_us if until is None else min(until, until_us)
+        for tx, (since, node, _, _), decision in doubts:
+            end = until_us if decision is None else min(decision.at_us, until_us)
             voters = [
                 voter
                 for voter, at in self.found[tx].no.items()
@@ -265,14 +260,15 @@ class Transactions:
         if one.no and (no_us := min(one.no.values())) <= at:
             voters = [voter for voter, us in one.no.items() if us == no_us]
             votes = f"{with_verb(voters, 'votes', 'vote')} no"
-            if commit:  # a crash erased the vote, or the protocol ignores it
-                text = f"{votes} on {name}"
-                yield Fact(no_us, "transaction", _describe_conflicts, (*voters,), text, one.tx)
-            else:  # a no vote is a unilateral abort, so the transaction aborts at that vote
-                events = (one.refused[voter][1] for voter in voters if voter in one.refused)
-                causes = tuple(locks[event] for event in events if event in locks)
-                reason = votes + self._describe_lock(causes[0], voters) if causes else votes
-                yield replace(outcome(no_us, voters, "abort", reason), causes=causes)
+            events = (one.refused[voter][1] for voter in voters if voter in one.refused)
+            causes = tuple(locks[event] for event in events if event in locks)
+            lock = self._describe_lock(causes[0], voters) if causes else ""
+            if one.outcome is False:  # a no vote is a unilateral abort, so that is when it aborted
+                yield replace(outcome(no_us, voters, "abort", votes + lock), causes=causes)
+            else:  # nobody has decided yet, a crash erased the vote, or the protocol ignores it
+                describe = _describe_conflicts if commit else _describe_no_votes
+                text = f"{votes} on {name}{lock}"
+                yield Fact(no_us, "transaction", describe, (*voters,), text, one.tx, causes=causes)
         elif one.outcome is False:
             yield outcome(at, [node], "abort", self._abort_reason(one, steps, silent))
         if commit:
@@ -336,6 +332,10 @@ def _describe_outcomes(facts: Sequence[Fact]) -> str:
 
 def _describe_conflicts(facts: Sequence[Fact]) -> str:
     return first_fitting(joined(facts), f"{facts[0].text}; {len(facts) - 1} more such conflicts")
+
+
+def _describe_no_votes(facts: Sequence[Fact]) -> str:
+    return first_fitting(joined(facts), f"no votes on {len(facts)} undecided transactions")
 
 
 def _format_names(facts: Sequence[Fact]) -> str:

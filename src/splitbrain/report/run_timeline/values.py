@@ -27,6 +27,9 @@ class _Revived:
     def __eq__(self, other: object) -> bool:
         return isinstance(other, _Revived) and self._data == other._data
 
+    def __repr__(self) -> str:
+        return repr(self._data)
+
     def __hash__(self) -> int:
         return hash(repr(self._data))
 

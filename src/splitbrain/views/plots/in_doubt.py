@@ -7,10 +7,11 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from splitbrain.sim.check.commit import parse_vote_or_decision
+from splitbrain.sim.check.commit import Transaction, TransactionStep
 from splitbrain.views.plots.canvas import font_scale, paper
 from splitbrain.views.plots.errors import PlotError
-from splitbrain.views.plots.single_run_results import RunView, Span, spans
+from splitbrain.views.plots.shown_facts import NamedTransaction, Period, merge_spans, spans_until
+from splitbrain.views.plots.single_run_results import RunView, Span
 from splitbrain.views.plots.style import (
     COLOURS,
     VIOLATION_COLOUR,
@@ -34,10 +35,8 @@ if TYPE_CHECKING:
     from matplotlib.figure import Figure
 
 DOUBT_COLOUR = COLOURS[1]
-_DECISIONS = {True: ("commit", "o", COLOURS[2]), False: ("abort", "X", VIOLATION_COLOUR)}
-_OUTCOMES = {(): "undecided", (True,): "committed", (False,): "aborted", (False, True): "split"}
+_DECISIONS = {"commit": ("o", COLOURS[2]), "abort": ("X", VIOLATION_COLOUR)}
 _CHAR_WIDTH = 0.0095  # width of a character, as a fraction of the axis
-_Decision = tuple[int, str, str, bool]
 
 
 class TransactionOutcome(NamedTuple):
@@ -53,69 +52,47 @@ class TransactionOutcome(NamedTuple):
     outcome_us: int = 0
 
 
-def _decisions(run: RunView) -> list[_Decision]:
-    """Return the time, node, transaction and value of each decision, omitting repeats."""
-    first: dict[tuple[str, str, bool], int] = {}
-    for t, node, _, fields in run.of_kind("Decided"):
-        if "tx" in fields and (commit := parse_vote_or_decision(fields.get("commit"))) is not None:
-            first.setdefault((node, repr(fields["tx"]), commit), t)
-    return [(t, *decision) for decision, t in first.items()]
+def _transactions(run: RunView) -> list[NamedTransaction]:
+    return [one for one in run.facts.transactions if one.transaction.began_us <= run.end_us]
 
 
-def _no_votes(run: RunView) -> list[_Decision]:
-    return [
-        (t, node, repr(fields["tx"]), False)
-        for t, node, _, fields in run.of_kind("Voted")
-        if "tx" in fields and parse_vote_or_decision(fields.get("yes")) is False
-    ]
+def _first_steps(transaction: Transaction, end_us: int) -> list[TransactionStep]:
+    """Return a transaction's steps up to ``end_us``, without those that a node only repeats."""
+    first: dict[tuple[str, str], TransactionStep] = {}
+    for step in transaction.steps:
+        if step.at_us <= end_us:
+            first.setdefault((step.node, step.act), step)
+    return list(first.values())
 
 
 def transaction_outcomes(run: RunView) -> list[TransactionOutcome]:
     """Return the transactions in the order in which they began."""
-    decided: dict[str, dict[bool, int]] = {}
-    for t, _, tx, commit in _decisions(run):
-        decided.setdefault(tx, {}).setdefault(commit, t)
-    for t, _, tx, _ in _no_votes(run):
-        if True not in (first_us := decided.setdefault(tx, {})):  # the vote aborts it
-            first_us[False] = min(t, first_us.get(False, t))
-    found: dict[str, TransactionOutcome] = {}
-    names = {begun: iter(own) for begun, own in run.story.transactions.items()}
-    for t, node, _, fields in run.of_kind("Began"):
-        if "tx" in fields:
-            tx = fields["tx"]
-            if repr(tx) in found:
-                continue
-            name = tx if isinstance(tx, str) else f"T{len(found) + 1}"
-            name = truncate_label(next(names.get((node, t), iter(())), name), 16)
-            first_us = decided.get(repr(tx), {})
-            outcome, at_us = _OUTCOMES[tuple(sorted(first_us))], max(first_us.values(), default=t)
-            found[repr(tx)] = TransactionOutcome(name, node, t, outcome, at_us)
-    return list(found.values())
+    outcomes = []
+    for name, one, _ in _transactions(run):
+        status = one.status_at(run.end_us)
+        first_us: dict[str, int] = {}
+        for step in _first_steps(one, run.end_us):
+            first_us.setdefault(step.act, step.at_us)
+        if status == "aborted":  # as in the timeline, an abort dates from the no vote
+            at_us = min(first_us["abort"], first_us.get("no", run.end_us))
+        else:
+            at_us = max(first_us.get(act, one.began_us) for act in _DECISIONS)
+        label = truncate_label(name, 16)
+        outcomes.append(TransactionOutcome(label, one.coordinator, one.began_us, status, at_us))
+    return outcomes
 
 
 def doubt_intervals(run: RunView) -> dict[str, list[Span]]:
-    """Return, for each node that voted, the intervals in which it has a transaction in doubt.
-
-    Doubt lasts from a yes vote, or a recovery without the outcome, until the node's decision.
-    Downtime counts, because the locks stay held.
-    """
-    pending: dict[str, set[str]] = {}
-    changes: dict[str, list[tuple[int, str]]] = {}
-    decided: set[tuple[str, str]] = set()
-    for t, node, kind, fields in run.of_kind("Voted", "InDoubt", "Decided"):
-        if "tx" not in fields or (kind == "Voted" and "yes" not in fields):
-            continue  # consensus protocols use these names too
-        tx, undecided = repr(fields["tx"]), pending.setdefault(node, set())
-        if kind == "Decided":
-            decided.add((node, tx))
-            undecided.discard(tx)
-        elif kind == "InDoubt" or (
-            parse_vote_or_decision(fields["yes"]) and (node, tx) not in decided
-        ):
-            undecided.add(tx)
-        if kind != "Decided" or node in changes:
-            changes.setdefault(node, []).append((t, "doubt" if undecided else "certain"))
-    return {node: spans(own, ["doubt"], ["certain"], run.end_us) for node, own in changes.items()}
+    """Return, for each node that voted, the intervals in which it has a transaction in doubt."""
+    periods: dict[str, list[Period]] = {}
+    for _, transaction, doubts in _transactions(run):
+        for node, voted_us in (*transaction.yes.items(), *transaction.no.items()):
+            if voted_us <= run.end_us:
+                periods.setdefault(node, [])
+        for doubt in doubts:
+            if doubt.start.at_us <= run.end_us:
+                periods[doubt.start.node].append((doubt.start.at_us, doubt.until_us))
+    return {node: merge_spans(spans_until(own, run.end_us)) for node, own in periods.items()}
 
 
 def in_doubt_figure(run: RunView) -> Figure:
@@ -157,11 +134,12 @@ def in_doubt_figure(run: RunView) -> Figure:
 
 def _draw_decisions(axes: Axes, run: RunView, nodes: Sequence[str]) -> list[Artist]:
     """Mark each node's decisions and no votes, and return the legend entries."""
-    no_votes = _no_votes(run)
-    # A node that votes no has aborted, whether or not it emits Decided.
-    decisions = [*_decisions(run), *no_votes]
+    steps = [s for one in _transactions(run) for s in _first_steps(one.transaction, run.end_us)]
+    steps.sort(key=lambda step: step.at_us)
+    by_act = {act: [step for step in steps if step.act == act] for act in ("no", *_DECISIONS)}
+    by_act["abort"] += by_act["no"]  # such a node has aborted, whether or not it emits Decided
 
-    def mark(events: Iterable[_Decision], marker: str, **look: Any) -> list[Artist]:
+    def mark(events: Iterable[TransactionStep], marker: str, **look: Any) -> list[Artist]:
         shown = [(t, node) for t, node, *_ in events if t >= run.begin_us and node in nodes]
         if not shown:
             return []
@@ -169,11 +147,10 @@ def _draw_decisions(axes: Axes, run: RunView, nodes: Sequence[str]) -> list[Arti
         return [*axes.plot(x, y, marker, zorder=3, **look)]
 
     diamond = {"mec": VIOLATION_COLOUR, "mew": 1.2, "ms": 9 * font_scale()}
-    lines = mark(no_votes, "D", color=paper(), label="votes no", **diamond)
+    lines = mark(by_act["no"], "D", color=paper(), label="votes no", **diamond)
     look = {"mec": "white", "mew": 0.5, "ms": 7 * font_scale()}
-    for commit, (label, marker, colour) in _DECISIONS.items():
-        same = (one for one in decisions if one[3] == commit)
-        lines += mark(same, marker, color=colour, label=label, **look)
+    for act, (marker, colour) in _DECISIONS.items():
+        lines += mark(by_act[act], marker, color=colour, label=act, **look)
     return lines
 
 

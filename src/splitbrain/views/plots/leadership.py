@@ -6,7 +6,7 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
-from splitbrain.sim.check.elections import BECAME, STEPPED, Leadership, summarize_elections
+from splitbrain.sim.check.elections import Leadership
 from splitbrain.views.plots.canvas import ink
 from splitbrain.views.plots.client_operations import draw_latencies, outcome_lanes
 from splitbrain.views.plots.diverging_logs import logs_panel
@@ -48,12 +48,7 @@ def roles_figure(run: RunView) -> Figure:
     Periods of unavailability are shaded, and logs that diverge are drawn below. Raises PlotError if
     there was no election.
     """
-    observed = summarize_elections(
-        ((o.t, o.node, o.kind, o.fields["term"]) for o in run.of_kind(BECAME, STEPPED)),
-        run.lifecycle,
-        run.end_us,
-    )
-    leaderships = run.story.leaderships or (observed.leaderships if observed else ())
+    leaderships = run.story.leaderships or run.facts.tenures_until(run.end_us)
     if not leaderships and not run.story.candidacies:
         raise PlotError(
             "no leader was elected in this run; the roles plot needs a protocol such as raft "

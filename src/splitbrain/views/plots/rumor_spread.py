@@ -59,12 +59,11 @@ def gossip_figure(run: RunView) -> Figure:
 
 
 def _spreads(run: RunView) -> dict[str, Spread]:
-    informed: dict[str, list[tuple[int, str]]] = {}
-    for t, node, _, seen in run.of_kind("Learned"):
-        informed.setdefault(str(seen["rumor"]), []).append((t, node))
-    max_informed = max(map(len, informed.values()), default=0)  # may exceed `nodes` after joins
+    rumors = run.facts.rumors_until(run.end_us)
+    nodes = max([len(run.nodes), *(len(one.arrivals) for one in rumors)])  # some may have joined
     return {
-        r: measure_spread(times, max(max_informed, len(run.nodes))) for r, times in informed.items()
+        name: measure_spread(((one.at_us, one.node) for one in arrivals), nodes)
+        for name, arrivals in rumors
     }
 
 

@@ -6,7 +6,7 @@ the same plot.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, fields, is_dataclass, replace
 from functools import cache
 from pathlib import Path
@@ -21,6 +21,7 @@ from splitbrain.sim.check.availability import (
     find_outages,
     to_client_operations,
 )
+from splitbrain.sim.check.node_stops import DOWN
 from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.sim.faults.faults import NAMES, Crash, Disk, Fault, Pause, Restart
 from splitbrain.sim.faults.recorded import recorded_fault
@@ -33,6 +34,7 @@ from splitbrain.sim.trace.validate import ENVIRONMENT, TraceError
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.recorded_events import RecordedEvents
+from splitbrain.views.plots.shown_facts import ShownFacts, facts_from_observations, shown_facts
 from splitbrain.views.plots.story import Story, read_story
 from splitbrain.views.plots.trace_observations import ObservationReader, TraceObservation
 from splitbrain.views.stored_states import build_initial_states, read_initial_states
@@ -73,11 +75,20 @@ def _lasts(fault: Fault) -> bool:
     return FAULT_SYNTAX[NAMES[type(fault)]].lasting and not is_event
 
 
+class _FactsOfData(NamedTuple):
+    """Facts, with the very objects of the view to which they belong."""
+
+    facts: ShownFacts
+    observations: object
+    lifecycle: object
+
+
 @dataclass(frozen=True, slots=True)
 class RunView:
     """The data of one run, prepared for plotting the window from ``begin_us`` to ``end_us``.
 
     Attributes:
+        observations: What the nodes emitted, except in steps that a crash undid.
         lifecycle: ``(t, node, kind)`` for each crash, recovery, pause and similar event.
         thresholds: The suspicion threshold of each failure detector.
         operations: The operations that reached their client. In a trace, an operation queued at a
@@ -111,6 +122,25 @@ class RunView:
     accrual_detectors: Mapping[str, Estimator] = field(default_factory=dict, compare=False)
     violation_nodes: tuple[str, ...] = ()
     story: Story = field(default_factory=Story, compare=False, repr=False)
+    _known: _FactsOfData | None = field(default=None, compare=False, repr=False, kw_only=True)
+
+    @property
+    def facts(self) -> ShownFacts:
+        """The facts of the whole run, of which a plot selects its window.
+
+        If a caller has built the view, or replaced its observations or lifecycle, the facts follow
+        from those.
+        """
+        known = self._known
+        if known and known.observations is self.observations and known.lifecycle is self.lifecycle:
+            return known.facts
+        facts = facts_from_observations(self.observations, self.lifecycle, self.nodes, self.end_us)
+        object.__setattr__(self, "_known", _FactsOfData(facts, self.observations, self.lifecycle))
+        return facts
+
+    def with_facts(self, facts: ShownFacts) -> RunView:
+        """Return a copy that shows ``facts``, which must be those of this view's run."""
+        return replace(self, _known=_FactsOfData(facts, self.observations, self.lifecycle))
 
     @property
     def span(self) -> Span:
@@ -141,41 +171,20 @@ class RunView:
             )
         seen = tuple(one for one in self.observations if one.t <= end)
         life = tuple(one for one in self.lifecycle if one[0] <= end)
-        return replace(self, observations=seen, lifecycle=life, begin_us=begin, end_us=end)
+        part = replace(self, observations=seen, lifecycle=life, begin_us=begin, end_us=end)
+        return part.with_facts(self.facts)
 
     def downs(self, node: str) -> list[Span]:
         """Return the intervals in which ``node`` was down, up to the end of the run."""
-        own = [(t, what) for t, who, what in self.lifecycle if who == node]
-        return spans(own, ("crash", "leave"), ("recover", "join"), self.end_us)
+        return self.facts.stop_spans(node, DOWN, self.end_us)
 
     def pauses(self, node: str) -> list[Span]:
         """Return the intervals in which ``node`` was paused. A crash ends a pause."""
-        own = [(t, what) for t, who, what in self.lifecycle if who == node]
-        return spans(own, ("pause",), ("resume", "crash", "leave"), self.end_us)
+        return self.facts.stop_spans(node, ("pause",), self.end_us)
 
     def of_kind(self, *kinds: str) -> Iterator[TraceObservation]:
         """Yield the well-formed observations of the given classes in time order."""
         return (seen for seen in self.observations if seen.kind in kinds and not seen.invalid_field)
-
-
-def spans(
-    events: Iterable[tuple[int, str]], begins: Sequence[str], ends: Sequence[str], end_us: int
-) -> list[Span]:
-    """Convert (time, kind) events to time intervals, such as the periods in which a node is down.
-
-    An event whose kind is in ``begins`` opens an interval, and one whose kind is in ``ends`` closes
-    it. An interval that is never closed ends at ``end_us``.
-    """
-    found, since = [], None
-    for t, what in events:
-        if what in begins and since is None:
-            since = t
-        elif what in ends and since is not None:
-            found.append((since, t))
-            since = None
-    if since is not None:
-        found.append((since, end_us))
-    return [span for span in found if span[0] < span[1]]
 
 
 def view(run: RunResult | RunView | str | Path) -> RunView:
@@ -230,9 +239,8 @@ def _without_grouped_nodes(fault: FaultSpan) -> FaultSpan:
 
 
 def _from_result(run: RunResult) -> RunView:
-    if Story not in run.known:
-        run.known[Story] = read_story(record_run(run))
-    story: Story = run.known[Story]
+    record = record_run(run)
+    story = record.cached(read_story)
     faults = []
     for usage in run.usage:
         fault, text = usage.fault_with_actual_times, story.fault_words.get(usage.index)
@@ -253,7 +261,8 @@ def _from_result(run: RunResult) -> RunView:
         end_us=run.end_us,
         observations=tuple(
             TraceObservation(t, node, type(seen).__name__, _fields(seen))
-            for t, node, seen, _ in run.observations
+            for number, (t, node, seen, _) in enumerate(run.observations)
+            if number not in record.facts.undone
         ),
         lifecycle=tuple(run.cluster.lifecycle),
         faults=_sort_faults(faults),
@@ -266,7 +275,7 @@ def _from_result(run: RunResult) -> RunView:
         ),
         recorded=tuple if recorder is None else RecordedEvents(recorder),
         story=story,
-    )
+    ).with_facts(shown_facts(record))
     return _with_first_violation(shown, [found.to_json() for _, found in run.checks])
 
 
@@ -314,12 +323,13 @@ def _from_trace(
     header = trace.header
     raw = header.get("scenario") or {}
     last = trace.events[-1]["t"] if trace.events else 0
-    observations, happened, operations = _read(trace)
     detectors = _configured_detectors(header)
     end_us = last if trace.end_us is None else trace.end_us
     lines = [*map(encode_json, (header, *trace.events))]
     states = stored_states or build_initial_states(header)
-    story = read_story(record_trace(lines, end_us, result, states))
+    record = record_trace(lines, end_us, result, states)
+    observations, happened, operations = _read(trace, record.facts.undone_steps)
+    story = read_story(record)
     return RunView(
         name=str(header.get("name", "")),
         title=str(raw.get("title", "")),
@@ -339,13 +349,15 @@ def _from_trace(
         operations=operations,
         recorded=lambda: trace.events,
         unavailable_after_us=parse_duration(gap) if (gap := raw.get("unavailable_after")) else None,
-    )
+    ).with_facts(shown_facts(record))
 
 
 _LIFECYCLE = ("crash", "recover", "pause", "resume", "clock", "disk", "join", "leave")
 
 
-def _read(trace: Trace) -> tuple[list[TraceObservation], list[Event], tuple[ClientOperation, ...]]:
+def _read(
+    trace: Trace, undone_steps: Container[int]
+) -> tuple[list[TraceObservation], list[Event], tuple[ClientOperation, ...]]:
     """Collect a trace's observations, lifecycle and fault events, and client operations."""
     reader = ObservationReader(trace.header)
     observations: list[TraceObservation] = []
@@ -356,7 +368,7 @@ def _read(trace: Trace) -> tuple[list[TraceObservation], list[Event], tuple[Clie
         kind, effects = event["kind"], event.get("effects", ())
         if kind == "join":
             reader.add_node(event["node"])
-        if effects:
+        if effects and event["id"] not in undone_steps:
             observations += reader.read(event)
         if kind in _LIFECYCLE or kind in ENVIRONMENT:
             happened.append(event)

@@ -4,17 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from itertools import chain
 
 from splitbrain.report.run_timeline import fault_words
 from splitbrain.report.run_timeline.facts import group_by
-from splitbrain.report.run_timeline.leaders import tenures_by_group
 from splitbrain.report.run_timeline.outages import read_outages
 from splitbrain.report.run_timeline.record import RunRecord
 from splitbrain.report.run_timeline.states import read_log_terms
-from splitbrain.report.run_timeline.transactions import Transactions
 from splitbrain.sim.check.availability import Unavailability
 from splitbrain.sim.check.elections import Leadership
+from splitbrain.views.plots.shown_facts import shown_facts
 
 LogTerms = Mapping[int, int]
 """The term of each entry of a log, by index."""
@@ -47,7 +45,6 @@ class Story:
         leaderships: The tenures of the leaders.
         candidacies: The (node, start in µs, end in µs) of each candidacy.
         divergence: The first conflict between logs, if there is one.
-        transactions: The names of the transactions that a coordinator began at a time.
         outages: The outages, as the metric ``operations`` measures them.
     """
 
@@ -55,26 +52,21 @@ class Story:
     leaderships: Sequence[Leadership] = ()
     candidacies: Sequence[tuple[str, int, int]] = ()
     divergence: Divergence | None = None
-    transactions: Mapping[tuple[str, int], Sequence[str]] = field(default_factory=dict)
     outages: Unavailability | None = None
 
 
 def read_story(record: RunRecord) -> Story:
     """Collect the facts. An untraced run has neither candidacies nor logs."""
-    leaderships = sorted(chain(*tenures_by_group(record)), key=lambda one: one.from_us)
+    leaderships = shown_facts(record).tenures
     candidacies = []
     for node, changes in group_by(record.states.roles, lambda one: one.node).items():
         ends = [*(one.at_us for one in changes[1:]), record.end_us]
         for one, end_us in zip(changes, ends, strict=True):
             if one.role == "candidate":
                 candidacies.append((node, one.at_us, end_us))
-    transactions = Transactions(record)
-    names: dict[tuple[str, int], list[str]] = {}
-    for tx, begun in transactions.found.items():
-        names.setdefault((begun.coordinator, begun.began_us), []).append(transactions.names[tx])
     divergence = _find_divergence(record, leaderships)
     outages = read_outages(record)
-    return Story(fault_words(record), leaderships, candidacies, divergence, names, outages)
+    return Story(fault_words(record), leaderships, candidacies, divergence, outages)
 
 
 def _find_divergence(record: RunRecord, leaderships: Sequence[Leadership]) -> Divergence | None:

@@ -1,13 +1,11 @@
-"""Converts failure detector observations into time series for plotting.
-
-The observations are recognized by class name: ``Suspect``, ``Trust`` and ``SuspicionLevel``.
-"""
+"""Selects the suspicions that a plot shows, and reads their levels from ``SuspicionLevel``."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
-from splitbrain.views.plots.single_run_results import RunView, Span, spans
+from splitbrain.views.plots.shown_facts import spans_until
+from splitbrain.views.plots.single_run_results import RunView, Span
 
 Key = tuple[str, str, str]
 """Identifies a suspicion time series: (detector name, monitoring node, target node)."""
@@ -22,21 +20,7 @@ def pair_name(pair: tuple[str, str]) -> str:
 
 def suspicion_intervals(run: RunView) -> dict[Key, list[Span]]:
     """Return the intervals in which each target was suspected. A monitor's crash ends them."""
-    transitions: dict[Key, list[tuple[int, str]]] = {}
-    for t, monitor, kind, seen in run.of_kind("Suspect", "Trust"):
-        transitions.setdefault((seen["detector"], monitor, seen["peer"]), []).append((t, kind))
-    crashes: dict[str, list[tuple[int, str]]] = {}
-    for t, node, what in run.lifecycle:
-        if what in ("crash", "leave"):
-            crashes.setdefault(node, []).append((t, "Trust"))
-    return {
-        key: spans(_merged(changes, crashes.get(key[1], [])), ("Suspect",), ("Trust",), run.end_us)
-        for key, changes in transitions.items()
-    }
-
-
-def _merged(a: list[tuple[int, str]], b: list[tuple[int, str]]) -> list[tuple[int, str]]:
-    return sorted([*a, *b], key=lambda change: change[0]) if b else a
+    return {key: spans_until(periods, run.end_us) for key, periods in run.facts.suspicions.items()}
 
 
 def levels(run: RunView) -> dict[Key, list[Level]]:

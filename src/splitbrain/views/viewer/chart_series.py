@@ -1,18 +1,18 @@
-"""Builds the viewer's chart series from observations: suspicion, leadership and gossip.
+"""Builds the viewer's chart series from a run's facts: suspicion, leadership and gossip.
 
 Message and operation counts are computed in the browser, because they depend on the zoom level.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import Any
 
 import msgspec
 
 from splitbrain.scenarios.process.class_loading import protocols_named
-from splitbrain.sim.check.elections import BECAME, STEPPED, summarize_elections
+from splitbrain.views.plots.shown_facts import ShownFacts
 from splitbrain.views.plots.single_run_results import RunView, thresholds_of
 from splitbrain.views.plots.suspicion_data import (
     Key,
@@ -22,7 +22,6 @@ from splitbrain.views.plots.suspicion_data import (
     suspicion_intervals,
 )
 from splitbrain.views.plots.trace_observations import ObservationReader, TraceObservation
-from splitbrain.views.viewer.lane_states import lane_states
 
 MAX_LEVEL_SAMPLES = 200_000
 """Maximum number of suspicion samples in a page. Node pairs beyond the limit are omitted."""
@@ -33,39 +32,45 @@ _decode = msgspec.json.Decoder().decode
 
 
 class SeriesCollector:
-    """Collects observations and node lifecycle events for the charts while a trace is read."""
+    """Validates observations while a trace is read, and collects the suspicion levels."""
 
     def __init__(self, header: Mapping[str, Any]) -> None:
         self._header = header
         self._reader = ObservationReader(header)
-        self._observations: list[TraceObservation] = []
-        self._lifecycle: list[tuple[int, str, str]] = []
+        self._observations: list[tuple[int, TraceObservation]] = []  # with their events
 
     def add_lifecycle_event(self, t: int, node: str, kind: str) -> None:
-        """Record a node's crash, recovery, pause, resumption, join or departure."""
+        """Note a node's crash, recovery, pause, resumption, join or departure."""
         if kind == "join":
             self._reader.add_node(node)
-        self._lifecycle.append((t, node, kind))
 
     def add_observations(self, line: bytes) -> None:
-        """Record the observations emitted in one trace line."""
-        self._observations += self._reader.read(_decode(line))
+        """Read the observations emitted in one trace line."""
+        event = _decode(line)
+        for one in self._reader.read(event):
+            if one.kind in ("SuspicionLevel", "Suspect"):
+                self._observations.append((event["id"], one))
 
-    def series(self, end_us: int) -> dict[str, Any]:
-        """Return the non-empty chart series: ``suspicion``, ``leaderships``, ``coverage``."""
-        run = self._view(end_us)
+    def series(
+        self,
+        facts: ShownFacts,
+        end_us: int,
+        first_event: int = 0,
+        undone_steps: Container[int] = (),
+    ) -> dict[str, Any]:
+        """Return the non-empty chart series: ``suspicion``, ``leaderships``, ``coverage``.
+
+        Events are numbered from the page's ``first_event``.
+        """
+        run = self._view(end_us, undone_steps).with_facts(facts)
         found = {
             "suspicion": _suspicion(run, self._header.get("parameters") or {}),
-            "leaderships": _leaderships(run),
-            "coverage": _coverage(run),
+            "leaderships": [one._asdict() for one in facts.tenures_until(end_us)],
+            "coverage": _coverage(run, first_event),
         }
         return {name: one for name, one in found.items() if one}
 
-    def lanes(self, contracts: Mapping[str, Any], end_us: int) -> list[dict[str, Any]]:
-        """Return the states that the space-time diagram shows on its lanes."""
-        return lane_states(self._observations, self._lifecycle, contracts, end_us)
-
-    def _view(self, end_us: int) -> RunView:
+    def _view(self, end_us: int, undone_steps: Container[int]) -> RunView:
         return RunView(
             name="",
             title="",
@@ -74,35 +79,31 @@ class SeriesCollector:
             digest=None,
             nodes=tuple(map(str, self._header.get("nodes", ()))),
             end_us=end_us,
-            observations=tuple(self._observations),
-            lifecycle=tuple(self._lifecycle),
+            observations=tuple(one for n, one in self._observations if n not in undone_steps),
+            lifecycle=(),
             faults=(),
             thresholds=thresholds_of(self._header.get("parameters") or {}),
         )
 
 
-def _leaderships(run: RunView) -> list[dict[str, Any]]:
-    changes = ((o.t, o.node, o.kind, o.fields["term"]) for o in run.of_kind(BECAME, STEPPED))
-    found = summarize_elections(changes, run.lifecycle, run.end_us)
-    return [] if found is None else [one._asdict() for one in found.leaderships]
-
-
-def _coverage(run: RunView) -> dict[str, Any] | None:
-    """Return the gossip chart's data: which nodes learned each rumor, and when.
+def _coverage(run: RunView, first_event: int) -> dict[str, Any] | None:
+    """Return the gossip chart's data: which nodes learned each rumor, when, and in which events.
 
     Returns None if no node learned a rumor.
     """
-    informed: dict[str, dict[str, int]] = {}
-    for t, node, _, seen in run.of_kind("Learned"):
-        informed.setdefault(str(seen["rumor"]), {}).setdefault(node, t)
-    if not informed:
+    if not (started := run.facts.rumors_until(run.end_us)):
         return None
-    nodes = dict.fromkeys((*run.nodes, *(node for who in informed.values() for node in who)))
+    nodes = {*run.nodes, *(one.node for _, arrivals in started for one in arrivals)}
     rumors = [
-        {"rumor": name, "nodes": list(who), "t": list(who.values())}
-        for name, who in list(informed.items())[:MAX_RUMORS]
+        {
+            "rumor": name,
+            "nodes": [one.node for one in arrivals],
+            "t": [one.at_us for one in arrivals],
+            "events": [one.event - first_event for one in arrivals],
+        }
+        for name, arrivals in started[:MAX_RUMORS]
     ]
-    return {"nodes": len(nodes), "rumors": rumors, "left_out": len(informed) - len(rumors)}
+    return {"nodes": len(nodes), "rumors": rumors, "left_out": len(started) - len(rumors)}
 
 
 # -- suspicion --------------------------------------------------------------------------------

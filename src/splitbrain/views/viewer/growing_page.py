@@ -15,8 +15,8 @@ import msgspec
 
 from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.record import RunRecord, record_trace
-from splitbrain.report.run_timeline.transactions import Transactions
 from splitbrain.sim.cluster.recorder import encode_json
+from splitbrain.views.plots.shown_facts import shown_facts
 from splitbrain.views.viewer.event_columns import CHANGES, OBSERVES, REPLIES, Line
 from splitbrain.views.viewer.guarantees import Guarantees
 from splitbrain.views.viewer.in_flight_messages import InFlightTracker
@@ -53,6 +53,14 @@ _decode_changes = msgspec.json.Decoder(_Changes).decode
 class _Checkpoint(NamedTuple):
     column_sizes: tuple[int, ...]
     in_flight: InFlightTracker
+
+
+class _TracedRun(NamedTuple):
+    """What was last read from the trace alone. It holds for as long as ``key`` stays the same."""
+
+    key: object
+    record: RunRecord
+    narration: Narration
 
 
 class _ResumableScan(TraceScan):
@@ -99,12 +107,14 @@ class _ResumableScan(TraceScan):
         self._collect(event, line, number, self.columns.marks[number])
 
     def about_until(
-        self, end_us: int, narration: Narration, guarantees: Guarantees | None
+        self, end_us: int, narration: Narration, guarantees: Guarantees | None, record: RunRecord
     ) -> dict[str, Any]:
         """Return `about` for the events read so far."""
         count = len(self.columns.t)
         self.end, self.part = {"t": end_us, "events": count}, TraceWindow(0, count, 0, end_us)
-        self.source = replace(self.source, narration=narration, guarantees=guarantees)
+        self.source = replace(
+            self.source, narration=narration, guarantees=guarantees, record=record
+        )
         return {**self.about(check_history=False), "columns": self.columns.layout}
 
 
@@ -120,7 +130,7 @@ class GrowingPage:
         self._scan: _ResumableScan | None = None
         self._lines: list[bytes] = []
         self._blocks: dict[int, list[Chunk]] = {}  # by first event: the lines, and each column
-        self._narration: tuple[object, Narration] = (None, [])
+        self._traced: _TracedRun | None = None
         self._versions: dict[str, Mapping[str, Layout]] = {}
 
     def update(
@@ -129,16 +139,22 @@ class GrowingPage:
         end_us: int,
         narration: Narration | None = None,
         guarantees: Guarantees | None = None,
+        record: RunRecord | None = None,
     ) -> PageVersion | PageData:
-        """Return the next version. Without a ``narration``, narrate the run from its trace."""
+        """Return the next version. A missing ``narration`` or ``record`` comes from the trace.
+
+        A ``record`` must have been passed to `narrate` before its run went on.
+        """
         scan = self._read(lines)
+        if record is None:
+            record = self._read_trace(scan, end_us).record
         if narration is None:
-            narration = self._narrate_trace(scan, end_us)
+            narration = self._read_trace(scan, end_us).narration
         if len(lines) - 1 > MAX_PAGE_EVENTS:  # the page shows a window of the run
             trace = b"".join((*lines, b'{"end":{"t":%d}}\n' % end_us))
             source = Source(trace, beginnings=self._beginnings, narration=narration)
-            return page_data(replace(source, guarantees=guarantees), quick=True)
-        about = scan.about_until(end_us, narration, guarantees)
+            return page_data(replace(source, guarantees=guarantees, record=record), quick=True)
+        about = scan.about_until(end_us, narration, guarantees, record)
         blocks = [self._block(scan, first) for first in range(0, len(lines) - 1, BLOCK_EVENTS)]
         columns = [block[1 + place] for place in range(len(about["columns"])) for block in blocks]
         parts = {
@@ -156,21 +172,24 @@ class GrowingPage:
         """Narrate the ``record`` of the run in progress whose trace is ``lines``."""
         notable = self._notable_lines(self._read(lines))
         # The narration of transactions refers to routine messages, so it needs the whole trace.
-        needed = lines if Transactions(record).found else notable
+        needed = lines if record.facts.transactions else notable
         record = replace(record, lines=lambda: needed, all_lines=lambda: lines)
+        # These are cached, so that `update` does not read a run that has gone on meanwhile.
+        shown_facts(record)
+        record.undone_steps()
         return narrate(record, is_over=False)
 
-    def _narrate_trace(self, scan: _ResumableScan, end_us: int) -> Narration:
+    def _read_trace(self, scan: _ResumableScan, end_us: int) -> _TracedRun:
         last = self._lines[scan.notable[-1] + 1] if scan.notable else None
         key = scan, last, last and _decode(last).t < end_us  # a heal is narrated once it is past
-        if key != self._narration[0]:
+        if self._traced is None or key != self._traced.key:
             lines = self._notable_lines(scan)
             # Finding the steps that a crash lost requires every write, including the routine ones.
             if any(b'"lost_writes":' in line for line in lines):
                 lines = self._lines
             record = record_trace(lines, end_us, None, scan.initial_states)
-            self._narration = key, self.narrate(self._lines, record)
-        return self._narration[1]
+            self._traced = _TracedRun(key, record, self.narrate(self._lines, record))
+        return self._traced
 
     def _notable_lines(self, scan: _ResumableScan) -> list[bytes]:
         return [self._lines[0], *(self._lines[number + 1] for number in scan.notable)]

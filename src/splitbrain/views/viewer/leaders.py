@@ -6,7 +6,7 @@ The recognized state fields are ``role``, ``leader``, and one of ``current_term`
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from typing import Any
 
 import msgspec
@@ -19,6 +19,7 @@ View = tuple[str | None, int | None, str | None]
 """One node's view of leadership: (role, term, leader)."""
 Change = tuple[int, str, str | None, int | None, str | None]
 _UNCHANGED = LeaderDelta()
+_NO_VIEW: View = (None, None, None)
 
 
 class LeaderTracker:
@@ -34,12 +35,23 @@ class LeaderTracker:
         self._before: dict[str, Change] = {}
         self._changes: list[Change] = []
         for node in beginnings:
-            self._record_if_changed(node, -1)
+            self._record(node, -1)
 
     @property
     def changes(self) -> list[Change]:
         """All leadership changes, as ``(event, node, role, term, leader)``."""
-        return [*self._before.values(), *self._changes]
+        return self.changes_without(())
+
+    def changes_without(self, undone_steps: Container[int]) -> list[Change]:
+        """Return the changes, except those of the steps that a crash undid."""
+        changes = list(self._before.values())
+        shown = {change[1]: change[2:] for change in changes}
+        for change in self._changes:
+            number, node, view = change[0], change[1], change[2:]
+            if number not in undone_steps and view != shown.get(node, _NO_VIEW):
+                shown[node] = view
+                changes.append(change)
+        return changes
 
     def add(self, event: Line, number: int) -> None:
         """Update the node's role, term and leader from the next trace event."""
@@ -54,11 +66,12 @@ class LeaderTracker:
             if (change := getattr(delta, name, None))
         }
         self._replay.apply({"node": node, "kind": event.kind, "delta": changes})
-        self._record_if_changed(node, number)
+        # A crash may undo the step that last changed the view, and then changes it itself.
+        self._record(node, number, if_changed=event.kind not in UP_AFTER)
 
-    def _record_if_changed(self, node: str, number: int) -> None:
+    def _record(self, node: str, number: int, *, if_changed: bool = True) -> None:
         view = _view(self._replay.fields(node))
-        if view != self._views.get(node, (None, None, None)):
+        if view != self._views.get(node, _NO_VIEW) or (node in self._views and not if_changed):
             self._views[node] = view
             if number < 0:
                 self._before[node] = (number, node, *view)

@@ -18,17 +18,19 @@ import msgspec
 from splitbrain.report.explanation import explain_stored
 from splitbrain.report.run_timeline import current_timeline
 from splitbrain.report.run_timeline.narration import narrate
-from splitbrain.report.run_timeline.record import record_trace
+from splitbrain.report.run_timeline.record import RunRecord, record_trace
 from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.sim.trace.read import iter_events
 from splitbrain.sim.trace.validate import TraceError, check_header
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
+from splitbrain.views.plots.shown_facts import shown_facts
 from splitbrain.views.viewer.chart_series import LIFECYCLE_KINDS, SeriesCollector
 from splitbrain.views.viewer.event_columns import OBSERVES, REPLIES, Columns, Line, event_flags
 from splitbrain.views.viewer.guarantees import guarantees_data
 from splitbrain.views.viewer.in_flight_messages import InFlightTracker
 from splitbrain.views.viewer.initial_state import StateReplayer, build_initial_states
+from splitbrain.views.viewer.lane_states import lane_states
 from splitbrain.views.viewer.leaders import LeaderTracker
 from splitbrain.views.viewer.linearization import linearization_data
 from splitbrain.views.viewer.network import network_data
@@ -37,6 +39,7 @@ from splitbrain.views.viewer.run_loading import AnyRun, Source, source_of
 from splitbrain.views.viewer.subject import subject_data
 from splitbrain.views.viewer.trace_lines import TraceLines
 from splitbrain.views.viewer.trace_window import end_of, select_window
+from splitbrain.views.viewer.transaction_table import transaction_table
 
 _LEVEL = 6
 
@@ -221,12 +224,15 @@ class TraceScan:
         parts = chain([self._text.line(0)[1]], self._text.parts(self._start, self._stop))
         return b"".join((*map(packer.compress, parts), packer.flush()))
 
-    def _narration(self) -> dict[str, Any]:
+    def _read_record(self) -> RunRecord:
+        if self.source.record is not None:
+            return self.source.record
+        return record_trace(self._text, self.end["t"], self.source.result, self.initial_states)
+
+    def _narration(self, record: RunRecord) -> dict[str, Any]:
         if self.source.narration is not None:
             return {"narration": self.source.narration, "timeline": []}
-        result = self.source.result
-        record = record_trace(self._text, self.end["t"], result, self.initial_states)
-        timeline = current_timeline(record, result)
+        timeline = current_timeline(record, self.source.result)
         return {"narration": narrate(record), "timeline": timeline.to_json()}
 
     def about(self, *, check_history: bool) -> dict[str, Any]:
@@ -234,12 +240,13 @@ class TraceScan:
         part, columns, collector = self.part, self.columns, self._collector
         whole = len(columns.t) == self.end["events"]
         operations = collector.operations if whole else collector.operations_since(part.from_us)
-        contracts = (self.source.result or {}).get("contracts", {})
+        record = self._read_record()
+        facts, undone_steps = shown_facts(record), record.undone_steps()
         checks = (self.source.result or {}).get("checks", ())
         return {
             "header": self.header,
             "result": self.source.result,
-            **self._narration(),
+            **self._narration(record),
             "explanation": self.explanation and self.explanation.to_json(),
             "guarantees": self.source.guarantees or guarantees_data(checks, self.explanation),
             "story": "" if self.explanation else self.source.story,
@@ -257,13 +264,14 @@ class TraceScan:
             "subject": subject_data(self.header, self.initial_states, operations),
             "network": network_data(self.header),
             "before": self._past.nodes if part.first else None,
-            "leaders": self._leaders.changes,
+            "leaders": self._leaders.changes_without({n - part.first for n in undone_steps}),
             "faults": collector.faults,
             "flying": self._in_flight.messages(part.first),
             "history": operations,
             "judged": linearization_data(self.header, operations)
             if check_history and whole
             else None,
-            "series": self._series.series(part.until_us),
-            "lanes": self._series.lanes(contracts, part.until_us),
+            "series": self._series.series(facts, part.until_us, part.first, undone_steps),
+            "lanes": lane_states(facts, part.until_us),
+            "commit": transaction_table(facts, part.first),
         }

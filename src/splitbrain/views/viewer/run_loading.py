@@ -18,7 +18,7 @@ import msgspec
 
 from splitbrain.protocols.contract import declaration_of
 from splitbrain.report.explanation import explain
-from splitbrain.report.run_timeline.record import untraced_of
+from splitbrain.report.run_timeline.record import RunRecord, record_run, untraced_of
 from splitbrain.scenarios.runs.result import header
 from splitbrain.scenarios.runs.run_directory import RESULT, StoredRun, read_result, trace_file
 from splitbrain.sim.cluster.recorder import Recorder, encode_json
@@ -88,6 +88,7 @@ class Source:
         file: The path of the trace, for error messages.
         narration: The narration of a run in progress, which has no result to derive it from.
         guarantees: The guarantees of a run in progress (:mod:`splitbrain.views.viewer.guarantees`).
+        record: The run's record, if it is in memory. Otherwise it is read from the trace.
     """
 
     trace: bytes | TraceLines
@@ -98,6 +99,7 @@ class Source:
     file: str = ""
     narration: Sequence[Mapping[str, Any]] | None = None
     guarantees: Mapping[str, Any] | None = None
+    record: RunRecord | None = field(default=None, compare=False, repr=False)
 
     def header(self) -> dict[str, Any]:
         """Parse the trace header, which is its first line."""
@@ -179,7 +181,8 @@ def _from_memory(run: RunResult) -> Source:
     if recorder is None:
         recorder = Recorder(header(run.scenario, run.seed, run.initial_plan))
     trace = TraceLines.joined(recorder.iter_trace_chunks(run.end_us))
-    return Source(trace, explained_result(run))
+    record = None if run.cluster.recorder is None else record_run(run)
+    return Source(trace, explained_result(run), record=record)
 
 
 def explained_result(run: RunResult) -> dict[str, Any]:

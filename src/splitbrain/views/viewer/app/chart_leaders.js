@@ -9,13 +9,14 @@ const GONE = new Set(['crash', 'leave']);
 /** The event of a node at a moment that fits; -1 if the page does not hold it. */
 const eventAt = (node, us, fits) => {
   const lane = sb.lane(node);
-  for (let at = sb.lastAtMost(lane, sb.lastAtMost(sb.t, us)); at >= 0 && sb.t[lane[at]] === us; at -= 1) if (fits(sb.event(lane[at]))) return lane[at];
+  for (let at = sb.lastAtMost(lane, sb.lastAtMost(sb.t, us)); at >= 0 && sb.t[lane[at]] === us; at -= 1) if (fits(sb.event(lane[at]), lane[at])) return lane[at];
   return -1;
 };
 
 const told = (name, term) => ({ effects = [] }) => effects.some(({ observe }) => observe?.$ === name && observe.term === term);
-const began = ({ node, term, from_us: us }) => eventAt(node, us, told('BecameLeader', term));
-const ended = ({ node, term, to_us: us, ended: how }) => (how ? eventAt(node, us, (event) => GONE.has(event.kind) || told('SteppedDown', term)(event)) : -1);
+const leads = (node, i) => sb.role(node, i).role === 'leader';
+const began = ({ node, term, from_us: us }) => eventAt(node, us, (event, i) => told('BecameLeader', term)(event) || (leads(node, i) && !leads(node, i - 1)));
+const ended = ({ node, term, to_us: us, ended: how }) => (how ? eventAt(node, us, (event, i) => GONE.has(event.kind) || told('SteppedDown', term)(event) || (!leads(node, i) && leads(node, i - 1))) : -1);
 
 sb.on('load', () => {
   changes = null;

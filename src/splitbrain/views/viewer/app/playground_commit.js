@@ -1,41 +1,20 @@
-// The view of atomic commit, from the observations Began, Voted, Decided, InDoubt and Forced.
+// The view of atomic commit. It selects from viewer/transaction_table.py what has happened by the cursor.
 
 const { el } = sb;
 const { nodes, setting } = sb.playground;
-const { perRun, observations, isQuietRunOf, ofKinds, shortName, grid, cell, accepts } = sb.viewParts;
+const { perRun, isQuietRunOf, ofKinds, shortName, grid, cell, accepts } = sb.viewParts;
 const SHOWN_TRANSACTIONS = 3;
 const SHOWN_RECORDS = 2;
 const OVERDRAFT = -1000000; // a participant votes no if a counter would become negative
 
-const isYes = (answer) => ['true', 'yes', 'commit'].includes(String(answer).toLowerCase());
-const all = perRun(() => observations('Began', 'Voted', 'Decided', 'InDoubt', 'Forced').filter((one) => 'tx' in one || one.$ === 'Forced'));
 const past = (list) => list.filter(({ event }) => event <= sb.cursor);
+const label = (name) => name && shortName(name.replace(/^transaction (?=\d+$)/, 'T'), 10);
+const steps = (rows) => rows.map(([event, node, word]) => ({ event, node, word }));
 
-/**
- * Names the transactions as the narration does (run_timeline/transactions.py): by the protocol's own ids,
- * or else by their operations, among which some may have begun nothing because their node was down.
- */
-const named = (found) => {
-  const byEvent = new Map(sb.run.history.map((operation) => [operation.event, operation]));
-  const invoked = found.map(({ began }) => began && byEvent.get(began.event));
-  const classes = new Set(invoked.map((one) => one?.call?.$));
-  const others = sb.run.history.filter(({ call }) => !classes.has(call?.$));
-  const hasOperations = invoked.every(Boolean);
-  return found.map((one, at) => {
-    const { tx } = one.seen[0];
-    if (/^\d+$/.test(tx) && typeof tx !== 'object') return { ...one, name: `T${tx}` };
-    if (tx && typeof tx === 'string') return { ...one, name: shortName(tx, 10) };
-    const place = hasOperations ? invoked[at].id - others.filter(({ id }) => id < invoked[at].id).length : at;
-    return { ...one, name: `T${place + 1}` };
-  });
-};
-
-/** The run's transactions in order, each with its name and its observations. */
-const transactions = perRun(() => {
-  const byTx = Map.groupBy(all().filter((one) => 'tx' in one), ({ tx }) => JSON.stringify(tx));
-  return named([...byTx].map(([id, seen]) => ({ id, event: seen[0].event, began: seen.find(({ $ }) => $ === 'Began'), seen })));
-});
-const txName = (tx) => transactions().find(({ id }) => id === JSON.stringify(tx))?.name;
+/** The run's transactions in order. */
+const transactions = perRun(() => (sb.run.commit?.transactions ?? []).map((one) => ({ ...one, name: label(one.name), votes: steps(one.votes), standings: steps(one.standings) })));
+const forced = perRun(() => (sb.run.commit?.forced ?? []).map(([event, node, record, name]) => ({ event, node, record, name: label(name) })));
+const txName = (tx) => transactions().find(({ id }) => JSON.stringify(id) === JSON.stringify(tx))?.name;
 
 /** Names the lock that made a node vote no. A coordinator that is a participant too votes in the step of the operation. */
 const refusal = ({ effects = [] }, request, { locks, prepared }) => {
@@ -50,32 +29,35 @@ const refusal = ({ effects = [] }, request, { locks, prepared }) => {
 };
 
 /** Returns what became of an undecided transaction at its coordinator. */
-const undecided = ({ began, seen }) => {
-  const crash = sb.lapses(began.node).find(([kind, from]) => kind === 'crash' && from >= sb.t[began.event] && from <= sb.now);
+const undecided = ({ coordinator: name, event: began, standings }) => {
+  const crash = sb.lapses(name).find(([kind, from]) => kind === 'crash' && from >= sb.t[began] && from <= sb.now);
   if (!crash) return { outcome: 'waiting', detail: 'coordinates' };
   // It has no record of the transaction, and yet a participant aborts because of what it has sent since.
-  const answered = seen.some(({ $, commit, event }) => {
+  const answered = standings.some(({ word, event }) => {
     const cause = sb.cause[event];
-    return $ === 'Decided' && !isYes(commit) && sb.run.nodes[sb.node[cause]] === began.node && cause <= sb.cursor && sb.t[cause] > crash[1];
+    return word === 'abort' && sb.run.nodes[sb.node[cause]] === name && cause <= sb.cursor && sb.t[cause] > crash[1];
   });
   return answered ? { outcome: 'abort', detail: '(presumed)', color: 'crash' } : { outcome: 'undecided', detail: 'coordinates' };
 };
 
+const COLORS = { 'in doubt': 'fail', commit: 'ok', abort: 'crash' };
+
 /** Returns a node's part in a transaction as {outcome, detail, color}, or null if it has none yet. */
 const standing = (name, transaction) => {
-  const own = past(transaction.seen).filter(({ node }) => node === name);
-  const [vote, decision, doubt, began] = ['Voted', 'Decided', 'InDoubt', 'Began'].map((kind) => own.findLast(({ $ }) => $ === kind));
-  const detail = vote ? `voted ${isYes(vote.yes) ? 'yes' : 'no'}` : began && 'coordinates';
-  if (doubt?.event > decision?.event) return { outcome: 'in doubt', detail, color: 'fail' }; // a crash erased the decision
-  if (decision && isYes(decision.commit)) return { outcome: 'commit', detail, color: 'ok' };
-  if (decision || (vote && !isYes(vote.yes))) return { outcome: 'abort', detail, why: vote && sb.playground.refusal(vote.event), color: 'crash' };
-  if (began) return undecided(transaction);
-  return vote || doubt ? { outcome: 'in doubt', detail, color: 'fail' } : null;
+  const [votes, standings] = [transaction.votes, transaction.standings].map((list) => past(list).filter(({ node }) => node === name));
+  const [vote, outcome] = [votes.at(-1), standings.at(-1)?.word];
+  const coordinates = name === transaction.coordinator;
+  if (coordinates && standings.every(({ word }) => word === 'in doubt')) return undecided(transaction);
+  if (!outcome) return null;
+  const detail = vote ? `voted ${vote.word}` : coordinates && 'coordinates';
+  return { outcome, detail, why: outcome === 'abort' && vote && sb.playground.refusal(vote.event), color: COLORS[outcome] };
 };
 
-const involved = perRun(() => ofKinds([...new Set(all().flatMap(({ node, participants }) => [node, ...(Array.isArray(participants) ? participants : [])]))]));
+const involved = perRun(() => ofKinds([...new Set([
+  ...transactions().flatMap((one) => [one.coordinator, ...one.participants, ...one.standings.map(({ node }) => node)]), ...forced().map(({ node }) => node),
+].filter(Boolean))]));
 const shards = () => (setting('parameters.shards')?.length ? setting('parameters.shards') : nodes());
-const coordinator = () => (past(transactions()).at(-1) ?? transactions()[0])?.began?.node ?? nodes().find((name) => !shards().includes(name));
+const coordinator = () => (past(transactions()).at(-1) ?? transactions()[0])?.coordinator || nodes().find((name) => !shards().includes(name));
 const role = (name) => {
   if (!involved().includes(name)) return null;
   if (name === coordinator() || !shards().includes(name)) return 'coordinator';
@@ -83,10 +65,10 @@ const role = (name) => {
 };
 
 /** A participant is blocked if it cannot hear from the coordinator, unless it goes on to decide without it. */
-const isBlocked = (name, { began, seen }) => {
-  if (!began) return false;
-  const isUnreachable = (event, us) => !sb.life(began.node, event).up || sb.isCut(began.node, name, us);
-  const decision = seen.find(({ $, node, event }) => $ === 'Decided' && node === name && event > sb.cursor);
+const isBlocked = (name, { coordinator: other, standings }) => {
+  if (!other) return false;
+  const isUnreachable = (event, us) => !sb.life(other, event).up || sb.isCut(other, name, us);
+  const decision = standings.find(({ word, node, event }) => word !== 'in doubt' && node === name && event > sb.cursor);
   return isUnreachable(sb.cursor, sb.now) && !(decision && isUnreachable(decision.event, sb.t[decision.event]));
 };
 
@@ -114,13 +96,13 @@ const actions = (name) => {
 };
 
 const forcedRecords = (name) => {
-  const records = past(all()).filter(({ $, node: writer }) => $ === 'Forced' && writer === name);
-  const chip = ({ record, tx }) => cell('record', 'ink', sb.short(record, 12), txName(tx));
+  const records = past(forced()).filter(({ node: writer }) => writer === name);
+  const chip = ({ record, name: transaction }) => cell('record', 'ink', sb.short(record, 12), transaction);
   return el('div', { class: 'records' }, records.length > SHOWN_RECORDS && '…', records.slice(-SHOWN_RECORDS).map(chip));
 };
 
 const state = () => {
-  const hasDisk = !all().length || all().some(({ $ }) => $ === 'Forced');
+  const hasDisk = !transactions().length || forced().length > 0;
   const count = hasDisk ? SHOWN_TRANSACTIONS - 1 : SHOWN_TRANSACTIONS;
   const shown = Array.from({ length: count }, (_, at) => past(transactions()).slice(-count)[at]);
   const part = (name, transaction) => {

@@ -3,7 +3,7 @@
 
 const { el, playground } = sb;
 const { nodes } = playground;
-const { perRun, observations, tone } = sb.viewParts;
+const { perRun, tone } = sb.viewParts;
 const [WIDTH, HEIGHT, STRIP] = [640, 480, 48]; // the count is in a strip above the grid, and the partitions' labels below
 const MIN_NAMED_GAP = 45; // a smaller dot has no room for its name
 const MIN_MARK_RADIUS = 18; // a violator must stand out among a thousand
@@ -50,8 +50,8 @@ const nodeLayers = () => {
 };
 
 /** The messages from which a node learned a rumor. */
-const news = perRun(() => observations('Learned').filter(({ event }) => sb.cause[event] >= 0).map(({ event, node }) => (
-  { from: grid().byName.get(sb.run.nodes[sb.src[event]]), to: grid().byName.get(node), sent: sb.t[sb.cause[event]], arrived: sb.t[event] }
+const news = perRun(() => (sb.run.series.coverage?.rumors ?? []).flatMap(({ events }) => events).filter((event) => sb.cause[event] >= 0).sort((a, b) => a - b).map((event) => (
+  { from: grid().byName.get(sb.run.nodes[sb.src[event]]), to: grid().byName.get(sb.run.nodes[sb.node[event]]), sent: sb.t[sb.cause[event]], arrived: sb.t[event] }
 )).filter(({ from, to }) => from && to));
 
 /** A line stays for a moment after its arrival, because a fast message would never be seen. */

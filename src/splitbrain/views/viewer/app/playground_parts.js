@@ -16,17 +16,6 @@ const perRun = (compute) => {
   };
 };
 
-/** Returns the run's observations of the given classes, each with its `event` and `node`. */
-const observations = (...classes) => {
-  const found = [];
-  sb.marks.forEach((marks, event) => {
-    if (!(marks & OBSERVES) || !classes.some((name) => sb.raw(event).includes(`"${name}"`))) return;
-    const { node, effects = [] } = sb.parse(event);
-    for (const { observe } of effects) if (classes.includes(observe?.$)) found.push({ ...observe, event, node });
-  });
-  return found;
-};
-
 const kindOf = (event) => sb.kinds[sb.kind[event]];
 const classOf = (event) => sb.types[sb.type[event]];
 
@@ -130,5 +119,5 @@ const chart = ({ maxSpan, ticks, threshold, curves }) => {
 /** Returns whether a served scenario accepts the operation at its nodes. */
 const accepts = (operation) => Boolean(sb.extra?.live?.offers.operations[operation]);
 
-sb.viewParts = { perRun, observations, kindOf, classOf, unwrap, nextTimer, sendingTimers, isQuietRunOf, ofKinds, shortName, fields, tone, grid, cell, chart, accepts };
+sb.viewParts = { perRun, kindOf, classOf, unwrap, nextTimer, sendingTimers, isQuietRunOf, ofKinds, shortName, fields, tone, grid, cell, chart, accepts };
 sb.views = {};
