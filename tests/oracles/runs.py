@@ -42,15 +42,19 @@ def periods(events, node, begins, ends):
 
 
 class Run:
-    """One run of an `Experiment`. It drops the events, because a test holds hundreds of runs."""
+    """One run of an `Experiment`. It drops the events, because a test holds hundreds of runs.
 
-    def __init__(self, experiment):
+    A caller that has run the experiment itself can pass the `result`, and the `events` that count.
+    """
+
+    def __init__(self, experiment, result=None, events=None):
         self.experiment = experiment
         self.nodes = experiment.nodes
-        with warnings.catch_warnings():
-            warnings.simplefilter("ignore")  # random settings may deserve a warning
-            result = sb.run(experiment.scenario, seed=experiment.seed)
-        events = list(result.cluster.recorder.events())
+        if result is None:
+            with warnings.catch_warnings():
+                warnings.simplefilter("ignore")  # random settings may deserve a warning
+                result = sb.run(experiment.scenario, seed=experiment.seed)
+            events = list(result.cluster.recorder.events())
         self.end = result.end_us
         self.downtimes = {node: periods(events, node, "crash", "recover") for node in self.nodes}
         self.correct = [node for node in self.nodes if self.is_up(node, self.end)]

@@ -89,6 +89,7 @@ class RaftRun(Run):
         self.committed = {}  # index: the entry, and the term in which it was committed
         self.applied = {}  # index: entry
         self.appliers = {}  # index: nodes
+        self.leader_changes = []  # the ids of the events
         changes = [(0, set())]
         for event in events:
             before = self.servers.get(node := event["node"])
@@ -100,6 +101,7 @@ class RaftRun(Run):
                 self.violations.setdefault(name, event["t"])
             if (leaders := self._current_leaders()) != changes[-1][1]:
                 changes.append((event["t"], leaders))
+                self.leader_changes.append(event["id"])
         self.leadership = [
             (start, end, leaders)
             for (start, leaders), (end, _) in pairwise([*changes, (self.end, None)])
