@@ -196,7 +196,10 @@ def detector(rng):
 
 def polled_relays(rng):
     end_ms, scenario = detector(rng)
-    faults = [{"at": f"{rng.randrange(300, 900)}ms", "pause": "n1"}]
+    faults = [  # n2 gets news of n1 only through others, and then none at all
+        {"at": "0s", "partition": {"from": ["n1"], "to": ["n2"]}},
+        {"at": f"{rng.randrange(300, 500)}ms", "partition": [["n2"]]},
+    ]
     return end_ms, scenario | {"parameters": {"relays": True, "polls": True}, "faults": faults}
 
 
