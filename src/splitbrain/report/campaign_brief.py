@@ -126,8 +126,8 @@ def _verdicts(summary: Summary) -> Iterator[str]:
         rows.append(_row(label, text, "violated"))
     yield from first_few(rows, _MAX_ROWS, "kinds of failure")
     counts = summary["verdicts"]
-    if counts["ok"]:
-        checks = "" if summary["failures"] else _names([*summary.get("evaluated", ())])
+    if counts["ok"] and not summary["failures"]:
+        checks = _names([*summary.get("evaluated", ())])
         yield from _row("ok", pluralize(counts["ok"], "seed") + (checks and f": {checks}"), "ok")
     reasons = [f"{format_seeds(reason, 3)}: {reason['why']}" for reason in summary["unknown"]]
     yield from first_few([_row("unknown", one, "unknown") for one in reasons], _MAX_ROWS, "reasons")
