@@ -167,7 +167,8 @@ class CounterDetector:
     @sb.on(Counters)
     def merge(self, ctx, src, m):
         for peer, counter in zip(self.members, m.by_position, strict=True):
-            if (self.relays or peer == src) and counter > self.counters.get(peer, 0):
+            is_news = peer != self.me and counter > self.counters.get(peer, 0)
+            if is_news and (self.relays or peer == src):
                 self.counters = self.counters.set(peer, counter)
                 self.renew(ctx, peer)
                 if peer in self.suspected:
@@ -201,6 +202,16 @@ def polled_relays(rng):
         {"at": f"{rng.randrange(300, 500)}ms", "partition": [["n2"]]},
     ]
     return end_ms, scenario | {"parameters": {"relays": True, "polls": True}, "faults": faults}
+
+
+def forgotten_counter(rng):
+    """A member counts from zero again, so the others take its heartbeats for stale."""
+    end_ms, scenario = detector(rng)
+    faults = [
+        {"at": "900ms", "for": "10ms", "crash": "n1"},
+        {"at": "905ms", "disk": "n1", "fault": "wipe"},
+    ]
+    return end_ms, scenario | {"nodes": 3, "parameters": {"relays": True}, "faults": faults}
 
 
 # -- gossip, in which a rumor may travel as a code ----------------------------------------------

@@ -378,6 +378,7 @@ PROGRESS = {"progress": {"bound": "500ms", "from": "400ms"}}
 OWN_CHECKS = [
     (own.commit, NEVER_BLOCKS[0], 80),
     (own.detector, "strong-accuracy", 30),
+    (own.forgotten_counter, "strong-accuracy", 2),
     (own.polled_relays, "strong-accuracy", 12),
     (own.detector, {"eventual-strong-accuracy": {"bound": "1ms"}}, 4),
     (own.gossip, {"delivered-to-all": {"bound": "300ms"}}, 12),
@@ -397,6 +398,7 @@ def test_causes_agree_with_the_trace_if_messages_name_nothing():
         *(("rumor", why) for why in ("not sent", "last message")),
         *(("majority", why) for why in ("down", "split", "deaf leader", "disks")),
         *(("client", "down"), ("client", "silent"), ("counting", "down")),
+        ("gap", "relayed and ignored"),
         ("still suspects", "last message"),
     }
 

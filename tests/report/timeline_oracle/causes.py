@@ -124,8 +124,15 @@ def check_relayed_gap(run, whole, match, timeout_us):
     closed_us = next((event["t"] for event in news if event["id"] > step["id"]), whole.now)
     assert last.get("src") == relay and is_span(gap, [closed_us - last["t"]])
     assert is_span(timeout, [timeout_us])
+    arrived = [one for one in sent(run, (peer, node)) if fate_of(one) == "arrived"]
+    if ignored := [one for one in arrived if last["id"] < one[3]["id"] < step["id"]]:
+        latest = max(ignored, key=lambda one: one[3]["id"])
+        rest = check_message(stall.removeprefix("the last message, "), latest)
+        assert rest == " and did not renew the timer"
+        return "relayed and ignored"
     if stall:
         check_stall(run, stall, last["t"])
+    return "relayed"
 
 
 def check_majority(run, text, since_us):
@@ -274,6 +281,5 @@ def check_cause(run, whole, text, tx=None, timeout_us=None, invoked_us=None):
     pattern = rf"(\w+) accepted no news of (\w+) for ({TIME}) in all"
     pattern += rf"(?: \(the last came from (\w+)\))?, and its timeout was ({TIME})(?:; (.*))?"
     if match := re.fullmatch(pattern, text):
-        check_relayed_gap(run, whole, match, timeout_us)
-        return "gap", "relayed", True
+        return "gap", check_relayed_gap(run, whole, match, timeout_us), True
     return "gap", check_gap(run, whole, text, timeout_us), True

@@ -85,7 +85,11 @@ def _explain_relayed_gap(
     text = f"{node} accepted no news of {peer} for {duration(gap_us)} in all"
     if "src" in heard:
         text += f" (the last came from {heard['src']})"
-    found = _find_stall(past, usage, (peer, node), heard["t"]) or Finding("", "")
+    found = (
+        _find_ignored_message(past, step, heard, peer)
+        or _find_stall(past, usage, (peer, node), heard["t"])
+        or Finding("", "")
+    )
     return _false_suspicion(node, peer, text, found, gap_us, timeout_us)
 
 
@@ -143,14 +147,8 @@ def _explain_gap(
 ) -> Finding:
     """Say what became of the peer's messages that followed the last one that was heard."""
     node, first = step["node"], heard["cause"] + 1 if "src" in heard else heard["id"]
-    # A later message may have arrived without renewing the timer, as a duplicate or out of order.
-    for one in past.backwards(peer, heard["id"] + 1):
-        is_arrival = (one["kind"], one["node"], one.get("src")) == ("message", node, peer)
-        if is_arrival and one["id"] < step["id"]:
-            found = Sent(past.events[one["cause"]], node, one["value"], one).describe()
-            return found._replace(
-                text=f"the last message, {found.text} and did not renew the timer"
-            )
+    if ignored := _find_ignored_message(past, step, heard, peer):
+        return ignored
     sent = [*past.between(peer, node, first)]
     # What arrives in the same microsecond as the timer, but after it, is late too.
     sent = [
@@ -173,6 +171,18 @@ def _explain_gap(
     if found.reason == "in-transit" and (stall := _find_stall(past, usage, (node,), heard["t"])):
         return stall._replace(text=f"{text}, and {stall.text}")
     return found._replace(text=text)
+
+
+def _find_ignored_message(past: Past, step: Event, heard: Event, peer: str) -> Finding | None:
+    """Find the peer's last message that arrived during the gap, and was taken for stale."""
+    node = step["node"]
+    for one in past.backwards(peer, heard["id"] + 1):
+        is_arrival = (one["kind"], one["node"], one.get("src")) == ("message", node, peer)
+        if is_arrival and one["id"] < step["id"]:
+            found = Sent(past.events[one["cause"]], node, one["value"], one).describe()
+            text = f"the last message, {found.text} and did not renew the timer"
+            return found._replace(text=text)
+    return None
 
 
 def _find_stall(
