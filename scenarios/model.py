@@ -16,7 +16,7 @@ from splitbrain.sim.cluster.inbox_limit import InboxLimit
 from splitbrain.sim.faults.ending_loss import parse_loss_until
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
-from splitbrain.sim.faults.plan import Plan, serialize_plan
+from splitbrain.sim.faults.plan import Plan, serialize_entries, serialize_plan
 from splitbrain.sim.links.latency import Latency
 from splitbrain.sim.links.links import link_mapping
 from splitbrain.sim.topology.topology import DOMAINS, Topology
@@ -104,6 +104,7 @@ class Scenario:
         simpy: The SimPy processes that run beside the nodes, as ``module:function``.
         release: The release whose defaults and random draws apply. It is an earlier one only for
             a scenario that such a release stored with a run or a campaign.
+        loss_until_us: Internal. The time of a plain ``loss_until``.
     """
 
     name: str
@@ -141,6 +142,7 @@ class Scenario:
     from_auto_nemesis: bool = False
     simpy: tuple[str, ...] = ()
     release: Release = CURRENT
+    loss_until_us: int | None = field(default=None, repr=False, compare=False)
 
     def for_seed(self, seed: int) -> Scenario:
         """Return the concrete scenario to run with ``seed``.
@@ -161,11 +163,34 @@ class Scenario:
         """Write a loss that ends as its fault, which the shrinker and a playground can edit."""
         if (end := self.raw.get(LOSS_UNTIL)) is None:
             return self
-        raw = {key: value for key, value in self.raw.items() if key != LOSS_UNTIL}
+        raw = dict(self.raw)
+        if self.link_losses_end_us is None:  # else those losses, which are no fault, need the key
+            del raw[LOSS_UNTIL]
         link = link_mapping(raw.get("link"))
         if parse_loss_until(end, parse_probability(link.pop("loss", 0))):
-            raw |= {"link": link, "faults": serialize_plan(self.faults)}
+            raw |= {"link": link, "faults": self.serialize_faults()}
         return replace(self, raw=raw)
+
+    def serialize_faults(self, *added: Fault) -> list[Any]:
+        """Internal. Return the key ``faults`` for the scenario's faults and some more."""
+        plan = Plan((*self.faults, *added))
+        if self.release.keeps_repeating_entries:
+            # Written out, each repetition would need an effect of its own.
+            return serialize_entries(plan)
+        return serialize_plan(plan)
+
+    @property
+    def link_losses_end_us(self) -> int | None:
+        """Internal. When ``loss_until`` ends a burst or a loss in ``topology``, if it does."""
+        if self.loss_until_us is None or not self.release.ends_all_losses:
+            return None
+        is_lossy = any(link.loss or link.burst for link in self.topology.configured_links())
+        return self.loss_until_us if is_lossy else None
+
+    @property
+    def has_generated_faults(self) -> bool:
+        """Internal. Whether ``nemesis: auto`` wrote this scenario, or the file that it is from."""
+        return self.time_scale_us is not None and any(fault.optional for fault in self.faults)
 
     @property
     def has_optional_faults(self) -> bool:

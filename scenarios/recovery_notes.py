@@ -9,7 +9,6 @@ from typing import Literal, NamedTuple
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.scenarios.checks import recovers
-from splitbrain.scenarios.checks.checker_inputs import fault_ends, is_part_of_network
 from splitbrain.scenarios.checks.client_queues import answerable_calls
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.histories import operations_of
@@ -40,11 +39,10 @@ def recovery_notes(run: RunResult) -> tuple[str, ...]:
     has_finding = any(name == recovers.NAME and found != "ok" for name, found in run.checks)
     if has_finding or run.verdict.verdict == "violated" or not recovers.is_enabled(run.scenario):
         return ()
-    acted = {usage.index for usage in run.usage if usage.touched}
     times_us = [
-        fault.at_us if end_us is None or end_us > run.end_us else end_us
-        for index, fault, end_us in fault_ends(run)
-        if index in acted and not is_part_of_network(fault)
+        record.began_us if record.over_us is None or record.over_us > run.end_us else record.over_us
+        for record in run.fault_records
+        if record.disturbed and not record.fault.is_background
     ]
     if not times_us or not (calls := operations_of(run)):
         return ()

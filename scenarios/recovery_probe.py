@@ -24,7 +24,6 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol
 
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.checks import recovers
-from splitbrain.scenarios.checks.checker_inputs import is_part_of_network
 from splitbrain.scenarios.checks.registry import evaluate_checks
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation, error_kind
 from splitbrain.scenarios.model import Scenario
@@ -322,11 +321,11 @@ def _bare(scenario: Scenario) -> Scenario:
 
 
 def without_faults(run: RunResult) -> tuple[Scenario, Plan]:
-    """Return a run's scenario without checks, and only the faults that are part of the network."""
+    """Return a run's scenario without checks, and only its background faults."""
     bare = _bare(run.scenario)
     if any(usage.is_injected and not usage.is_repetition for usage in run.usage):
         bare = replace(bare, simpy=())
-    return bare, Plan(tuple(filter(is_part_of_network, run.initial_plan)))
+    return bare, Plan(tuple(fault for fault in run.initial_plan if fault.is_background))
 
 
 @contextmanager

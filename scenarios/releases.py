@@ -177,6 +177,32 @@ class Release(NamedTuple):
         """Whether Paxos Commit's acceptors report every ballot to the coordinator too."""
         return self >= (0, 7)
 
+    @property
+    def recovers_from_actual_end(self) -> bool:
+        """Whether ``recovers`` counts from when the faults were over, and not from their plan."""
+        return self >= (0, 8)
+
+    @property
+    def ends_all_losses(self) -> bool:
+        """Whether a plain ``loss_until`` also ends bursts, and the losses in ``topology``."""
+        return self >= (0, 8)
+
+    @property
+    def keeps_repeating_entries(self) -> bool:
+        """Whether a repeating fault stays one entry when faults are added to the scenario's list.
+
+        Its repetitions then come after the added faults, in the plan and within one instant.
+        """
+        return self >= (0, 8)
+
+    @property
+    def checks_retries_only_if_generated(self) -> bool:
+        """Whether ``progress`` covers retried operations only under the faults of ``auto``.
+
+        Otherwise any ``optional`` fault is taken for one of those.
+        """
+        return self >= (0, 8)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

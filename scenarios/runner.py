@@ -51,6 +51,7 @@ from splitbrain.sim.cluster.clocks import NodeClock
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.cluster.recorder import Recorder
 from splitbrain.sim.faults.describe import describe_for_trace
+from splitbrain.sim.faults.ending_loss import end_link_losses
 from splitbrain.sim.faults.faults import Fault, Pause, Slow
 from splitbrain.sim.faults.inject import Injector
 from splitbrain.sim.faults.nemesis import ENDINGS, draw_future_faults, draw_plan
@@ -272,6 +273,8 @@ def begin(
         target_rules=target_rules(scenario, partial(_latest_coordinator, observations)),
     )
     injector.triggers.interrupts_backlog = scenario.release.triggers_interrupt_backlog
+    if (loss_end_us := scenario.link_losses_end_us) is not None:
+        end_link_losses(cluster, loss_end_us)
     start_admin_commands(cluster, scenario)
     attached = attach(cluster, scenario)
     if scenario.sometimes:

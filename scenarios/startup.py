@@ -23,7 +23,6 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.roles import LoggedRoles
-from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.programs.command.keys import CommandKeys
 from splitbrain.sim.programs.lifecycle import AsyncioNode, LinkUsage, ProgramNode
@@ -31,7 +30,6 @@ from splitbrain.sim.programs.start_order import StartOrder
 from splitbrain.sim.units import format_duration
 
 _MIN_RESTART_US = 5 * SECOND
-_NETWORK_FAULTS = (f.Partition, f.Link, f.Hold, f.OneMessage)
 
 
 def order_starts(cluster: Cluster, scenario: Scenario) -> None:
@@ -127,7 +125,7 @@ def report_unused_network(run: RunResult) -> None:
         return
     link = run.scenario.topology.common_link_spec
     is_unreliable = link and (link.loss or link.burst or link.duplicate or link.corrupt)
-    if is_unreliable or any(isinstance(one, _NETWORK_FAULTS) for one in run.plan):
+    if is_unreliable or any(fault.affects == "network" for fault in run.plan):
         run.cluster.warnings.append(
             "no message crossed a link, so the network's faults tested nothing. Traffic within one "
             "node is always reliable; if a program starts several servers, give each its own node"

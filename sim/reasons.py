@@ -14,6 +14,9 @@ EXITED = "the command exited with status "
 SIGTERM = "the command gets SIGTERM"
 START_DELAY = "the node is down until its start_delay"
 
+RANDOM_LOSSES = ("loss", "burst loss")
+"""The kinds of drop that a link's ``loss`` and ``burst`` cause."""
+
 _DROP = re.compile(r"(.*?)(?: \((?:fault \()?(\d+)\)+)?", re.DOTALL)
 _DEAD_RELAY = re.compile(r"relay (.+) down")
 _MESSAGES_OUT = re.compile(r"(\d+) messages out")

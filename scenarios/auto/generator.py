@@ -23,7 +23,6 @@ from splitbrain.scenarios.reading.drawn_configurations import keep_replaced, rea
 from splitbrain.scenarios.runner import with_drawn_pause_order, with_interleaving
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.sim.faults.faults import Pause
-from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.links.links import link_mapping
 from splitbrain.sim.rng import Streams
 from splitbrain.sim.units import format_duration
@@ -103,7 +102,7 @@ class AutoSettings:
             **load.to_value(),
             **({"clocks": clocks} if clocks else {}),
             "time_scale": format_duration(scale_us),
-            "faults": serialize_plan(Plan((*scenario.faults, *faults))),
+            "faults": scenario.serialize_faults(*faults),
             "duration": format_duration(line.duration_us),
         }
 

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
+from splitbrain.sim.check.availability import first_fault_us
 from splitbrain.sim.check.linearizable.activity import OBSERVED
 from splitbrain.sim.history.errors import HistoryError
 from splitbrain.sim.history.from_simulation import call_to_op_key_value
@@ -98,7 +99,7 @@ def _answers(run: RunResult) -> list[tuple[int, int]]:
     if not successes or checks_history(run.checks):
         return successes
     from_us = min(end for _, end in successes)
-    until_us = min((usage.start_time_us for usage in run.usage if usage.touched), default=0)
+    until_us = first_fault_us(run.fault_records) or 0
     refusals = [
         (one.invoked_us, one.completed_us or 0, repr(one.outcome.value))
         for one in run.history

@@ -1,4 +1,4 @@
-"""Convert a run's observations and faults into the records that checkers take as input.
+"""Convert a run's observations into the records that checkers take as input.
 
 Failure detectors emit ``Suspect(detector, peer)`` and ``Trust(detector, peer)``. These are matched
 by kind, so any protocol that emits them can be checked.
@@ -9,18 +9,19 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from copy import copy
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.contract import declaration_of, field_of
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.checks.deadlines import stable_from as stable_from
 from splitbrain.sim.check.node_stops import collect_stops, spans_by_node
 from splitbrain.sim.check.rumors import Rumor, collect_rumors
 from splitbrain.sim.check.stream import NodeEvent, Record
 from splitbrain.sim.check.suspicion_timeline import PairRecord, Span
 from splitbrain.sim.check.suspicions import DetectorOutput, collect_detector_outputs
-from splitbrain.sim.faults import faults as f
 from splitbrain.sim.programs.output import UntracedDetails
 
 if TYPE_CHECKING:
@@ -149,9 +150,12 @@ def pair_records(
         monitored = _monitored(run, process, name) if silent else ()
         return dict.fromkeys((*monitored, *named.get((name, monitor), ())))
 
+    pauses = pause_times(run)
+
     def record(name: str, monitor: NodeId, target: NodeId) -> PairRecord:
         outputs = sorted([*resets[monitor], *changes.get((name, monitor, target), ())])
-        return _record(run, monitor, target, outputs, downs, boots, start_us)
+        pair = _record(run, monitor, target, outputs, downs, boots, start_us)
+        return replace(pair, monitor_pauses=tuple(pauses[monitor])) if pauses[monitor] else pair
 
     return {
         name: [
@@ -314,118 +318,6 @@ def correct_nodes(run: RunResult) -> list[NodeId]:
     return [node for node in run.scenario.nodes if node not in run.cluster.byzantine]
 
 
-def stable_from(run: RunResult) -> int:
-    """Return the time (µs) at which the last fault ends. Liveness deadlines start at this time.
-
-    A permanent crash counts as ending immediately, and so does a lasting loss, delay or drift. A
-    partition, pause or similar fault without a duration lasts until it is explicitly ended, or else
-    until the end of the run. For a fault that is triggered by an event, the times observed in the
-    run are used. A fault that duplicates messages lasts until the last duplicate can arrive, and an
-    optional link fault until the last delayed message can: whoever chose the bounds did not know
-    its delays.
-    """
-    ends = (
-        end_us + (_longest_added_delay(one) if one.optional and isinstance(one, f.Link) else 0)
-        for one, end_us in _fault_ends(run)
-    )
-    return max(ends, default=run.startup_us)
-
-
 def pause_times(run: RunResult) -> dict[NodeId, list[Span]]:
     """Return the intervals during which each node was paused."""
     return _stop_times(run, "pause")
-
-
-def disturbances(run: RunResult) -> list[Span]:
-    """Return when each fault other than a crash or pause could affect the nodes."""
-    return [
-        (fault.at_us, end_us + _longest_added_delay(fault))
-        for fault, end_us in _fault_ends(run)
-        if not isinstance(fault, (f.Crash, f.CrashLoop, f.Recover, f.Restart, f.Pause, f.Resume))
-    ]
-
-
-def _longest_added_delay(fault: f.Fault) -> int:
-    if isinstance(fault, f.Link):
-        reordered = bool(fault.reorder) + bool(fault.duplicate and not fault.duplicate_us)
-        return fault.delay_us + fault.jitter_us + reordered * fault.reorder_us
-    return fault.by_us if isinstance(fault, f.OneMessage) else 0
-
-
-def fault_ends(run: RunResult) -> Iterator[tuple[int, f.Fault, int | None]]:
-    """Yield the index and end time of each fault that was not left waiting for its trigger.
-
-    The time is None if the fault never ends. A listed fault that `is_part_of_network` ends as it
-    starts. A generated one does not, because whoever chose the bounds did not choose that network.
-    """
-    fired = {usage.index: usage.fired for usage in run.usage if usage.fired is not None}
-    timed = [fired.get(at, fault) for at, fault in enumerate(run.plan.faults)]
-    plan = [fault for fault in timed if fault.after is None]
-    ends = {usage.index: usage.used_up_us for usage in run.usage if usage.used_up_us is not None}
-    for at, fault in enumerate(timed):
-        if fault.after is None and at in ends:
-            yield at, fault, ends[at] + getattr(fault, "by_us", 0)
-        elif fault.after is None and _is_never_resumed(run, at, fault):
-            yield at, fault, None
-        elif fault.after is None:
-            is_lasting = (
-                is_part_of_network(fault) and run.plan.faults[at] in run.scenario.faults.faults
-            )
-            yield at, fault, fault.at_us if is_lasting else _fault_end(fault, plan)
-
-
-def _is_never_resumed(run: RunResult, index: int, fault: f.Fault) -> bool:
-    """Return whether a pause without a duration still holds some node when the run ends.
-
-    A ``resume`` can miss a paused node: the target ``all``, for example, does not include clients.
-    """
-    if not isinstance(fault, f.Pause) or fault.until_us is not None:
-        return False
-    resumes = [one.fault_with_actual_times for one in run.usage if isinstance(one.fault, f.Resume)]
-    if any(one and one.at_us >= run.end_us for one in resumes):  # it is still to come
-        return False
-    paused = [node for usage in run.usage if usage.index == index for node in usage.targets]
-    spans = (span for node, some in pause_times(run).items() if node in paused for span in some)
-    return any(start_us <= fault.at_us and end_us > run.end_us for start_us, end_us in spans)
-
-
-def is_part_of_network(fault: f.Fault) -> bool:
-    """Return whether a fault is a lasting loss, delay or drift, like the scenario's ``link``.
-
-    Messages still arrive and nodes still act under such a fault, so liveness can be demanded.
-    """
-    if fault.until_us is not None:
-        return False
-    if isinstance(fault, f.Link):
-        return max(fault.loss, fault.corrupt) < 1
-    if isinstance(fault, f.Disk):
-        return fault.kind == "slow"
-    return isinstance(fault, (f.Slow, f.ClockDrift, f.ClockOffset))
-
-
-def _fault_ends(run: RunResult) -> Iterator[tuple[f.Fault, int]]:
-    for _, fault, end_us in fault_ends(run):
-        yield fault, run.end_us if end_us is None else end_us
-
-
-def _fault_end(fault: f.Fault, plan: Sequence[f.Fault]) -> int | None:
-    if fault.until_us is not None:
-        return fault.until_us + (fault.duplicate_us if isinstance(fault, f.Link) else 0)
-    if isinstance(fault, _INSTANT_FAULTS) or (
-        isinstance(fault, f.Disk) and fault.kind in _INSTANT_DISK_FAULTS
-    ):
-        return fault.at_us
-    if isinstance(fault, f.OneMessage) and fault.in_flight:
-        return fault.at_us + fault.by_us
-    opposite = {f.Pause: f.Resume, f.Hold: f.Release}.get(type(fault))
-    ends = [
-        x.at_us for x in plan if opposite and isinstance(x, opposite) and x.at_us >= fault.at_us
-    ]
-    return min(ends, default=None)
-
-
-_INSTANT_FAULTS = (
-    *(f.Crash, f.Recover, f.Restart, f.Resume, f.Fire),
-    *(f.Release, f.Reset, f.ClockStep, f.Twin),
-)
-_INSTANT_DISK_FAULTS = ("wipe", "corrupt")

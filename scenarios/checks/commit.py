@@ -60,7 +60,8 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     # A program emits no observations of its own, so `watch` reads the decisions from its state.
     is_watched = "decisions" in run.scenario.kinds.watched
     found = collect_transactions(run.stream, run.cluster.byzantine, needs_began=not is_watched)
-    failure_free = not run.plan.faults and not run.cluster.network.drop_counts_by_reason()
+    is_disturbed = any(record.disturbed for record in run.fault_records)
+    failure_free = not is_disturbed and not run.cluster.network.drop_counts_by_reason()
     evidence = Evidence(*OBLIGATIONS)
     if is_watched:
         failure_free = False

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import join_with_and
-from splitbrain.scenarios.checks.checker_inputs import fault_ends, stable_from
+from splitbrain.scenarios.checks.deadlines import awaited_faults, stable_from
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.check.result import Result, Unknown
@@ -57,12 +57,13 @@ def with_deadline_advice(
 
 def describe_unending_faults(run: RunResult) -> str:
     """Name the faults that keep every liveness deadline from starting, or return ""."""
-    texts = [
-        f"the {_noun(fault)} at {format_duration(fault.at_us)} never "
-        + ("heals" if isinstance(fault, (f.Partition, f.Link)) else "ends")
-        for _, fault, end_us in fault_ends(run)
-        if end_us is None
-    ]
+    texts = []
+    for record in awaited_faults(run):
+        if record.over_us is None:
+            fault, began = record.fault, format_duration(record.began_us)
+            verb = "heals" if isinstance(fault, f.Partition | f.Link) else "ends"
+            noun = "total loss" if isinstance(fault, f.Link) and fault.loss >= 1 else fault.noun
+            texts.append(f"the {noun} at {began} never {verb}")
     return join_with_and(texts) if texts else ""
 
 
@@ -75,13 +76,14 @@ def settings_to_reach(run: RunResult, due_us: int, bound_us: int | None) -> dict
     scenario, settings = run.scenario, dict[str, str]()
     nemesis = scenario.nemesis if isinstance(scenario.nemesis, NemesisSpec) else None
     if bound_us is not None:
-        unending = [(index, fault) for index, fault, end_us in fault_ends(run) if end_us is None]
-        ends = [end_us for *_, end_us in fault_ends(run) if end_us is not None]
-        for index, fault in unending:
-            if index < len(scenario.faults.faults):
-                for_us = round_up((run.end_us - fault.at_us) // 4, digits=1)
-                settings[f"faults.{index}.for"] = format_duration(for_us)
-                ends.append(fault.at_us + for_us)
+        records = awaited_faults(run)
+        unending = [record for record in records if record.over_us is None]
+        ends = [record.over_us for record in records if record.over_us is not None]
+        for record in unending:
+            if record.index < len(scenario.faults.faults):
+                for_us = round_up((run.end_us - record.began_us) // 4, digits=1)
+                settings[f"faults.{record.index}.for"] = format_duration(for_us)
+                ends.append(record.began_us + for_us + record.fault.longest_delay_us)
             elif nemesis:
                 settings["nemesis.mode"] = "liveness"
                 ends.append(run.startup_us + nemesis.latest_fault_end_us)
@@ -98,9 +100,8 @@ def settings_to_reach(run: RunResult, due_us: int, bound_us: int | None) -> dict
             count = count if "message" in entry else entry.get("times", count)
             if count == "all" and "after" in entry:
                 key = "repeat" if "repeat" in entry else "times"
-                first = scenario.faults.faults[index]
-                again = replace(first, after=first.after and replace(first.after, repeat=1, skip=0))
-                fired = sum(one.is_repetition and one.fault == again for one in run.usage)
+                first = run.usage[index]
+                fired = sum(usage.first_repetition is first for usage in run.usage)
                 settings[f"faults.{index}.{key}"] = str(1 + fired)
             elif count == "all" and "until" not in entry:
                 settings[f"faults.{index}.until"] = format_duration(scenario.duration_us)
@@ -115,13 +116,6 @@ def settings_to_reach(run: RunResult, due_us: int, bound_us: int | None) -> dict
 
 def _listed(settings: Mapping[str, str]) -> str:
     return join_with_and([f"`{path}: {value}`" for path, value in settings.items()])
-
-
-def _noun(fault: f.Fault) -> str:
-    if isinstance(fault, f.Link) and fault.loss >= 1:
-        return "total loss"
-    keyword = f.NAMES[type(fault)]
-    return keyword if isinstance(fault, (f.Partition, f.Pause)) else f"`{keyword}` fault"
 
 
 def round_up(time_us: int, digits: int) -> int:

@@ -9,16 +9,17 @@ from typing import TYPE_CHECKING
 from splitbrain.scenarios.checks.checker_inputs import (
     correct_nodes,
     describe_stray_output,
-    disturbances,
     pair_records,
     pause_times,
 )
+from splitbrain.scenarios.checks.deadlines import disturbances
 from splitbrain.scenarios.checks.definition import Checker, Parameters
 from splitbrain.sim.check import detector_timing
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Ok, Result, Unknown, Violated
 from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.check.suspicion_timeline import PairRecord
+from splitbrain.sim.node_lists import format_nodes
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -48,7 +49,8 @@ def per_detector(
             elif isinstance(found, Violated):
                 results[name] = _with_crash_events(found, run)
             else:
-                results[name] = _with_scope(found, run, records[name])
+                scoped = _with_scope(found, run, records[name])
+                results[name] = _with_paused_monitors(scoped, records[name])
         return results if len(records) > 1 else results.popitem()[1]
 
     return checker
@@ -91,6 +93,24 @@ def _with_scope(found: Ok | Unknown, run: RunResult, records: Sequence[PairRecor
     if unmonitored:
         why += f"; not tested: {describe_unmonitored(unmonitored)}"
     return replace(found, why=why, evidence=facts)
+
+
+def _with_paused_monitors(found: Result, records: Sequence[PairRecord]) -> Result:
+    """Add to a result that it demands nothing more of a monitor that never resumes."""
+    paused = dict.fromkeys(
+        record.monitor
+        for record in records
+        if any(resumed_us > record.end_us for _, resumed_us in record.monitor_pauses)
+    )
+    if not paused:
+        return found
+    verb = "is" if len(paused) == 1 else "are"
+    untested = f"not tested: the detector of {format_nodes(paused)}, which {verb} paused for good"
+    if isinstance(found, Ok):
+        return replace(found, evidence={**found.facts(), "caveat": untested})
+    if isinstance(found, Unknown) and found.vacuous:
+        return replace(found, why=f"{untested}; give the pause an end")
+    return found
 
 
 def describe_unmonitored(nodes: Sequence[str]) -> str:

@@ -215,7 +215,7 @@ def _operations(run: RunResult) -> dict[str, Any]:
     lifecycle = run.cluster.lifecycle
     counted = discount_client_pauses(operations_of(run), lifecycle, {*run.scenario.nodes})
     served = to_client_operations(counted, lifecycle)
-    threshold_us, fault_us = run.scenario.unavailable_after_us, first_fault_us(run.usage)
+    threshold_us, fault_us = run.scenario.unavailable_after_us, first_fault_us(run.fault_records)
     gaps = find_outages(served, run.end_us, threshold_us, first_fault_us=fault_us).to_json()
     return {
         **summarize_operations(to_client_operations(run.history, lifecycle)),

@@ -16,23 +16,21 @@ from dataclasses import dataclass, replace
 from statistics import fmean
 from typing import TYPE_CHECKING
 
-from splitbrain.scenarios.checks.checker_inputs import (
-    crashed_nodes,
-    fault_ends,
-    is_part_of_network,
-    stable_from,
-)
+from splitbrain.scenarios.checks.checker_inputs import crashed_nodes
 from splitbrain.scenarios.checks.client_queues import answerable_calls, sending_times
 from splitbrain.scenarios.checks.deadline_advice import describe_unending_faults
+from splitbrain.scenarios.checks.deadlines import awaited_faults, written_end_us
 from splitbrain.scenarios.checks.failed_operations import describe_failures, has_succeeded
+from splitbrain.scenarios.checks.planned_ends import planned_healing_us
 from splitbrain.scenarios.process.client_settings import ClientSettings
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 from splitbrain.scenarios.runs.result import SERVICE_RESUMES
 from splitbrain.scenarios.traffic.schedule import ClientLoops
+from splitbrain.sim.check.availability import first_fault_us
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
-from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
+from splitbrain.sim.faults.records import FaultRecord
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import FieldError
 
@@ -356,18 +354,29 @@ def default_bound_us(scenario: Scenario) -> int:
 
 
 def healed_at(run: RunResult) -> int | None:
-    """Return when the last fault ended, or None if none had an effect or one has not ended."""
-    effective = [usage.fired or usage.fault for usage in run.usage if usage.touched]
-    if not run.cluster.startup.is_complete or all(map(is_part_of_network, effective)):
+    """Return when the last fault was over, or None if none had an effect or one has not ended.
+
+    The time lies after the end of the run if a delayed message is still on its way then.
+    """
+    if not run.cluster.startup.is_complete:
         return None
-    if any(_is_permanent(run, fault) for fault in effective):
+    if not run.scenario.release.recovers_from_actual_end:
+        healed_us = planned_healing_us(run)
+        return healed_us if _is_within_run(run, healed_us) else None
+    # An extension may stop before an idle fault begins, so faults yet to come do not count here.
+    records = [record for record in awaited_faults(run) if record.disturbed]
+    if all(record.fault.is_background for record in records):
         return None
-    if any(end_us is None for *_, end_us in fault_ends(run)):
-        return None
-    healed_us = stable_from(run)
-    if healed_us == run.end_us and run.scenario.release.judges_end_of_recovery:
-        return healed_us
-    return healed_us if healed_us < run.end_us else None
+    for record in records:
+        if not _is_within_run(run, written_end_us(record)) or _is_permanent(run, record):
+            return None
+    return max(record.over_us or 0 for record in records)
+
+
+def _is_within_run(run: RunResult, end_us: int | None) -> bool:
+    if end_us == run.end_us:
+        return run.scenario.release.judges_end_of_recovery
+    return end_us is not None and end_us < run.end_us
 
 
 def _is_always_refused(run: RunResult, kind: type) -> bool:
@@ -376,16 +385,15 @@ def _is_always_refused(run: RunResult, kind: type) -> bool:
     This stands in for the run without faults where a run cannot be extended.
     """
     calls = [call for call in run.history if type(call.call) is kind and call.outcome]
-    first_us = min(usage.start_time_us for usage in run.usage if usage.touched)
+    first_us = first_fault_us(run.fault_records) or 0
     has_failed_early = any((call.completed_us or 0) < first_us for call in calls)
     return has_failed_early and not any(map(has_succeeded, calls))
 
 
-def _is_permanent(run: RunResult, fault: f.Fault) -> bool:
-    if isinstance(fault, f.Crash) and fault.until_us is None:  # a `recover` may have ended it
-        return bool(crashed_nodes(run))
-    is_erasure = isinstance(fault, f.Disk) and fault.kind in ("wipe", "corrupt")
-    return is_erasure or isinstance(fault, f.Twin)
+def _is_permanent(run: RunResult, record: FaultRecord) -> bool:
+    if record.left_down and not set(record.left_down).isdisjoint(crashed_nodes(run)):
+        return True
+    return record.fault.does_lasting_damage
 
 
 def check_recovers(run: RunResult, parameters: Parameters) -> Result | dict[str, Result]:

@@ -15,6 +15,7 @@ from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.command_inputs import lacks_watch_keys
 from splitbrain.scenarios.checks.contracts import evaluate_under
 from splitbrain.scenarios.checks.deadline_advice import with_deadline_advice
+from splitbrain.scenarios.checks.deadlines import evaluate_by_either_deadline
 from splitbrain.scenarios.checks.definition import Check, Parameters, display_name, monitor_key
 from splitbrain.scenarios.checks.failed_operations import with_failures
 from splitbrain.scenarios.checks.leadership import ROLE_MONITOR, RoleMonitor
@@ -137,6 +138,21 @@ def _withdraw_if_isolated(run: RunResult, result: Result) -> Result:
     return result
 
 
+def _evaluate(spec: CheckSpec, run: RunResult) -> list[tuple[str, Result]]:
+    """Evaluate one check. It has several results if it is about several detectors or rumors."""
+    evaluate = partial(CHECKS[spec.id].evaluate, run, _parameters(spec))
+    with run.cluster.wrap_timeout_and_exit_errors():
+        try:
+            outcome = check_under_contract(run, spec.id, evaluate)
+        except SearchDeferred:
+            if DEFERRAL not in spec.parameters:
+                raise
+            outcome = spec.parameters[DEFERRAL].record()
+    if isinstance(outcome, dict):
+        return [(str(CheckName(spec.id, about)), found) for about, found in outcome.items()]
+    return [(display_name(spec.id, spec.parameters), outcome)]
+
+
 def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
     """Evaluate the scenario's checks in order and return (name, result) pairs."""
     results: list[tuple[str, Result]] = []
@@ -149,19 +165,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
             results.append((display_name(spec.id, spec.parameters), undecided))
             bounds_us.append(0)
             continue
-        with run.cluster.wrap_timeout_and_exit_errors():
-            try:
-                outcome = check_under_contract(
-                    run, spec.id, partial(check.evaluate, run, _parameters(spec))
-                )
-            except SearchDeferred:
-                if DEFERRAL not in spec.parameters:
-                    raise
-                outcome = spec.parameters[DEFERRAL].record()
-        if isinstance(outcome, dict):
-            named = [(str(CheckName(spec.id, about)), found) for about, found in outcome.items()]
-        else:
-            named = [(display_name(spec.id, spec.parameters), outcome)]
+        named = evaluate_by_either_deadline(run, partial(_evaluate, spec))
         named = [(name, _withdraw_if_ambiguous(run, check, result)) for name, result in named]
         results += [(name, _withdraw_if_unread(check, result, unread)) for name, result in named]
         bounds_us += [_parameters(spec).get("bound_us") or 0] * (len(results) - len(bounds_us))

@@ -154,12 +154,9 @@ def _called_during(run: RunResult, condition: Mapping[str, Any]) -> int | None:
     If the condition sets an ``outcome``, the operation must also complete during the fault.
     """
     spans = [
-        (
-            usage.start_time_us,
-            run.end_us if (end := usage.fault_with_actual_times.until_us) is None else end,
-        )
-        for usage in run.usage
-        if usage.touched and f.NAMES[type(usage.fault)] == condition["during"]
+        (record.began_us, run.end_us if record.ended_us is None else record.ended_us)
+        for record in run.fault_records
+        if record.acted and f.NAMES[type(record.fault)] == condition["during"]
     ]
     return next(
         (

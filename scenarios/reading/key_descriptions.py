@@ -40,7 +40,7 @@ SCENARIO = {
     "simpy": "Generator functions that run as SimPy processes beside the cluster.",
     "release": "An earlier release whose defaults and random draws apply. splitbrain writes this "
     "key when it repeats what that release stored. Default: the installed release.",
-    "loss_until": "The time at which the `loss` of `link` ends. Default: never.",
+    "loss_until": "The time at which the `loss` and `burst` of all links end. Default: never.",
 }
 
 LINK = {

@@ -54,7 +54,7 @@ from splitbrain.scenarios.reading.scalar_fields import (
     parse_text,
     parse_title,
 )
-from splitbrain.scenarios.releases import CURRENT, parse_release
+from splitbrain.scenarios.releases import CURRENT, Release, parse_release
 from splitbrain.scenarios.runs.fault_targets import inferred_roles
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.custom_machines import servers_machine
@@ -62,7 +62,7 @@ from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.scenarios.traffic.parse import parse_node_traffic, parse_traffic
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.scenarios.traffic.workload import parse_workload
-from splitbrain.sim.faults.ending_loss import parse_loss_until
+from splitbrain.sim.faults.ending_loss import parse_loss_until, plain_loss_until_us
 from splitbrain.sim.faults.faults import Link
 from splitbrain.sim.faults.nemesis import draw_plan
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
@@ -153,7 +153,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
         roles=context.roles or (),
     )
     values["workload"] = fields.read_optional("workload", parse_calls, ())
-    values["faults"] = _read_faults(fields, context)
+    values["faults"] = _read_faults(fields, context, values["release"] or CURRENT)
     values["nemesis"] = _read_nemesis(fields, context)
     parse_model = partial(parse_assumptions, kinds=tuple(kinds.named if kinds else ()))
     values["assumptions"] = fields.read_optional("assumptions", parse_model, {})
@@ -171,6 +171,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
         mistake=raw.get("mistake"),
         raw=raw,
         source=source,
+        loss_until_us=plain_loss_until_us(raw.get(LOSS_UNTIL)),
         **values,
     )
 
@@ -436,7 +437,7 @@ def _fault_context(context: _ParseContext) -> FaultContext:
     )
 
 
-def _read_faults(fields: Fields, context: _ParseContext) -> Plan:
+def _read_faults(fields: Fields, context: _ParseContext, release: Release) -> Plan:
     if context.nodes is None:
         return Plan()
     before = len(fields.errors)
@@ -449,7 +450,11 @@ def _read_faults(fields: Fields, context: _ParseContext) -> Plan:
     # A scenario that was derived from a loaded one, as by `nemesis: auto`, lists the loss already.
     if context.loss is None or context.loss in plan.faults:
         return plan
-    return Plan((*plan, context.loss))
+    if not (plan and release.keeps_repeating_entries):
+        return Plan((*plan, context.loss))
+    # The loss is one more entry, and a plan has all entries before their repetitions.
+    n_entries = sum(fault.repeating_entry in (None, index) for index, fault in enumerate(plan))
+    return Plan((*plan.faults[:n_entries], context.loss, *plan.faults[n_entries:]))
 
 
 def _read_nemesis(fields: Fields, context: _ParseContext) -> NemesisSpec | Literal["auto"] | None:

@@ -23,6 +23,11 @@ from splitbrain.scenarios.runs.failed_admin_operations import (
     optional_operations,
     rejected_operations,
 )
+from splitbrain.scenarios.runs.fault_entries import (
+    FaultEntry,
+    group_by_entry,
+    with_idle_repetitions_optional,
+)
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
 from splitbrain.sim.check.evidence import CHECKS_HOLD, Evidence, combine_results
 from splitbrain.sim.check.invariants import probe_findings
@@ -33,6 +38,7 @@ from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.faults.inject import Usage
 from splitbrain.sim.faults.plan import Plan, describe, serialize_plan
+from splitbrain.sim.faults.records import FaultRecord, fault_records, idle_faults
 from splitbrain.sim.programs.output import UntracedDetails
 from splitbrain.sim.trace.read import Trace
 
@@ -129,8 +135,11 @@ class RunResult:
         It is ``plan`` without the faults that SimPy processes injected, since they will inject them
         again.
         """
+        return self._without_injected(self.plan)
+
+    def _without_injected(self, plan: Plan) -> Plan:
         injected = {usage.index for usage in self.usage if usage.is_injected}
-        return Plan(tuple(one for at, one in enumerate(self.plan) if at not in injected))
+        return Plan(tuple(one for at, one in enumerate(plan) if at not in injected))
 
     def topology_graph(self) -> nx.Graph[str]:
         """Return the network as a networkx graph, which a scenario accepts as its ``topology``.
@@ -220,14 +229,38 @@ class RunResult:
         return timeline(self)
 
     @property
-    def unused(self) -> list[Usage]:
-        """The scheduled faults that had no effect on any node or message."""
-        return [usage for usage in self.usage if not usage.touched]
+    def fault_records(self) -> list[FaultRecord]:
+        """Internal. Whether each fault acted, and when it began and was over."""
+        return fault_records(self.usage, self.cluster.lifecycle, self.end_us)
 
-    def _must_take_effect(self, usage: Usage) -> bool:
-        if usage.is_injected:
-            return not usage.fault.optional
-        return self.scenario.requires(usage.fault)
+    @property
+    def fault_entries(self) -> list[FaultEntry]:
+        """Internal. The faults, grouped by the entry of the plan that they came from."""
+        return group_by_entry(self.usage, self.unused, self.scenario.faults)
+
+    @property
+    def plan_to_write(self) -> Plan:
+        """Internal. The ``plan`` in a form that gives the same verdict once it is written out."""
+        return with_idle_repetitions_optional(self.plan, self.fault_entries)
+
+    @property
+    def initial_plan_to_write(self) -> Plan:
+        """Internal. The ``initial_plan`` in that form."""
+        return self._without_injected(self.plan_to_write)
+
+    @property
+    def unused(self) -> list[Usage]:
+        """The scheduled faults that had no effect on any node or message.
+
+        Each repetition of a fault is listed by itself.
+        """
+        return idle_faults(self.usage, self.fault_records)
+
+    def _idle_required_faults(self) -> list[Usage]:
+        """Return the first fault of each entry that had to act, and did not."""
+        if not self.scenario.faults and not any(usage.is_injected for usage in self.usage):
+            return []  # spare campaigns the records of their nemesis's faults
+        return [one.first for one in self.fault_entries if one.is_required and not one.acted]
 
     @property
     def verdict(self) -> Result:
@@ -237,7 +270,7 @@ class RunResult:
         meant to: a fault had no effect, some type of administrative operation never succeeded, or a
         program did not run as it would in reality. The nemesis's faults and those marked
         ``optional`` are exempt. If one has no effect, such as a crash of the leader when there is
-        none, it is only listed in ``unused``.
+        none, it is only listed in ``unused``. A fault that repeats needs an effect only once.
         """
         checks = combine_results(found for _, found in self.checks)
         evidence = Evidence()
@@ -245,7 +278,7 @@ class RunResult:
         for rule, reason in self.cluster.inconclusive.items():
             evidence.undecided(Obligation(rule, "runs"), reason)
         evidence.include(checks, CHECKS_HOLD)
-        if idle := [u for u in self.unused if self._must_take_effect(u)]:
+        if idle := self._idle_required_faults():
             faults = [describe(u.fault) + u.trigger_status_suffix for u in idle]
             which, each = ("a fault", "it") if len(idle) == 1 else (f"{len(idle):,} faults", "each")
             why = f"the checks hold, but {which} had no effect: {join_first(faults, 2, '; ')}"
@@ -294,6 +327,7 @@ class RunResult:
         findings = [finding.to_json() for finding in self.nondeterminism]
         messages = (*self.override_guesses, *self.setup_warnings, *self.cluster.warnings)
         warned = [{"message": message} for message in messages if message]
+        effects = {record.index: record.effects for record in self.fault_records}
         return {
             "schema": SCHEMA,
             "version": __version__,
@@ -313,12 +347,7 @@ class RunResult:
             **({"situations": self.situations} if self.situations else {}),
             **({"nondeterminism": findings} if findings else {}),
             **({"warnings": warned} if warned else {}),
-            "faults": [
-                {"fault": describe(u.fault), "touched": u.touched, "targets": list(u.targets)}
-                | ({"groups": [*map(list, u.groups)]} if u.groups else {})
-                | ({"triggered_us": u.fired and u.start_time_us} if u.fault.after else {})
-                for u in self.usage
-            ],
+            "faults": [_usage_to_json(one, effects.get(one.index, 0)) for one in self.usage],
             "unused_faults": [describe(usage.fault) for usage in self.unused],
             "refused_operations": [one.to_json() for one in self.refused],
             "simulated_us": self.end_us,
@@ -346,6 +375,19 @@ class RunResult:
         """Summarize the run in one line; the default dataclass repr would be far too long."""
         found = f"{self.verdict.verdict}, digest {self.digest}"
         return f"<RunResult {self.scenario.name} seed {self.seed}: {found}>"
+
+
+def _usage_to_json(usage: Usage, effects: int) -> dict[str, Any]:
+    data: dict[str, Any] = {
+        "fault": describe(usage.fault),
+        "touched": effects,
+        "targets": list(usage.targets),
+    }
+    if usage.groups:
+        data["groups"] = [list(group) for group in usage.groups]
+    if usage.fault.after:
+        data["triggered_us"] = usage.fired and usage.start_time_us
+    return data
 
 
 def header(scenario: Scenario, seed: int, plan: Plan) -> dict[str, Any]:

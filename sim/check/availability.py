@@ -117,11 +117,11 @@ class _Record(Protocol):
     outcome: Outcome | None
 
 
-class _Usage(Protocol):
+class _FaultRecord(Protocol):
     @property
-    def start_time_us(self) -> int: ...
+    def began_us(self) -> int: ...
     @property
-    def fault_with_actual_times(self) -> object: ...
+    def acted(self) -> bool: ...
 
 
 R = TypeVar("R", bound=_Record)
@@ -218,9 +218,9 @@ def latency_percentiles(operations: Iterable[ClientOperation]) -> dict[str, floa
 # -- gaps ---------------------------------------------------------------------------------------
 
 
-def first_fault_us(usage: Iterable[_Usage]) -> int | None:
-    """Return when the first of a run's faults began, or None if none did."""
-    return min((one.start_time_us for one in usage if one.fault_with_actual_times), default=None)
+def first_fault_us(faults: Iterable[_FaultRecord]) -> int | None:
+    """Return when the first fault that had an effect began, or None if none did."""
+    return min((fault.began_us for fault in faults if fault.acted), default=None)
 
 
 def find_outages(

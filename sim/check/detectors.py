@@ -7,7 +7,8 @@ fault), a property must hold until the run ends. The verdict is ``Unknown`` if t
 the deadline or exercises none of the check's properties.
 
 A process is *crashed* if it is down at the end of the run, and *correct* otherwise, even if it has
-recovered from crashes. A recovery of monitor or target gives the pair another ``bound_us``.
+recovered from crashes. A recovery of monitor or target gives the pair another ``bound_us``. So
+does a pause of the monitor that begins before the deadline, since a paused monitor takes no step.
 
 The checks are pure functions of the records they are given. Pass one record for every
 monitor-target pair of the run. Only these pairs are checked, with one exception: a crashed process
@@ -240,8 +241,10 @@ def _completeness_check(bound_us: int, stable_from_us: int | None) -> _RunChecke
         stable = crash if stable_from_us is None else stable_from_us
         # The target need not have booted: a node that crashes before its first step is crashed.
         since = max(crash, stable, *record.monitor_boots[:1])
+        status = f"crashed at {shown(crash)}"
+        check = partial(_check_output_after_deadline, record, True, status=status, since_us=crash)
         due = _convergence_deadline_us(record, since, bound_us)
-        return _check_output_after_deadline(record, True, due, f"crashed at {shown(crash)}", crash)
+        return _check_despite_pauses(record, due, bound_us, check)
 
     return check_run
 
@@ -254,11 +257,40 @@ def _eventual_accuracy_check(stable_from_us: int, bound_us: int) -> _RunChecker:
             return None
         since = max(stable_from_us, record.booted_us or 0)
         due = _convergence_deadline_us(record, since, bound_us)
-        if due == record.end_us:  # one moment proves nothing
-            return _Pending(record, due)
-        return _check_output_after_deadline(record, False, due, "is up")
+        return _check_despite_pauses(record, due, bound_us, partial(check_trust, record))
+
+    def check_trust(record: PairRecord, due_us: int) -> _PairResult:
+        if due_us == record.end_us:  # one moment proves nothing
+            return _Pending(record, due_us)
+        return _check_output_after_deadline(record, False, due_us, "is up")
 
     return partial(_check_pairs, check_pair)
+
+
+def _check_despite_pauses(
+    record: PairRecord, due_us: int, bound_us: int, check: Callable[[int], _PairResult]
+) -> _PairResult | None:
+    """Apply ``check`` to a deadline, or to a later one if the monitor was paused before it.
+
+    Returns None, which leaves the pair untested, if the monitor never resumes.
+    """
+    later_us = _deadline_after_pauses_us(record, due_us, bound_us)
+    if later_us is None and record.monitor_pauses[-1][0] <= due_us - bound_us:
+        return None  # it was paused throughout, so it can be right only by chance
+    result = check(due_us)
+    if later_us == due_us or isinstance(result, _PairHeld):
+        return result
+    return None if later_us is None else check(later_us)
+
+
+def _deadline_after_pauses_us(record: PairRecord, due_us: int, bound_us: int) -> int | None:
+    """Start a bound anew after each pause of the monitor within it; None if one never ends."""
+    for paused_us, resumed_us in record.monitor_pauses:
+        if paused_us <= due_us and resumed_us > due_us - bound_us:
+            if resumed_us > record.end_us:
+                return None
+            due_us = resumed_us + bound_us
+    return due_us
 
 
 def _check_pairs(check_pair: _PairChecker, records: Sequence[PairRecord]) -> list[_PairResult]:
@@ -322,15 +354,16 @@ def _check_accuracy(bound_us: int, longest_us: int, record: PairRecord) -> _Pair
         tolerated_until = start if stretch.after == "start" else due
         wrong = next((one for one in mistakes if tolerated_until <= one.time_us <= last), None)
         lingering = None
-        if bound_us and due <= last:
-            lingering = record.find_first_output_equal_to(True, due, due)
+        trust_due = _deadline_after_pauses_us(record, due, bound_us)
+        if bound_us and trust_due is not None and trust_due <= last:
+            lingering = record.find_first_output_equal_to(True, trust_due, trust_due)
         if wrong is not None and (lingering is None or wrong.time_us <= due):
             what = f"{monitor} suspected {target} at {shown(wrong.time_us)} while both were up"
             return _PairViolation(record, wrong, what)
         if lingering is not None:
             what = (
-                f"{monitor} still suspected {target} at {shown(due)}, although both had been up "
-                f"since {shown(start)}"
+                f"{monitor} still suspected {target} at {shown(lingering.time_us)}, although both "
+                f"had been up since {shown(start)}"
             )
             return _PairViolation(record, lingering, what)
         trust = _first_trust(record, stretch)
@@ -340,7 +373,7 @@ def _check_accuracy(bound_us: int, longest_us: int, record: PairRecord) -> _Pair
         if trust is not None:
             watched += stretch.end_us - trust.time_us
         elif last == record.end_us and bound_us:
-            pending = _Pending(record, due)
+            pending = None if trust_due is None else _Pending(record, trust_due)
         elif not (bound_us or is_cut_short):
             why = (
                 f"{monitor} never stopped suspecting {target}, although both were up from "

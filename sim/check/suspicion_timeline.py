@@ -69,6 +69,8 @@ class PairRecord:
         monitor_boots: When the monitor booted, in order. Its output at these times is its initial
             state.
         booted_us: When both nodes had booted for the first time, if that is after ``start_us``.
+        monitor_pauses: When the monitor was paused, in order. A pause that never ends lasts beyond
+            ``end_us``.
     """
 
     monitor: str
@@ -84,6 +86,7 @@ class PairRecord:
     run: str = ""
     monitor_boots: tuple[int, ...] = ()
     booted_us: int | None = None
+    monitor_pauses: tuple[Span, ...] = ()
 
     def __post_init__(self) -> None:
         """Raise ValueError if the record is inconsistent."""

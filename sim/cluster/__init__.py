@@ -263,6 +263,8 @@ class Cluster:
         target = self._require_node(node)
         if target.up or node in self.finished:
             return False
+        if target.disk is not None:
+            target.disk.record_read()
         if target.disk is not None and target.disk.damaged:
             field = next(iter(target.disk.damaged.values()))
             self.trace_event(node, "disk", cause, why=f"stays down: {field} is corrupt on disk")

@@ -50,6 +50,14 @@ class Disk:
     damaged: dict[int, str] = field(default_factory=dict)
     usages: list[tuple[str, Any]] = field(default_factory=list)
     """The active disk faults, as (kind, usage counter) pairs."""
+    unread: list[Any] = field(default_factory=list)
+    """The usage counters of the faults whose damage no boot has read yet."""
+
+    def record_read(self) -> None:
+        """Record that a boot has read the stored data, and so has met any damage to it."""
+        for usage in self.unread:
+            usage.is_unread = False
+        self.unread.clear()
 
     def record_enospc(self) -> None:
         """Record a program's ``ENOSPC`` error as an effect of each active ``full`` fault."""

@@ -83,6 +83,7 @@ class Network:
         self.duplicated = 0
         self._samplers: dict[Latency, Callable[[], int]] = {}
         self._shared: dict[LinkSpec, Wire] = {}
+        self._is_lossless = False
         self._placed = frozenset(topology.nodes)
         everywhere = topology.common_link_spec
         self.uniform = (
@@ -116,9 +117,18 @@ class Network:
         wire = self._shared.get(spec)
         if wire is None:
             wire = Wire(spec, self._latency_sampler(spec.latency), self.rng)
+            if self._is_lossless:
+                wire.stop_losing_messages()
             if spec.has_only_latency_and_loss:
                 self._shared[spec] = wire
         return wire
+
+    def stop_losing_messages(self) -> None:
+        """End the independent and the bursty loss of every link. Faults can still drop messages."""
+        self._is_lossless = True
+        own_wires = (wire for node in self.nodes.values() for wire in (node.wires or {}).values())
+        for wire in (*self._shared.values(), *own_wires):
+            wire.stop_losing_messages()
 
     def get_or_create_link(self, src: Node, dst: NodeId) -> Wire | None:
         """Return the link from ``src`` to ``dst``, created lazily; None if there is no route."""

@@ -153,6 +153,8 @@ def _create_twin(first: Node) -> Node:
     The copy has the node's current durable state and none of its volatile state.
     """
     cluster = first.cluster
+    if first.disk is not None:
+        first.disk.record_read()
     stored = durable_state(first.process) if first.disk is None else dict(first.disk.stored)
     twin = Node(cluster, first.id + SUFFIX, recovered(first.process, stored), alias=first.id)
     twin.ctx = DirectContext(twin)

@@ -10,22 +10,21 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import islice
 
 from splitbrain.sim.faults.faults import (
+    FAULTS,
     Crash,
     CrashLoop,
     Disk,
     Fault,
-    Hold,
     Pause,
-    Recover,
-    Release,
     Restart,
-    Resume,
     Targets,
     Twin,
 )
 from splitbrain.sim.faults.nemesis_rng import Domains
 
-ENDINGS: Mapping[type[Fault], type[Fault]] = {Crash: Recover, Pause: Resume, Hold: Release}
+ENDINGS: Mapping[type[Fault], type[Fault]] = {
+    cls: FAULTS[cls.ended_by] for cls in FAULTS.values() if cls.ended_by
+}
 """Maps each open-ended fault type to the fault type that ends it."""
 
 _FOREVER = 1 << 62

@@ -1,11 +1,19 @@
-"""Reads ``loss_until``, which turns the loss of a scenario's ``link`` into a fault that ends."""
+"""The scenario key ``loss_until``, which ends the losses of a scenario's links.
+
+The ``loss`` of ``link`` becomes a fault, which the shrinker and a playground can edit. No fault can
+express a burst or the losses in ``topology``, so the network itself stops those.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 
-from splitbrain.sim.faults.faults import Link
+from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.faults.faults import Fault, Link
+from splitbrain.sim.faults.records import FaultRecord
 from splitbrain.sim.faults.targets import ALL
+from splitbrain.sim.faults.usage import Usage
+from splitbrain.sim.reasons import RANDOM_LOSSES
 from splitbrain.sim.units import parse_positive_duration, parse_probability
 from splitbrain.sim.validation import Fields
 
@@ -25,4 +33,43 @@ def parse_loss_until(value: object, loss: float) -> Link | None:
         until_us, ending = parse_positive_duration(value), loss
     if not loss or loss != ending:
         return None
+    return _loss_fault(until_us, loss)
+
+
+def _loss_fault(until_us: int, loss: float) -> Link:
     return Link(at_us=0, until_us=until_us, src=(ALL,), dst=(ALL,), loss=loss, optional=True)
+
+
+def is_ending_loss(fault: Fault, until_us: int) -> bool:
+    """Return whether a fault is the one that ``loss_until`` stands for."""
+    return isinstance(fault, Link) and fault == _loss_fault(until_us, fault.loss)
+
+
+def plain_loss_until_us(value: object) -> int | None:
+    """Return the time of a valid ``loss_until`` that is given without ``if_loss``, or None."""
+    if isinstance(value, Mapping):
+        return None if "if_loss" in value else parse_positive_duration(value["at"])
+    return None if value is None else parse_positive_duration(value)
+
+
+def end_link_losses(cluster: Cluster, until_us: int) -> None:
+    """Make all links stop losing messages at a time, which counts from the end of start-up."""
+
+    def schedule(offset_us: int) -> None:
+        cluster.engine.call_at_with_priority(offset_us + until_us, 0, stop, None)
+
+    def stop(_: None) -> None:
+        cluster.network.stop_losing_messages()
+
+    cluster.startup.when_complete(schedule)
+
+
+def ending_loss_record(cluster: Cluster, until_us: int) -> FaultRecord:
+    """Return the losses that `end_link_losses` ends as one fault, for which deadlines wait."""
+    end_us = cluster.startup.offset_us + until_us
+    fault = _loss_fault(end_us, 0.0)
+    dropped = cluster.network.drop_counts_by_reason()
+    has_lost = any(kind in dropped for kind in RANDOM_LOSSES)
+    return FaultRecord(
+        Usage(-1, fault), fault, acted=has_lost, disturbed=has_lost, ended_us=end_us, over_us=end_us
+    )

@@ -12,12 +12,25 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field, fields
-from typing import Any, Literal
+from typing import Any, ClassVar, Literal
 
 from splitbrain.protocols.values import Map
 
 TargetKind = Literal["node", "role", "rack", "zone", "region", "random", "all", "trigger"]
 TriggerEvent = Literal["sends", "receives", "observes"]
+
+Affected = Literal["process", "network", "identity", "speed", "clock", "disk", "other"]
+"""What a fault changes. A ``process`` fault stops or starts a node."""
+
+WithoutEnd = Literal["instant", "permanent", "background", "blocks"]
+"""What a fault means for liveness if nothing ends it.
+
+* An ``instant``, such as a clock step, is over as soon as it has happened.
+* A ``permanent`` fault, such as a crash, stays in force, and the other nodes must cope with it.
+  Deadlines count from its start.
+* So they do for a ``background`` fault, such as a loss of 10 %, under which all nodes still work.
+* If a fault ``blocks``, as a partition does, no deadline ever starts.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,6 +95,13 @@ class Fault:
     Instead, it waits from then on for that event, and by default starts once.
 
     A fault that is ``optional`` may turn out to have no effect without making the run inconclusive.
+
+    The repetitions of a plan's entry have that entry's index in ``repeating_entry``. It only tells
+    which faults belong together, and is no part of a fault's value.
+
+    A subclass declares what it is, and the checks and reports derive the rest. Every bundled class
+    sets ``noun``, ``affects`` and `without_end`. The other declarations are for classes to which
+    they apply.
     """
 
     at_us: int
@@ -90,6 +110,43 @@ class Fault:
     # of stored runs.
     after: Trigger | None = field(default=None, repr=False)
     optional: bool = field(default=False, repr=False)
+    repeating_entry: int | None = field(default=None, repr=False, compare=False)
+
+    noun: ClassVar[str] = "node fault"
+    """What reports call the fault, as in "the hold ends"."""
+    affects: ClassVar[Affected] = "other"
+    ended_by: ClassVar[str | None] = None
+    """The keyword of the fault that ends this one."""
+
+    @property
+    def without_end(self) -> WithoutEnd:
+        """What the fault means for liveness if nothing ends it."""
+        return "blocks"
+
+    @property
+    def stops(self) -> Literal["crash", "pause"] | None:
+        """The state in which the fault keeps its nodes. It has ended once they all run again."""
+        return None
+
+    @property
+    def longest_delay_us(self) -> int:
+        """How much later than usual a message that the fault affects, or its copy, can arrive."""
+        return 0
+
+    @property
+    def does_lasting_damage(self) -> bool:
+        """Whether a correct system may never recover from the fault, even if it ends."""
+        return False
+
+    @property
+    def acts_at_restart(self) -> bool:
+        """Whether the fault only changes stored data, which a node reads when it restarts."""
+        return False
+
+    @property
+    def is_background(self) -> bool:
+        """Whether this is a lasting loss, delay or drift, like the scenario's own ``link``."""
+        return self.until_us is None and self.without_end == "background"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -118,6 +175,12 @@ class Crash(Fault):
     power_loss: bool = field(default=False, repr=False)  # `Fault.after` explains repr=False
     torn: bool = field(default=False, repr=False)
 
+    noun = "crash"
+    affects = "process"
+    without_end = "permanent"
+    ended_by = "recover"
+    stops = "crash"
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Recover(Fault):
@@ -128,6 +191,10 @@ class Recover(Fault):
     """
 
     targets: Targets
+
+    noun = "recovery"
+    affects = "process"
+    without_end = "instant"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -141,6 +208,10 @@ class CrashLoop(Fault):
     targets: Targets
     up_us: int
     down_us: int
+
+    noun = "crash loop"
+    affects = "process"
+    without_end = "blocks"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -171,6 +242,15 @@ class Restart(Fault):
     parameters: Map[str, Any] | None = None
     graceful: bool = False
 
+    noun = "restart"
+    affects = "process"
+    without_end = "instant"
+
+    @property
+    def stops(self) -> Literal["crash"] | None:
+        # The end of a graceful restart kills the command, even if it has come back in between.
+        return None if self.until_us is None or self.graceful else "crash"
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Pause(Fault):
@@ -198,6 +278,12 @@ class Pause(Fault):
     timers_first: bool = field(default=False, repr=False)  # `Fault.after` explains repr=False
     interleave: bool = field(default=False, repr=False)
 
+    noun = "pause"
+    affects = "process"
+    without_end = "blocks"
+    ended_by = "resume"
+    stops = "pause"
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Resume(Fault):
@@ -208,6 +294,10 @@ class Resume(Fault):
     """
 
     targets: Targets
+
+    noun = "resumption"
+    affects = "process"
+    without_end = "instant"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -226,6 +316,10 @@ class Fire(Fault):
     targets: Targets
     type: str = ""
     skip: int = 0
+
+    noun = "early timeout"
+    affects = "other"
+    without_end = "instant"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -257,6 +351,10 @@ class Slow(Fault):
     threads: bool = field(default=False, repr=False)  # `Fault.after` explains repr=False
     interleave: bool = field(default=False, repr=False)
 
+    noun = "slowdown"
+    affects = "speed"
+    without_end = "background"
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClockOffset(Fault):
@@ -272,6 +370,10 @@ class ClockOffset(Fault):
     targets: Targets
     by_us: int
 
+    noun = "clock offset"
+    affects = "clock"
+    without_end = "background"
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClockDrift(Fault):
@@ -283,6 +385,10 @@ class ClockDrift(Fault):
 
     targets: Targets
     ppm: int
+
+    noun = "clock drift"
+    affects = "clock"
+    without_end = "background"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -298,8 +404,10 @@ class ClockStep(Fault):
     targets: Targets
     by_us: int
 
+    noun = "clock step"
+    affects = "clock"
+    without_end = "instant"
 
-CLOCK_FAULTS = (ClockOffset, ClockDrift, ClockStep)
 
 Shape = Literal["groups", "one_way", "isolate", "majority", "minority", "ring", "bridge", "halves"]
 """The shape of a partition. ``one_way`` cuts ``groups[0]`` off from ``groups[1]``; ``isolate``,
@@ -313,7 +421,8 @@ class Partition(Fault):
     If you list groups of nodes, the nodes that are in none of them form one more group. ``from``
     and ``to`` cut only one direction. Messages that are already in flight are dropped too, unless
     ``keep_in_flight`` is set. A shape such as ``minority`` or ``halves`` divides the servers, and
-    clients still reach all of them.
+    clients still reach all of them. Any shape may also name a client, which then joins that side
+    without counting towards its size.
 
     Examples:
         {at: 5s, until: 15s, partition: [[n1, n2], [n3, n4, n5]]}
@@ -333,6 +442,10 @@ class Partition(Fault):
     groups: tuple[Targets, ...] = ()
     keep_in_flight: bool = False
 
+    noun = "partition"
+    affects = "network"
+    without_end = "blocks"
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Link(Fault):
@@ -343,8 +456,6 @@ class Link(Fault):
     * A reordered message is delayed by up to ``reorder_us`` more (by default 10 ms), so that later
       messages overtake it.
     * A duplicate arrives up to ``duplicate_us`` (by default ``reorder_us``) after the original.
-      Because duplicates can still arrive after the fault has ended, liveness checks add that delay
-      to the fault's duration.
     * A corrupted message is dropped, as if a checksum had failed. With ``corrupt_mode: deliver``,
       it arrives with one field changed.
     * Both directions are affected, unless ``both`` is false.
@@ -370,6 +481,20 @@ class Link(Fault):
     reorder_us: int = 10_000
     duplicate_us: int = field(default=0, repr=False)  # `Fault.after` explains repr=False
 
+    noun = "link fault"
+    affects = "network"
+
+    @property
+    def without_end(self) -> WithoutEnd:
+        drops_everything = max(self.loss, self.corrupt) >= 1
+        return "blocks" if drops_everything else "background"
+
+    @property
+    def longest_delay_us(self) -> int:
+        reordering_us = self.reorder_us if self.reorder else 0
+        copy_us = (self.duplicate_us or self.reorder_us) if self.duplicate else 0
+        return self.delay_us + self.jitter_us + reordering_us + copy_us
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Hold(Fault):
@@ -385,6 +510,11 @@ class Hold(Fault):
     src: Targets
     dst: Targets
     both: bool = True
+
+    noun = "hold"
+    affects = "network"
+    without_end = "blocks"
+    ended_by = "release"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -406,6 +536,10 @@ class Reset(Fault):
     src: Targets
     dst: Targets
 
+    noun = "reset"
+    affects = "other"
+    without_end = "instant"
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Release(Fault):
@@ -414,6 +548,10 @@ class Release(Fault):
     Examples:
         {at: 8s, release: all}
     """
+
+    noun = "release"
+    affects = "other"
+    without_end = "instant"
 
 
 ALL_MESSAGES = 2**32 - 2
@@ -451,6 +589,17 @@ class OneMessage(Fault):
     times: int = 1
     in_flight: bool = False
 
+    noun = "message fault"
+    affects = "network"
+
+    @property
+    def without_end(self) -> WithoutEnd:
+        return "instant" if self.in_flight else "blocks"
+
+    @property
+    def longest_delay_us(self) -> int:
+        return self.by_us
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Twin(Fault):
@@ -476,6 +625,11 @@ class Twin(Fault):
     talks_to: Targets = ()
     both_talk_to: Targets = ()
 
+    noun = "twin"
+    affects = "identity"
+    without_end = "permanent"
+    does_lasting_damage = True
+
 
 DiskKind = Literal["lose-unsynced", "torn", "corrupt", "full", "slow", "wipe"]
 
@@ -490,9 +644,9 @@ class Disk(Fault):
     * ``corrupt``: a random durable field is damaged. The node notices when it tries to recover from
       a crash, and cannot recover until the fault ends. With ``detected: false``, the field is
       silently and permanently reset to its default instead.
-    * ``full``: a step that writes to the disk crashes the node. With ``enospc: true``, a Python
-      program instead gets the error ``ENOSPC`` if it creates or extends a file, as a traced command
-      always does.
+    * ``full``: a step that writes to the disk crashes the node, which stays down until a
+      ``recover`` or ``restart``. With ``enospc: true``, a Python program instead gets the error
+      ``ENOSPC`` if it creates or extends a file, as a traced command always does.
     * ``slow``: each fsync takes longer by the time ``delay_us``. If the node runs a program and
       crashes during an fsync on its event loop, that step's file operations may be undone. Set
       ``undo: false`` to prevent that.
@@ -515,6 +669,26 @@ class Disk(Fault):
     detected: bool = True
     undo: bool = True
     enospc: bool = field(default=False, repr=False)  # `Fault.after` explains repr=False
+
+    noun = "disk fault"
+    affects = "disk"
+
+    @property
+    def without_end(self) -> WithoutEnd:
+        if self.kind == "wipe" or not self.detected:
+            return "instant"
+        if self.kind == "corrupt":
+            return "permanent"
+        return "background" if self.kind == "slow" else "blocks"
+
+    @property
+    def does_lasting_damage(self) -> bool:
+        # Only a detected corruption can have an end, and is repaired then.
+        return self.acts_at_restart and self.until_us is None
+
+    @property
+    def acts_at_restart(self) -> bool:
+        return self.kind in ("wipe", "corrupt")
 
 
 FAULTS: dict[str, type[Fault]] = {
@@ -543,14 +717,24 @@ FAULTS: dict[str, type[Fault]] = {
 NAMES: dict[type[Fault], str] = {cls: name for name, cls in FAULTS.items()}
 
 
+def classes_affecting(*affected: Affected) -> tuple[type[Fault], ...]:
+    """Return the classes of fault that declare one of these values of ``affects``."""
+    return tuple(cls for cls in FAULTS.values() if cls.affects in affected)
+
+
+CLOCK_FAULTS: tuple[type[Any], ...] = classes_affecting("clock")
+
+
 def _unpickle(fault: Fault, state: list[Any]) -> None:
-    """Restore a pickled fault. Flags that an earlier release lacked are set to False."""
-    names = [one.name for one in fields(fault)]
+    """Restore a pickled fault. Fields that an earlier release lacked get their defaults."""
+    defaults = {one.name: one.default for one in fields(fault)}
+    names = [*defaults]
     since_0_7 = ("enospc", "interleave", "torn", "power_loss")
-    for added in (*since_0_7, "threads", "timers_first", "optional"):  # the newest first
+    newest_first = ("repeating_entry", *since_0_7, "threads", "timers_first", "optional")
+    for added in newest_first:
         if added in names and len(state) < len(names):
             names.remove(added)
-            object.__setattr__(fault, added, False)
+            object.__setattr__(fault, added, defaults[added])
     for name, value in zip(names, state, strict=True):
         object.__setattr__(fault, name, value)
 

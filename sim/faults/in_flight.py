@@ -17,7 +17,7 @@ from splitbrain.sim.cluster.network import Network
 from splitbrain.sim.cluster.network_rules import Envelope
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.faults.faults import OneMessage
-from splitbrain.sim.faults.network_faults import HoldRule, Pairs
+from splitbrain.sim.faults.network_faults import HoldRule, OnHit, Pairs, ignore_hit, message_verdict
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
@@ -128,7 +128,9 @@ def _set_release_callback(held: Envelope, arrive: Any, what: Any) -> None:
     held.then = (arrive, what)
 
 
-def apply_fault_to_in_flight(cluster: Cluster, fault: OneMessage, pairs: Pairs, reason: str) -> int:
+def apply_fault_to_in_flight(
+    cluster: Cluster, fault: OneMessage, pairs: Pairs, reason: str, *, on_hit: OnHit = ignore_hit
+) -> int:
     """Apply ``fault`` to the matching in-flight messages and return how many it affected."""
     matching = [
         message
@@ -138,6 +140,7 @@ def apply_fault_to_in_flight(cluster: Cluster, fault: OneMessage, pairs: Pairs, 
     ]
     chosen = matching[fault.skip : fault.skip + fault.times]
     for message in chosen:
+        on_hit(message.envelope, message_verdict(fault, reason))
         if fault.does == "deliver":
             message.deliver()
         elif fault.does == "drop":

@@ -17,6 +17,7 @@ from splitbrain.sim.faults.network_effects import NetworkEffects
 from splitbrain.sim.faults.node_effects import NodeEffects
 from splitbrain.sim.faults.node_effects import RestartFactory as RestartFactory
 from splitbrain.sim.faults.plan import Plan, serialize_plan
+from splitbrain.sim.faults.records import fault_records, idle_faults
 from splitbrain.sim.faults.target_resolver import TargetResolver, TargetRules
 from splitbrain.sim.faults.triggers import TriggerMonitor
 from splitbrain.sim.faults.usage import Undo as Undo
@@ -189,8 +190,8 @@ class Injector:
             series.append(self._add_repetition(series[0]))
         usage = series[-1]
         usage.fired = fault
-        # If the count requires another repetition, add its usage now. Should that repetition never
-        # be triggered, it is then reported as a fault without effect.
+        # If the count requires another repetition, add its usage now, so that the report can
+        # mention it if it is never triggered.
         if len(series) < (trigger.repeat or 0):
             series.append(self._add_repetition(series[0]))
         self._start_fault(usage)
@@ -199,6 +200,7 @@ class Injector:
     def _add_repetition(self, first: Usage) -> Usage:
         fault = replace(first.fault, after=replace(first.fault.after, repeat=1, skip=0))
         usage = Usage(len(self.usage), fault, is_injected=True, is_repetition=True)
+        usage.first_repetition = first
         usage.postpone(first.offset_us)
         self.usage.append(usage)
         self.texts.append(describe_for_trace(fault))
@@ -247,7 +249,8 @@ class Injector:
 
     def faults_without_effect(self) -> list[Usage]:
         """Return the faults that had no effect."""
-        return [usage for usage in self.collect_fault_usage() if not usage.touched]
+        usages = self.collect_fault_usage()
+        return idle_faults(usages, fault_records(usages, self.cluster.lifecycle, self.cluster.now))
 
     @property
     def targetable_nodes(self) -> list[NodeId]:
@@ -275,7 +278,4 @@ def _no_op(_: None) -> None:
 
 
 # At time 0 these faults apply before the nodes boot. A crash or a pause needs a running node.
-ENVIRONMENT_FAULTS = (
-    *(f.Partition, f.Link, f.Hold, f.OneMessage, f.Disk, f.Slow),
-    *(f.ClockOffset, f.ClockDrift, f.ClockStep, f.Twin),
-)
+ENVIRONMENT_FAULTS = f.classes_affecting("network", "identity", "speed", "clock", "disk")

@@ -11,7 +11,9 @@ from splitbrain.sim.cluster.network_rules import Rule
 from splitbrain.sim.cluster.twins import TwinRouting
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.in_flight import apply_fault_to_in_flight
+from splitbrain.sim.faults.message_reach import MessageReach
 from splitbrain.sim.faults.network_faults import (
+    FaultRule,
     HoldRule,
     LinkFaultRule,
     LinkRule,
@@ -39,6 +41,7 @@ class NetworkEffects:
         self._clients = clients
         self.rng = cluster.streams["nemesis"]
         self.rules: dict[int, Sequence[Rule]] = {}  # by the index of their fault
+        self._reach = MessageReach(cluster)
 
     def fault_starters_by_type(self) -> dict[type[f.Fault], StartHandler]:
         """Return the method that starts each type of fault."""
@@ -57,6 +60,8 @@ class NetworkEffects:
     ) -> Undo:
         if isinstance(rule, LinkRule):
             rule.is_up, rule.is_fifo = self._is_up, self._is_fifo
+        if isinstance(rule, FaultRule):
+            rule.on_hit = self._reach.tracker_for(usage)
         self.cluster.network.rules.append(rule)
         self.rules[usage.index] = [rule]
 
@@ -124,7 +129,9 @@ class NetworkEffects:
                 usage,
                 MessageFaultRule(fault, pairs, reason, partial(self._end_exhausted_fault, usage)),
             )
-        usage.touched = apply_fault_to_in_flight(self.cluster, fault, pairs, reason)
+        usage.touched = apply_fault_to_in_flight(
+            self.cluster, fault, pairs, reason, on_hit=self._reach.tracker_for(usage)
+        )
         return None
 
     def _start_holding_messages(self, usage: Usage, cause: int) -> Undo:

@@ -22,9 +22,26 @@ from splitbrain.sim.faults.faults import Link, OneMessage
 
 Pairs = frozenset[tuple[NodeId, NodeId]]
 Groups = Sequence[Sequence[NodeId]]
+OnHit = Callable[[Envelope, Verdict], None]
+"""Is called with each message that a fault affects, and with what the fault does to it."""
 
 
-class LinkRule(Rule):
+def ignore_hit(envelope: Envelope, verdict: Verdict) -> None:
+    """Do nothing."""
+
+
+class FaultRule(Rule):
+    """A rule that implements a fault, and reports each message that it affects."""
+
+    on_hit: OnHit = staticmethod(ignore_hit)
+
+    def _hit(self, envelope: Envelope, verdict: Verdict) -> Verdict:
+        self.touched += 1
+        self.on_hit(envelope, verdict)
+        return verdict
+
+
+class LinkRule(FaultRule):
     """A rule that affects whole links, where it may touch messages without changing anything.
 
     ``effective`` is true once it has changed something. Dropping a message to a crashed node does
@@ -56,8 +73,7 @@ class PartitionRule(LinkRule):
             return PASS
         if not self.blocked(envelope.src, envelope.dst):
             return PASS
-        self.touched += 1
-        return self._drop(envelope, self.reason)
+        return self._hit(envelope, self._drop(envelope, self.reason))
 
     def blocked_links(self, nodes: Sequence[NodeId]) -> list[tuple[list[NodeId], list[NodeId]]]:
         """List the blocked links as (senders, destinations they cannot reach) pairs."""
@@ -124,7 +140,8 @@ def _compute_partition_groups(
     size = len(nodes) // 2 + 1 if shape == "majority" else (len(nodes) - 1) // 2
     kept = list(groups[0])
     others = [node for node in nodes if node not in kept]
-    return [kept + rng.sample(others, max(0, min(len(others), size - len(kept))))]
+    n_placed = len(nodes) - len(others)  # a client in `kept` does not count towards the size
+    return [kept + rng.sample(others, max(0, min(len(others), size - n_placed)))]
 
 
 class LinkFaultRule(LinkRule):
@@ -137,9 +154,7 @@ class LinkFaultRule(LinkRule):
         if stage == "due" or (envelope.src, envelope.dst) not in self.pairs:
             return PASS
         verdict = self._draw_verdict(envelope)
-        if verdict is not PASS:
-            self.touched += 1
-        return verdict
+        return PASS if verdict is PASS else self._hit(envelope, verdict)
 
     def _draw_verdict(self, envelope: Envelope) -> Verdict:
         fault, random = self.fault, self.rng.random
@@ -169,7 +184,7 @@ class LinkFaultRule(LinkRule):
         return first or PASS
 
 
-class MessageFaultRule(Rule):
+class MessageFaultRule(FaultRule):
     """A network rule that drops, delays or duplicates individual messages.
 
     Messages are selected by their position among the matching messages sent since the fault began.
@@ -191,15 +206,19 @@ class MessageFaultRule(Rule):
         self.seen += 1
         if not fault.skip < self.seen <= fault.skip + fault.times:
             return PASS
-        self.touched += 1
         if self.seen == fault.skip + fault.times:
             self.used_up()
-        if fault.does == "drop":
-            return Drop(self.reason)
-        return Deliver(fault.by_us) if fault.does == "delay" else Duplicate(fault.by_us)
+        return self._hit(envelope, message_verdict(fault, self.reason))
 
 
-class HoldRule(Rule):
+def message_verdict(fault: OneMessage, reason: str) -> Verdict:
+    """Return what a message fault does to each message that it selects."""
+    if fault.does == "drop":
+        return Drop(reason)
+    return Duplicate(fault.by_us) if fault.does == "duplicate" else Deliver(fault.by_us)
+
+
+class HoldRule(FaultRule):
     """A network rule that buffers messages until its ``hold`` fault ends.
 
     Messages that were already in flight are released first, in arrival order; the rest follow in
@@ -213,8 +232,7 @@ class HoldRule(Rule):
     def decide_message_action(self, envelope: Envelope, stage: Stage) -> Verdict:
         if (envelope.src, envelope.dst) not in self.pairs:
             return PASS
-        self.touched += 1
         if stage == "due":  # messages sent on the fast path have no sequence number
             envelope.number = 0
         self.held.append(envelope)
-        return Held()
+        return self._hit(envelope, Held())

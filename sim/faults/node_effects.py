@@ -78,12 +78,15 @@ class NodeEffects:
         holders = self._down.get(node, [])
         if self._remove_active_fault(holders, node, usage):
             self._try_recover(node, cause)
-        elif (last := prolongs_downtime(holders, self.cluster.now)) and (
-            node,
-            last,
-        ) in self._found_down:
-            self._found_down.remove((node, last))
-            last.touched += 1
+        elif last := prolongs_downtime(holders, self.cluster.now):
+            self._count_longer_downtime(node, last)
+
+    def _count_longer_downtime(self, node: NodeId, usage: Usage) -> None:
+        if (node, usage) in self._found_down:
+            self._found_down.remove((node, usage))
+            usage.touched += 1
+        elif node in self.cluster.nodes and not self.cluster.nodes[node].up:
+            usage.touched = usage.touched or 1
 
     def _try_recover(self, node: NodeId, cause: int) -> bool:
         """Recover the node unless its disk is corrupt, and return whether it recovered."""
@@ -102,7 +105,11 @@ class NodeEffects:
     def _start_crash(self, usage: Usage, cause: int) -> Undo:
         fault = usage.fault_with_actual_times
         hit = self._resolve(usage)
-        self._found_down += [(node, usage) for node in hit if not self.cluster.nodes[node].up]
+        down = [node for node in hit if not self.cluster.nodes[node].up]
+        self._found_down += [(node, usage) for node in down]
+        # No other crash holds these nodes, so it is the end of this one that restarts them. A full
+        # disk, for example, leaves a node in that state.
+        abandoned = [node for node in down if not self._down.get(node)]
         if fault.escape is None:
             _record_affected_nodes(
                 usage, hit, sum(self._crash_and_keep_down(n, usage, cause) for n in hit)
@@ -118,7 +125,10 @@ class NodeEffects:
                 stepping = self.cluster.nodes[node].stepping if node in self.cluster.nodes else None
                 if stepping is not None:
                     stepping.escapes = [e for e in stepping.escapes if e[1] is not usage]
+                is_revived = node in abandoned and self._down.get(node) == [usage]
                 self._end_crash(node, usage, end)
+                if is_revived and node in self.cluster.nodes and self.cluster.nodes[node].up:
+                    usage.touched += 1
 
         return recover
 
@@ -301,6 +311,7 @@ class NodeEffects:
         fault = usage.fault_with_actual_times
         hit = self._resolve(usage)
         usage.targets = tuple(hit)
+        usage.is_unread = fault.acts_at_restart
         for node in hit:
             self.cluster.trace_event(node, "disk", cause, why=fault.kind)
             self._set_disk_fault_active(self.cluster.nodes[node], usage, on=True)
@@ -341,8 +352,11 @@ class NodeEffects:
             disk.clear_corruption(usage.index)
         if on and fault.kind in _DISK_STATES:
             disk.usages.append((fault.kind, usage))
-        elif not on:
+        elif on:
+            disk.unread.append(usage)
+        else:
             disk.usages = [pair for pair in disk.usages if pair[1] is not usage]
+            disk.unread = [other for other in disk.unread if other is not usage]
 
 
 def _record_affected_nodes(usage: Usage, nodes: Sequence[NodeId], count: int | None = None) -> None:

@@ -11,7 +11,7 @@ the viewer or reduced by shrinking. `parse_plan` and `serialize_plan` are exact 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
@@ -143,6 +143,37 @@ def serialize_plan(plan: Plan) -> list[dict[str, object]]:
     return [_serialize_fault(fault) for fault in plan.faults]
 
 
+def serialize_entries(plan: Plan) -> list[dict[str, object]]:
+    """Serialize a plan with one entry for all timed repetitions of a fault, as it was parsed.
+
+    The entry states their number, so that it does not depend on the duration of the run.
+    """
+    entries: list[list[Fault]] = []
+    repeating: dict[int, list[Fault]] = {}
+    for fault in plan:
+        if fault.repeating_entry is None:
+            entries.append([fault])
+        elif fault.repeating_entry in repeating:
+            repeating[fault.repeating_entry].append(fault)
+        else:
+            repeating[fault.repeating_entry] = [fault]
+            entries.append(repeating[fault.repeating_entry])
+    return [_serialize_repetitions(faults) for faults in entries]
+
+
+def _serialize_repetitions(faults: Sequence[Fault]) -> dict[str, object]:
+    first, last = faults[0], faults[-1]
+    value = _serialize_fault(first)
+    if len(faults) == 1:
+        return value
+    value["every"] = format_duration(faults[1].at_us - first.at_us)
+    value["repeat"] = len(faults)
+    if first.until_us is not None and last.until_us is not None:
+        value["for"] = format_duration(first.until_us - first.at_us)
+        value["until"] = format_duration(last.until_us)  # it may cut the last one short
+    return value
+
+
 def _serialize_fault(fault: Fault) -> dict[str, object]:
     word = NAMES[type(fault)]
     form = FAULT_SYNTAX[word]
@@ -228,8 +259,12 @@ def parse_plan(
 
     repetitions: list[Fault] = []
 
-    def parse_and_check_entry(value: object) -> Fault:
-        first, *later = _parse_entry(value, setting)
+    def parse_and_check_entry(numbered: tuple[int, object]) -> Fault:
+        index, value = numbered
+        faults = _parse_entry(value, setting)
+        if len(faults) > 1:
+            faults = tuple(replace(fault, repeating_entry=index) for fault in faults)
+        first, *later = faults
         check(first)
         if len(repetitions) + len(later) > MAX_REPETITIONS_IN_PLAN:
             allowed = f"at most {MAX_REPETITIONS_IN_PLAN:,} repetitions in all entries together"
@@ -237,7 +272,7 @@ def parse_plan(
         repetitions.extend(later)
         return first
 
-    firsts = parse_each(values or (), parse_and_check_entry)
+    firsts = parse_each([*enumerate(values or ())], parse_and_check_entry)
     return Plan((*firsts, *repetitions))
 
 

@@ -1,16 +1,19 @@
-"""Recovers the fault behind a trace's ``fault`` or ``heal`` event, to describe it from fields."""
+"""Recovers the faults behind a trace's ``fault`` and ``heal`` events, and what became of them."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
+import msgspec
+
 from splitbrain.sim.faults.describe import describe, describe_for_trace
-from splitbrain.sim.faults.faults import Fault
+from splitbrain.sim.faults.faults import Fault, OneMessage
 from splitbrain.sim.faults.plan import parse_fault
 from splitbrain.sim.faults.targets import PlanScope
-from splitbrain.sim.faults.usage import postponed
+from splitbrain.sim.faults.usage import Usage, groups_of_cut, postponed
 from splitbrain.sim.validation import FieldError
 
 
@@ -52,3 +55,65 @@ def describe_recorded(
     """Describe the fault of a ``fault`` or ``heal`` event as `describe` does, in seconds."""
     fault = recorded_fault(header, event)
     return str(event["text"]) if fault is None else describe(fault, times=times, seconds=True)
+
+
+class _StoredUsage(msgspec.Struct):
+    """An item of ``faults`` in ``result.json``."""
+
+    touched: int = 1
+    targets: tuple[str, ...] = ()
+    groups: tuple[tuple[str, ...], ...] = ()
+
+
+class RecordedUsages:
+    """Rebuilds the `Usage` of each fault that began, from a trace's events and the run's result.
+
+    Without a result, each fault is taken to have acted, on the nodes that it visibly stopped.
+    """
+
+    def __init__(self, header: Mapping[str, Any], result: Mapping[str, Any] | None) -> None:
+        self._header = header
+        try:
+            self._stored = msgspec.convert((result or {}).get("faults"), list[_StoredUsage])
+        except msgspec.ValidationError:  # the result is missing or damaged
+            self._stored = []
+        self._by_index: dict[int, Usage] = {}
+        self._by_event: dict[int | None, Usage] = {}
+
+    @property
+    def usages(self) -> list[Usage]:
+        """The usages so far, in the order of the plan."""
+        return [self._by_index[index] for index in sorted(self._by_index)]
+
+    def add_start(self, event: Mapping[str, Any]) -> Usage | None:
+        """Read a ``fault`` event. Return None if the trace has only the fault's text."""
+        fault = recorded_fault(self._header, event)
+        if fault is None:
+            return None
+        index, cut = event["fault"], event.get("cut", ())
+        stored = self._stored[index] if index < len(self._stored) else _StoredUsage()
+        usage = Usage(index, fault, stored.touched, stored.targets)
+        if fault.after is not None:
+            usage.fired = replace(fault, at_us=event["t"], until_us=None, after=None)
+        usage.groups = stored.groups or groups_of_cut(cut)
+        usage.blocked = () if usage.groups else cut
+        self._by_index[index] = self._by_event[event["id"]] = usage
+        return usage
+
+    def add_end(self, event: Mapping[str, Any]) -> None:
+        """Read a ``heal`` event, which marks a fault's ``until`` or its last message."""
+        usage = self._by_index.get(event["fault"])
+        if usage is None:
+            return
+        if isinstance(usage.fault, OneMessage):
+            is_early = usage.fired is None and event["t"] != usage.fault.until_us
+            if is_early or usage.touched == usage.fault.times:
+                usage.used_up_us = event["t"]
+        if usage.fired is not None:
+            usage.fired = replace(usage.fired, until_us=event["t"])
+
+    def add_node_event(self, node: str, cause: int | None) -> None:
+        """Read a node's crash, recovery, pause or resumption, given the event that caused it."""
+        usage = self._by_event.get(cause)
+        if usage is not None and not self._stored and node not in usage.targets:
+            usage.targets += (node,)

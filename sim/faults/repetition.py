@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from splitbrain.sim.faults import faults as f
-from splitbrain.sim.faults.syntax import FAULT_SYNTAX
+from splitbrain.sim.faults.syntax import stays_in_force
 from splitbrain.sim.faults.usage import postponed
 from splitbrain.sim.units import format_duration, parse_positive_duration
 from splitbrain.sim.validation import FieldError, Fields, parse_integer, quoted_number_hint
@@ -70,7 +70,9 @@ def parse_repetitions(
         first = replace(first, until_us=first.at_us + every_us)
 
     end_us = min((us for us in (until_us, run_us) if us is not None), default=None)
-    fitting = None if end_us is None else len(range(first.at_us, end_us, every_us)) or 1
+    fitting = None
+    if end_us is not None:
+        fitting = max(1, (end_us - first.at_us + every_us - 1) // every_us)
     if count is not None and end_us is not None and fitting is not None and count > fitting:
         allowed = f"at most {fitting}, the repetitions that start before {format_duration(end_us)}"
         hint = "omit this key to repeat until then"
@@ -103,8 +105,4 @@ def _needs_length(fault: f.Fault) -> bool:
         case f.OneMessage():  # a timed repetition ends when the next begins, at the latest
             is_open = fault.times == f.ALL_MESSAGES or fault.after is not None
             return is_open and not fault.in_flight
-        case f.Disk():
-            return fault.kind != "wipe" and fault.detected
-        case f.Restart():
-            return False
-    return FAULT_SYNTAX[f.NAMES[type(fault)]].lasting
+    return stays_in_force(fault)

@@ -15,6 +15,7 @@ from splitbrain.protocols.values import Map
 from splitbrain.sim.faults.faults import (
     ALL_MESSAGES,
     FAULTS,
+    NAMES,
     Disk,
     DiskKind,
     Fault,
@@ -37,6 +38,7 @@ from splitbrain.sim.faults.targets import (
     Parts,
     PlanScope,
     parse_link_endpoints,
+    parse_nodes_or_clients,
     parse_partition,
     parse_targets,
     serialize_link_endpoints,
@@ -68,7 +70,7 @@ class Option:
 
     An option with its default value is serialized only if ``shown(fault)`` is true. If ``names`` is
     true, the option lists nodes, and ``parse`` also receives a `PlanScope` for validating their
-    names.
+    names. If the option does nothing to a protocol class, ``instead_for_classes`` names what does.
     """
 
     key: str
@@ -80,6 +82,7 @@ class Option:
     needed: bool = False
     shown: Callable[[Any], bool] = lambda fault: False
     names: bool = False
+    instead_for_classes: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -169,6 +172,10 @@ def _flag_option(key: str) -> Option:
     return Option(key, key, parse_flag, bool, {"type": "boolean"}, "true or false")
 
 
+def _flag_for_programs(key: str, *, instead: str) -> Option:
+    return replace(_flag_option(key), instead_for_classes=instead)
+
+
 def _choice_option(key: str, field: str, names: tuple[str, ...], *, needed: bool = False) -> Option:
     def parse(value: object) -> object:
         if value not in names:
@@ -244,13 +251,6 @@ def _parse_named_nodes(value: object, setting: PlanScope) -> Parts:
     return {"targets": targets}
 
 
-def _parse_nodes_or_clients(value: object, setting: PlanScope) -> Parts:
-    # Clients can be selected only by name. A mapping such as {random: 2} is validated without them,
-    # so that they do not raise the largest count that `random` accepts.
-    scope = setting if isinstance(value, Mapping) else setting.with_clients_allowed()
-    return {"targets": parse_targets(value, scope)}
-
-
 def _parse_message_count(value: object) -> int:
     try:
         return ALL_MESSAGES if value == "all" else parse_integer(value, minimum=1)
@@ -276,7 +276,9 @@ TARGETS = Subject(
     lambda fault: serialize_targets(fault.targets),
     _schema_ref("targets"),
 )
-PAUSABLE = replace(TARGETS, parse=_parse_nodes_or_clients)
+PAUSABLE = replace(
+    TARGETS, parse=lambda value, setting: {"targets": parse_nodes_or_clients(value, setting)}
+)
 PARTITION = Subject(parse_partition, serialize_partition, _schema_ref("partition"))
 ENDS = Subject(parse_link_endpoints, serialize_link_endpoints, _schema_ref("ends"))
 EVERYTHING = Subject(_parse_release_target, lambda fault: "all", {"const": "all"})
@@ -297,7 +299,7 @@ _DISK_OPTIONS = (
     _choice_option("fault", "kind", get_args(DiskKind), needed=True),
     _duration_option("delay", "delay_us", shown=_is_slow_disk),
     _flag_option("detected"),
-    _flag_option("undo"),
+    _flag_for_programs("undo", instead="a crash always undoes a step whose fsync is pending"),
     _flag_option("enospc"),
 )
 _UP_DOWN = (
@@ -313,6 +315,11 @@ _PARAMETERS = Option(
     _SOME_PARAMETERS,
 )
 _FACTOR = _integer_option("factor", 1, "a whole number, at least 1", needed=True)
+_POWER_LOSS = _flag_for_programs(
+    "power_loss", instead="to lose writes that were synced, add the disk fault `lose-unsynced`"
+)
+_TORN = _flag_for_programs("torn", instead="to tear a write, add the disk fault `torn`")
+_THREADS = _flag_for_programs("threads", instead="omit it to slow down every step")
 _INTERLEAVE = _flag_option("interleave")
 _ESCAPE = _integer_option("escape", 0, "a whole number of messages, at least 0")
 # At -1,000,000 ppm the clock would stop and its timers would never fire.
@@ -347,7 +354,7 @@ def _make_fault_syntax(
 
 
 FAULT_SYNTAX: Mapping[str, FaultSyntax] = {
-    "crash": _make_fault_syntax("crash", _ESCAPE, _flag_option("power_loss"), _flag_option("torn")),
+    "crash": _make_fault_syntax("crash", _ESCAPE, _POWER_LOSS, _TORN),
     "recover": _make_fault_syntax("recover", lasting=False),
     "crash_loop": _make_fault_syntax("crash_loop", *_UP_DOWN),
     "restart": _make_fault_syntax("restart", _PARAMETERS, _flag_option("graceful")),
@@ -356,7 +363,7 @@ FAULT_SYNTAX: Mapping[str, FaultSyntax] = {
     ),
     "resume": _make_fault_syntax("resume", subject=PAUSABLE, lasting=False),
     "fire": _make_fault_syntax("fire", *_FIRE_OPTIONS, lasting=False),
-    "slow": _make_fault_syntax("slow", _FACTOR, _flag_option("threads"), _INTERLEAVE),
+    "slow": _make_fault_syntax("slow", _FACTOR, _THREADS, _INTERLEAVE),
     "clock_offset": _make_fault_syntax("clock_offset", _signed_duration_option("by", "by_us")),
     "clock_drift": _make_fault_syntax("clock_drift", _PPM),
     "clock_step": _make_fault_syntax(
@@ -386,3 +393,10 @@ FAULT_SYNTAX: Mapping[str, FaultSyntax] = {
     "reset": _make_fault_syntax("reset", subject=ENDS, lasting=False),
 }
 """The syntax of each fault keyword in :data:`splitbrain.sim.faults.faults.FAULTS`."""
+
+
+def stays_in_force(fault: Fault) -> bool:
+    """Return whether a fault is a condition that lasts until it is ended, and not an event."""
+    syntax = FAULT_SYNTAX.get(NAMES.get(type(fault), ""))
+    can_end = syntax is None or syntax.lasting  # this decides for a class that declares nothing
+    return can_end and fault.without_end != "instant"

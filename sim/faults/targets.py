@@ -315,12 +315,20 @@ def _parse_partition_shape(value: Mapping[object, object], setting: PlanScope) -
         hint = f"write {{isolate: {{{shape}: {centre}}}}}" if shape in _KEYS else error.hint
         raise FieldError(shape, error.allowed, hint=hint)
     try:
-        targets = parse_targets(centre, setting)
+        targets = parse_nodes_or_clients(centre, setting)
         if shape != "isolate" and not _is_single_node(targets):
             raise FieldError(centre, "a target that selects one node: n1, leader or {random: 1}")
     except FieldError as error:
         raise error.with_path_prefix(shape) from None
     return {"shape": shape, "groups": (targets,)}
+
+
+def parse_nodes_or_clients(value: object, setting: PlanScope) -> Targets:
+    """Parse targets that may also name clients."""
+    # Clients can be selected only by name. A mapping such as {random: 2} is validated without them,
+    # so that they do not raise the largest count that `random` accepts.
+    scope = setting if isinstance(value, Mapping) else setting.with_clients_allowed()
+    return parse_targets(value, scope)
 
 
 def _is_single_node(targets: Targets) -> bool:

@@ -1,9 +1,9 @@
-"""The record of what a planned fault has affected, which its handler keeps up to date."""
+"""Counts what a planned fault has affected. Its handler keeps the counts up to date."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from math import inf
 from typing import Any, TypeVar
 
@@ -27,7 +27,15 @@ class Usage:
     ``blocked`` pairs senders with the nodes that they cannot reach, for any other partition.
     ``has_failed_write`` marks a full disk that has given a program the error ``ENOSPC``.
     ``is_injected`` marks a fault that was added during the run: by a SimPy process, or by a
-    trigger that fires again, in which case ``is_repetition`` is set too.
+    trigger that fires again, in which case ``is_repetition`` and ``first_repetition`` are set too.
+
+    Only the simulator knows the next two. ``receivers`` has the nodes that a network fault has kept
+    a message from, or has changed one for, each with the time at which that first happened.
+    ``last_arrival_us`` is the latest time to which it has postponed a message or its copy.
+
+    ``is_unread`` marks damage to a disk that no restart has read.
+
+    To learn whether a fault acted and when it ended, read its `~records.FaultRecord` instead.
     """
 
     index: int
@@ -42,6 +50,10 @@ class Usage:
     blocked: Sequence[tuple[Sequence[NodeId], Sequence[NodeId]]] = ()
     has_failed_write: bool = False
     is_repetition: bool = False
+    first_repetition: Usage | None = field(default=None, repr=False, compare=False)
+    receivers: dict[NodeId, int] | None = field(default=None, repr=False, compare=False)
+    last_arrival_us: int | None = field(default=None, repr=False, compare=False)
+    is_unread: bool = field(default=False, repr=False, compare=False)
 
     def postpone(self, offset_us: int) -> None:
         """Count the fault's times from ``offset_us``."""

@@ -56,6 +56,11 @@ class Wire:
         if spec.fifo:
             self.fifo = FifoClock()
 
+    def stop_losing_messages(self) -> None:
+        """End the link's independent and bursty loss."""
+        self.loss = 0.0
+        self.burst = None
+
 
 class BandwidthQueue:
     """The send queue of a link that transmits one message at a time at `bps` bits per second.

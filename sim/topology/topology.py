@@ -188,6 +188,14 @@ class Topology(ABC):
             raise unknown_name_error(kind, DOMAINS, "a kind of failure domain")
         return kind
 
+    def configured_links(self) -> Iterable[LinkSpec]:
+        """Return a link for each setting that the topology has, apart from its latencies."""
+        if self.common_link_spec is not None:
+            return (self.common_link_spec,)
+        pairs = ((src, dst) for src in self.nodes for dst in self.neighbours(src))
+        links = (self.link(src, dst) for src, dst in pairs)
+        return dict.fromkeys(link for link in links if link is not None)
+
     def client_link(self, src: str, dst: str) -> LinkSpec | None:
         """Return the link to or from a client, or None unless both ends are placed in regions."""
         return None
@@ -262,6 +270,9 @@ class RegionTopology(Topology):
     def client_link(self, src: str, dst: str) -> LinkSpec | None:
         a, b = (self.clients.get(end) or self._attributes.get(end) for end in (src, dst))
         return self._link_between(a, b) if a and b else None
+
+    def configured_links(self) -> Iterable[LinkSpec]:
+        return (self._base,)
 
     def _link_between(self, a: Mapping[str, str], b: Mapping[str, str]) -> LinkSpec:
         same = a["region"] == b["region"] and "zone" in a and a["zone"] == b.get("zone")

@@ -33,6 +33,11 @@ class Fault:
         return {"at": duration(self.start), **length, **what, "optional": True}
 
 
+def last_end(faults):
+    """Return when the last fault is over. A crash or loss without an end is over once it begins."""
+    return max((fault.end or fault.start for fault in faults), default=0)
+
+
 class Experiment:
     """A scenario under construction, and the facts about it that an oracle may rely on.
 
@@ -85,8 +90,8 @@ class Experiment:
 
     @property
     def stable_from(self):
-        """When the last fault is over. A crash or loss without an end is over once it begins."""
-        return max((fault.end or fault.start for fault in self.faults), default=0)
+        """When the last fault is over, if all of them have an effect."""
+        return last_end(self.faults)
 
     def end_around(self, deadline, margin):
         """End the run after `deadline`, or for a fifth of the seeds between the faults and it."""

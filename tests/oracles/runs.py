@@ -9,6 +9,7 @@ import warnings
 from dataclasses import dataclass
 
 import splitbrain as sb
+from tests.oracles.experiments import last_end
 
 NEVER = math.inf
 
@@ -59,12 +60,31 @@ class Run:
         self.downtimes = {node: periods(events, node, "crash", "recover") for node in self.nodes}
         self.correct = [node for node in self.nodes if self.is_up(node, self.end)]
         self.crashed = [node for node in self.nodes if node not in self.correct]
+        self.felt_faults = [
+            fault for index, fault in enumerate(experiment.faults) if self._is_felt(index, events)
+        ]
+        self.stable_from = last_end(self.felt_faults)
         self.checks = dict(result.checks)
         self.metrics = result.metrics
         self.read(events, result)
 
     def read(self, events, result):
         """Keep what the oracles need from the trace's events."""
+
+    def _is_felt(self, index, events):
+        """Return whether a fault stopped a node, or dropped a message to a node that was up."""
+        fault = self.experiment.faults[index]
+        if fault.kind in ("crash", "pause"):
+            stops = (event for event in events if event["kind"] == fault.kind)
+            return any((stop["node"], stop["t"]) == (fault.node, fault.start) for stop in stops)
+        reasons = (f"partition ({index})", f"loss (fault ({index}))")
+        drops = (event for event in events if event["kind"] == "drop")
+        return any(drop["reason"] in reasons and self._would_arrive(drop) for drop in drops)
+
+    def _would_arrive(self, drop):
+        is_relayed = self.experiment.is_routed and self.experiment.shape == "star"
+        next_node = "n1" if is_relayed and drop["src"] != "n1" else drop["node"]
+        return self.is_up(next_node, drop["t"])
 
     def is_up(self, node, time):
         return not any(crash <= time < recovery for crash, recovery in self.downtimes[node])

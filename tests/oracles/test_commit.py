@@ -143,7 +143,7 @@ def termination(run):
     """AC5: once the failures are repaired, every correct node that takes part decides."""
     finding, has_met_a_deadline, still_open = Finding(), False, []
     for transaction in run.transactions:
-        deadline = max(run.experiment.stable_from, transaction.began) + BOUND
+        deadline = max(run.stable_from, transaction.began) + BOUND
         may_block = run.experiment.may_block != "never" and transaction.coordinator in run.crashed
         takers = set(transaction.yes)
         if not run.downtimes[transaction.coordinator]:  # or it may have no record of it
@@ -170,7 +170,7 @@ def has_precedent(run, transaction):
         takers = {other.coordinator, *other.yes}.intersection(run.correct)
         is_decided = takers and all(other.decided_at(node) < NEVER for node in takers)
         lacks_them = lacking <= {other.coordinator, *other.participants}
-        if other.began >= run.experiment.stable_from and is_decided and lacks_them:
+        if other.began >= run.stable_from and is_decided and lacks_them:
             return True
     return False
 

@@ -156,6 +156,16 @@ def permanent_output(run, pair, suspected, deadline):
     return Finding(held=1) if wrong is None else Finding([wrong])
 
 
+def suspects_in_time(run, pair, deadline):
+    """Judge a suspicion by its deadline. A monitor that was paused meanwhile gets a new bound."""
+    finding, bound = permanent_output(run, pair, True, deadline), run.experiment.bound
+    for paused, resumed in run.pauses[pair[0]]:
+        if not finding.held and paused <= deadline < resumed + bound:
+            deadline = resumed + bound
+            finding = permanent_output(run, pair, True, deadline)
+    return finding
+
+
 def completeness(run, stable_from=0):
     """Eventually every process that crashes is permanently suspected by every correct process."""
     finding, bound = Finding(), run.experiment.bound
@@ -164,7 +174,7 @@ def completeness(run, stable_from=0):
         for monitor in run.correct_monitors(target):
             restarts = [recovery for _, recovery in run.downtimes[monitor]]
             deadline = max([since, *restarts]) + bound
-            finding += permanent_output(run, (monitor, target), True, deadline)
+            finding += suspects_in_time(run, (monitor, target), deadline)
         if run.correct and not run.correct_monitors(target):
             # Its monitors are gone, and with them every suspicion of it.
             deadline = max(since + bound, last_crash_of_a_monitor(run, target))
@@ -178,7 +188,7 @@ def last_crash_of_a_monitor(run, target):
 
 def eventual_accuracy(run):
     """There is a time after which correct processes are not suspected by any correct process."""
-    finding, deadline = Finding(), run.experiment.stable_from + run.experiment.bound
+    finding, deadline = Finding(), run.stable_from + run.experiment.bound
     for target in run.correct:
         for monitor in run.correct_monitors(target):
             finding += permanent_output(run, (monitor, target), False, deadline)
@@ -186,7 +196,7 @@ def eventual_accuracy(run):
 
 
 def eventual_perfection(run):
-    return completeness(run, run.experiment.stable_from) + eventual_accuracy(run)
+    return completeness(run, run.stable_from) + eventual_accuracy(run)
 
 
 def strong_accuracy(run):
@@ -215,7 +225,7 @@ def strong_accuracy(run):
 
 
 def network_faults(run):
-    faults = [fault for fault in run.experiment.faults if fault.kind not in ("crash", "pause")]
+    faults = [fault for fault in run.felt_faults if fault.kind not in ("crash", "pause")]
     return [(fault.start, fault.end or fault.start) for fault in faults]
 
 

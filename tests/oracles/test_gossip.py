@@ -75,7 +75,7 @@ def delivery(run):
     if not run.learned:
         return finding
     source, published = next(iter(run.learned.items()))
-    deadline = max(run.experiment.stable_from, published) + run.experiment.bound
+    deadline = max(run.stable_from, published) + run.experiment.bound
     for node in run.correct:
         if run.learned.get(node, NEVER) <= deadline:
             finding += Finding(held=int(node != source))  # the source cannot fail to know it

@@ -211,7 +211,7 @@ def test_replicated_log_holds_for_a_safe_run_that_commits(safety_results):
 
 def eventual_leader(run):
     """From the deadline until the end, one and the same node is the only leader."""
-    deadline = run.experiment.stable_from + run.experiment.bound
+    deadline = run.stable_from + run.experiment.bound
     if not run.correct:
         return Finding()  # no protocol could elect a leader
     if deadline > run.end:

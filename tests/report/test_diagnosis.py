@@ -54,9 +54,10 @@ def test_participant_that_has_not_voted_is_not_said_to_wait():
 
 
 def test_coordinator_whose_decision_is_on_its_way_is_not_blamed_for_its_crash():
-    delay = {"at": "1015ms", "for": "10ms", "link": {"from": "n1", "to": "n2"}, "delay": "2s"}
-    faults = [delay, {"at": "1025ms", "crash": "n1"}]
-    assert not explain(run_of(COMMIT, faults=faults, checks=NEVER_BLOCKS)).causes
+    # The votes take 1 s to ask for and 1 s to return, and the decision is due at 4 s.
+    slow = {**COMMIT, "link": "1s", "parameters": {"vote_timeout": "3s"}}
+    faults = [{"at": "3005ms", "crash": "n1"}]
+    assert not explain(run_of(slow, faults=faults, checks=NEVER_BLOCKS)).causes
 
 
 def test_coordinator_is_not_blamed_for_the_acceptors_of_paxos_commit():

@@ -73,6 +73,10 @@ class Clients:
             n: ClientStream(n, servers, self.hosts, self._on_message) for n in servers.nodes
         }
 
+    def set_rule(self, rule: WireRule) -> None:
+        """Replace the rule that emulates the links between clients and servers."""
+        self._wire.set_rules([rule])
+
     def add(self, name: NodeId, process: Any) -> Host:
         """Add a client process and start it immediately."""
         codec = self._codecs[name] = Codec.for_process(type(process))

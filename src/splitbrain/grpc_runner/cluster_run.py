@@ -147,6 +147,8 @@ class ClusterExecution:
         await self.injector.before()
         await self.conditions.push_settings()
         self.injector.schedule()
+        if (loss_end_us := scenario.link_losses_end_us) is not None:
+            self.injector.call_at(loss_end_us, self._end_link_losses)
         self._schedule_workload()
         if scenario.traffic is not None:
             stream = self.streams["traffic"]
@@ -156,6 +158,12 @@ class ClusterExecution:
         self.account.began_us = engine.began_us
         await self.servers.begin(scenario.nodes)
         await self._wait_until_end(progress)
+
+    async def _end_link_losses(self) -> None:
+        topology = self.scenario.topology
+        self.clients.set_rule(client_rule(topology, has_losses=False))
+        self.conditions.rules[-1] = link_rules(topology, has_losses=False)
+        await self.conditions.push_settings()
 
     def _schedule_workload(self) -> None:
         for item in self.scenario.workload:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
+from functools import partial
 from typing import Any
 
 from splitbrain.grpc_runner.network_namespaces import Namespaces
@@ -55,7 +56,11 @@ class Injector:
         """Schedule each planned fault for its start time, unless it was applied before the run."""
         for usage in self.usage:
             if not self._is_early(usage):
-                self.clock.call_at(usage.fault.at_us, lambda u: self._start(self._begin(u)), usage)
+                self.call_at(usage.fault.at_us, partial(self._begin, usage))
+
+    def call_at(self, at_us: int, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        """Start a coroutine at a time of the run. `close` cancels it."""
+        self.clock.call_at(at_us, lambda _: self._start(work()), None)
 
     @staticmethod
     def _is_early(usage: Usage) -> bool:
@@ -362,3 +367,5 @@ _BEGIN: Mapping[type[f.Fault], Callable[[Injector, Usage], Awaitable[Undo | None
     f.Release: Injector._release,
     f.Disk: Injector._disk,
 }
+SUPPORTED_FAULTS = _BEGIN.keys()
+"""The classes of fault that a real cluster can inject."""

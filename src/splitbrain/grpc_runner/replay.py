@@ -36,6 +36,7 @@ from splitbrain.scenarios.checks.registry import attach, evaluate_checks
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult, header
 from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.node_stops import collect_stops
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.stream import record_stream_order
 from splitbrain.sim.cluster import Cluster, OperationRecord
@@ -139,9 +140,19 @@ def replay_run(
     )
     unchanged = _RunReplay(run, account, progress).replay()
     cluster.history += _history_within_run(account)
+    _mark_unread_damage(run)
     run.checks = [*evaluate_checks(run), (UNCHANGED, unchanged)]
     run.metrics = measure(run)
     return run
+
+
+def _mark_unread_damage(run: RealRun) -> None:
+    """Mark the disk faults whose nodes were never down again, and so never read their disks."""
+    stops = collect_stops(run.cluster.lifecycle)
+    for usage in (one for one in run.usage if one.fault.acts_at_restart):
+        crashes = (stop for stop in stops if stop.kind == "crash" and stop.node in usage.targets)
+        restarts_us = (run.end_us if stop.until_us is None else stop.until_us for stop in crashes)
+        usage.is_unread = all(at_us < usage.fault.at_us for at_us in restarts_us)
 
 
 def _partition_groups(account: RunLog, index: int) -> NodeGroups:

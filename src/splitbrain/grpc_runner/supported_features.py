@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from splitbrain.grpc_runner.fault_injection import SUPPORTED_FAULTS
 from splitbrain.grpc_runner.wire_rules import all_links, remarks_on
 from splitbrain.scenarios.model import Scenario
 from splitbrain.sim.faults import faults as f
@@ -51,6 +52,8 @@ def _setting_errors(scenario: Scenario) -> Iterator[FieldError]:
 
 _TRIGGER_MESSAGE = "faults at fixed times: on a real cluster, events cannot trigger faults"
 _CORRUPTION_MESSAGE = "drop: on a real cluster, a checksum detects every corrupted message"
+_NO_HANDLER = "this fault is not supported"
+_WHY_UNSUPPORTED = {"twin": "twins are not supported", "fire": "timers cannot be fired early"}
 
 
 def _fault_errors(fault: f.Fault) -> Iterator[FieldError]:
@@ -74,12 +77,10 @@ def _fault_errors(fault: f.Fault) -> Iterator[FieldError]:
     if isinstance(fault, f.OneMessage) and fault.in_flight:
         allowed = "false: on a real cluster, messages already in flight cannot be selected"
         yield FieldError(True, allowed, path=("in_flight",))
-    if isinstance(fault, f.Twin):
-        allowed = "another fault: on a real cluster, twins are not supported"
-        yield FieldError("twin", allowed, path=("twin",))
-    if isinstance(fault, f.Fire):
-        allowed = "another fault: on a real cluster, timers cannot be fired early"
-        yield FieldError("fire", allowed, path=("fire",))
+    if type(fault) not in SUPPORTED_FAULTS:
+        keyword = f.NAMES[type(fault)]
+        allowed = f"another fault: on a real cluster, {_WHY_UNSUPPORTED.get(keyword, _NO_HANDLER)}"
+        yield FieldError(keyword, allowed, path=(keyword,))
 
 
 def _client_target_errors(fault: f.Fault, scenario: Scenario) -> Iterator[FieldError]:
@@ -132,11 +133,13 @@ def _remarks_on_fault(fault: f.Fault) -> Iterator[str]:
         yield "a node that restarts at once is down for as long as a process needs to start"
     if isinstance(fault, f.Pause) and fault.timers_first:
         yield "a real process decides what it handles first after a pause; timers_first is ignored"
-    if isinstance(fault, f.Pause) and fault.interleave:
+    if isinstance(fault, f.Pause | f.Slow) and fault.interleave:
         yield "a real process reads its connections in an order of its own; interleave is ignored"
     if isinstance(fault, f.Slow):
         ignored = "; threads is ignored" if fault.threads else ""
         yield f"a slow node is paused for most of every 20 ms{ignored}"
+    if isinstance(fault, f.Disk) and not fault.undo:
+        yield "a real disk decides what a crash undoes; undo is ignored"
     if isinstance(fault, f.Partition) and fault.keep_in_flight:
         yield "messages in flight when a partition begins are lost, whatever keep_in_flight says"
     if isinstance(fault, f.Disk) and fault.kind == "torn":

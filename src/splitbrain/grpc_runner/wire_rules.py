@@ -20,13 +20,14 @@ LINK = "link"
 """Counter name for messages affected by link rules, as opposed to fault rules."""
 
 
-def link_rules(topology: Topology) -> tuple[WireRule, ...]:
+def link_rules(topology: Topology, *, has_losses: bool = True) -> tuple[WireRule, ...]:
     """Return the network rules that emulate the scenario's topology on a real cluster.
 
     A sender uses a single rule for all destinations whose routes have the same properties.
+    Without ``has_losses``, the rules leave out the links' ``loss`` and ``burst``.
     """
     if topology.common_link_spec is not None:
-        return (_link_rule((topology.common_link_spec,), None, None),)
+        return (_link_rule((topology.common_link_spec,), None, None, has_losses),)
     by_route: dict[tuple[LinkSpec, ...] | None, dict[NodeId, list[NodeId]]] = {}
     for src in topology.nodes:
         for dst in topology.nodes:
@@ -35,19 +36,22 @@ def link_rules(topology: Topology) -> tuple[WireRule, ...]:
                     src, []
                 ).append(dst)
     return tuple(
-        _link_rule(route, src, dsts)
+        _link_rule(route, src, dsts, has_losses)
         for route, pairs in by_route.items()
         for src, dsts in pairs.items()
     )
 
 
-def client_rule(topology: Topology) -> WireRule:
+def client_rule(topology: Topology, *, has_losses: bool = True) -> WireRule:
     """Return the rule that emulates the links between clients and servers."""
-    return _link_rule((topology.common_link_spec or DEFAULT_LINK,), None, None)
+    return _link_rule((topology.common_link_spec or DEFAULT_LINK,), None, None, has_losses)
 
 
 def _link_rule(
-    route: Sequence[LinkSpec] | None, src: NodeId | None, dsts: Sequence[NodeId] | None
+    route: Sequence[LinkSpec] | None,
+    src: NodeId | None,
+    dsts: Sequence[NodeId] | None,
+    has_losses: bool = True,
 ) -> WireRule:
     """Return the network rule that emulates a route of one or more links.
 
@@ -60,7 +64,9 @@ def _link_rule(
     passes = 1.0
     for one in route:
         lost_in_bursts = 0.0 if one.burst is None else one.burst.loss_rate
-        passes *= (1 - one.loss) * (1 - one.corrupt) * (1 - lost_in_bursts)
+        passes *= 1 - one.corrupt
+        if has_losses:
+            passes *= (1 - one.loss) * (1 - lost_in_bursts)
     first = route[0]
     range_us, sample_us = _delays([one.latency for one in route])
     late = first.reorder_extra or first.latency

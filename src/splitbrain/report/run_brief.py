@@ -31,6 +31,7 @@ from splitbrain.sim.faults.describe import describe
 from splitbrain.sim.units import format_seconds
 
 if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.fault_entries import FaultEntry
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Result
 
@@ -150,12 +151,20 @@ def _not_tested(run: RunResult) -> Iterator[str]:
         yield f"not tested: {title} (“{rule.text}”)" if rule.text else f"not tested: {title}"
     for nodes in dict.fromkeys(filter(None, (_fact(one, "unmonitored") for _, one in run.checks))):
         yield f"not tested: {describe_unmonitored(nodes)}"
-    idle = [describe(one.fault, seconds=True) + one.trigger_status_suffix for one in run.unused]
+    idle = [_describe_idle(entry) for entry in run.fault_entries if entry.idle]
     if idle and run.verdict.rule != "faults-take-effect":
         listed = "; ".join(idle) if len(idle) < 3 else f"{len(idle)} faults{_MORE}"
         yield f"no effect: {listed}"
     for listed in dict.fromkeys(filter(None, (_list_unused_rules(run, *one) for one in held))):
         yield f"did not apply to this run: {listed}"
+
+
+def _describe_idle(entry: FaultEntry) -> str:
+    first = entry.first
+    if not entry.acted:
+        return describe(first.fault, seconds=True) + first.trigger_status_suffix
+    what = describe(first.fault, times=False, seconds=True)
+    return f"{len(entry.idle):,} of {len(entry.repetitions):,} repetitions ({what})"
 
 
 def _list_unused_rules(run: RunResult, name: str, found: Result) -> str:

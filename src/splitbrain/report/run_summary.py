@@ -270,14 +270,15 @@ def _format_reached(reached: int | None, steps: int | None, at_us: int | None) -
 
 def _faults(run: RunResult, until_us: int) -> Iterator[str]:
     """Tabulate the faults that started by ``until_us``, and count the later ones."""
+    effects = {record.index: record.effects for record in run.fault_records if record.acted}
     rows = [
         [
-            count(usage.touched) if usage.touched else coloured("unused", "unused"),
+            count(effects[usage.index]) if usage.index in effects else coloured("unused", "unused"),
             format_chosen_nodes(usage.targets, usage.groups),
             _describe_in_run_time(usage),
         ]
         for usage in run.usage
-        if usage.start_time_us <= until_us and (usage.touched or until_us == run.end_us)
+        if usage.start_time_us <= until_us and (usage.index in effects or until_us == run.end_us)
     ]
     later = sum(usage.start_time_us > until_us for usage in run.usage)
     if run.usage:

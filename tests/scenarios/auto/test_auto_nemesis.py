@@ -361,7 +361,9 @@ def test_faults_heal_in_time_for_the_bounds():
 
 def test_bounds_run_from_the_arrival_of_the_last_delayed_message():
     slow = {"at": 0, "until": "100ms", "link": "all", "delay": "300ms", "optional": True}
-    assert stable_from(sb.run(raw(nemesis=None, faults=[slow], duration="1s"))) == 400 * sb.MS
+    last_sent_us = 50 * sb.MS
+    run = sb.run(raw(nemesis=None, faults=[slow], duration="1s"))
+    assert stable_from(run) == last_sent_us + 300 * sb.MS
 
 
 def test_some_seeds_reach_what_happens_only_late():
@@ -377,13 +379,16 @@ def test_final_state_waits_for_the_slowest_timer():
 
 
 def test_clients_that_still_retry_after_the_faults_violate_progress():
-    cut = {"at": "500ms", "for": "10ms", "partition": [["n1"]], "optional": True}
     traffic = {**RAFT["traffic"], "client": {"deadline": None}}
     stuck = {**RAFT, "nemesis": None, "traffic": traffic, "duration": "5s"}
-    stuck["faults"] = [{"at": "400ms", "crash": "all"}, cut]
-    assert "was still being retried" in sb.run(stuck, trace=False).verdict.why
+    stuck["faults"] = [
+        {"at": "400ms", "crash": ["n1", "n2"]},
+        {"at": "510ms", "crash": "n3", "optional": True},
+    ]
+    generated = {**stuck, "time_scale": "100ms"}  # as `nemesis: auto` writes a scenario
+    assert "was still being retried" in sb.run(generated, trace=False).verdict.why
+    assert "was still being retried" in sb.run({**stuck, "release": "0.7"}, trace=False).verdict.why
     # Without generated faults that is no violation, but neither is it mere idleness.
-    stuck["faults"][1] = {**cut, "optional": False}
     verdict = dict(sb.run(stuck, trace=False).checks)["progress"]
     assert verdict.verdict == "unknown" and not verdict.vacuous
 

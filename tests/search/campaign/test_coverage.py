@@ -25,6 +25,7 @@ from splitbrain.search.campaign.coverage import (
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.inject import Usage
+from splitbrain.sim.faults.records import fault_records
 from splitbrain.sim.links.latency import Constant
 from splitbrain.sim.links.links import LinkSpec
 from splitbrain.sim.topology.topology import Topology
@@ -225,7 +226,7 @@ def test_kinds_of_faults_are_named_as_by_a_nemesis(fault: f.Fault, kind: str) ->
 def test_usages_are_summed_by_kind() -> None:
     crash = f.Crash(at_us=1, targets=ALL)
     usages = [Usage(0, crash, 3), Usage(1, crash, 0), Usage(2, crash, 2)]
-    assert faults_of(usages) == {"crash": [3, 2, 5]}
+    assert faults_of(usages, fault_records(usages, (), 9)) == {"crash": [3, 2, 5]}
 
 
 def test_handlers_of_the_simulated_clients_are_not_expected_to_be_reached() -> None:

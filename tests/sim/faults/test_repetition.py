@@ -134,11 +134,13 @@ def test_repeated_crash_inside_a_step_happens_each_time():
     assert len(times_of(run, "crash")) == len(times_of(run, "recover")) == 3
 
 
-def test_trigger_that_fires_too_seldom_makes_the_run_unknown():
-    fault = {**DEPOSE, "after": {**ELECTED, "within": "400ms"}, "repeat": 5}
-    assert "never triggered" in run_scenario(raft(fault), 1, trace=False).verdict.why
-    assert run_scenario(raft({**fault, "optional": True}), 1, trace=False).passed
-    assert run_scenario(raft({**fault, "repeat": "all"}), 1, trace=False).passed
+def test_repeating_trigger_must_fire_once():
+    seldom = {**DEPOSE, "after": {**ELECTED, "within": "400ms"}, "repeat": 5}
+    run = run_scenario(raft(seldom), 1, trace=False)
+    assert run.passed and run.unused
+    never = {**seldom, "after": {**ELECTED, "within": "1ms"}}
+    assert "never triggered" in run_scenario(raft(never), 1, trace=False).verdict.why
+    assert run_scenario(raft({**never, "optional": True}), 1, trace=False).passed
 
 
 def test_endless_trigger_that_reaches_the_limit_makes_the_run_unknown(monkeypatch):

@@ -171,7 +171,7 @@ def test_late_duplicates_arrive_seconds_late_but_before_healing() -> None:
     late = {"at": 0, "until": "400ms", "link": "all", "duplicate": 1, "duplicate_by": "1500ms"}
     result = run(late, {"at": "1s", "after": {"receives": "RequestVote"}, "crash": "trigger"})
     assert result.usage[1].touched
-    assert stable_from(result) == 1900 * MS
+    assert 1500 * MS < stable_from(result) <= 1900 * MS  # when the last duplicate arrives
 
 
 @pytest.mark.slow

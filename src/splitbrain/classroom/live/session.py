@@ -436,6 +436,10 @@ def pin_scenario(scenario: Scenario, seed: int) -> Scenario:
     """
     scenario = scenario.for_seed(seed)
     plan = full_plan(scenario, build(scenario, seed))
+    if any(fault.repeating_entry is not None for fault in plan):
+        # Each repetition becomes an entry, and only a run can tell which of them have no effect.
+        bare = replace(scenario, checks=(), metrics=())
+        plan = run_scenario(bare, seed, trace=False, raises=False).initial_plan_to_write
     raw = {key: value for key, value in scenario.raw.items() if key != "nemesis"}
     pinned = {"faults": serialize_plan(plan), "seeds": [seed], KEY: str(scenario.release)}
     return from_value({**raw, **pinned}, scenario.source)

@@ -31,6 +31,7 @@ from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.in_flight import list_in_flight_messages
 from splitbrain.sim.faults.inject import Usage
 from splitbrain.sim.faults.plan import Plan, describe, serialize_plan
+from splitbrain.sim.faults.records import fault_records
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
 
@@ -60,14 +61,16 @@ class ActionContext:
         return format_duration(self.at_us)
 
     def active_faults(self, *kinds: type[f.Fault]) -> list[tuple[int, f.Fault]]:
-        """Return (plan index, fault) for each active fault of the given kinds."""
+        """Return (plan index, fault) for each of the scenario's faults that is in force."""
+        in_force = {
+            (record.usage.first_repetition or record.usage).index
+            for record in fault_records(self.usages, self.lifecycle, self.at_us)
+            if record.began_us < self.at_us and record.is_in_force(self.at_us)
+        }
         return [
             (index, fault)
             for index, fault in enumerate(self.scenario.faults)
-            if isinstance(fault, kinds)
-            and not getattr(fault, "in_flight", False)  # in_flight faults are instantaneous
-            and fault.at_us < self.at_us
-            and (fault.until_us is None or fault.until_us > self.at_us)
+            if isinstance(fault, kinds) and index in in_force
         ]
 
     def node_status(self, node: NodeId) -> str:
@@ -167,12 +170,9 @@ def _restore_handler(
     return write
 
 
-_NETWORK_FAULTS = (f.Partition, f.Link, f.Hold, f.OneMessage, f.Twin)
-
-
 def _heal(act: Line, scene: ActionContext) -> tuple[Scenario, str]:
     """End all active network faults, or the one with the given plan index."""
-    active = dict(scene.active_faults(*_NETWORK_FAULTS))
+    active = dict(scene.active_faults(*f.classes_affecting("network", "identity")))
     listed = "; ".join(f"{index}: {describe(fault)}" for index, fault in active.items())
     wanted = act["heal"]
     known = wanted == "all" or (type(wanted) is int and wanted in active)

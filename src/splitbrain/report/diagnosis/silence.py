@@ -9,8 +9,7 @@ from typing import Any, NamedTuple
 from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.report.trace_index import LazyEvents
-from splitbrain.sim.faults.faults import Slow
-from splitbrain.sim.faults.usage import Usage
+from splitbrain.sim.faults.records import FaultRecord
 from splitbrain.sim.reasons import decode_drop_reason
 from splitbrain.sim.trace.validate import Event
 
@@ -73,12 +72,10 @@ class Sent(NamedTuple):
         return Finding("dropped", f"{name}, was dropped at {at} ({why})", last["id"])
 
 
-def is_slowed(usage: Sequence[Usage], node: str, at_us: int) -> bool:
+def is_slowed(faults: Sequence[FaultRecord], node: str, at_us: int) -> bool:
     """Return whether a fault slowed a node's steps at a time."""
-    faults = (one.fault_with_actual_times for one in usage if node in one.targets)
-    return any(
-        isinstance(one, Slow) and one.at_us <= at_us < (one.until_us or at_us + 1) for one in faults
-    )
+    slowdowns = (record for record in faults if record.fault.affects == "speed")
+    return any(node in one.usage.targets and one.is_in_force(at_us) for one in slowdowns)
 
 
 class Past:

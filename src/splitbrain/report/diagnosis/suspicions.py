@@ -9,14 +9,14 @@ from splitbrain._runtime.text import pluralize
 from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.diagnosis.silence import Finding, Past, Sent, is_slowed, mentions
 from splitbrain.report.number_format import duration, format_timestamp
-from splitbrain.sim.faults.usage import Usage
+from splitbrain.sim.faults.records import FaultRecord
 from splitbrain.sim.trace.validate import Event
 
 SAMPLED_MESSAGES = 20
 
 
 def explain_suspicion(
-    past: Past, step: Event, peer: str, usage: Sequence[Usage], end_us: int
+    past: Past, step: Event, peer: str, faults: Sequence[FaultRecord], end_us: int
 ) -> Cause | None:
     """Explain why a timer made a node suspect a live peer. The run ends at ``end_us``."""
     if step["kind"] != "timer" or step["cause"] is None:
@@ -37,8 +37,8 @@ def explain_suspicion(
         # News is whatever renews the timer. The message need not name the peer.
         news = [one for one in own if one["kind"] == "message" and _sets_timer_of(one, step)]
         if any(one["src"] != peer for one in news):
-            return _explain_relayed_gap(past, usage, step, peer, timeout_us, news, end_us)
-    found = _explain_gap(past, usage, step, heard, peer)
+            return _explain_relayed_gap(past, faults, step, peer, timeout_us, news, end_us)
+    found = _explain_gap(past, faults, step, heard, peer)
     if found.reason == "received":
         gap_us = step["t"] - heard["t"]
         text = f"{node} had accepted no heartbeat from {peer} for {duration(gap_us)}"
@@ -67,7 +67,7 @@ def _false_suspicion(
 
 def _explain_relayed_gap(
     past: Past,
-    usage: Sequence[Usage],
+    faults: Sequence[FaultRecord],
     step: Event,
     peer: str,
     timeout_us: int,
@@ -87,7 +87,7 @@ def _explain_relayed_gap(
         text += f" (the last came from {heard['src']})"
     found = (
         _find_ignored_message(past, step, heard, peer)
-        or _find_stall(past, usage, (peer, node), heard["t"])
+        or _find_stall(past, faults, (peer, node), heard["t"])
         or Finding("", "")
     )
     return _false_suspicion(node, peer, text, found, gap_us, timeout_us)
@@ -143,7 +143,7 @@ def timer_length_us(armed: Event, fired: Event) -> int | None:
 
 
 def _explain_gap(
-    past: Past, usage: Sequence[Usage], step: Event, heard: Event, peer: str
+    past: Past, faults: Sequence[FaultRecord], step: Event, heard: Event, peer: str
 ) -> Finding:
     """Say what became of the peer's messages that followed the last one that was heard."""
     node, first = step["node"], heard["cause"] + 1 if "src" in heard else heard["id"]
@@ -161,14 +161,14 @@ def _explain_gap(
         return Finding("", "")
     if not sent:
         silent = f"{peer} sent it nothing more before the suspicion"
-        if stall := _find_stall(past, usage, (peer,), heard["t"]):
+        if stall := _find_stall(past, faults, (peer,), heard["t"]):
             return stall._replace(text=f"{silent}, and {stall.text}")
         return Finding("not-sent", silent)
     found = sent[-1].describe()
     text = f"the next message, {found.text}"
     if alike := sum(one.describe().reason == found.reason for one in sent[:-1]):
         text += f", like {pluralize(alike, 'later one')} before the suspicion"
-    if found.reason == "in-transit" and (stall := _find_stall(past, usage, (node,), heard["t"])):
+    if found.reason == "in-transit" and (stall := _find_stall(past, faults, (node,), heard["t"])):
         return stall._replace(text=f"{text}, and {stall.text}")
     return found._replace(text=text)
 
@@ -186,7 +186,7 @@ def _find_ignored_message(past: Past, step: Event, heard: Event, peer: str) -> F
 
 
 def _find_stall(
-    past: Past, usage: Sequence[Usage], nodes: Sequence[str], since_us: int
+    past: Past, faults: Sequence[FaultRecord], nodes: Sequence[str], since_us: int
 ) -> Finding | None:
     """Find the first of ``nodes`` that was down after ``since_us``, or paused or slow until now.
 
@@ -203,6 +203,6 @@ def _find_stall(
                 if began["kind"] == start and (ended is None or ended["t"] > after_us):
                     text = f"{node} was {reason} from {format_timestamp(began['t'])}"
                     return Finding(reason, text, began["id"])
-        if is_slowed(usage, node, past.until_us):
+        if is_slowed(faults, node, past.until_us):
             return Finding("slow", f"{node} was slowed down")
     return None

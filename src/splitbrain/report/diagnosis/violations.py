@@ -176,7 +176,9 @@ def _suspected(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Ca
     for step in (past.events[number] for number in shown.event_ids[-1:]):
         node, peer = shown.nodes
         if step["t"] == shown.time_us:
-            yield from filter(None, [explain_suspicion(past, step, peer, run.usage, run.end_us)])
+            yield from filter(
+                None, [explain_suspicion(past, step, peer, run.fault_records, run.end_us)]
+            )
         # An earlier suspicion may have been right. What matters is why it has not ended.
         elif (last := next(past.between(peer, node), None)) and not _is_named(past, node, peer):
             start = f"{node} still suspects {peer}, whose last message to it,"

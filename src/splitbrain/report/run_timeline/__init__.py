@@ -90,7 +90,7 @@ def _timeline(record: RunRecord, violation: Entry | None, max_lines: int) -> Tim
     facts = read_facts(record, until_us=violation.from_us if violation else None)
     max_lines -= len(last)
     if len(summarize(facts, len(facts))) > max_lines:
-        facts = fold_repetitions(facts, record.usage)
+        facts = fold_repetitions(facts, record.faults)
     return Timeline((*map(_entry_of, summarize(facts, max_lines)), *last))
 
 

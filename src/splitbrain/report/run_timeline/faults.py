@@ -27,6 +27,7 @@ from splitbrain.sim.faults.targets import TRIGGER
 
 if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
+    from splitbrain.sim.faults.records import FaultRecord
     from splitbrain.sim.faults.usage import Usage
 
 RoleAt = Callable[[str, int], str]
@@ -39,15 +40,7 @@ _VERBS = {
     "pause": (("pauses", "resumes"), ("pause", "resume")),
     "leave": (("leaves", "joins"), ("leave", "join")),
 }
-_STOP_KINDS: dict[type[f.Fault], str] = {f.Crash: "crash", f.Pause: "pause"}
-_STOPPING = (f.Crash, f.Recover, f.CrashLoop, f.Restart, f.Pause, f.Resume)
-_NOUNS: dict[type[f.Fault], str] = {
-    f.Partition: "partition",
-    f.Disk: "disk fault",
-    f.Slow: "slowdown",
-    **dict.fromkeys((f.Link, f.Hold, f.OneMessage, f.Reset), "network fault"),
-    **dict.fromkeys((f.ClockOffset, f.ClockDrift, f.ClockStep), "clock fault"),
-}
+_MAX_NAMED_NODES = 3
 
 
 @dataclass(slots=True)
@@ -84,12 +77,9 @@ def stop_at(stops: Sequence[Stop], at: int) -> Stop | None:
     return stops[place - 1] if is_within else None
 
 
-def cuts_at(record: RunRecord, at: int) -> list[Usage]:
+def cuts_at(record: RunRecord, at: int) -> list[FaultRecord]:
     """Return the partitions that are in effect at a time."""
-    cuts = (one for one in record.usage if one.groups or one.blocked)
-    return [
-        u for u in cuts if u.start_time_us <= at < (u.fault_with_actual_times.until_us or at + 1)
-    ]
+    return [cut for cut in record.partitions if cut.is_in_force(at)]
 
 
 def _name(role_at: RoleAt, nodes: Sequence[str], at: int) -> str:
@@ -113,8 +103,8 @@ def word_faults(record: RunRecord, role_at: RoleAt) -> dict[int, str]:
     words = {}
     for usage in record.usage:
         name = partial(_name, role_at, at=usage.start_time_us)
-        kind = _STOP_KINDS.get(type(usage.fault))
-        if kind and usage.targets:
+        kind = usage.fault.stops
+        if kind and usage.targets and not isinstance(usage.fault, f.Restart):
             stop, _ = _outage_verbs(kind, len(usage.targets))
             words[usage.index] = f"{name(usage.targets)} {stop}"
         else:
@@ -155,19 +145,21 @@ def fault_facts(
         if at >= record.untraced.startup_us:
             text = f"{node} runs `{command}`"
             yield Fact(at, "fault", _describe_faults, (node,), text, node, None, "command")
-    shown = (u for u in record.usage if u.touched or (is_detailed and (u.groups or u.blocked)))
-    used = [(usage, usage.fault_with_actual_times) for usage in shown]
-    releases = [fault.at_us for _, fault in used if isinstance(fault, f.Release)]
     facts = []
-    for usage, fault in used:
-        if isinstance(fault, (*_STOPPING, f.Release)):
+    for found in record.faults:
+        usage, fault = found.usage, found.fault
+        is_drawn_cut = is_detailed and bool(usage.groups or usage.blocked)
+        is_shown_otherwise = fault.affects == "process" or isinstance(fault, f.Release)
+        if is_shown_otherwise or not (found.acted or is_drawn_cut):
             continue
-        ends = [fault.until_us] if fault.until_us and not isinstance(fault, f.OneMessage) else []
-        ends += [at for at in releases if at >= fault.at_us and isinstance(fault, f.Hold)]
-        text = _describe_fault(usage, partial(name, at=fault.at_us))
-        fact = Fact(fault.at_us, "fault", _describe_faults, usage.targets, text, usage.index)
-        fact.until_us, fact.label = min(ends, default=None), _NOUNS.get(type(fault), "node fault")
+        text = _describe_fault(usage, partial(name, at=found.began_us))
+        fact = Fact(found.began_us, "fault", _describe_faults, usage.targets, text, found.index)
+        fact.label = fault.noun
+        if usage.used_up_us is None:  # else its text says how many messages it lasted for
+            fact.until_us = found.ended_us
         facts.append(fact)
+        if found.left_down:
+            yield _left_down_fact(found, stops)
     for noun, alike in group_by(facts, lambda fact: fact.label).items():
         ending = "heals" if noun == "partition" else "ends"
         starts = sorted(fact.at_us for fact in alike)
@@ -179,11 +171,20 @@ def fault_facts(
             yield from with_repair(fact, f"the {noun}{which} {ending}")
 
 
+def _left_down_fact(found: FaultRecord, stops: Sequence[Stop]) -> Fact:
+    """Say that the nodes which a full disk has crashed do not come back by themselves."""
+    nodes = found.left_down
+    crashed_us = max((stop.at_us for stop in stops if stop.node in nodes), default=found.began_us)
+    stays = with_verb(nodes, "stays", "stay")
+    text = f"{stays} down after the full disk; add a `recover` fault to restart"
+    return Fact(crashed_us, "exit", joined, nodes, f"{text} {'it' if len(nodes) == 1 else 'them'}")
+
+
 def is_fact_of(fact: Fact, usage: Usage) -> bool:
     """Return whether a fact of `fault_facts` describes this fault, given equal start times."""
-    if not isinstance(usage.fault, (f.Crash, f.Restart, f.Pause)):
+    if not (usage.fault.stops or isinstance(usage.fault, f.Restart)):
         return fact.key == usage.index
-    labels = ("pause",) if isinstance(usage.fault, f.Pause) else ("crash", "clean stop")
+    labels = ("pause",) if usage.fault.stops == "pause" else ("crash", "clean stop")
     return fact.label in labels and {*fact.nodes} == {*usage.targets}
 
 
@@ -212,10 +213,17 @@ def _describe_fault(usage: Usage, name: Callable[[Sequence[str]], str]) -> str:
     elif isinstance(fault, f.Reset) and usage.targets and TRIGGER in usage.fault.dst:
         fault = replace(fault, dst=f.node_targets(usage.targets[-1:]))
     elif usage.targets and hasattr(fault, "targets"):
-        fault = replace(fault, targets=f.node_targets(usage.targets))
+        fault = replace(fault, targets=_as_targets(usage.targets))
     elif usage.targets and not isinstance(fault, f.Partition):
         chosen = f" (here {format_nodes(usage.targets)})"
     return describe(fault, times=False, seconds=True) + chosen
+
+
+def _as_targets(nodes: Sequence[str]) -> f.Targets:
+    """Return targets that name nodes briefly enough for the verb to fit on the line."""
+    if len(nodes) <= _MAX_NAMED_NODES:
+        return f.node_targets(nodes)
+    return (f.Target("node", format_nodes(nodes), count=len(nodes)),)
 
 
 def fold_repair(repair: Fact) -> None:

@@ -64,7 +64,7 @@ def _requests(record: RunRecord) -> tuple[list[object], list[ClientOperation]]:
 
 
 def _outages(record: RunRecord, operations: Sequence[ClientOperation]) -> Unavailability:
-    threshold_us, fault_us = record.unavailable_after_us, first_fault_us(record.usage)
+    threshold_us, fault_us = record.unavailable_after_us, first_fault_us(record.faults)
     return find_outages(operations, record.end_us, threshold_us, first_fault_us=fault_us)
 
 

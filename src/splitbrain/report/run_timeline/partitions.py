@@ -13,7 +13,7 @@ from splitbrain.sim.reasons import decode_drop_reason
 
 if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
-    from splitbrain.sim.faults.usage import Usage
+    from splitbrain.sim.faults.records import FaultRecord
 
 
 class _Event(msgspec.Struct):
@@ -33,19 +33,21 @@ class Separations:
 
     def __init__(self, record: RunRecord, suspicions: Collection[tuple[int, str]]) -> None:
         self._record = record
-        self._dropped_by: dict[tuple[int, str], Usage] = {}
+        self._dropped_by: dict[tuple[int, str], FaultRecord] = {}
         self._is_direct = False
-        cuts = {one.index: one for one in record.usage if one.groups or one.blocked}
+        cuts = {one.index: one for one in record.partitions}
         if cuts and suspicions:
             self._read_trace(cuts, suspicions)
 
-    def _read_trace(self, cuts: dict[int, Usage], suspicions: Collection[tuple[int, str]]) -> None:
+    def _read_trace(
+        self, cuts: dict[int, FaultRecord], suspicions: Collection[tuple[int, str]]
+    ) -> None:
         peers_at: dict[int, list[str]] = {}
         for number, peer in suspicions:
             peers_at.setdefault(number, []).append(peer)
         senders: dict[int | None, str] = {}
         # By (node, peer): the first partition to drop a message since the node last heard the peer.
-        broken: dict[tuple[str | None, str | None], Usage] = {}
+        broken: dict[tuple[str | None, str | None], FaultRecord] = {}
         has_answers = False  # whether nodes reply to messages; then a lost request silences a peer
         lines = self._record.all_lines or self._record.lines
         for one in map(msgspec.json.Decoder(_Event).decode, islice(lines(), 1, None)):
@@ -65,7 +67,7 @@ class Separations:
                 if cut := broken.get((one.node, peer)):
                     self._dropped_by[one.id, peer] = cut
 
-    def find(self, event: int, at: int, node: str, peer: str) -> Usage | None:
+    def find(self, event: int, at: int, node: str, peer: str) -> FaultRecord | None:
         """Return the partition that dropped their messages since the node last heard the peer.
 
         If suspicions spread through third nodes, as in gossip, or if there is no trace, return the
@@ -74,11 +76,11 @@ class Separations:
         if self._is_direct:
             return self._dropped_by.get((event, peer))
         cuts = (cut for cut in cuts_at(self._record, at) if _separates(cut, node, peer))
-        return min(cuts, key=lambda cut: cut.start_time_us, default=None)
+        return min(cuts, key=lambda cut: cut.began_us, default=None)
 
 
-def _separates(cut: Usage, node: str, peer: str) -> bool:
+def _separates(cut: FaultRecord, node: str, peer: str) -> bool:
     directions = (node, peer), (peer, node)
-    return sum((node in side) != (peer in side) for side in cut.groups) == 2 or any(
-        a in src and b in dst for src, dst in cut.blocked for a, b in directions
+    return sum((node in side) != (peer in side) for side in cut.usage.groups) == 2 or any(
+        a in src and b in dst for src, dst in cut.usage.blocked for a, b in directions
     )

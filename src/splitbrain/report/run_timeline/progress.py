@@ -93,7 +93,7 @@ def find_origins(record: RunRecord) -> list[tuple[int, str]]:
 
 
 def _format_side(record: RunRecord, node: str, at: int) -> str:
-    sides = [side for cut in cuts_at(record, at) for side in cut.groups if node in side]
+    sides = [side for cut in cuts_at(record, at) for side in cut.usage.groups if node in side]
     if len(sides) != 1:
         return ""
     return f", on the partition's side with {pluralize(len(sides[0]), 'node')}"

@@ -31,8 +31,9 @@ from splitbrain.sim.check.stream import NODE_EVENTS, NodeEvent
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.cluster.twins import SUFFIX
 from splitbrain.sim.faults.faults import Disk
-from splitbrain.sim.faults.recorded import recorded_fault
-from splitbrain.sim.faults.usage import Usage, groups_of_cut
+from splitbrain.sim.faults.recorded import RecordedUsages
+from splitbrain.sim.faults.records import FaultRecord, fault_records
+from splitbrain.sim.faults.usage import Usage
 from splitbrain.sim.programs.output import UntracedDetails
 from splitbrain.sim.trace.replay import OperationReplay
 from splitbrain.sim.units import parse_duration
@@ -75,12 +76,6 @@ class Untraced(msgspec.Struct, omit_defaults=True):
     lost_steps: list[int] | None = None
     operations: list[tuple[int, str, Any, int, int | None, Any, Any]] = []
     failed_writes: list[int] = []
-
-
-class _FaultEffect(msgspec.Struct):
-    touched: int = 1
-    targets: tuple[str, ...] = ()
-    groups: tuple[tuple[str, ...], ...] = ()
 
 
 @dataclass
@@ -141,6 +136,16 @@ class RunRecord:
     def byzantine(self) -> Collection[str]:
         """The nodes that have a twin, and their twins."""
         return self.facts.byzantine
+
+    @cached_property
+    def faults(self) -> list[FaultRecord]:
+        """Whether each fault that began has acted, and when it ended."""
+        return fault_records(self.usage, self.lifecycle, self.end_us)
+
+    @cached_property
+    def partitions(self) -> list[FaultRecord]:
+        """Those of the `faults` that cut links."""
+        return [one for one in self.faults if one.usage.groups or one.usage.blocked]
 
     def cached(self, compute: Callable[[RunRecord], T]) -> T:
         """Return ``compute(self)``, which is called only once for all records of a run."""
@@ -357,12 +362,9 @@ def _read_events(
     kinds = (*NODE_EVENTS, "start", "operation", "fault", "heal")
     texts = b'"observe":', b'"reply":', *(f'"kind":"{kind}"'.encode() for kind in kinds)
     replay, contracts = OperationReplay(), result.get("contracts")
-    effects = read_part(result, "faults", list[_FaultEffect]) or ()
-    usage: dict[int, Usage] = {}
+    faults = RecordedUsages(header, result)
     visitors: set[str] = set()  # twins and administrative commands, whose stops are no faults
     stopping: set[str] = set()
-    # Faults with no stored effects, by event id. Their targets come from the events they cause.
-    unreported: dict[int, Usage] = {}
     for event in record.events_with(*texts):
         at, node, kind, number = event["t"], event["node"], event["kind"], event["id"]
         replay.apply(event)
@@ -373,15 +375,11 @@ def _read_events(
             stopping.discard(node)
         elif kind in NODE_EVENTS and node not in visitors:
             stream.append((at, node, NODE_EVENTS[kind], number))
-            if (cause := unreported.get(event.get("cause", -1))) and node not in cause.targets:
-                cause.targets += (node,)
-        elif kind == "fault" and (one := _read_usage(header, event, effects)):
-            usage[one.index] = one
-            one.has_failed_write = one.index in record.untraced.failed_writes
-            if not effects:
-                unreported[number] = one
-        elif kind == "heal" and (one := usage.get(event["fault"])) and one.fired:
-            one.fired = replace(one.fired, until_us=at)
+            faults.add_node_event(node, event.get("cause"))
+        elif kind == "fault" and (usage := faults.add_start(event)):
+            usage.has_failed_write = usage.index in record.untraced.failed_writes
+        elif kind == "heal":
+            faults.add_end(event)
         for data in (
             effect["observe"] for effect in event.get("effects", ()) if "observe" in effect
         ):
@@ -389,7 +387,7 @@ def _read_events(
             stream.append((at, node, seen, number))
             if isinstance(data, dict) and data.get("stream") == "simulator" and is_routine(seen):
                 _read_program_note(record.programs, stopping, at, node, data["text"])
-    record.usage = [usage[index] for index in sorted(usage)]
+    record.usage = faults.usages
     rows = {
         n: (n, one.client, one.call, one.start_us, one.end_us, one.outcome, one.value)
         for n, one in replay.operations.items()
@@ -399,21 +397,6 @@ def _read_events(
         operation = OperationRecord(number, node, revive(call), invoked_us, completed_us, outcome)
         record.history.append(operation)
     return stream
-
-
-def _read_usage(
-    header: Mapping[str, Any], event: Mapping[str, Any], effects: Sequence[_FaultEffect]
-) -> Usage | None:
-    if (fault := recorded_fault(header, event)) is None:
-        return None
-    index, cut = event["fault"], event.get("cut", ())
-    stored = effects[index] if index < len(effects) else _FaultEffect()
-    usage = Usage(index, fault, stored.touched, stored.targets)
-    if fault.after is not None:
-        usage.fired = replace(fault, at_us=event["t"], until_us=None, after=None)
-    usage.groups = stored.groups or groups_of_cut(cut)
-    usage.blocked = () if usage.groups else cut
-    return usage
 
 
 def _read_program_note(

@@ -22,17 +22,18 @@ from splitbrain.report.run_timeline.facts import (
 )
 from splitbrain.report.run_timeline.faults import is_fact_of
 from splitbrain.sim.faults.faults import Fault
+from splitbrain.sim.faults.records import FaultRecord
 from splitbrain.sim.faults.usage import Usage
 
 _MIN_REPETITIONS = 3
 
 
-def fold_repetitions(facts: list[Fact], usage: Sequence[Usage]) -> list[Fact]:
+def fold_repetitions(facts: list[Fact], records: Sequence[FaultRecord]) -> list[Fact]:
     """Replace the facts of each repeating fault, and their repairs, by one fact."""
     faults = (fact for fact in facts if fact.kind == "fault")
     by_time = group_by(faults, lambda fact: fact.at_us)
     folded: dict[object, Fact | None] = {}
-    for series in _find_series(usage):
+    for series in _find_series(records):
         own = dict.fromkeys(
             fact
             for one in series
@@ -46,9 +47,11 @@ def fold_repetitions(facts: list[Fact], usage: Sequence[Usage]) -> list[Fact]:
     return [new for fact in kept if (new := folded.get(fact, fact)) is not None]
 
 
-def _find_series(usage: Sequence[Usage]) -> Iterator[list[Usage]]:
+def _find_series(records: Sequence[FaultRecord]) -> Iterator[list[Usage]]:
     """Yield the faults that differ only in time, and share a trigger or are evenly spaced."""
-    effective = sorted((one for one in usage if one.touched), key=lambda one: one.start_time_us)
+    effective = sorted(
+        (one.usage for one in records if one.acted), key=lambda one: one.start_time_us
+    )
     for series in group_by(effective, lambda one: _without_times(one.fault)).values():
         gaps = {later.fault.at_us - one.fault.at_us for one, later in pairwise(series)}
         if len(gaps) == 1:  # the repetitions of a triggered fault all wait from the same time

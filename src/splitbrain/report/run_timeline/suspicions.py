@@ -128,11 +128,11 @@ class _SuspicionReader:
         if at in boots.get(node, ()) or at < min(boots.get(peer, ()), default=0):
             return None
         if cut := self._separations.find(suspicion.suspect.event, at, node, peer):
-            has_healed = at >= (cut.fault_with_actual_times.until_us or at + 1)
+            has_healed = not cut.is_in_force(at)
             fact.describe = _describe_after_partition if has_healed else _describe_apart
-            fact.data = at - cut.start_time_us
+            fact.data = at - cut.began_us
         else:
-            slow = [one for one in (node, peer) if is_slowed(self._record.usage, one, at)]
+            slow = [one for one in (node, peer) if is_slowed(self._record.faults, one, at)]
             fact.is_period = not self._detectors
             fact.data = _Mistake(self._detectors, self._faultless, slow, self._counts_mistakes)
         if detector in self._faultless:

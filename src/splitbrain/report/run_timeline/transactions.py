@@ -197,9 +197,8 @@ class Transactions:
     def _is_undisturbed(self, nodes: set[str], from_us: int, to_us: int) -> bool:
         """Return whether some nodes were up and running, and no partition existed, in a period."""
         stops = [stop for stop in find_stops(self._record) if stop.node in nodes]
-        cuts = [u.fault_with_actual_times for u in self._record.usage if u.groups or u.blocked]
         periods = [(one.at_us, one.until_us) for one in stops]
-        periods += [(one.at_us, one.until_us) for one in cuts]
+        periods += [(cut.began_us, cut.ended_us) for cut in self._record.partitions]
         return not any(start <= to_us and (end or to_us) > from_us for start, end in periods)
 
     def _round_trip_us(self) -> float:

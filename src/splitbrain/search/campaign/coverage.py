@@ -34,6 +34,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
     from splitbrain.sim.cluster.node import Node
     from splitbrain.sim.faults.inject import Usage
+    from splitbrain.sim.faults.records import FaultRecord
 
 
 MANY_NODES = 16
@@ -278,14 +279,16 @@ def _handler_name(cls: type, event_type: type) -> str:
 # -- faults -------------------------------------------------------------------------------------
 
 
-def faults_of(usages: Iterable[Usage]) -> dict[str, list[int]]:
+def faults_of(usages: Iterable[Usage], records: Iterable[FaultRecord]) -> dict[str, list[int]]:
     """Map each fault kind to [faults planned, faults that took effect, total effects].
 
     An effect is, for example, one dropped message or one crashed node.
     """
     effects_by_kind: dict[str, list[int]] = {}  # the number of effects of each planned fault
+    effects_by_index = {record.index: record.effects for record in records}
     for usage in usages:
-        effects_by_kind.setdefault(fault_kind(usage.fault), []).append(usage.touched)
+        n_effects = effects_by_index.get(usage.index, 0)
+        effects_by_kind.setdefault(fault_kind(usage.fault), []).append(n_effects)
     counts = {}
     for kind, effects in sorted(effects_by_kind.items()):
         effective = [count for count in effects if count > 0]

@@ -193,7 +193,7 @@ class SeedJob:
         if run.error is None:
             row = result_fields(run)
         else:
-            row = {**exception_fields(run.error), "faults": faults_of(run.usage)}
+            row = {**exception_fields(run.error), "faults": faults_of(run.usage, run.fault_records)}
         return row if plan is None else {**row, "inspection_plan": plan}
 
 

@@ -63,7 +63,7 @@ def result_fields(run: RunResult) -> Row:
         **evidence_fields(run),
         "metrics": run.metrics,
         **({"situations": run.situations} if run.situations else {}),
-        "faults": faults_of(run.usage),
+        "faults": faults_of(run.usage, run.fault_records),
         **({"crash_damage": counts} if damage.crashes else {}),
         "delivered": (run.probe or run.cluster).delivered_count,  # without an extension
     }

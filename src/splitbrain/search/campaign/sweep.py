@@ -50,6 +50,7 @@ _ROW_FIELDS = (
         "untested",
         "properties",
         "deaths",
+        "ignored",
         "is_fault_free",
         "evaluated",
         "nemesis",

@@ -31,6 +31,7 @@ from splitbrain.scenarios.checks.after_faults import (
 )
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.ignored_settings import ignored_settings
 from splitbrain.scenarios.runs.failed_admin_operations import optional_successes
 from splitbrain.scenarios.runs.result import FAULTS_TAKE_EFFECT, SERVICE_RESUMES
 from splitbrain.sim.check.evidence import Evidence, untested_required_rules
@@ -119,11 +120,10 @@ def evidence_fields(run: RunResult) -> Row:
         row["undecided"] = [{"check": check, "rule": rule} for check, rule in undecided]
     scenario = run.scenario
     if scenario.has_optional_faults or any(fault.optional for fault in run.plan):
-        row["nemesis"] = sum(
-            u.fault.optional if u.is_injected else not scenario.requires(u.fault)
-            for u in run.usage
-            if u.touched
-        )
+        optional = (entry for entry in run.fault_entries if not entry.is_required)
+        row["nemesis"] = sum(len(entry.repetitions) - len(entry.idle) for entry in optional)
+    if ignored := ignored_settings(run):
+        row["ignored"] = list(ignored)
     if (spans := spans_crash(run)) is not None:
         row["spans_crash"] = spans
     if checks_history(run.checks) and has_restart_after_success(run):
@@ -215,6 +215,7 @@ class Tally:
         self._evaluated: dict[str, dict[str, int]] = {}
         self._unknown: dict[tuple[tuple[str, str], ...], _Group] = {}
         self._deaths: dict[str, _Group] = {}  # by "thread" or "client"
+        self._ignored: dict[str, int] = {}  # the number of runs with each of `ignored_settings`
         self._warnings: dict[tuple[str, ...], tuple[Row, _Group]] = {}
         for row in rows:
             self.add(row)
@@ -244,6 +245,9 @@ class Tally:
             self._unknown.setdefault(rules, _Group(row)).add(row)
         for who in row.get("deaths", ()):
             self._deaths.setdefault(who, _Group(row)).add(row)
+        for line in row.get("ignored", ()):
+            if line in self._ignored or len(self._ignored) < _MAX_WARNINGS:
+                self._ignored[line] = self._ignored.get(line, 0) + 1
         for warning in row.get("warnings", ()):
             key = warning["category"], warning["message"], warning.get("module", "")
             if key in self._warnings or len(self._warnings) < _MAX_WARNINGS:
@@ -303,6 +307,9 @@ class Tally:
         verdict = self.verdict(stopped_early=stopped_early)
         unknown = sorted(self._unknown.values(), key=lambda group: -group.count)
         notes = self._properties.notes(have_passed=verdict.verdict == "ok")
+        n_runs = sum(self.verdicts.values())
+        for line, count in self._ignored.items():
+            notes.append(line if count == n_runs else f"in {count:,} of {n_runs:,} runs, {line}")
         for who, group in sorted(self._deaths.items(), reverse=True):
             example = f"in seed {group.first['seed']}, {group.first['deaths'][who]}"
             notes.append(f"a {who} died in {pluralize(group.count, 'run')}; {example}")

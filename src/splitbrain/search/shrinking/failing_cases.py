@@ -34,9 +34,10 @@ class Size:
 def explicit_scenario(run: RunResult, check: str) -> Raw:
     """Return a run's scenario with all faults listed explicitly and only the failed check."""
     dropped = ["nemesis", "metrics", "seeds", "drawn"]
-    # Besides the nemesis, two things depend on `time_scale`: how long `converged` waits for the
-    # replicas, and how often `submit` sends commands to a program whose log is watched.
-    needs_time_scale = check == "converged" or "log" in run.scenario.kinds.watched
+    # Besides the nemesis, three things depend on `time_scale`: how long `converged` waits for the
+    # replicas, whether `progress` takes the faults for generated ones, and how often `submit` sends
+    # commands to a program whose log is watched.
+    needs_time_scale = check in ("converged", "progress") or "log" in run.scenario.kinds.watched
     if not needs_time_scale:
         dropped.append("time_scale")
     raw = {key: value for key, value in run.scenario.raw.items() if key not in dropped}
@@ -46,7 +47,7 @@ def explicit_scenario(run: RunResult, check: str) -> Raw:
         # `recovers` applies even if it is not listed, so dropping it would only reset its bound.
         kept = (check, recovers.NAME)
         checks = [one for one, name in zip(checks, names, strict=True) if name in kept]
-    faults = serialize_plan(run.initial_plan.sorted())
+    faults = serialize_plan(run.initial_plan_to_write.sorted())
     return {**raw, "faults": faults, "seeds": [run.seed], "checks": checks}
 
 

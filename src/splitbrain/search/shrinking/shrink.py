@@ -144,7 +144,8 @@ class Shrinker:
     def replace_simpy_processes(self) -> None:
         """Replace the SimPy processes by their faults and operations, which can then shrink."""
         if self.best.raw.get("simpy") and (run := self.tries.run_of(self.best)) is not None:
-            faults = (one.fault for one in run.usage if not one.is_repetition)
+            written = zip(run.plan_to_write, run.usage, strict=True)
+            faults = (fault for fault, usage in written if not usage.is_repetition)
             plan = Plan(tuple(_ending_by(one, run.scenario.duration_us) for one in faults))
             changes = {"simpy": None, "faults": serialize_plan(plan.sorted())}
             if not self.try_changes(False, **changes):
@@ -161,8 +162,13 @@ class Shrinker:
             return
         # A triggered fault starts when it fires, and has no effect if it never does.
         begun = [one for one in run.usage if one.start_time_us <= failed_us and not one.is_injected]
-        effective = [one.fault for one in begun if one.touched]
-        drawing = [u.fault for u in begun if u.touched or fault_changes.draws_at_random(u.fault)]
+        acted = {record.index for record in run.fault_records if record.acted}
+        effective = [one.fault for one in begun if one.index in acted]
+        drawing = [
+            one.fault
+            for one in begun
+            if one.index in acted or fault_changes.draws_at_random(one.fault)
+        ]
         end_us = run.scenario.duration_us
         if not self.tries.is_liveness_failure:
             end_us = min(end_us, max(0, failed_us - run.startup_us) + 1)

@@ -149,7 +149,8 @@ def _write_artifacts(run: RunResult, at: Path, final: Path, *, view: bool) -> di
         recorder.write(at / TRACE, run.end_us)
     write_bytes_atomically(at / SCENARIO, yaml_text(dict(run.scenario.raw)).encode())
     again = {one.index for one in run.usage if one.is_repetition}  # their first fault has the count
-    plan = [entry for index, entry in enumerate(serialize_plan(run.plan)) if index not in again]
+    entries = serialize_plan(run.plan_to_write)
+    plan = [entry for index, entry in enumerate(entries) if index not in again]
     write_bytes_atomically(at / PLAN, yaml_text(plan).encode())
     named = [path.partition(":") for path in extension_paths(run.scenario.raw)]
     if recorder is not None and any(colon and not is_ours(module) for module, colon, _ in named):

@@ -86,10 +86,10 @@ def _event(at_us: int, kind: str, process: object, f: str, value: object) -> dic
 
 
 def _fault_events(run: RunResult) -> Iterator[dict[str, Any]]:
-    for fault in (usage.fired or usage.fault for usage in run.usage):
-        for f, at_us in (("start", fault.at_us), ("stop", fault.until_us)):
-            if fault.after is None and at_us is not None and at_us <= run.end_us:
-                yield _event(at_us, "info", _Keyword("nemesis"), f, describe(fault))
+    for record in run.fault_records:
+        for f, at_us in (("start", record.began_us), ("stop", record.ended_us)):
+            if at_us is not None and at_us <= run.end_us:
+                yield _event(at_us, "info", _Keyword("nemesis"), f, describe(record.fault))
 
 
 def _client_events(run: RunResult) -> Iterator[dict[str, Any]]:

@@ -12,7 +12,7 @@ from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from splitbrain.report.run_timeline.record import record_run, record_trace
+from splitbrain.report.run_timeline.record import RunRecord, record_run, record_trace
 from splitbrain.scenarios.process.class_loading import protocols_named
 from splitbrain.scenarios.runs.run_directory import read_result
 from splitbrain.sim.check.availability import (
@@ -23,10 +23,9 @@ from splitbrain.sim.check.availability import (
 )
 from splitbrain.sim.check.node_stops import DOWN
 from splitbrain.sim.cluster.recorder import encode_json
-from splitbrain.sim.faults.faults import NAMES, Crash, Disk, Fault, Pause, Restart
-from splitbrain.sim.faults.recorded import recorded_fault
-from splitbrain.sim.faults.syntax import FAULT_SYNTAX
-from splitbrain.sim.faults.usage import NodeGroups, groups_of_cut, sort_groups
+from splitbrain.sim.faults.records import FaultRecord
+from splitbrain.sim.faults.syntax import stays_in_force
+from splitbrain.sim.faults.usage import NodeGroups, groups_of_cut
 from splitbrain.sim.trace.query import value_type_name
 from splitbrain.sim.trace.read import read_trace
 from splitbrain.sim.trace.replay import OperationReplay, TraceOperation
@@ -67,12 +66,11 @@ class FaultSpan(NamedTuple):
     lasts: bool = False
 
 
-def _lasts(fault: Fault) -> bool:
-    """Return whether a fault is a condition, and not an event such as a crash."""
-    if isinstance(fault, Disk):
-        return fault.kind not in ("wipe", "corrupt")
-    is_event = isinstance(fault, Crash | Pause | Restart) or getattr(fault, "in_flight", False)
-    return FAULT_SYNTAX[NAMES[type(fault)]].lasting and not is_event
+def _span_of(found: FaultRecord, text: str) -> FaultSpan:
+    # A crash or a pause is drawn on its nodes' lanes, so its span is only a mark.
+    lasts = stays_in_force(found.fault) and not found.fault.stops
+    usage = found.usage
+    return FaultSpan(found.began_us, found.ended_us, text, usage.targets, usage.groups, lasts)
 
 
 class _FactsOfData(NamedTuple):
@@ -241,12 +239,7 @@ def _without_grouped_nodes(fault: FaultSpan) -> FaultSpan:
 def _from_result(run: RunResult) -> RunView:
     record = record_run(run)
     story = record.cached(read_story)
-    faults = []
-    for usage in run.usage:
-        fault, text = usage.fault_with_actual_times, story.fault_words.get(usage.index)
-        if fault is not None and text is not None:
-            span = FaultSpan(fault.at_us, fault.until_us, text, usage.targets, usage.groups)
-            faults.append(span._replace(lasts=_lasts(fault)))
+    faults = [_span_of(found, story.fault_words[found.index]) for found in record.faults]
     hosted = [getattr(node.process, "detectors", ()) for node in run.cluster.nodes.values()]
     hosted = [detectors for detectors in hosted if _are_named_detectors(detectors)]
     recorder = run.cluster.recorder
@@ -342,7 +335,7 @@ def _from_trace(
         lifecycle=tuple(
             (e["t"], e["node"], e["kind"]) for e in happened if e["kind"] in _LIFECYCLE
         ),
-        faults=_sort_faults(_fault_spans(header, happened, result.get("faults", ()), story)),
+        faults=_sort_faults(_fault_spans(record, happened, story)),
         story=story,
         thresholds=_thresholds([detectors]),
         accrual_detectors=_accrual_detectors([detectors], len(trace.events)),
@@ -389,34 +382,22 @@ def _client_operation(one: TraceOperation, crashed: Mapping[str, Sequence[int]])
     return found if one.outcome == "ok" else found._replace(reason=str(one.value))
 
 
-def _fault_spans(
-    header: Mapping[str, Any],
-    events: Sequence[Event],
-    reported: Sequence[Mapping[str, Any]],
-    story: Story,
-) -> list[FaultSpan]:
-    """Collect the faults. ``reported`` is their list in the run's result.json, if there is one.
-
-    A trace alone shows the targets of only those faults that cause an event on a node.
-    """
-    hit: dict[int, dict[str, None]] = {}
+def _fault_spans(record: RunRecord, events: Sequence[Event], story: Story) -> list[FaultSpan]:
+    """Collect the faults, including those of which a stateful test's trace has only the text."""
+    spans = {one.index: _span_of(one, story.fault_words[one.index]) for one in record.faults}
+    unplanned: dict[int, FaultSpan] = {}
+    stopped: dict[int, dict[str, None]] = {}  # the nodes that each event stopped or started
     for event in events:
         if event["kind"] in _LIFECYCLE:
-            hit.setdefault(event.get("cause", -1), {})[event["node"]] = None
-    found: dict[int, FaultSpan] = {}
+            stopped.setdefault(event.get("cause", -1), {})[event["node"]] = None
     for event in events:
-        if event["kind"] == "fault":
-            index = event["fault"]
-            known = reported[index] if 0 <= index < len(reported) else {}
-            nodes = tuple(known.get("targets", hit.get(event["id"], ())))
-            groups = groups_of_cut(event.get("cut", ())) or sort_groups(known.get("groups", ()))
-            fault, text = recorded_fault(header, event), story.fault_words.get(index, event["text"])
-            lasts = bool(groups) if fault is None else _lasts(fault)
-            found[index] = FaultSpan(event["t"], None, text, nodes, groups, lasts)
-        elif event["kind"] == "heal" and event["fault"] in found:
-            begun = found[event["fault"]]
-            found[event["fault"]] = begun._replace(end_us=event["t"])
-    return list(found.values())
+        if event["kind"] == "fault" and event["fault"] not in spans:
+            nodes, groups = tuple(stopped.get(event["id"], ())), groups_of_cut(event.get("cut", ()))
+            span = FaultSpan(event["t"], None, event["text"], nodes, groups, lasts=bool(groups))
+            unplanned[event["fault"]] = span
+        elif event["kind"] == "heal" and event["fault"] in unplanned:
+            unplanned[event["fault"]] = unplanned[event["fault"]]._replace(end_us=event["t"])
+    return [*spans.values(), *unplanned.values()]
 
 
 def thresholds_of(parameters: Mapping[str, Any]) -> dict[str, float]:

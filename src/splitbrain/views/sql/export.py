@@ -9,6 +9,7 @@ from typing import Any
 
 import msgspec
 
+from splitbrain.sim.check.stream import NODE_EVENTS
 from splitbrain.sim.trace.query import value_type_name
 from splitbrain.sim.trace.replay import UP_AFTER, OperationReplay, TraceOperation
 from splitbrain.sim.trace.validate import ENVIRONMENT, WIRE, check_header
@@ -115,6 +116,8 @@ class _Exporter:
             kind = class_of(event.value)
             value = bytes(event.value).decode() if event.value else None
             events.rows.append((number, at_s, event.node, event.kind, kind, value, event.cause))
+            if event.kind in NODE_EVENTS and event.node is not None:
+                self._collector.node_event(event.t, event.node, event.kind, event.cause)
             if event.kind in ENVIRONMENT:
                 self._collector.fault(line, number)
             elif event.kind in WIRE:

@@ -7,7 +7,8 @@ from typing import Any
 
 import msgspec
 
-from splitbrain.sim.faults.recorded import describe_recorded, recorded_entry
+from splitbrain.sim.faults.recorded import RecordedUsages, describe_recorded, recorded_entry
+from splitbrain.sim.faults.records import fault_records
 from splitbrain.sim.trace.replay import OperationReplay
 
 _decode = msgspec.json.Decoder().decode
@@ -21,6 +22,9 @@ class OperationAndFaultCollector:
         self._usage = (result or {}).get("faults") or []
         self._replay = OperationReplay()
         self._faults: dict[int, dict[str, Any]] = {}
+        self._recorded = RecordedUsages(header, result)
+        self._lifecycle: list[tuple[int, str, str]] = []
+        self._now_us = 0  # the time of the last event that can end a fault
 
     @property
     def operations(self) -> list[dict[str, Any]]:
@@ -47,7 +51,18 @@ class OperationAndFaultCollector:
     @property
     def faults(self) -> list[dict[str, Any]]:
         """All faults by start time, with description, kind, nodes and partitioned links."""
-        return sorted(self._faults.values(), key=lambda fault: (fault["from_us"], fault["index"]))
+        faults = dict(self._faults)
+        for record in fault_records(self._recorded.usages, self._lifecycle, self._now_us + 1):
+            has_ended = record.ended_us is not None and record.ended_us <= self._now_us
+            if has_ended:
+                faults[record.index] = {**faults[record.index], "until_us": record.ended_us}
+        return sorted(faults.values(), key=lambda fault: (fault["from_us"], fault["index"]))
+
+    def node_event(self, at_us: int, node: str, kind: str, cause: int | None) -> None:
+        """Record a crash, recovery, pause or resumption, which may end a fault."""
+        self._now_us = at_us
+        self._lifecycle.append((at_us, node, kind))
+        self._recorded.add_node_event(node, cause)
 
     def operation(self, line: bytes, number: int) -> None:
         """Record a step that invokes or completes operations, under the event id ``number``."""
@@ -59,10 +74,13 @@ class OperationAndFaultCollector:
         """Record the start or end of a planned fault."""
         event = _decode(line)
         index = event["fault"]
+        self._now_us = event["t"]
         if event["kind"] == "heal":
-            if index in self._faults:
+            self._recorded.add_end(event)
+            if index in self._faults:  # this is all that a fault without a record has
                 self._faults[index]["until_us"] = event["t"]
             return
+        self._recorded.add_start(event)
         usage = self._usage[index] if index < len(self._usage) else {}
         self._faults[index] = {
             "index": index,

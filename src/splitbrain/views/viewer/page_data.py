@@ -215,6 +215,7 @@ class TraceScan:
             self._collector.fault(line, place)
         elif event.kind in LIFECYCLE_KINDS and event.node is not None:
             self._series.add_lifecycle_event(event.t, event.node, event.kind)
+            self._collector.node_event(event.t, event.node, event.kind, event.cause)
         if marks & OBSERVES:
             self._series.add_observations(line)
 

@@ -1,0 +1,111 @@
+"""The time from which a run's liveness deadlines count, by the records of its faults."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from copy import copy
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from splitbrain.sim.check.result import Result
+from splitbrain.sim.check.suspicion_timeline import Span
+from splitbrain.sim.faults import faults as f
+from splitbrain.sim.faults.ending_loss import ending_loss_record
+from splitbrain.sim.faults.records import FaultRecord
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+NamedResults = list[tuple[str, Result]]
+
+# Keys of `RunResult.known`, through which `evaluate_by_either_deadline` reaches into a check.
+_HAS_READ_DEADLINE = "a check has read the deadline"
+_IGNORES_LATE_ARRIVALS = "deadlines ignore late arrivals"
+
+
+def stable_from(run: RunResult) -> int:
+    """Return the time (µs) at which the last fault is over. Liveness deadlines start then.
+
+    A fault that disturbed no node does not count. If one is never over, this is the run's end.
+    """
+    return max((_over_or_end_us(run, one) for one in awaited_faults(run)), default=run.startup_us)
+
+
+def disturbances(run: RunResult) -> list[Span]:
+    """Return when each fault other than a crash or pause could affect the nodes."""
+    return [
+        (record.began_us, _over_or_end_us(run, record))
+        for record in awaited_faults(run)
+        if record.fault.affects != "process"
+    ]
+
+
+def _over_or_end_us(run: RunResult, record: FaultRecord) -> int:
+    return run.end_us if record.over_us is None else record.over_us
+
+
+def awaited_faults(run: RunResult) -> list[FaultRecord]:
+    """Return the records of the faults for which the deadlines wait.
+
+    These have disturbed a node, or are still to come in a run that a playground shows halfway.
+    """
+    run.known[_HAS_READ_DEADLINE] = True
+    is_unfinished = run.end_us < run.startup_us + run.scenario.duration_us
+    records = run.fault_records
+    if (loss_end_us := run.scenario.link_losses_end_us) is not None:
+        records.append(ending_loss_record(run.cluster, loss_end_us))
+    records = [
+        record
+        for record in records
+        if record.disturbed or (is_unfinished and record.began_us >= run.end_us)
+    ]
+    if _IGNORES_LATE_ARRIVALS in run.known:
+        records = [replace(record, over_us=written_end_us(record)) for record in records]
+    return [_blocking_if_generated(run, record) for record in records]
+
+
+def _blocking_if_generated(run: RunResult, record: FaultRecord) -> FaultRecord:
+    """Let a generated background fault block, because nobody chose the bounds for that network."""
+    if record.fault.is_background and record.usage.fault not in run.scenario.faults.faults:
+        return replace(record, over_us=None)
+    return record
+
+
+def written_end_us(record: FaultRecord) -> int | None:
+    """Return when a fault is over for someone who reads its entry, and sets a ``duration`` by it.
+
+    Such a reader allows for a late duplicate and for a single delayed message, but takes a period
+    of delay to be over at its end.
+    """
+    if record.over_us is None:
+        return None
+    fault = record.fault
+    end_us = record.began_us if record.ended_us is None else record.ended_us
+    if isinstance(fault, f.Link) and record.ended_us is not None:
+        end_us += fault.duplicate_us
+    elif isinstance(fault, f.OneMessage):
+        has_count = fault.in_flight or record.usage.used_up_us is not None
+        end_us += fault.by_us if has_count else 0
+    elif not fault.longest_delay_us and not fault.stops:
+        return record.over_us
+    return min(end_us, record.over_us)
+
+
+def evaluate_by_either_deadline(
+    run: RunResult, evaluate: Callable[[RunResult], NamedResults]
+) -> NamedResults:
+    """Evaluate a check, and pass it also if it holds with deadlines from `written_end_us`.
+
+    A delayed message may excuse a miss. But a system that has met the earlier deadline needs no
+    excuse, and must not be inconclusive because the run ends before the later one.
+    """
+    run.known.pop(_HAS_READ_DEADLINE, None)
+    results = evaluate(run)
+    if _HAS_READ_DEADLINE not in run.known or all(one.verdict == "ok" for _, one in results):
+        return results
+    earlier = copy(run)
+    earlier.known = {**run.known, _IGNORES_LATE_ARRIVALS: True}
+    if stable_from(earlier) == stable_from(run):
+        return results
+    held = {name: result for name, result in evaluate(earlier) if result.verdict == "ok"}
+    return [(name, held.get(name, result)) for name, result in results]

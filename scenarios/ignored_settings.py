@@ -1,0 +1,143 @@
+"""Names the settings of a run that could not act, and what would act instead.
+
+Without these lines, a reader would believe that the system has survived something that never
+happened. They change no verdict. They are not Python warnings either, which would fail the tests of
+those who treat warnings as errors.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING
+
+from splitbrain._runtime.text import join_with_and
+from splitbrain.scenarios.model import Scenario
+from splitbrain.sim.faults.describe import describe
+from splitbrain.sim.faults.ending_loss import is_ending_loss
+from splitbrain.sim.faults.faults import NAMES, Fault
+from splitbrain.sim.faults.syntax import FAULT_SYNTAX, Option, field_default
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+_CHECKS_THAT_READ_TIME_SCALE = ("converged", "eventual")
+_KEYS_OF_GENERATED_TRAFFIC = (
+    *("think", "rate", "arrivals", "operations", "distribution", "mix", "unique", "amount"),
+    *("from", "until", "idle"),
+)
+
+
+def ignored_settings(run: RunResult) -> tuple[str, ...]:
+    """Return one line for each setting that had no way to act in a finished run."""
+    scenario = run.scenario
+    lines = (
+        *_options_for_programs(scenario),
+        *_unread_damage(run),
+        *_link_settings(scenario),
+        *_topology_settings(scenario),
+        *_loss_until(scenario),
+        *_scripted_traffic(scenario),
+        *_inbox(run),
+        *_auto_settings(scenario),
+    )
+    return tuple(dict.fromkeys(lines))
+
+
+def _options_for_programs(scenario: Scenario) -> Iterator[str]:
+    if scenario.kinds.has_asyncio:
+        return
+    for fault in scenario.faults:
+        ignored = [option for option in _given_options(fault) if option.instead_for_classes]
+        if ignored:
+            advice = "; ".join(option.instead_for_classes for option in ignored)
+            no_effect = _no_effect([option.key for option in ignored])
+            yield f"{no_effect}, because no node runs a program; {advice}"
+
+
+def _no_effect(keys: Sequence[str]) -> str:
+    verb = "has" if len(keys) == 1 else "have"
+    return f"{join_with_and([f'`{key}`' for key in keys])} {verb} no effect"
+
+
+def _given_options(fault: Fault) -> Iterator[Option]:
+    """Yield the options of a fault that differ from their defaults."""
+    syntax = FAULT_SYNTAX.get(NAMES.get(type(fault), ""))
+    for option in syntax.options if syntax else ():
+        if getattr(fault, option.field) != field_default(type(fault), option.field):
+            yield option
+
+
+def _unread_damage(run: RunResult) -> Iterator[str]:
+    if not any(usage.is_unread and usage.touched for usage in run.usage):
+        return
+    for entry in run.fault_entries:
+        fault = entry.first.fault
+        is_generated = fault.optional and run.scenario.has_generated_faults
+        damaging = [usage for usage in entry.repetitions if usage.touched]
+        is_unread = bool(damaging) and all(usage.is_unread for usage in damaging)
+        if is_unread and entry.is_listed and not is_generated:
+            when = "after it" if fault.until_us is None else "before it ends"
+            yield (
+                f"no restart read the disk, so this fault tested nothing: "
+                f"{describe(fault, seconds=True)}; add a `restart` {when}"
+            )
+
+
+def _link_settings(scenario: Scenario) -> Iterator[str]:
+    links = [*scenario.topology.configured_links()]
+    delivers_corrupted = [link for link in links if link.corrupt_mode == "deliver"]
+    if delivers_corrupted and not any(link.corrupt for link in delivers_corrupted):
+        yield "`corrupt_mode` has no effect, because no message is corrupted; add `corrupt: 1%`"
+
+
+def _topology_settings(scenario: Scenario) -> Iterator[str]:
+    written = scenario.raw.get("topology")
+    if isinstance(written, Mapping) and written.get("weight") and written.get("mode") != "hops":
+        yield "`weight` has no effect, because only neighbours communicate; add `mode: hops`"
+
+
+def _scripted_traffic(scenario: Scenario) -> Iterator[str]:
+    if scenario.traffic is None or not scenario.traffic.calls or scenario.from_auto_nemesis:
+        return
+    written = scenario.raw.get("traffic")
+    given = written if isinstance(written, Mapping) else ()
+    if ignored := [key for key in _KEYS_OF_GENERATED_TRAFFIC if key in given]:
+        yield (
+            f"in traffic, {_no_effect(ignored)}, because `calls` replaces the generated "
+            "operations; to have both, write `also` for `calls`"
+        )
+
+
+def _inbox(run: RunResult) -> Iterator[str]:
+    scenario = run.scenario
+    if scenario.inbox is None or scenario.has_optional_faults or scenario.kinds.has_programs:
+        return
+    may_hold_up = any(fault.affects == "speed" or fault.stops == "pause" for fault in run.plan)
+    if scenario.service is None and not may_hold_up:
+        yield (
+            "`inbox` has no effect, because steps take no time and no message waits; add "
+            "`service`, or a `slow` or `pause` fault"
+        )
+
+
+def _loss_until(scenario: Scenario) -> Iterator[str]:
+    if scenario.loss_until_us is None or scenario.link_losses_end_us is not None:
+        return
+    if any(link.loss or link.burst for link in scenario.topology.configured_links()):
+        yield (
+            f'with `release: "{scenario.release}"`, `loss_until` ends neither a `burst` nor a loss '
+            "in `topology`; remove `release` to end them"
+        )
+    elif not any(is_ending_loss(fault, scenario.loss_until_us) for fault in scenario.faults):
+        yield "`loss_until` has no effect, because no link has a `loss` or a `burst`; add one"
+
+
+def _auto_settings(scenario: Scenario) -> Iterator[str]:
+    if scenario.from_auto_nemesis or scenario.has_generated_faults:
+        return
+    if scenario.assumptions:
+        yield "`assumptions` has no effect on a run without `nemesis: auto`"
+    sets_rounds = any(check.id in _CHECKS_THAT_READ_TIME_SCALE for check in scenario.checks)
+    paces_commands = "log" in scenario.kinds.watched
+    if scenario.time_scale_us is not None and not (sets_rounds or paces_commands):
+        yield "`time_scale` has no effect on this run without `nemesis: auto`"

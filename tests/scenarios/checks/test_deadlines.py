@@ -1,0 +1,165 @@
+"""Deadlines and ``recovers`` count from what the faults did, and not from how they were written."""
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.scenarios.checks.deadlines import stable_from
+from splitbrain.scenarios.checks.recovers import healed_at
+
+# The timeout is 6 s, so the crash at 4 s is detected after the bound of 3 s.
+SLOW_DETECTOR = {
+    "protocol": "heartbeat",
+    "nodes": 3,
+    "link": "5ms",
+    "parameters": {"interval": "1s", "detectors": {"fixed": {"timeout": "6s"}}},
+    "checks": [{"eventually-perfect": {"bound": "3s"}}],
+    "duration": "20s",
+}
+CRASH = {"at": "4s", "crash": "n3"}
+COMMIT = {
+    "protocol": "two-phase-commit",
+    "nodes": 3,
+    "link": "10ms",
+    "parameters": {"inquire": "4s", "resend": "4s"},
+    "workload": [{"at": "1s", "node": "n1", "invoke": "Transact", "with": {"add": {"n2/x": 1}}}],
+    "checks": [{"atomic-commit": {"bound": "500ms"}}],
+    "duration": "6s",
+}
+RAFT = {
+    "protocol": "raft",
+    "nodes": 3,
+    "link": "2ms",
+    "traffic": {"clients": 1, "think": "50ms", "keys": 1, "from": "400ms"},
+    "checks": ["linearizable"],
+    "duration": "2500ms",
+}
+
+
+def run(scenario, *faults, **keys):
+    return sb.run({**scenario, "faults": list(faults), **keys}, trace=False)
+
+
+@pytest.mark.parametrize(
+    "unnoticed",
+    [
+        [{"at": "8s", "for": "1us", "link": "n1", "loss": "1%", "optional": True}],
+        [{"at": "8s", "clock_step": "n3", "by": "2s"}],
+        [{"at": "8s", "for": "2s", "message": {"from": "n1", "to": "n3"}, "does": "drop"}],
+        [{"at": "1s", "until": "12s", "pause": "n2"}, {"at": "2s", "resume": "n2"}],
+        [{"at": "1s", "until": "12s", "crash": "n2"}, {"at": "2s", "recover": "n2"}],
+        [{"at": "1s", "until": "12s", "restart": "n2"}, {"at": "2s", "recover": "n2"}],
+        [{"at": "1s", "until": "12s", "hold": "n2"}, {"at": "2s", "release": "all"}],
+        [{"at": "1s", "pause": "n2"}, {"at": "2s", "restart": "n2"}],
+    ],
+)
+def test_a_fault_that_is_idle_or_over_does_not_hide_a_late_detection(unnoticed):
+    result = run(SLOW_DETECTOR, CRASH, *unnoticed)
+    assert stable_from(result) == 4 * sb.SECOND
+    assert result.verdict.verdict == "violated"
+
+
+def test_a_slowdown_counts_if_its_node_restarts_in_time():
+    crash = {"at": "1s", "for": "2s", "crash": "n2"}
+    slow = {"at": "2s", "until": "9s", "slow": "n2", "factor": 5}
+    result = run(SLOW_DETECTOR, crash, slow)
+    assert stable_from(result) == 9 * sb.SECOND
+    assert result.unused == []
+
+
+def test_a_crash_loop_counts_if_it_only_prolongs_a_crash():
+    crash = {"at": "1s", "until": "3s", "crash": "n2"}
+    loop = {"at": "2s", "until": "6s", "crash_loop": "n2", "down": "9s", "up": "1s"}
+    assert stable_from(run(SLOW_DETECTOR, crash, loop)) == 6 * sb.SECOND
+
+
+def test_an_idle_fault_does_not_switch_off_the_rule_for_runs_without_faults():
+    idle = {"at": "5s", "for": "1ms", "partition": [["n2"]], "optional": True}
+    ((_, result),) = run(COMMIT, idle).checks
+    assert result.counts["AC4"] == 1
+
+
+@pytest.mark.parametrize("optional", [False, True])
+@pytest.mark.parametrize(
+    "delay",
+    [
+        {"link": {"from": "n1", "to": "n2"}, "delay": "2s"},
+        {"message": {"from": "n1", "to": "n2"}, "does": "delay", "by": "2s"},
+        {"message": {"from": "n1", "to": "n2"}, "does": "delay", "by": "2s", "times": "all"},
+    ],
+)
+def test_a_fault_lasts_until_the_message_that_it_delayed_has_arrived(delay, optional):
+    result = run(COMMIT, {"at": "1015ms", "for": "50ms", "optional": optional, **delay})
+    assert stable_from(result) == 3020 * sb.MS  # the decision leaves at 1.02 s
+    assert result.passed
+
+
+def test_a_check_that_holds_from_the_end_of_a_delay_needs_no_longer_run():
+    delay = {"at": "1s", "for": "50ms", "link": "n1", "delay": "4s"}
+    result = run(RAFT, delay, checks=[{"progress": {"bound": "1200ms"}}, "recovers"])
+    assert stable_from(result) > result.end_us
+    assert result.passed
+
+
+def test_recovers_applies_after_a_corruption_that_has_ended():
+    corrupt = {"at": "500ms", "for": "50ms", "disk": "n2", "fault": "corrupt"}
+    outage = {"at": "900ms", "for": "400ms", "crash": "all"}
+    checks = [{"recovers": {"bound": "80ms"}}]  # less than an election timeout
+    assert run(RAFT, corrupt, outage, checks=checks).verdict.verdict == "violated"
+    assert run(RAFT, corrupt, outage, checks=checks, release="0.7").verdict.verdict == "unknown"
+
+
+FULL_DISKS = {"at": "1s", "for": "400ms", "disk": "all", "fault": "full"}
+
+
+def test_nodes_that_a_full_disk_has_crashed_count_as_crashed_for_good():
+    result = run(RAFT, FULL_DISKS)
+    assert healed_at(result) is None
+    assert result.passed
+
+
+def test_recovers_counts_from_the_restart_after_a_full_disk():
+    result = run(RAFT, FULL_DISKS, {"at": "1800ms", "restart": "all"})
+    assert healed_at(result) == 1800 * sb.MS
+    assert result.passed
+
+
+def test_a_crash_acts_if_its_end_restarts_a_node_that_a_full_disk_has_crashed():
+    full = {"at": "500ms", "for": "1s", "disk": "n1", "fault": "full"}
+    result = run(COMMIT, full, {"at": "2s", "for": "1s", "crash": "n1"})
+    assert result.unused == []
+    assert stable_from(result) == 3 * sb.SECOND
+
+
+def test_deadlines_count_from_the_end_of_a_burst():
+    link = {"latency": "5ms", "burst": {"loss": "40%", "length": 4}}
+    assert stable_from(run(SLOW_DETECTOR, link=link, loss_until="7s")) == 7 * sb.SECOND
+
+
+PAIR = {
+    "protocol": "heartbeat",
+    "nodes": 2,
+    "parameters": {"interval": "1s", "detectors": {"fixed": {"timeout": "2s"}}},
+    "checks": [{"strong-completeness": {"bound": "4s"}}],
+    "duration": "30s",
+}
+PEER_CRASHES = {"at": "3s", "crash": "n2"}
+
+
+def test_a_paused_monitor_gets_its_bound_when_it_resumes():
+    assert run(PAIR, PEER_CRASHES, {"at": "2s", "until": "15s", "pause": "n1"}).passed
+
+
+def test_a_pause_after_the_deadline_excuses_nothing():
+    checks = [{"strong-completeness": {"bound": "500ms"}}]
+    result = run(PAIR, PEER_CRASHES, {"at": "9s", "for": "1s", "pause": "n1"}, checks=checks)
+    assert result.verdict.counterexample.time_us == 3500 * sb.MS
+
+
+def test_a_monitor_that_never_resumes_is_not_tested():
+    pause = {"at": "2s", "pause": "n1"}
+    alone = run(PAIR, PEER_CRASHES, pause)
+    assert alone.verdict.verdict == "unknown"
+    assert "n1, which is paused" in alone.verdict.why
+    ((_, with_another),) = run(PAIR, PEER_CRASHES, pause, nodes=3).checks
+    assert with_another.counts == {"strong-completeness": 1}
+    assert "n1, which is paused" in with_another.facts()["caveat"]

@@ -1,0 +1,48 @@
+"""A setting that cannot act gets a line in the report, which changes no verdict."""
+
+import pytest
+
+import splitbrain as sb
+
+COMMIT = {
+    "protocol": "two-phase-commit",
+    "nodes": 2,
+    "workload": [{"at": "1s", "node": "n1", "invoke": "Transact", "with": {"add": {"n2/x": 1}}}],
+    "checks": ["atomic-commit"],
+    "duration": "4s",
+}
+WIPE = {"at": "2s", "disk": "n2", "fault": "wipe"}
+POWER_LOSS = {"at": "2s", "for": "1s", "crash": "all", "power_loss": True}
+
+
+@pytest.mark.parametrize(
+    ("keys", "words"),
+    [
+        ({"faults": [POWER_LOSS]}, "`lose-unsynced`"),
+        ({"faults": [WIPE]}, "no restart read the disk"),
+        ({"faults": [{**WIPE, "fault": "corrupt", "for": "1s"}]}, "no restart read the disk"),
+        ({"link": {"corrupt_mode": "deliver"}}, "add `corrupt"),
+        ({"loss_until": "2s"}, "no link has a `loss`"),
+        ({"loss_until": "2s", "topology": {"link": {"loss": "0.1%"}}, "release": "0.7"}, "release"),
+        ({"time_scale": "5ms"}, "`nemesis: auto`"),
+        ({"assumptions": {"crashes": "stop"}}, "`nemesis: auto`"),
+    ],
+)
+def test_a_run_names_what_would_act_and_still_passes(keys, words):
+    result = sb.run({**COMMIT, **keys}, trace=False)
+    (warning,) = result.to_json()["warnings"]
+    assert words in warning["message"]
+    assert result.passed
+
+
+def test_a_wipe_that_a_restart_reads_gets_no_line():
+    result = sb.run({**COMMIT, "faults": [WIPE, {"at": "3s", "restart": "n2"}]}, trace=False)
+    assert result.setup_warnings == ()
+
+
+def test_a_campaign_gives_the_line_once_as_a_note():
+    campaign = sb.campaign({**COMMIT, "faults": [POWER_LOSS]}, seeds=3, workers=1)
+    (note,) = campaign.summary["notes"]
+    assert note.startswith("`power_loss` has no effect")
+    assert campaign.summary["verdict"] == "ok"
+    assert campaign.summary["warnings"] == []
