@@ -21,7 +21,7 @@ from tests.durations import FOLDER, Duration, costs, read_durations
 TESTS = Path(__file__).resolve().parent
 TIERS = ("quick", "fast", "expensive", "slow", "realtime", "long")
 
-CORE = ("oracles", "protocols", "relations", "scenarios", "sim", "verdicts")
+CORE = ("laws", "oracles", "protocols", "relations", "scenarios", "sim", "verdicts")
 NOT_CORE = ("sim/programs",)
 SMOKE = (
     "api/test_namespace.py",
