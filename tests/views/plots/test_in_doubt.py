@@ -109,3 +109,9 @@ class LoneVoter:
 def test_doubt_is_plotted_for_a_protocol_that_emits_no_began() -> None:
     run = sb.run({"protocol": LoneVoter, "nodes": 1, "duration": "1s"})
     assert doubt_intervals(view(run)) == {"n1": [(0, 1_000_000)]}
+
+
+def test_label_of_a_split_ends_where_that_of_the_violation_begins() -> None:
+    run = sb.run("two-phase-partition", mistake="aborts-in-doubt")
+    sides = {text.get_text(): text.get_ha() for text in sb.figure(run, "in-doubt").axes[0].texts}
+    assert (sides["T2 split"], sides["violated"]) == ("right", "left")

@@ -79,3 +79,11 @@ def test_a_level_reaches_the_threshold_when_its_target_is_suspected_between_samp
     )
     run = RunView("x", "", 1, None, ("a", "b"), 10, seen, (), (), {"d": 8.0})
     assert levels(run) == {("d", "a", "b"): [(5, 6.5), (7, 8.0), (10, 0.1)]}
+
+
+def test_window_leaves_out_the_pairs_that_are_first_reported_after_it() -> None:
+    run = made((10, "a", "Suspect", "b"), (20, "b", "Trust", "c"), (70, "c", "Suspect", "b"))
+    assert suspicion_intervals(run.within((0, 50))) == {
+        ("d", "a", "b"): [(10, 50)],
+        ("d", "b", "c"): [],
+    }

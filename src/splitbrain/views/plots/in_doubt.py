@@ -168,14 +168,15 @@ def _label_transactions(
     for name, node, _, outcome, outcome_us in ordered:
         text = f"{name} {outcome}"
         width = len(text) * char_us
-        # A label that moved would stand over another transaction. At the edge, it ends at its own.
-        is_at_edge = outcome_us + width > run.end_us
-        at = outcome_us - width if is_at_edge else outcome_us
+        # A label that moved would stand over another transaction. It ends at its own if the edge,
+        # or the label of a violation, leaves no room to the right.
+        ends_there = outcome_us + width > run.end_us or outcome_us == run.violated_us
+        at = outcome_us - width if ends_there else outcome_us
         if node not in nodes or at < free_from[node]:
             continue
         below = ordered[bisect_left(times, at) : bisect_left(times, at + width)]
         if all(one.outcome == outcome for one in below if one.coordinator == node):
             free_from[node] = at + width + char_us
             place = (seconds(outcome_us), nodes.index(node) - 0.42)
-            side = "right" if is_at_edge else "left"
+            side = "right" if ends_there else "left"
             annotate(axes, text, place, xytext=(0, 0), ha=side, va="bottom", boxed=True)

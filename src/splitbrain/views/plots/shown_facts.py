@@ -51,6 +51,13 @@ class NamedTransaction(NamedTuple):
     doubts: Sequence[Doubt]
 
 
+class PairSuspicions(NamedTuple):
+    """When a detector first reported on a pair, be it trust, and the periods of suspicion."""
+
+    first_output_us: int
+    periods: list[Period]
+
+
 class NamedRumor(NamedTuple):
     """A rumor's text, and when it first reached each node, in order."""
 
@@ -60,15 +67,12 @@ class NamedRumor(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class ShownFacts:
-    """The facts of a run that lasted until ``end_us``.
-
-    ``suspicions`` has an entry for each pair about which a detector reported anything.
-    """
+    """The facts of a run that lasted until ``end_us``."""
 
     end_us: int = 0
     stops: Mapping[str, Sequence[NodeStop]] = field(default_factory=dict)
     tenures: Sequence[Leadership] = ()
-    suspicions: Mapping[PairKey, Sequence[Period]] = field(default_factory=dict)
+    suspicions: Mapping[PairKey, PairSuspicions] = field(default_factory=dict)
     transactions: Sequence[NamedTransaction] = ()
     forced_records: Sequence[ForcedRecord] = ()
     rumors: Sequence[NamedRumor] = ()
@@ -175,15 +179,17 @@ def _without_participants(facts: RunFacts) -> RunFacts:
     return RunFacts(stream, facts.end_us, byzantine=facts.byzantine, needs_began=False)
 
 
-def _suspicions_by_pair(facts: RunFacts) -> dict[PairKey, list[Period]]:
-    keys: dict[object, PairKey] = {}
-    for pair in facts.detector_outputs:
-        name = _UNNAMED_DETECTOR if pair.detector is None else format_value(pair.detector)
-        keys[pair] = name, pair.monitor, pair.peer
-    periods: dict[PairKey, list[Period]] = {key: [] for key in keys.values()}
+def _suspicions_by_pair(facts: RunFacts) -> dict[PairKey, PairSuspicions]:
+    by_pair = {
+        pair: PairSuspicions(outputs[0].at_us, [])
+        for pair, outputs in facts.detector_outputs.items()
+    }
     for one in facts.suspicions:
-        periods[keys[one.pair]].append((one.suspect.at_us, one.until_us))
-    return periods
+        by_pair[one.pair].periods.append((one.suspect.at_us, one.until_us))
+    return {
+        (_UNNAMED_DETECTOR if detector is None else format_value(detector), monitor, peer): own
+        for (detector, monitor, peer), own in by_pair.items()
+    }
 
 
 def _name_transactions(facts: RunFacts, names: Mapping[Any, str]) -> list[NamedTransaction]:

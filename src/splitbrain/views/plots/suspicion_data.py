@@ -20,7 +20,11 @@ def pair_name(pair: tuple[str, str]) -> str:
 
 def suspicion_intervals(run: RunView) -> dict[Key, list[Span]]:
     """Return the intervals in which each target was suspected. A monitor's crash ends them."""
-    return {key: spans_until(periods, run.end_us) for key, periods in run.facts.suspicions.items()}
+    return {
+        key: spans_until(suspicions.periods, run.end_us)
+        for key, suspicions in run.facts.suspicions.items()
+        if suspicions.first_output_us <= run.end_us
+    }
 
 
 def levels(run: RunView) -> dict[Key, list[Level]]:

@@ -46,8 +46,8 @@ def lane_states(facts: ShownFacts, end_us: int) -> list[dict[str, Any]]:
 
 
 def _items(facts: ShownFacts, end_us: int) -> Iterator[_Item]:
-    for (detector, monitor, peer), periods in facts.suspicions.items():
-        for period in periods:
+    for (detector, monitor, peer), suspicions in facts.suspicions.items():
+        for period in suspicions.periods:
             yield _Item("suspicion", monitor, peer, period, detector)
     for name, _, doubts in facts.transactions:
         for doubt in doubts:
