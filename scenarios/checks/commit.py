@@ -198,7 +198,8 @@ def in_doubt(run: RunResult) -> dict[str, Any]:
     it is down. If a crash erases its decision, it is in doubt again when it recovers. Only durable
     steps count. The metric is empty if no transaction began.
 
-    * ``transactions``, ``committed`` and ``aborted`` count the transactions and their outcomes.
+    * ``transactions`` counts the transactions, and ``committed``, ``aborted`` and ``split`` their
+      outcomes. A transaction is split if there are decisions of both kinds.
     * ``doubts`` counts the periods of doubt, and ``still`` those that are open at the end.
       ``longest_us`` and ``mean_us`` give their length, and ``still_us`` the oldest open one's.
     * ``forced`` and ``lazy`` count the log records by kind.
@@ -209,11 +210,12 @@ def in_doubt(run: RunResult) -> dict[str, Any]:
     open_us = [run.end_us - one.start.at_us for one in facts.doubts if one.until_us is None]
     ended_us = [one.until_us - one.start.at_us for one in facts.doubts if one.until_us is not None]
     lengths = open_us + ended_us
-    outcomes = [one.outcome for one in facts.transactions.values()]
+    outcomes = [one.status_at(run.end_us) for one in facts.transactions.values()]
     return {
         "transactions": len(outcomes),
-        "committed": outcomes.count(True),
-        "aborted": outcomes.count(False),
+        "committed": outcomes.count("committed"),
+        "aborted": outcomes.count("aborted"),
+        "split": outcomes.count("split"),
         "doubts": len(lengths),
         "still": len(open_us),
         "still_us": max(open_us, default=0),

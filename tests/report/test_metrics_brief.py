@@ -3,7 +3,7 @@
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.metrics_brief import brief_metric_lines
+from splitbrain.report.metrics_brief import brief_metric_lines, describe_transactions
 from splitbrain.scenarios.checks.metrics import _BUNDLED
 
 HEARTBEAT = {
@@ -71,3 +71,9 @@ def test_a_users_family_gets_one_safe_line():
 def test_a_skipped_metric_says_why():
     result = {"metrics": {"gossip": {}}, "skipped_metrics": {"gossip": "Learned(rumor)"}}
     assert [*brief_metric_lines(result)] == ["gossip: not measured; expected Learned(rumor)"]
+
+
+def test_split_transaction_is_not_counted_as_committed():
+    run = sb.run("two-phase-partition", mistake="aborts-in-doubt")
+    text = describe_transactions(run.metrics["in-doubt"])
+    assert text.startswith("transactions: 2 committed, 1 split;")

@@ -135,7 +135,7 @@ def _elections(found: _Found) -> str:
 
 def describe_transactions(found: _Found) -> str:
     """Summarize the metric ``in-doubt``."""
-    outcomes = {key: found[key] for key in ("committed", "aborted")}
+    outcomes = {key: found.get(key, 0) for key in ("committed", "aborted", "split")}
     outcomes["undecided"] = found["transactions"] - sum(outcomes.values())
     text = ", ".join(f"{number:,} {outcome}" for outcome, number in outcomes.items() if number)
     doubt = f"in doubt for at most {duration(found['longest_us'])}"

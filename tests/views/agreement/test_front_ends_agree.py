@@ -78,7 +78,7 @@ def commit_experiment(seed):
     return slow_down_disks(experiment, COMMIT_SYNC, first=SECOND, last=SECOND + 150 * MS)
 
 
-@pytest.fixture(scope="module", params=seeds(0, 1, 5))
+@pytest.fixture(scope="module", params=seeds(0, 1, 5, 216))
 def commits(request, tmp_path_factory):
     folder = tmp_path_factory.mktemp("commit")
     return [DiskRun(commit_experiment(n), commit.CommitRun, folder) for n in request.param]
@@ -106,14 +106,19 @@ def first_decisions(run):
     return firsts[True], firsts[False]
 
 
+def test_the_runs_include_a_real_split(commits):
+    assert any("split" in statuses(run.durable) for run in commits)
+
+
 def test_metric_agrees_on_transactions(commits):
     def oracle(run):
         lengths = [min(until, run.end) - since for _, since, until in doubts(run)]
         still = sum(until == NEVER for _, _, until in doubts(run))
-        return [*first_decisions(run), len(lengths), still, max(lengths, default=0)]
+        outcomes = [statuses(run).count(name) for name in ("committed", "aborted", "split")]
+        return [*outcomes, len(lengths), still, max(lengths, default=0)]
 
     def reported(result):
-        names = "committed", "aborted", "doubts", "still", "longest_us"
+        names = "committed", "aborted", "split", "doubts", "still", "longest_us"
         return [result.metrics["in-doubt"].get(name, 0) for name in names]
 
     assert_agreement(commits, "durable", oracle, "metric", reported)
