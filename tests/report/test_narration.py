@@ -149,6 +149,11 @@ def no_vote_before_a_crash(rng):
     return 2000, scenario | {"workload": workload, "faults": faults}
 
 
+def no_vote_that_nobody_counts(rng):
+    end_ms, scenario = no_vote_before_a_crash(rng)
+    return end_ms, scenario | {"faults": [{"at": "115ms", "crash": "n1"}]}
+
+
 def slow_server(rng):
     traffic = {"clients": 3, "loop": "open", "rate": "20/s", "mix": {"put": "100%"}}
     faults = [{"at": "800ms", "for": "1500ms", "slow": "n1", "factor": rng.choice([50, 100])}]
@@ -240,7 +245,7 @@ SEEDS = {raft: 11, detectors: 8, gossiped_heartbeats: 3, gossip: 10, commit: 40}
 SEEDS |= {unequal_stale_logs: 2, three_nodes_cut_off: 1}  # for sentences that are rare at random
 SEEDS |= {slow_server: 2, sparse_client: 1, clients_cut_off: 6, overload: 2, short_partition: 2}
 SEEDS |= {old_entry_on_a_majority: 1, no_vote_before_a_crash: 1, stale_candidate: 2}
-SEEDS |= {measured_detectors: 4, isolated_leader: 2}
+SEEDS |= {measured_detectors: 4, isolated_leader: 2, no_vote_that_nobody_counts: 1}
 
 
 def check_families(seeds_of):

@@ -78,16 +78,15 @@ class KnownRun:
         return {kind: self.observed(kind, tx=began["tx"]) for kind in kinds}
 
     def doubts(self, name):
-        """Return each yes voter's vote and its first decision, or None."""
-        own = self.transaction(name)
-        return {
-            vote["node"]: (
-                vote,
-                next((d for d in own["Decided"] if d["node"] == vote["node"]), None),
-            )
-            for vote in reversed(own["Voted"])
-            if vote["yes"]
-        }
+        """Return each period in doubt, as its yes vote or recovery and its decision or None."""
+        own, periods = self.transaction(name), {}
+        votes = [vote for vote in own["Voted"] if vote["yes"]]
+        recoveries = self.observed("InDoubt", tx=own["Began"][0]["tx"]) if votes else []
+        for start in [*votes, *recoveries]:
+            later = (one for one in own["Decided"] if one["step"]["id"] >= start["step"]["id"])
+            end = next((one for one in later if one["node"] == start["node"]), None)
+            periods.setdefault((start["node"], end and end["step"]["id"]), (start, end))
+        return list(periods.values())
 
     def replies(self):
         """Return the operations, each with the time and outcome of its reply, if it has one."""

@@ -48,6 +48,12 @@ def no_vote(run, line, name, voters, holder, key, where):
         assert not any(locks.values())
 
 
+@sentence(r"NODES votes? no on (T\d+)(?:, because (T\d+) holds the lock on (\S+)(?: at (n\d))?)?")
+def no_vote_without_an_abort(run, line, voters, name, *lock):
+    no_vote(run, line, name, voters, *lock)
+    assert all(one["commit"] for one in run.transaction(name)["Decided"])
+
+
 def locks_in_the_way(run, vote):
     """Return the (transaction, key) of each lock that a vote needed, judging by the operations."""
 
@@ -120,7 +126,7 @@ def doubts_about(run, text):
     if not names:
         names = [f"T{one['step']['operation'] + 1}" for one in run.observed("Began")]
         assert int(text.split()[0]) <= len(names)
-    return [row for name in names for row in run.doubts(name).values()]
+    return [row for name in names for row in run.doubts(name)]
 
 
 @sentence(r"NODES (?:is|are) in doubt about TRANSACTIONSLASTING")
@@ -130,6 +136,7 @@ def doubt(run, line, names, transactions, lasting):
         (vote, end)
         for vote, end in rows
         if vote["node"] in nodes(names) and vote["t"] <= line.to_us
+        if end is None or end["t"] >= line.from_us
     ]
     if "for" in lasting:
         assert is_span(lasting, [end["t"] - vote["t"] for vote, end in rows if end])
