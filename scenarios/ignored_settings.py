@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import join_with_and
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.sim.faults.describe import describe
-from splitbrain.sim.faults.ending_loss import is_ending_loss
 from splitbrain.sim.faults.faults import NAMES, Fault
 from splitbrain.sim.faults.syntax import FAULT_SYNTAX, Option, field_default
 
@@ -100,7 +100,9 @@ def _scripted_traffic(scenario: Scenario) -> Iterator[str]:
     if scenario.traffic is None or not scenario.traffic.calls or scenario.from_auto_nemesis:
         return
     written = scenario.raw.get("traffic")
-    given = written if isinstance(written, Mapping) else ()
+    given = set(written) if isinstance(written, Mapping) else set()
+    if isinstance(scenario.traffic, NodeTraffic):
+        given -= {"from", "until"}  # they also say when the final reads begin
     if ignored := [key for key in _KEYS_OF_GENERATED_TRAFFIC if key in given]:
         yield (
             f"in traffic, {_no_effect(ignored)}, because `calls` replaces the generated "
@@ -123,12 +125,12 @@ def _inbox(run: RunResult) -> Iterator[str]:
 def _loss_until(scenario: Scenario) -> Iterator[str]:
     if scenario.loss_until_us is None or scenario.link_losses_end_us is not None:
         return
-    if any(link.loss or link.burst for link in scenario.topology.configured_links()):
+    if scenario.has_lossy_links:
         yield (
             f'with `release: "{scenario.release}"`, `loss_until` ends neither a `burst` nor a loss '
             "in `topology`; remove `release` to end them"
         )
-    elif not any(is_ending_loss(fault, scenario.loss_until_us) for fault in scenario.faults):
+    else:
         yield "`loss_until` has no effect, because no link has a `loss` or a `burst`; add one"
 
 

@@ -13,7 +13,7 @@ from splitbrain.scenarios.process.node_kinds import Kinds, with_seeded_bug
 from splitbrain.scenarios.releases import CURRENT, Release
 from splitbrain.scenarios.traffic.spec import Traffic, WorkItem
 from splitbrain.sim.cluster.inbox_limit import InboxLimit
-from splitbrain.sim.faults.ending_loss import parse_loss_until
+from splitbrain.sim.faults.ending_loss import parse_loss_until, plain_loss_until_us
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.faults.plan import Plan, serialize_entries, serialize_plan
@@ -104,7 +104,6 @@ class Scenario:
         simpy: The SimPy processes that run beside the nodes, as ``module:function``.
         release: The release whose defaults and random draws apply. It is an earlier one only for
             a scenario that such a release stored with a run or a campaign.
-        loss_until_us: Internal. The time of a plain ``loss_until``.
     """
 
     name: str
@@ -142,7 +141,6 @@ class Scenario:
     from_auto_nemesis: bool = False
     simpy: tuple[str, ...] = ()
     release: Release = CURRENT
-    loss_until_us: int | None = field(default=None, repr=False, compare=False)
 
     def for_seed(self, seed: int) -> Scenario:
         """Return the concrete scenario to run with ``seed``.
@@ -164,11 +162,13 @@ class Scenario:
         if (end := self.raw.get(LOSS_UNTIL)) is None:
             return self
         raw = dict(self.raw)
-        if self.link_losses_end_us is None:  # else those losses, which are no fault, need the key
-            del raw[LOSS_UNTIL]
         link = link_mapping(raw.get("link"))
-        if parse_loss_until(end, parse_probability(link.pop("loss", 0))):
+        loss = parse_loss_until(end, parse_probability(link.pop("loss", 0)))
+        if loss is not None:
             raw |= {"link": link, "faults": self.serialize_faults()}
+        # The key stays if it ends more than that fault, or must be reported as ending nothing.
+        if self.loss_until_us is None or (loss is not None and not self.has_lossy_links):
+            del raw[LOSS_UNTIL]
         return replace(self, raw=raw)
 
     def serialize_faults(self, *added: Fault) -> list[Any]:
@@ -180,12 +180,26 @@ class Scenario:
         return serialize_plan(plan)
 
     @property
+    def loss_until_us(self) -> int | None:
+        """Internal. The time of a plain ``loss_until``."""
+        return plain_loss_until_us(self.raw.get(LOSS_UNTIL))
+
+    @property
+    def has_lossy_links(self) -> bool:
+        """Internal. Whether some link has a ``loss`` or ``burst`` for which no fault stands."""
+        return any(link.loss or link.burst for link in self.topology.configured_links())
+
+    @property
     def link_losses_end_us(self) -> int | None:
         """Internal. When ``loss_until`` ends a burst or a loss in ``topology``, if it does."""
         if self.loss_until_us is None or not self.release.ends_all_losses:
             return None
-        is_lossy = any(link.loss or link.burst for link in self.topology.configured_links())
-        return self.loss_until_us if is_lossy else None
+        return self.loss_until_us if self.has_lossy_links else None
+
+    @property
+    def last_planned_end_us(self) -> int:
+        """Internal. When the last of the listed faults and of the links' losses is due to end."""
+        return max(self.faults.last_end_us(), self.link_losses_end_us or 0)
 
     @property
     def has_generated_faults(self) -> bool:

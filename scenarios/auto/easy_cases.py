@@ -55,7 +55,7 @@ def _with_idle_clients(line: Timeline, load: Load, scale_us: int, draw: Sampler)
     assert traffic is not None
     if traffic.calls or traffic.also or traffic.idle or isinstance(traffic, MaelstromTraffic):
         return line
-    heal_us = max(line.heal_us, scenario.faults.last_end_us())
+    heal_us = max(line.heal_us, scenario.last_planned_end_us)
     from_us = draw.time(draw.between(max(line.start_us, load.first_us), line.heal_us))
     until_us = heal_us + load.needs.bound_us + _IDLE_SCALES * scale_us
     last_us = load.last_us

@@ -72,12 +72,12 @@ def draw_timeline(load: Load, pilot: Pilot, scale_us: int, *, vary_load: bool) -
         start_us = max(start_us, min(load.first_us, scenario.traffic.from_us))
     if needs.final_state:  # exponential backoff waits for about as long as the faults lasted
         quiet_us = max(quiet_us, heal_us - start_us)
-    end_us = max(heal_us, scenario.faults.last_end_us()) + max(quiet_us, needs.bound_us + tail_us)
+    end_us = max(heal_us, scenario.last_planned_end_us) + max(quiet_us, needs.bound_us + tail_us)
     end_us = max(end_us, (load.last_us or 0) + quiet_us, least_us, *load.calls_us()[-1:])
     if vary_load and must_stop_traffic(scenario):
         # The user's own check may count on every operation that fits into the scenario's duration.
         until_us = end_us if needs.same_times else end_us - quiet_us
-        busy_us = max(heal_us, scenario.faults.last_end_us(), load.first_us, *load.calls_us()[-1:])
+        busy_us = max(heal_us, scenario.last_planned_end_us, load.first_us, *load.calls_us()[-1:])
         until_us = max(until_us, busy_us + needs.bound_us + tail_us)
         load.stop_traffic(until_us)
         end_us = until_us + quiet_us

@@ -7,7 +7,7 @@ from copy import copy
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from splitbrain.sim.check.result import Result
+from splitbrain.sim.check.result import Result, Violated
 from splitbrain.sim.check.suspicion_timeline import Span
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.ending_loss import ending_loss_record
@@ -17,10 +17,6 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
 NamedResults = list[tuple[str, Result]]
-
-# Keys of `RunResult.known`, through which `evaluate_by_either_deadline` reaches into a check.
-_HAS_READ_DEADLINE = "a check has read the deadline"
-_IGNORES_LATE_ARRIVALS = "deadlines ignore late arrivals"
 
 
 def stable_from(run: RunResult) -> int:
@@ -49,7 +45,6 @@ def awaited_faults(run: RunResult) -> list[FaultRecord]:
 
     These have disturbed a node, or are still to come in a run that a playground shows halfway.
     """
-    run.known[_HAS_READ_DEADLINE] = True
     is_unfinished = run.end_us < run.startup_us + run.scenario.duration_us
     records = run.fault_records
     if (loss_end_us := run.scenario.link_losses_end_us) is not None:
@@ -59,7 +54,7 @@ def awaited_faults(run: RunResult) -> list[FaultRecord]:
         for record in records
         if record.disturbed or (is_unfinished and record.began_us >= run.end_us)
     ]
-    if _IGNORES_LATE_ARRIVALS in run.known:
+    if run.ignores_late_arrivals:
         records = [replace(record, over_us=written_end_us(record)) for record in records]
     return [_blocking_if_generated(run, record) for record in records]
 
@@ -99,13 +94,18 @@ def evaluate_by_either_deadline(
     A delayed message may excuse a miss. But a system that has met the earlier deadline needs no
     excuse, and must not be inconclusive because the run ends before the later one.
     """
-    run.known.pop(_HAS_READ_DEADLINE, None)
     results = evaluate(run)
-    if _HAS_READ_DEADLINE not in run.known or all(one.verdict == "ok" for _, one in results):
+    if not any(_may_depend_on_deadline(result) for _, result in results):
         return results
     earlier = copy(run)
-    earlier.known = {**run.known, _IGNORES_LATE_ARRIVALS: True}
+    earlier.ignores_late_arrivals = True
     if stable_from(earlier) == stable_from(run):
         return results
     held = {name: result for name, result in evaluate(earlier) if result.verdict == "ok"}
     return [(name, held.get(name, result)) for name, result in results]
+
+
+def _may_depend_on_deadline(result: Result) -> bool:
+    if isinstance(result, Violated):
+        return result.obligation is not None and result.obligation.liveness
+    return result.verdict == "unknown"

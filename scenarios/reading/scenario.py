@@ -62,7 +62,7 @@ from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.scenarios.traffic.parse import parse_node_traffic, parse_traffic
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.scenarios.traffic.workload import parse_workload
-from splitbrain.sim.faults.ending_loss import parse_loss_until, plain_loss_until_us
+from splitbrain.sim.faults.ending_loss import parse_loss_until
 from splitbrain.sim.faults.faults import Link
 from splitbrain.sim.faults.nemesis import draw_plan
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
@@ -171,7 +171,6 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
         mistake=raw.get("mistake"),
         raw=raw,
         source=source,
-        loss_until_us=plain_loss_until_us(raw.get(LOSS_UNTIL)),
         **values,
     )
 

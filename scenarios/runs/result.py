@@ -92,6 +92,7 @@ class RunResult:
         is_snapshot: Internal. Whether ``cluster`` and ``attached`` have run on past ``end_us``.
         recovery_notes: Internal. What the check ``recovers`` adds to ``notes``.
         setup_warnings: Internal. The warnings on the scenario's settings that the report shows.
+        ignores_late_arrivals: Internal. Whether deadlines do not wait for all delayed messages.
         on: The runtime that was used: ``"simulator"`` or ``"grpc"``.
     """
 
@@ -120,6 +121,7 @@ class RunResult:
     is_snapshot: bool = field(default=False, kw_only=True, repr=False)
     recovery_notes: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
     setup_warnings: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
+    ignores_late_arrivals: bool = field(default=False, kw_only=True, repr=False)
 
     on: ClassVar[str] = "simulator"
 

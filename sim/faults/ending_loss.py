@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from splitbrain.sim.cluster import Cluster
-from splitbrain.sim.faults.faults import Fault, Link
+from splitbrain.sim.faults.faults import Link
 from splitbrain.sim.faults.records import FaultRecord
 from splitbrain.sim.faults.targets import ALL
 from splitbrain.sim.faults.usage import Usage
@@ -38,11 +38,6 @@ def parse_loss_until(value: object, loss: float) -> Link | None:
 
 def _loss_fault(until_us: int, loss: float) -> Link:
     return Link(at_us=0, until_us=until_us, src=(ALL,), dst=(ALL,), loss=loss, optional=True)
-
-
-def is_ending_loss(fault: Fault, until_us: int) -> bool:
-    """Return whether a fault is the one that ``loss_until`` stands for."""
-    return isinstance(fault, Link) and fault == _loss_fault(until_us, fault.loss)
 
 
 def plain_loss_until_us(value: object) -> int | None:

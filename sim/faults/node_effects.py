@@ -266,9 +266,11 @@ class NodeEffects:
                 node.slow_down(fault.factor)
                 node.interleaving_slowdowns += fault.interleave
         before_boot = self.cluster.now == 0
-        exposed = (node for node in slowed if not fault.threads or _is_preemptible(node.process))
-        running = sum(node.up or before_boot for node in exposed)
-        _record_affected_nodes(usage, hit, running if fault.factor > 1 else 0)
+        exposed = [node for node in slowed if not fault.threads or _is_preemptible(node.process)]
+        if fault.factor == 1:
+            exposed = []
+        usage.exposed = tuple(node.id for node in exposed)
+        _record_affected_nodes(usage, hit, sum(node.up or before_boot for node in exposed))
 
         def stop(end: int) -> None:
             for node in slowed:

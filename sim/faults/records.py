@@ -10,6 +10,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.node_stops import NodeStop, collect_stops
@@ -83,6 +84,14 @@ def idle_faults(usages: Iterable[Usage], records: Iterable[FaultRecord]) -> list
     return [usage for usage in usages if usage.index not in acted]
 
 
+class _Start(NamedTuple):
+    """Sorts faults as they start: at one instant, the timed ones first, in the plan's order."""
+
+    at_us: int
+    is_triggered: bool = False
+    place_in_plan: int = -1
+
+
 class _RunHistory:
     """The stops of a run's nodes and the starts of its faults, sorted for look-up by time."""
 
@@ -91,8 +100,7 @@ class _RunHistory:
         self._stops: dict[tuple[NodeId, str], list[NodeStop]] = {}
         for stop in collect_stops(lifecycle):
             self._stops.setdefault((stop.node, stop.kind), []).append(stop)
-        # The faults of one instant start in the order of the plan.
-        self._starts_by_keyword: dict[str | None, list[tuple[int, int]]] = {}
+        self._starts_by_keyword: dict[str | None, list[_Start]] = {}
         for usage in usages:
             keyword = NAMES.get(type(usage.fault))
             self._starts_by_keyword.setdefault(keyword, []).append(_start_order(usage))
@@ -129,7 +137,8 @@ class _RunHistory:
         if fault.affects == "speed" and not usage.touched:
             # Its nodes were down when it began, but it slows down one that restarts in time.
             until_us = self._end_us if ended_us is None else ended_us
-            return any(self._restarts_within(node, fault.at_us, until_us) for node in usage.targets)
+            exposed = usage.targets if usage.exposed is None else usage.exposed
+            return any(self._restarts_within(node, fault.at_us, until_us) for node in exposed)
         return usage.touched > 0
 
     def _has_disturbed(self, usage: Usage, acted: bool) -> bool:
@@ -143,10 +152,10 @@ class _RunHistory:
         return not crashes or crashes[-1].until_us is not None or crashes[-1].from_us >= at_us
 
     def _restarts_within(self, node: NodeId, from_us: int, until_us: int) -> bool:
-        crash = self._current_or_next_stop(node, "crash", from_us)
-        if crash is None or crash.from_us > from_us or crash.until_us is None:
-            return False
-        return crash.until_us < until_us
+        crashes = self._stops.get((node, "crash"), [])
+        n_begun = bisect_right(crashes, from_us, key=lambda stop: stop.from_us)
+        restart_us = crashes[n_begun - 1].until_us if n_begun else None
+        return restart_us is not None and from_us <= restart_us < until_us
 
     # -- when it ended --------------------------------------------------------------------
 
@@ -157,19 +166,16 @@ class _RunHistory:
             # Ask the nodes, because a `resume` may miss one, and a crash also ends a pause.
             undone_us: int | None = max(returns_us)
         elif fault.stops:  # only a fault that is still to come can bring the nodes back
-            undone_us = self._next_start_us(fault.ended_by, (self._end_us, -1))
+            undone_us = self._next_start_us(fault.ended_by, _Start(self._end_us))
         else:
             undone_us = self._next_start_us(fault.ended_by, _start_order(usage))
         ends_us = (fault.until_us, usage.used_up_us, undone_us)
         return min((end_us for end_us in ends_us if end_us is not None), default=None)
 
-    def _next_start_us(self, keyword: str | None, after: tuple[int, int]) -> int | None:
+    def _next_start_us(self, keyword: str | None, after: _Start) -> int | None:
         starts = self._starts_by_keyword.get(keyword, []) if keyword else []
         place = bisect_left(starts, after)
-        if place == len(starts):
-            return None
-        start_us, _ = starts[place]
-        return start_us
+        return starts[place].at_us if place < len(starts) else None
 
     def _stops_held_by(self, usage: Usage, fault: Fault) -> list[NodeStop]:
         """Return the period for which each node of a crash or a pause was stopped."""
@@ -206,10 +212,10 @@ class _RunHistory:
         return stops[n_begun] if n_begun < len(stops) else None
 
 
-def _start_order(usage: Usage) -> tuple[int, int]:
-    """Return a key that sorts faults as they start. At time 0, network faults come first."""
+def _start_order(usage: Usage) -> _Start:
+    is_triggered = usage.fault.after is not None
     is_before_boot = usage.start_time_us == 0 and usage.fault.affects == "network"
-    return usage.start_time_us, -1 if is_before_boot else usage.index
+    return _Start(usage.start_time_us, is_triggered, -1 if is_before_boot else usage.index)
 
 
 def _over_us(

@@ -29,9 +29,10 @@ class Usage:
     ``is_injected`` marks a fault that was added during the run: by a SimPy process, or by a
     trigger that fires again, in which case ``is_repetition`` and ``first_repetition`` are set too.
 
-    Only the simulator knows the next two. ``receivers`` has the nodes that a network fault has kept
-    a message from, or has changed one for, each with the time at which that first happened.
+    Only the simulator knows the next three. ``receivers`` has the nodes that a network fault has
+    kept a message from, or has changed one for, each with the time at which that first happened.
     ``last_arrival_us`` is the latest time to which it has postponed a message or its copy.
+    ``exposed`` are the nodes that a slowdown affects whenever they are up.
 
     ``is_unread`` marks damage to a disk that no restart has read.
 
@@ -53,6 +54,7 @@ class Usage:
     first_repetition: Usage | None = field(default=None, repr=False, compare=False)
     receivers: dict[NodeId, int] | None = field(default=None, repr=False, compare=False)
     last_arrival_us: int | None = field(default=None, repr=False, compare=False)
+    exposed: tuple[NodeId, ...] | None = field(default=None, repr=False, compare=False)
     is_unread: bool = field(default=False, repr=False, compare=False)
 
     def postpone(self, offset_us: int) -> None:

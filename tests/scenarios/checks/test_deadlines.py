@@ -58,12 +58,28 @@ def test_a_fault_that_is_idle_or_over_does_not_hide_a_late_detection(unnoticed):
     assert result.verdict.verdict == "violated"
 
 
-def test_a_slowdown_counts_if_its_node_restarts_in_time():
-    crash = {"at": "1s", "for": "2s", "crash": "n2"}
-    slow = {"at": "2s", "until": "9s", "slow": "n2", "factor": 5}
-    result = run(SLOW_DETECTOR, crash, slow)
-    assert stable_from(result) == 9 * sb.SECOND
-    assert result.unused == []
+@pytest.mark.parametrize(
+    ("keys", "stable_s"),
+    [({}, 9), ({"at": "3s"}, 9), ({"factor": 1}, 3), ({"threads": True}, 3)],
+    ids=["while down", "at the restart", "factor 1", "no threads"],
+)
+def test_a_slowdown_counts_if_it_slows_a_node_that_restarts(keys, stable_s):
+    crash = {"at": "1s", "until": "3s", "crash": "n2"}
+    slow = {"at": "2s", "until": "9s", "slow": "n2", "factor": 5, **keys}
+    assert stable_from(run(SLOW_DETECTOR, crash, slow)) == stable_s * sb.SECOND
+
+
+def test_a_release_does_not_end_the_hold_that_it_triggers():
+    second_hold = {"at": 0, "after": {"receives": "Vote"}, "for": "2s", "hold": "n2"}
+    first_hold = {"at": "1005ms", "hold": {"from": "n2", "to": "n1"}, "both": False}
+    faults = [{**second_hold, "optional": True}, first_hold, {"at": "1100ms", "release": "all"}]
+    assert run(COMMIT, *faults).fault_records[0].ended_us == 3100 * sb.MS
+
+
+def test_auto_nemesis_leaves_time_after_the_end_of_a_burst():
+    link = {"latency": "2ms", "burst": {"loss": "1%", "length": 2}}
+    keys = {"link": link, "loss_until": "30s", "nemesis": "auto", "time_scale": "100ms"}
+    assert sb.load({**RAFT, **keys}).for_seed(1).duration_us > 30 * sb.SECOND
 
 
 def test_a_crash_loop_counts_if_it_only_prolongs_a_crash():
