@@ -92,6 +92,7 @@ def needs_whole_run(check: str) -> bool:
 def check_so_far(run: RunResult) -> RunResult:
     """Return a run in progress with the results of the checks that do not need the whole run."""
     specs = tuple(spec for spec in run.scenario.checks if not needs_whole_run(spec.id))
-    partial = replace(run, scenario=replace(run.scenario, checks=specs))
+    # Checking clears the cache, and the page of the run still needs what its narration put there.
+    partial = replace(run, scenario=replace(run.scenario, checks=specs), known=dict(run.known))
     # Only an extension of the run can confirm what the implicit `recovers` suspects.
     return replace(run, checks=[one for one in evaluate_checks(partial) if one[0] != recovers.NAME])

@@ -179,3 +179,16 @@ def test_run_that_is_too_long_for_a_page_is_sent_in_full(monkeypatch):
     monkeypatch.setattr(growing_page, "MAX_PAGE_EVENTS", 10)
     run_until(room, 2_000_000)
     assert room.data().page.to_json(page.checksum).keys() == {"index", "trace"}
+
+
+def test_update_reads_the_states_of_a_run_once(monkeypatch):
+    room, calls = room_of("raft"), []
+    run_until(room, 1_000_000)
+    room.data()
+    monkeypatch.setattr(
+        "splitbrain.report.run_timeline.record.read_states",
+        lambda *arguments: calls.append(1) or states.read_states(*arguments),
+    )
+    run_until(room, 2_000_000)
+    room.data()
+    assert len(calls) == 1
