@@ -381,7 +381,7 @@ OWN_CHECKS = [
     (own.detector, "strong-accuracy", 30),
     (own.forgotten_counter, "strong-accuracy", 2),
     (own.polled_relays, "strong-accuracy", 12),
-    (own.detector, {"eventual-strong-accuracy": {"bound": "1ms"}}, 4),
+    (own.detector, {"eventual-strong-accuracy": {"bound": "1ms"}}, 10),
     (own.gossip, {"delivered-to-all": {"bound": "300ms"}}, 12),
     (own.quorum, PROGRESS, 40),
     (own.lone_server, PROGRESS, 4),
