@@ -78,7 +78,7 @@ def _unread_damage(run: RunResult) -> Iterator[str]:
         if is_unread and entry.is_listed and not is_generated:
             when = "after it" if fault.until_us is None else "before it ends"
             yield (
-                f"no restart read the disk, so this fault tested nothing: "
+                f"no restart read the disk, so no node noticed this fault: "
                 f"{describe(fault, seconds=True)}; add a `restart` {when}"
             )
 

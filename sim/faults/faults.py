@@ -421,8 +421,8 @@ class Partition(Fault):
     If you list groups of nodes, the nodes that are in none of them form one more group. ``from``
     and ``to`` cut only one direction. Messages that are already in flight are dropped too, unless
     ``keep_in_flight`` is set. A shape such as ``minority`` or ``halves`` divides the servers, and
-    clients still reach all of them. Any shape may also name a client, which then joins that side
-    without counting towards its size.
+    clients still reach all of them. Wherever a partition names a node, it may name a client
+    instead, which does not count towards the size of its side.
 
     Examples:
         {at: 5s, until: 15s, partition: [[n1, n2], [n3, n4, n5]]}

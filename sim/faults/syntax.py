@@ -350,6 +350,7 @@ _FIRE_OPTIONS = (
 def _make_fault_syntax(
     word: str, *options: Option, subject: Subject = TARGETS, **more: Any
 ) -> FaultSyntax:
+    assert word in FAULTS, f"add the keyword {word!r} to FAULTS in faults.py"
     return FaultSyntax(FAULTS[word], subject, options, **more)
 
 

@@ -61,7 +61,10 @@ def test_every_front_end_shows_a_fault_with_the_same_end(keyword, tmp_path):
                     breaches.add(f"the timeline shows no end of {name}", example)
                 for front_end, shown_us in ends_shown(faulty.result, start_us, tmp_path).items():
                     if shown_us != end_us:
-                        breaches.add(f"{front_end} ends {name} at {shown_us}", example)
+                        advice = "does the method that starts it return a function that ends it?"
+                        breaches.add(
+                            f"{front_end} ends {name} at {shown_us}", f"{advice} {example}"
+                        )
     breaches.assert_only(())
 
 

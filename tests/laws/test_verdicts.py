@@ -1,5 +1,6 @@
 """Laws on how a fault's effect and end decide the deadlines and the verdict."""
 
+from functools import cache
 from itertools import product
 
 from splitbrain.scenarios.checks.deadlines import stable_from
@@ -18,7 +19,7 @@ from tests.laws.entries import (
     variant,
     without,
 )
-from tests.laws.runs import BASES, BUSY_NODE, COMMIT, DEAD_NODE, run
+from tests.laws.runs import BASES, BUSY_NODE, COMMIT, DEAD_NODE, HEARTBEAT, run
 
 _SHIFTS_DRAWS = "a message that is dropped on its way to a dead node draws no latency"
 IDLE_EXCEPTIONS = {
@@ -45,7 +46,10 @@ def test_a_fault_that_changes_no_event_changes_no_verdict(keyword):
             is_said_to_be_idle = bool(faulty.result.unused or ignored_settings(faulty.result))
             if faulty.behaviour != plain.behaviour:
                 if faulty.result.unused:
-                    breaches.add(f"{name} changes events, but had no effect", example)
+                    advice = "count each effect in `usage.touched`"
+                    breaches.add(
+                        f"{name} changes events, but had no effect", f"{advice}; {example}"
+                    )
             elif faulty.judgement != plain.judgement:
                 breaches.add(f"{name} changes no event, but moves a deadline", example)
             elif base.run(entry, checks=base.missed_checks).verdict != "violated":
@@ -71,32 +75,41 @@ def other_spellings(base, keyword, entry):
     if keyword == "partition":
         for shape in KEYED_SHAPES:
             yield "shape", [{**entry, keyword: {shape: BUSY_NODE}}]
-    for other, syntax in FAULT_SYNTAX.items():
-        may_end_a_fault = not syntax.lasting or other == "restart"
-        if base is COMMIT and may_end_a_fault and not any(one.needed for one in syntax.options):
-            ending = {"at": end, other: main_argument(other, BUSY_NODE)}
-            yield f"followed by {other}", [entry, ending]
-            yield f"ended by {other}", [endless, ending]
-            yield f"cut short by {other}", [{**entry, **base.window(length=3)}, ending]
+    for other in endings_of(keyword) if base is COMMIT else ():
+        ending = {"at": end, other: main_argument(other, BUSY_NODE)}
+        yield f"followed by {other}", [entry, ending]
+        yield f"ended by {other}", [endless, ending]
+        yield f"cut short by {other}", [{**entry, **base.window(length=3)}, ending]
 
 
-_WINDOW_AS_WRITTEN = (
-    "a period ends as written, and not with its last effect; otherwise a deadline could pass "
-    "before a partition heals"
-)
+@cache
+def endings_of(keyword):
+    """Find the faults that end another, by trying each on nodes that never stop sending."""
+    end = HEARTBEAT.window(start=1.0)["at"]
+    endings = []
+    for entry, other in product(entries(HEARTBEAT, keyword)[:1], FAULT_SYNTAX):
+        if keyword == "message":
+            entry = {**entry, "times": "all"}  # or it ends by itself
+        ending = {"at": end, other: main_argument(other, BUSY_NODE)}
+        is_instant = not FAULT_SYNTAX[other].lasting or other == "restart"
+        endless = HEARTBEAT.run(without(entry, "for"), ending) if is_instant else None
+        if endless is None or endless.result.unused:
+            continue
+        if endless.behaviour == HEARTBEAT.run(entry, ending).behaviour:
+            endings.append(other)
+    return endings
+
+
+def test_the_laws_find_which_faults_end_a_pause():
+    assert endings_of("pause") == ["restart", "resume"]
+
+
 SPELLING_EXCEPTIONS = {
-    **{
-        f"{keyword} differs if it lasts longer": _WINDOW_AS_WRITTEN
-        for keyword in ("slow", "clock_drift", "partition", "link", "disk")
-    },
-    "message drop differs by `times`": "a fault that is used up ends before its period does",
+    "message drop differs if `times`": (
+        "a fault that is used up ends at once, and a period ends as written; otherwise a deadline "
+        "could pass before a partition heals"
+    ),
 }
-
-
-def name_difference(keyword, entry, first, second):
-    if any(name.startswith(("ended by", "cut short by")) for name in (first, second)):
-        return f"{keyword} differs if it lasts longer"
-    return f"{variant(keyword, entry)} differs by `{second}`"
 
 
 @for_each_fault
@@ -109,13 +122,13 @@ def test_spellings_with_the_same_events_have_the_same_verdict(keyword):
                 current = base.run(*faults)
                 if current is None or current.result.unused:
                     continue
-                first = first_by_behaviour.setdefault(current.behaviour, (name, faults, current))
+                first = first_by_behaviour.setdefault(current.behaviour, (faults, current))
                 if first is None:
                     continue
-                first_name, first_faults, first_run = first
+                first_faults, first_run = first
                 if first_run.judgement != current.judgement:
                     breaches.add(
-                        name_difference(keyword, entry, first_name, name),
+                        f"{variant(keyword, entry)} differs if `{name}`",
                         f"see `stops`, `ended_by` and `without_end`; {first_run.judgement} for "
                         f"{base.show(*first_faults)}; {current.judgement} for {base.show(*faults)}",
                     )
@@ -173,7 +186,8 @@ def test_nothing_is_left_of_a_fault_that_has_ended(keyword):
             continue
         name = variant(keyword, entry)
         if left := leftovers(COMMIT.run(entry)) - usual:
-            breaches.add(f"{name} leaves {min(left)}", COMMIT.show(entry))
+            advice = "the method that starts it must return a function that ends it"
+            breaches.add(f"{name} leaves {min(left)}", f"{advice}; {COMMIT.show(entry)}")
         elif entry in entries(COMMIT, keyword):
             for (other_name, other), length in product(clean, (0.25, 1.0)):
                 overlapping = {**other, **COMMIT.window(start=0.5, length=length)}
@@ -196,5 +210,19 @@ def test_no_delayed_message_arrives_after_the_deadlines_have_started(keyword):
                     sent_us = faulty.events[event["cause"]]["t"]
                     if event["t"] - sent_us > latency_us:
                         name = f"{variant(keyword, entry)} delays a message beyond `over_us`"
-                        breaches.add(name, f"see `longest_delay_us`; {COMMIT.show(*faults)}")
+                        breaches.add(name, COMMIT.show(*faults))
+    breaches.assert_only(())
+
+
+@for_each_fault
+def test_a_fault_declares_its_longest_delay_and_records_its_nodes(keyword):
+    breaches = Breaches()
+    for entry in entries(COMMIT, keyword, with_options=True):
+        faulty, name = COMMIT.run(entry), variant(keyword, entry)
+        _, usage = faulty.result.usage
+        delays_us = [e.get("by", 0) for e in faulty.events if e["kind"] in ("delay", "duplicate")]
+        if max(delays_us, default=0) > usage.fault.longest_delay_us:
+            breaches.add(f"{name} exceeds its `longest_delay_us`", COMMIT.show(entry))
+        if hasattr(usage.fault, "targets") and usage.touched and usage.targets != (BUSY_NODE,):
+            breaches.add(f"{name} does not set `usage.targets`", COMMIT.show(entry))
     breaches.assert_only(())
