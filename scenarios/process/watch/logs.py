@@ -166,7 +166,8 @@ class RaftLog(Feed):
             self._learn_numbering(numbering.before_election or state)
         commit = 0 if state.commit is None else max(0, state.commit - numbering.no_commit)
         log = self._standardize(state, commit)
-        if not (state.is_dict or numbering.believes_indexes) and self._has_lost_front(log, commit):
+        is_by_position = not (state.is_dict or numbering.believes_indexes)
+        if is_by_position and self._has_lost_front(state, log, commit):
             indexed = (one.own_index is not None for one in state.entries if one.marks)
             if numbering.base is None or not all(indexed):
                 numbering.is_lost = True
@@ -246,11 +247,14 @@ class RaftLog(Feed):
                 raise UnusableValue(f"{what}; {entries.PAIRS}")
         return LogEntry(parsed.term, " ".join(f"cmd{mark}x" for mark in parsed.marks))
 
-    def _has_lost_front(self, log: Log[LogEntry], commit: int) -> bool:
+    def _has_lost_front(self, state: _State, log: Log[LogEntry], commit: int) -> bool:
         """Return whether a list may have been compacted since this node's previous reading."""
         numbering = self._numbering
         if (before := numbering.latest.get(self._host.node.id)) is None:
             return False
+        # A node may have got entries, compacted them and crashed, all since its previous reading.
+        if before is not self._before and self._begins_with_later_entries(state, log):
+            return True
         old = before.log
         index = log.shared_prefix(old) + 1
         if index > old.last_index or any(entry.command for entry in old[:index]):
@@ -269,6 +273,18 @@ class RaftLog(Feed):
             one.commit_index >= index and entry_at(one.log, index) == old[index] for one in others
         )
         return is_committed or commit >= index or "commit" not in self._host.process._watched
+
+    def _begins_with_later_entries(self, state: _State, log: Log[LogEntry]) -> bool:
+        """Return whether a list's first command is new at its place, and belongs at a later one."""
+        numbering, seen = self._numbering, self._numbering.seen
+        commands = (pair for pair in enumerate(log, log.first) if pair[1].command)
+        if (first := next(commands, None)) is None or first in seen:
+            return False
+        index, entry = first
+        own_index = next(one.own_index for one in state.entries if one.marks)
+        if own_index is not None and numbering.base is not None:
+            return own_index - numbering.base + 1 > index
+        return any((later, entry) in seen for later in range(index + 1, len(seen) + 1))
 
     def _check_interpretation(self, now: Reading) -> None:
         """Detect misread terms or indexes, from changes that a correct leader would not make."""

@@ -244,6 +244,16 @@ def test_entry_that_a_restart_loses_was_not_removed(project):
     assert scripted(project, append, faults=faults).passed
 
 
+@pytest.mark.parametrize("others_have", [1, 2])
+def test_list_that_was_compacted_unread_before_a_restart_is_not_misplaced(project, others_have):
+    entries = "[{'index': n, 'term': 1, 'op': f'cmd{n}x'} for n in (1, 2)]"
+    start = START.replace("time.sleep", f"if os.path.exists('f'): log += {entries}[1:]\ntime.sleep")
+    steps = "open('f', 'w').close()", f"if me < 2: log, commit = {entries}[:{others_have}], 1"
+    faults = [{"at": "500ms", "for": "100ms", "crash": "n3"}]
+    run = scripted(project, *steps, start=start, faults=faults, parameters={"crash": "kill"})
+    assert run.verdict != "violated" and run.attached["raft-logs"].readings[-1].log.first == 2
+
+
 def test_commit_index_may_run_ahead_of_an_empty_dict(project):
     steps = "if me < 2: log[1] = (1, 'cmd1x')", "commit = 1", "log[1] = (1, 'cmd1x')"
     assert scripted(project, *steps, start=START.replace("[]", "{}")).passed
