@@ -402,10 +402,11 @@ class _PredicateCheck:
 class _ViolationPeriod:
     """A period during which a predicate was false; ``until_us`` is None while it lasts.
 
-    ``nodes`` and ``events`` are those that began it, and ``why`` is the latest failure message.
+    ``complaint`` is what the predicate said last, and ``nodes`` and ``events`` are those of the
+    change with which it began to say that. A complaint has no identity but its words.
     """
 
-    why: str
+    complaint: str
     nodes: tuple[NodeId, ...]
     from_us: int
     events: tuple[int, ...]
@@ -479,7 +480,11 @@ class EventuallyAlways(_PredicateCheck):
         if why is None and lasting:
             self.breaches[-1].until_us = now
         elif why is not None and lasting:
-            self.breaches[-1].why = why
+            breach = self.breaches[-1]
+            # The evaluation at the end of the run follows no change, and has no nodes.
+            if why != breach.complaint and nodes:
+                breach.nodes, breach.events = nodes, events
+            breach.complaint = why
         elif why is not None:
             self.breaches.append(_ViolationPeriod(why, nodes, now, events))
 
@@ -502,7 +507,7 @@ class EventuallyAlways(_PredicateCheck):
                 )
                 at_us = max(one.from_us, due_us)
                 return evidence.violate(
-                    rule, one.why, one.nodes, at_us, one.events, explanation=times
+                    rule, one.complaint, one.nodes, at_us, one.events, explanation=times
                 )
         since_us = max((one.until_us or 0 for one in self.breaches), default=0)
         summary = f"the property held from {shown(since_us)} until the end"
