@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
 
 from splitbrain.protocols.step import Reply
@@ -16,6 +17,28 @@ DurabilityCallbacks = Sequence[Callable[[], None]]
 """Callbacks to run once a step is durable."""
 SyncJob = tuple[Disk, int, int]
 """An fsync in progress: the disk, the number of writes, and the last write's sequence number."""
+
+
+@dataclass(slots=True)
+class DiskWait:
+    """The outputs of one step that waited for an fsync.
+
+    Attributes:
+        messages: The indexes of the messages among the step's effects.
+        replies: The ids of the operations that the step answered.
+        ended_us: When the wait ended, or None if a crash or the end of the run came first.
+    """
+
+    messages: tuple[int, ...]
+    replies: tuple[int, ...]
+    ended_us: int | None = None
+
+
+class DiskWaits:
+    """The waits of a recorded run, by the id of their step. Its trace does not show them."""
+
+    def __init__(self, _cluster: object = None) -> None:
+        self.by_step: dict[int, DiskWait] = {}
 
 
 class Outbox:
@@ -71,6 +94,22 @@ class Outbox:
         self._waiting.append((self._written, leaving, hearers))
         if not self._syncing:
             self._start_fsync(disk)
+        if self._waiting and leaving and self._node.cluster.recorder is not None:
+            self._record_last_wait(step)
+
+    def _record_last_wait(self, step: int) -> None:
+        cluster = self._node.cluster
+        upto, leaving, hearers = self._waiting.pop()
+        wait = DiskWait(
+            messages=tuple(one.index for one in leaving if isinstance(one, Envelope)),
+            replies=tuple(one.id for one in leaving if isinstance(one, Reply)),
+        )
+        cluster.get_or_create_shared_state(DiskWaits).by_step[step] = wait
+
+        def end_wait() -> None:
+            wait.ended_us = cluster.engine.now
+
+        self._waiting.append((upto, leaving, (*hearers, end_wait)))
 
     def release_synced_messages(self) -> None:
         """Send the messages and replies of steps whose writes are now durable.
