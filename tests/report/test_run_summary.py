@@ -41,7 +41,7 @@ def test_violation_report_shows_later_messages_and_a_working_replay_command(
 ) -> None:
     done = splitbrain("run", VIOLATED, "-v")
     assert "the deadline of 38s" in " ".join(done.stdout.split())
-    assert re.search(r"n1  receives Heartbeat.* from n2.*likewise at least 10 more", done.stdout)
+    assert re.search(r"37\.\d+s  n1  receives Heartbeat.* from n2", done.stdout)
     (line,) = [line for line in done.stdout.splitlines() if line.startswith("replay:")]
     again = splitbrain(*shlex.split(line.removeprefix("replay:"))[1:])
     assert again.exit_code == 0

@@ -18,8 +18,9 @@ def explain(
 ) -> Explanation | None:
     """Explain why a run failed: the property, the conflicting operations and the causal steps.
 
-    Explaining repeats the run once, to find the line that acted in each step. A run that has no
-    trace is first repeated with tracing on. Explaining a folder runs none of your code.
+    Explaining repeats the run once, to find the line that acted in each step, and up to 25 times
+    with fewer faults, to find those that the failure needs. A run that has no trace is first
+    repeated with tracing on. Explaining a folder runs none of your code.
 
     A repetition prints nothing, but other side effects of your code, such as writing a real file,
     happen again. A run that hung or delivered more than a million messages is too costly to repeat,

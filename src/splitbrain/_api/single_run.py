@@ -145,7 +145,8 @@ def explained_error(result: RunResult) -> BaseException:
 
     assert result.error is not None
     try:
-        result.error.explanation = explain(result)
+        # A property-based test raises an error for each example that it tries while shrinking.
+        result.error.explanation = explain(result, try_faults=False)
         result.error.add_note(f"\n{result.error.explanation}\n")
     except Exception as error:  # it must not replace the user's exception
         result.error.add_note(f"The error could not be explained: {error!r}")

@@ -83,7 +83,8 @@ def test_duplicate_of_the_scenarios_link_is_blamed_on_no_fault():
 
 def test_fault_on_a_single_message_is_named_although_it_has_ended():
     found = explain(ONCE, on_link("message", "n1", "n2", does="duplicate", by="50ms"))
-    assert len(found.faults) == 1 and not found.notes
+    assert len(found.faults) == 1
+    assert any(step.kind == "duplicate" for step in found.steps)
 
 
 def test_message_that_is_still_delayed_is_a_step():

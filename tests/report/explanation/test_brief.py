@@ -8,8 +8,10 @@ from msgspec.structs import replace
 
 import splitbrain as sb
 from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.facts import kind_of_event
 from splitbrain.report.explanation.model import Effect, Explanation, Location, Step
 from splitbrain.report.explanation.values import Phrase
+from splitbrain.sim.trace.validate import STEPS
 
 
 def vote(number, sender, yes=True, node="n1", **more):
@@ -131,7 +133,14 @@ def test_shorter_forms_come_from_the_value_whatever_its_strings_contain():
         ),
     ],
 )
-def test_a_liveness_explanation_follows_the_nodes_that_the_violation_names(scenario, changes):
-    found = explain(sb.run(scenario, **changes))
-    acting = {step.nodes[0] for step in found.steps if step.kind in ("timer", "message")}
-    assert acting and acting <= {*found.nodes}
+def test_a_liveness_explanation_prefers_the_steps_of_the_nodes_that_the_violation_names(
+    scenario, changes
+):
+    run = sb.run(scenario, **changes)
+    found = explain(run)
+    events = [one for one in run.cluster.recorder.events() if one["t"] <= found.time_us]
+    timers = [step for step in found.steps if step.kind == "timer"]
+    assert any(step.nodes[0] in found.nodes for step in found.steps if step.kind in STEPS)
+    for step in (one for one in timers if one.nodes[0] not in found.nodes):
+        kind = kind_of_event(events[step.event], ())
+        assert all(kind_of_event(one, ()) != kind for one in events if one["node"] in found.nodes)

@@ -168,7 +168,7 @@ def relay_run(seed):
 @pytest.mark.parametrize("seed", range(8))
 def test_the_chain_is_complete_and_each_link_has_the_line_that_acted(seed):
     run, faults = relay_run(seed)
-    tracer, found = sys.gettrace(), explain(run)
+    tracer, found = sys.gettrace(), explain(run, try_faults=False)
     assert sys.gettrace() is tracer
     events, steps = run.cluster.recorder.events(), {step.event: step for step in found.steps}
     lines = {(event, seen.what): seen.line for _, _, seen, event in run.observations}
@@ -352,7 +352,15 @@ def test_a_crash_of_the_shard_that_answered_shows_the_locks_that_it_lost():
 
 
 def test_an_election_timeout_is_not_located_in_a_base_class_that_passes_it_on():
-    found = explain(sb.run("raft-figure-8", mistake="commits-old-terms"))
+    scenario = {
+        "protocol": "raft",
+        "nodes": 3,
+        "faults": [{"at": "1s", "crash": ["n1", "n2"]}],
+        "traffic": {"clients": 1, "think": "500ms"},
+        "checks": [{"progress": {"bound": "1s"}}],
+        "duration": "4s",
+    }
+    found = explain(sb.run(scenario))
     timeouts = [step for step in found.steps if step.label == "ElectionTimeout"]
     assert timeouts
     assert not any(step.location.file.endswith("follower_reads.py") for step in timeouts)

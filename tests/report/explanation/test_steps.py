@@ -93,11 +93,10 @@ def test_sides_of_a_partition_are_added_only_if_its_description_lacks_them(parti
 def test_dropped_message_and_its_fault_are_preferred_to_recent_events():
     found = explain(replicas(CUT, HARMLESS))
     texts = [step.text for step in found.steps]
-    assert "partition: n1, n2 | n3" in texts or "partition: n3 | n1, n2" in texts
     assert "Copy(key=target, value=lost) from n1 to n3 is dropped (partition)" in texts
     assert sum("other" in text for text in texts) <= 1
     assert [fault.partition(" is ")[0] for fault in found.faults] == ["from 950ms to 1.05s n3"]
-    assert "n1 pauses" in found.notes[-1]
+    assert "pauses" not in str(found)
     assert ("n3", "data[target]=absent") in found.state
 
 
@@ -110,12 +109,19 @@ def test_dropped_message_and_its_fault_are_preferred_to_recent_events():
     ],
     ids=["loss", "message", "crash"],
 )
-def test_every_kind_of_drop_names_its_fault(fault):
-    found = explain(replicas({"at": "950ms", "for": "100ms", **fault}))
+def test_every_kind_of_drop_names_its_fault_even_without_reruns(fault):
+    found = explain(replicas({"at": "950ms", "for": "100ms", **fault}), rerun=False)
     assert [step.label for step in found.steps if step.kind == "drop"] == [
         "Copy(key=target, value=lost)"
     ]
     assert len(found.faults) == 1 and not found.notes
+
+
+def test_without_reruns_a_fault_that_affected_no_step_is_counted():
+    late = {"at": "6s", "for": "20ms", "partition": {"isolate": "n2"}}
+    found = explain(replicas(CUT, late), rerun=False)
+    assert len(found.faults) == 1
+    assert found.notes == ("1 earlier fault does not appear in these steps",)
 
 
 def test_crash_shows_the_state_that_it_erased():
@@ -231,7 +237,7 @@ def test_functions_of_earlier_releases_render_the_explanation():
             "forgets-prepared",
             1,
             {"checks": ["replicated-log"], "release": "0.6"},
-            [r"n3 .* sends ViewChange.*prepared=\[\]", r"n4 +chosen\[2\]"],
+            [r"receives ViewChange.*prepared=\[\].* from n3", r"n4 +chosen\[2\]"],
         ),
         ("hunt-bank-snapshots", "polls-balances", 1, {"draw": None}, [r"Recorded\(.*balance=89"]),
     ],

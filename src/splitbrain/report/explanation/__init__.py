@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
+from splitbrain._runtime.text import pluralize
 from splitbrain._user_warnings import warn_user
 from splitbrain.report.explanation.amnesia import describe_amnesia
 from splitbrain.report.explanation.app_state import with_app_state
@@ -20,11 +21,11 @@ from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.causes import ignored_messages, with_causes
 from splitbrain.report.explanation.chain import Chain
 from splitbrain.report.explanation.changed_defaults import describe_changed_defaults
-from splitbrain.report.explanation.clocks import describe_clocks, with_exact_clocks
+from splitbrain.report.explanation.clocks import describe_clocks
 from splitbrain.report.explanation.exceptions import events_with_failed_step, with_exception
-from splitbrain.report.explanation.leads import was_missed
 from splitbrain.report.explanation.locations import program_steps, with_locations
-from splitbrain.report.explanation.model import Explanation, Step
+from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.explanation.needed_faults import try_without_faults
 from splitbrain.report.explanation.payloads import add_printable_parts
 from splitbrain.report.explanation.selection import select_steps
 from splitbrain.report.explanation.start_races import describe_start_race
@@ -45,18 +46,19 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Violated
 
-_MAX_OTHER_FAULTS = 3
-_LINK_LOSS = "loss"  # the drop reason of a lossy link; a loss caused by a fault adds its index
 _MAX_RERUN_MESSAGES = 1_000_000  # a longer run was probably left unrecorded to save memory
 _NOT_REPEATED = "The failure does not repeat when its seed runs again, so no steps are known"
 _NO_TRACE = "The steps are not known, because there is no trace of this failure"
 _NEEDS_CLOCKS = "With exact clocks, the same run does not have this failure"
 
 
-def explain(run: RunResult, kind: str | None = None, *, rerun: bool = True) -> Explanation | None:
+def explain(
+    run: RunResult, kind: str | None = None, *, rerun: bool = True, try_faults: bool = True
+) -> Explanation | None:
     """Explain a run's earliest failure, or the one of ``kind``; return None if there is none.
 
-    A run without a trace is repeated with one, if ``rerun`` allows it. The result is cached.
+    If ``rerun`` allows it, a run without a trace is repeated with one. With ``try_faults`` as well,
+    the run is repeated with fewer faults, to find those that it needs. The result is cached.
     """
     failure = next((one for one in failures(run) if kind in (None, one[0])), None)
     if failure is None:
@@ -65,7 +67,9 @@ def explain(run: RunResult, kind: str | None = None, *, rerun: bool = True) -> E
     if (Explanation, kind) not in run.known:
         recorded = _recorded(run, kind) if rerun else run
         known = _or_else(
-            partial(_explain_recorded, run if recorded is None else recorded, kind, rerun),
+            partial(
+                _explain_recorded, run if recorded is None else recorded, kind, rerun, try_faults
+            ),
             _verdict_only(run, kind, found),
         )
         if recorded is None:
@@ -95,11 +99,11 @@ def _witness_and_events(run: RunResult, kind: str) -> tuple[Witness, LazyEvents]
     return replace(witness, ignored=ignored_messages(run, kind, events)), events
 
 
-def _explain_recorded(run: RunResult, kind: str, rerun: bool) -> Explanation:
+def _explain_recorded(run: RunResult, kind: str, rerun: bool, try_faults: bool) -> Explanation:
     witness, events = _witness_and_events(run, kind)
-    if rerun and _needs_clock_faults(run, kind):
+    if rerun and _needs_clock_errors(run, kind):
         clocks, notes = tuple(describe_clocks(run.scenario)), (*witness.notes, _NEEDS_CLOCKS)
-        witness = replace(witness, needs_clocks=True, clocks=clocks, notes=notes)
+        witness = replace(witness, clocks=clocks, notes=notes)
     # Pass a copy of the scenario. Given the original, `_rerun` would call `repeat_run`, which
     # reuses what the check `recovers` found in this run.
     repeat = partial(_rerun, run, kind, replace(run.scenario), trace=False)
@@ -107,7 +111,9 @@ def _explain_recorded(run: RunResult, kind: str, rerun: bool) -> Explanation:
         witness = replace(witness, notes=(race, *witness.notes))
         if run.error is not None:
             run.error.is_start_race = True
-    if rerun and (amnesia := describe_amnesia(run, witness, repeat)):
+    if rerun and try_faults and kind != HUNG:
+        witness = replace(witness, trials=try_without_faults(run, kind, witness.time_us, repeat))
+    if amnesia := describe_amnesia(run, witness):
         witness = replace(witness, notes=(*witness.notes, amnesia))
     with_other = partial(_rerun, run, kind, trace=False)
     if rerun and (defaults := describe_changed_defaults(run, witness, with_other)):
@@ -163,11 +169,11 @@ def _recorded(run: RunResult, kind: str) -> RunResult | None:
     return again if kind in dict(failures(again)) else None
 
 
-def _needs_clock_faults(run: RunResult, kind: str) -> bool:
-    if (exact := with_exact_clocks(run)) is None:
+def _needs_clock_errors(run: RunResult, kind: str) -> bool:
+    if not run.scenario.clocks:
         return False
-    scenario, plan = exact
-    again = _rerun(run, kind, scenario, trace=False, plan=plan)
+    exact = replace(run.scenario, clocks={})
+    again = _rerun(run, kind, exact, trace=False, plan=run.initial_plan)
     return again is not None and kind not in dict(failures(again))
 
 
@@ -219,49 +225,63 @@ def _with_steps(
     chain = Chain(found)
     chosen = select_steps(found, chain)
     changes, state = replay_steps(found, chosen, initial_states)
-    causes = [found.fault_behind(events[number]) for number in chosen]
-    if witness.needs_clocks:
-        causes += [one for one in found.faults.began if found.faults.is_clock_fault(one)]
-    notes = explanation.notes
-    if found.backlog:
-        first = found.backlog.first
-        causes += found.faults.slowdowns(first, events[first["cause"]]["t"])
-        notes += (found.backlog.note,)
-    faults = [*witness.clocks]
-    faults += [found.faults.describe(fault) for fault in found.faults.began if fault in causes]
-    effective = filter(found.faults.has_found_target, found.faults.began)
-    others = [found.faults.describe(fault) for fault in effective if fault not in causes]
+    faults, unlisted = _describe_faults(found, chosen)
+    notes = (*explanation.notes, found.backlog.note) if found.backlog else explanation.notes
     steps = tuple(map(StepWriter(found, chain, changes).step, chosen))
     return msgspec.structs.replace(
         explanation,
-        happened=explanation.happened + _link_loss(found, steps),
+        happened=explanation.happened + _link_loss(found, chain),
         steps=steps,
         faults=tuple(faults),
         state=offending_state(found, state),
-        notes=(*notes, *_caveats(found, chosen, faults, others)),
+        notes=(*notes, *_caveats(found, chosen, faults, unlisted)),
+        needless_faults=len(witness.trials.needless),
+        is_missed_deadline=witness.liveness,
     )
 
 
-def _link_loss(found: Candidates, steps: tuple[Step, ...]) -> str:
+def _describe_faults(found: Candidates, chosen: list[int]) -> tuple[list[str], int]:
+    """Describe the faults that matter, and count those whose part is not known.
+
+    Where no rerun has decided it, a fault is taken to matter if it affected one of the steps.
+    """
+    trials = found.witness.trials
+    behind = [found.fault_behind(found.events[number]) for number in chosen]
+    if found.backlog:
+        first = found.backlog.first
+        behind += found.faults.slowdowns(first, found.events[first["cause"]]["t"])
+    described, unlisted = [*found.witness.clocks], 0
+    for fault in found.faults.began:
+        if fault["fault"] in trials.needless:
+            continue
+        if fault["fault"] in trials.needed or fault in behind:
+            described.append(found.faults.describe(fault))
+        elif not trials.is_complete and found.faults.has_found_target(fault):
+            unlisted += 1
+    # A fault that never began can be needed too, since a deadline counts from the last fault.
+    began = {fault["fault"] for fault in found.faults.began}
+    described += (text for index, text in sorted(trials.needed.items()) if index not in began)
+    return described, unlisted
+
+
+def _link_loss(found: Candidates, chain: Chain) -> str:
     """Name the last message that a node missed because of a lossy link, since no fault shows it."""
-    for step in reversed(steps):
-        one = found.pool.get(step.event)
-        if one and one.event.get("reason") == _LINK_LOSS and was_missed(found, one):
-            what = one.trigger or "a message"
-            return f", after the link lost {what} from {step.sender} to {step.nodes[0]}"
+    for drop in map(found.facts, chain.lost_on_link):
+        what, event = drop.trigger or "a message", drop.event
+        return f", after the link lost {what} from {event['src']} to {event['node']}"
     return ""
 
 
 def _caveats(
-    found: Candidates, chosen: list[int], faults: list[str], others: list[str]
+    found: Candidates, chosen: list[int], faults: list[str], unlisted: int
 ) -> Iterator[str]:
-    """Say which faults the steps do not show."""
-    steps = [found.pool[number] for number in chosen if number in found.pool]
-    shown = [one.event for one in steps]
-    if len(others) > _MAX_OTHER_FAULTS or (others[1:] and len(faults) > _MAX_OTHER_FAULTS):
-        yield f"{len(others)} earlier faults do not appear in these steps"
-    elif others:
-        yield f"Earlier faults that do not appear in these steps: {'; '.join(others)}"
+    """Say what is known about the faults that are not listed."""
+    shown = [found.events[number] for number in chosen]
+    if note := found.witness.trials.note:
+        yield note
+    elif unlisted:
+        verb = "does" if unlisted == 1 else "do"
+        yield f"{pluralize(unlisted, 'earlier fault')} {verb} not appear in these steps"
     elif faults or found.faults.has_stopped_a_node:  # no fault event precedes a real kill
         return
     elif not any(e["kind"] in WIRE or found.earlier_fates(e) for e in shown):

@@ -1,4 +1,4 @@
-"""Points out a violation that needs the restart of a watched program that stores nothing.
+"""Points out a violation after the restart of a watched program that stores nothing.
 
 Many first Rafts leave out persistence. Almost any restart then violates something, and hides the
 bugs that the author is looking for.
@@ -6,13 +6,10 @@ bugs that the author is looking for.
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import join_nodes
-from splitbrain.scenarios.checks.violation_kinds import failures
-from splitbrain.sim.faults.faults import Crash, CrashLoop, Recover, Restart
-from splitbrain.sim.faults.plan import Plan
+from splitbrain.sim.faults.faults import Crash, CrashLoop, Restart
 from splitbrain.sim.programs.output import FileWrite
 
 if TYPE_CHECKING:
@@ -20,42 +17,28 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
 
-def describe_amnesia(
-    run: RunResult, witness: Witness, repeat: Callable[..., RunResult | None]
-) -> str:
-    """Return a note if a program that writes no file fails only with crashes, or else "".
-
-    ``repeat(plan=…)`` repeats the run with another fault plan.
-    """
+def describe_amnesia(run: RunResult, witness: Witness) -> str:
+    """Return a note if a program that writes no file restarted, unless the crash was needless."""
     if not run.scenario.kinds.watched or run.cluster.recorder is None:
         return ""
-    if any(type(seen) is FileWrite for _, _, seen, _ in run.observations):
-        return ""
-    restarted = _restarted_nodes(run, witness)
-    crashes = Crash | CrashLoop | Recover | Restart
-    others = tuple(fault for fault in run.initial_plan if not isinstance(fault, crashes))
-    if not restarted or len(others) == len(run.initial_plan):
-        return ""
-    again = repeat(plan=Plan(others))
-    if again is None or witness.kind in dict(failures(again)):
-        return ""
-    return (
-        f"The program writes no file, so {join_nodes(restarted)} restarted with nothing, and "
-        "without crashes this run does not have this failure. To test the rest, remove the "
-        "`crash` faults, or give `nemesis: auto` the key `assumptions: {crashes: none}`"
-    )
-
-
-def _restarted_nodes(run: RunResult, witness: Witness) -> list[str]:
-    crashed, restarted = set(), set()
-    for at_us, node, kind in run.cluster.lifecycle:
-        if kind == "crash" and (at_us, node) not in witness.details.delayed_starts:
-            crashed.add(node)
-        elif kind == "recover" and node in crashed and at_us <= witness.time_us:
-            restarted.add(node)
-    nodes = run.cluster.nodes
-    return [
+    kept = (usage for usage in run.usage if usage.index not in witness.trials.needless)
+    crashes = (usage for usage in kept if isinstance(usage.fault, Crash | CrashLoop | Restart))
+    crashed = {node for usage in crashes for node in usage.targets}
+    recovered = {
+        node
+        for at_us, node, kind in run.cluster.lifecycle
+        if kind == "recover" and at_us <= witness.time_us
+    }
+    restarted = [
         node
         for node in run.scenario.nodes
-        if node in restarted and getattr(nodes[node].process, "command_watch", None)
+        if node in crashed and node in recovered
+        if getattr(run.cluster.nodes[node].process, "command_watch", None)
     ]
+    if not restarted or any(type(seen) is FileWrite for _, _, seen, _ in run.observations):
+        return ""
+    return (
+        f"The program writes no file, so {join_nodes(restarted)} restarted with nothing. To test "
+        "the rest, remove the `crash` faults, or give `nemesis: auto` the key "
+        "`assumptions: {crashes: none}`"
+    )

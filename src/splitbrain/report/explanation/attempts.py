@@ -9,6 +9,7 @@ from statistics import median
 from typing import Any, NamedTuple
 
 from splitbrain.report.explanation.facts import own_type, payload
+from splitbrain.report.explanation.model import WitnessOperation
 from splitbrain.report.explanation.witness import Witness
 from splitbrain.report.number_format import duration, format_timestamp
 from splitbrain.report.trace_index import LazyEvents
@@ -55,14 +56,35 @@ def follow_failed_operation(witness: Witness, events: LazyEvents) -> list[int]:
         sends = [one for one in sends if one[2]["sequence"] == sends[-1][2]["sequence"]]
     attempts = [*dict.fromkeys(number for number, _, _ in sends)] or [failed.invoked]
     attempts = attempts[:1] + attempts[1:][1 - _MAX_ATTEMPTS :]
-    ending = [] if failed.completed is None else [failed.completed]
+    ending = [last] if failed.completed == last else []
     return [*dict.fromkeys((*attempts, *_fate(attempts[-1], last, events), *ending))]
 
 
+def deliveries_of(operation: WitnessOperation, events: LazyEvents, last: int) -> list[int]:
+    """Return the steps up to the id ``last`` that received the request of a bundled client."""
+    if operation.invoked is None:
+        return []
+    command = events[operation.invoked].get("value")
+    if operation.completed is not None:
+        last = min(last, operation.completed)
+    requests = [
+        event
+        for event in (
+            events[n] for n in events.containing(operation.client, last, operation.invoked)
+        )
+        if event["kind"] == "message" and event["src"] == operation.client
+        if own_type(event["value"]) == "Request" and event["value"]["command"] == command
+    ]
+    # The client may have been busy with an equal command first.
+    sequence = requests[-1]["value"]["sequence"] if requests else None
+    return [event["id"] for event in requests if event["value"]["sequence"] == sequence]
+
+
 def _last_event(witness: Witness, events: LazyEvents) -> int:
-    """Return the event that completed the offending operation, or else that of the violation."""
+    """Return the event that completed the offending operation, unless the violation came first."""
+    at_violation = bisect_right(events, witness.time_us, key=itemgetter("t")) - 1
     completed = next((one.completed for one in witness.operations if one.offending), None)
-    return completed or bisect_right(events, witness.time_us, key=itemgetter("t")) - 1
+    return at_violation if completed is None else min(completed, at_violation)
 
 
 def _fate(attempt: int, last: int, events: LazyEvents) -> list[int]:

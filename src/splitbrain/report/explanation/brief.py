@@ -6,7 +6,7 @@ import textwrap
 from collections.abc import Iterator, Sequence
 
 from splitbrain._runtime.text import join_nodes, truncate
-from splitbrain.report.explanation.model import MAX_STEPS, Effect, Explanation, Location, Step
+from splitbrain.report.explanation.model import Effect, Explanation, Location, Step
 from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.report.sanitize import one_line
 
@@ -17,6 +17,8 @@ _MAX_CONTINUED = 3  # steps that take a second line for their part in the chain
 _LABEL_RANKS = 0, 3, 5, 8
 _RANKS: dict[str, tuple[float, ...]] = {
     "outcome": (0,),
+    "removal": (0, 9.5),
+    "waiting": (0, 7, 9),
     "loss": (1, 9),
     "emits": (1, 2, 6, 9),
     "list": (2, 3, 6, 9),
@@ -72,7 +74,7 @@ def counterexample_lines(heading: str, found: Explanation) -> Iterator[str]:
 def brief_lines(found: Explanation, faults: bool) -> Iterator[str]:
     """Yield the lines of `Explanation.brief_lines`."""
     yield from wrapped(f"At {format_timestamp(found.time_us)}: {found.happened}", "  ")
-    if faults:
+    if faults or found.needless_faults:
         lines = [wrapped(f"Fault: {fault}", "  ") for fault in found.faults]
         yield from first_few(lines, _MAX_FAULTS, "faults")
     for one in found.operations:
@@ -92,6 +94,8 @@ def brief_lines(found: Explanation, faults: bool) -> Iterator[str]:
 
 def _step_lines(found: Explanation) -> Iterator[str]:
     suspects = [step for step in found.steps if step.witness or step.time_us == found.time_us]
+    if found.is_missed_deadline:  # a step that coincides with the deadline has no part in it
+        suspects = [step for step in suspects if step.witness]
     failing = max(suspects, key=lambda s: (s.time_us, s.witness, s.event), default=None)
     groups: list[list[Step]] = []
     for step in found.steps:
@@ -112,9 +116,7 @@ def _step_lines(found: Explanation) -> Iterator[str]:
         rows.append(_Row(step, group, start, end))
     cramped = [row for row in rows if row.step is not failing and row.lacks_essentials()]
     cramped.sort(key=lambda row: row.step.kind == "start" or isinstance(row.step.main, int))
-    continued = (
-        cramped[-_MAX_CONTINUED:] if len(rows) < MAX_STEPS else cramped[1 - _MAX_CONTINUED :]
-    )
+    continued = cramped[-_MAX_CONTINUED:]
     for row in rows:
         is_failing = row.step is failing and (row.lacks_fields() or row.lacks_essentials())
         yield from row.lines(is_continued=is_failing or row in continued)
@@ -135,11 +137,18 @@ class _Row:
 
     def lacks_essentials(self) -> bool:
         """Return whether one line omits a link of the chain, or the values in it."""
+        return not self._has_essentials(self._text)
+
+    def _has_essentials(self, text: str) -> bool:
         links = (one for one in self.step.short_effects if one.essential)
-        return any(
-            all(one_line(form) not in self._text for form in one.forms[_with_values(one) :])
-            for one in links
+        return all(
+            any(one_line(form) in text for form in one.forms[_with_values(one) :]) for one in links
         )
+
+    def _lacks_required(self) -> bool:
+        """Return whether one line is too short for the parts that are always shown."""
+        required = [forms[0] for forms in (self._action, *self._effects) if 0 in forms]
+        return len(required) > 1 and len("; ".join(required)) > self._room
 
     def lines(self, is_continued: bool) -> Iterator[str]:
         """Yield the step's line, and a second one for its effects or for what a crash lost."""
@@ -150,13 +159,26 @@ class _Row:
             others = [forms for effect, forms in pairs if effect.kind != "loss"]
             yield self._first_line(_fit([self._action, *others], self._room))
             yield from wrapped(losses[0], indent)
-        elif is_continued and self._effects:
-            yield self._first_line(self._longest_action())
-            room, first = WIDTH - len(indent), self._effects[0]
-            text = _fit(self._effects, room, is_filling=True)
-            yield indent + (text or truncate(first[min(first)], room))
+        elif (is_continued or self._lacks_required()) and self._effects:
+            yield from self._continued_lines(indent)
         else:
             yield self._first_line(self._text)
+
+    def _continued_lines(self, indent: str) -> Iterator[str]:
+        """Yield the action, and the effects below it. A removal must not crowd out the others."""
+        action, room = self._longest_action(), WIDTH - len(indent)
+        text = _fill(self._effects, room)
+        has_removal = any(one.kind == "removal" for one in self.step.short_effects[:1])
+        if has_removal and self._effects[1:] and not self._has_essentials(text):
+            removal, others = self._effects[0], _fill(self._effects[1:], room)
+            if len(beside := f"{action}; {removal[0]}") <= self._room:
+                yield from (self._first_line(beside), indent + others)
+                return
+            if self._has_essentials(others):
+                yield self._first_line(action)
+                yield from (indent + _fill([removal], room), indent + others)
+                return
+        yield from (self._first_line(action), indent + text)
 
     def _longest_action(self) -> str:
         """Return the action with as many of the message's fields as fit on a line of its own."""
@@ -172,7 +194,7 @@ class _Row:
 
 def _with_values(effect: Effect) -> int:
     """Return the index of an effect's first form that has the scalar fields of its objects."""
-    return 1 if effect.kind == "state" else 2
+    return 1 if effect.kind in ("state", "emits") else 2
 
 
 def _repeats(group: Sequence[Step], step: Step) -> bool:
@@ -261,6 +283,12 @@ def _fit(parts: Sequence[Forms], room: int, *, is_filling: bool = False) -> str:
         n, form = too_long[0]
         chosen[n] = truncate(form, len(chosen[n]) + spare)
     return truncate("; ".join(filter(None, chosen)), room)
+
+
+def _fill(effects: Sequence[Forms], room: int) -> str:
+    """Return a line for effects, with at least the beginning of the first."""
+    first = effects[0]
+    return _fit(effects, room, is_filling=True) or truncate(first[min(first)], room)
 
 
 def _short_location(location: Location) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from bisect import bisect_right
 from collections import Counter, defaultdict
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Hashable, Mapping
 from functools import cached_property
 from statistics import median
 from typing import Any
@@ -19,6 +19,7 @@ from splitbrain.report.explanation.facts import (
     Fact,
     canonical,
     facts_in,
+    kind_of_event,
 )
 from splitbrain.report.explanation.faults import FaultIndex
 from splitbrain.report.explanation.values import INCIDENTAL
@@ -27,7 +28,7 @@ from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.process.command_executables import EXECUTABLES
 from splitbrain.sim.trace.validate import WIRE, Event
 
-DISRUPTIONS = ("crash", "pause", "clock", "disk", "leave", "join")
+_DISRUPTIONS = ("crash", "pause", "clock", "disk", "leave", "join")
 # Limits on the events that are decoded, which bound the cost for a long trace.
 _RECENT, _AROUND_WITNESS, _PER_SEARCH = 700, 60, 100
 _MAX_LOSSES = 3
@@ -41,7 +42,8 @@ class Candidates:
         operation_ends: The events that invoke or complete the witness operations.
         end: The last event that can have contributed to the violation.
         is_stalled: Whether the check noticed the violation only after the last witness event.
-        stalled_since: The event after which something should have happened; otherwise ``end``.
+        is_unanswered: Whether an operation got no answer. What was done to its key then has no part
+            in the violation.
         servers: The nodes other than the scenario's clients.
         suspects: The servers that the check named, unless only as the callers of operations.
         hidden: For each node that runs a program, its host's fields, which are of no interest.
@@ -62,18 +64,15 @@ class Candidates:
         self.named = [number for number in dict.fromkeys(witness.events) if number in valid]
         ends = (number for one in witness.operations for number in (one.invoked, one.completed))
         self.operation_ends = sorted({n for n in ends if n is not None and n in valid})
+        self.end = bisect_right(events, witness.time_us, key=lambda event: event["t"]) - 1
+        if witness.liveness:  # an operation that missed its deadline may end much later
+            self.operation_ends = [number for number in self.operation_ends if number <= self.end]
         anchors = [*self.operation_ends, *self.named]
-        until_us = max(witness.time_us, witness.until_us)
-        self.end = bisect_right(events, until_us, key=lambda event: event["t"]) - 1
         # A check that waits for a deadline or for the end of the run has no event at that time.
-        self.is_stalled = not anchors or events[max(anchors)]["t"] < until_us
+        self.is_stalled = not anchors or events[max(anchors)]["t"] < witness.time_us
         if not self.is_stalled:
             self.end = max(anchors)
-        changes = [
-            *anchors,
-            *(e["id"] for e in events.of_kinds(("crash", "recover", "resume"), self.end)),
-        ]
-        self.stalled_since = max(changes, default=0) if self.is_stalled else self.end
+        self.is_unanswered = witness.liveness and bool(witness.operations)
         joined = (event["node"] for event in events.of_kinds(("join",), self.end))
         fields = {n: one.get("declared", one["fields"]).keys() for n, one in initial_states.items()}
         plain = {node: {*names} for node, names in fields.items() if names in HOST_STATES}
@@ -105,6 +104,10 @@ class Candidates:
     def _facts_of(self, event: Event) -> EventFacts:
         return EventFacts(event, self.hidden.get(event["node"], ()), has_stderr=self.has_traced)
 
+    def kind_of(self, event: Event) -> Hashable:
+        """Return what an event has in common with those that differ only in their values."""
+        return kind_of_event(event, self.hidden.get(event["node"], ()))
+
     def changes_field(self, one: EventFacts) -> bool:
         """Return whether a step changes one of the witness's fields."""
         return any(path.partition(".")[0] in self.witness.fields for path, _ in one.cells)
@@ -127,37 +130,6 @@ class Candidates:
         """Return whether an event mentions one of the violation's keys or values."""
         return not (self.central - self.servers).isdisjoint(one.facts)
 
-    def is_off_topic(self, one: EventFacts) -> bool:
-        """Return whether an event has other values in the fields that hold the subject."""
-        return self.central.isdisjoint(one.facts) and not self._subject_fields.isdisjoint(
-            one.facts.values()
-        )
-
-    def is_bystander(self, one: EventFacts) -> bool:
-        """Return whether an event shows another node doing what a node that is stuck does too.
-
-        A step that sends to the stuck node is not one of these, since it may fail to help.
-        """
-        event = one.event
-        receivers = {effect.get("send") for effect in event.get("effects", ())}
-        if not self.witness.liveness or self._concerns_suspect(event) or receivers & self.suspects:
-            return False
-        return (event["kind"], one.trigger) in self._events_of_suspects
-
-    def _concerns_suspect(self, event: Event) -> bool:
-        is_its_message = event["kind"] in WIRE and event["src"] in self.suspects
-        return is_its_message or event["node"] in self.suspects
-
-    @cached_property
-    def _events_of_suspects(self) -> set[tuple[str, str]]:
-        own = (one for one in self.pool.values() if self._concerns_suspect(one.event))
-        return {(one.event["kind"], one.trigger) for one in own if one.trigger}
-
-    @cached_property
-    def _subject_fields(self) -> set[str]:
-        pool = self.pool.values()
-        return {one.facts[fact] for one in pool for fact in self.central & one.facts.keys()} - {""}
-
     @cached_property
     def _is_readable(self) -> bool:
         packets = (one for one in self.pool.values() if one.trigger == PACKET)
@@ -176,13 +148,10 @@ class Candidates:
         """Return whether the network has handled the message that is this effect of a step."""
         return bool(self._by_message.get((step["id"], index, step["effects"][index].get("send"))))
 
-    def is_undelivered(self, event: Event) -> bool:
-        """Return whether an event drops a message, or delays it beyond the violation."""
-        if event["kind"] not in ("delay", "hold"):
-            return bool(event["kind"] == "drop")
-        return not any(
-            e["kind"] in ("message", "drop") for e in self._by_message[_message_id(event)]
-        )
+    def is_needless(self, event: Event) -> bool:
+        """Return whether an event is the work of a fault without which the seed fails too."""
+        fault = self.fault_behind(event)
+        return fault is not None and fault["fault"] in self.witness.trials.needless
 
     def fault_behind(self, event: Event) -> Event | None:
         """Return the fault that caused an event, or that affected the message it delivers."""
@@ -217,8 +186,7 @@ class Candidates:
                     break
                 found.add(number)
         if end > _RECENT:
-            found.update(range(self.stalled_since, min(end, self.stalled_since + _PER_SEARCH)))
-            found.update(e["id"] for e in events.of_kinds(DISRUPTIONS, end)[-_PER_SEARCH:])
+            found.update(e["id"] for e in events.of_kinds(_DISRUPTIONS, end)[-_PER_SEARCH:])
             found.update(max(0, e["id"] - 1) for e in events.of_kinds(("crash",), end)[-9:])
             for word in (*witness.values[:3], *witness.keys[:3], *witness.fields[:3], "observe"):
                 numbers = events.containing(word, end)

@@ -1,21 +1,34 @@
-"""Finds the steps without which an explanation has a gap, however the ranking scores them.
+"""Finds the steps that the trace links to a violation.
 
 These are the step that sent the message which caused the violation, the last writes of the values
-that the violation quotes, and the latest faults on the nodes that it involves.
+that the violation quotes, and the faults. Some violations are an absence, which leaves no event.
+The links then follow what is missing:
+
+* For a lost value or a job that never ran: the last steps of up to two servers that had it, and the
+  steps or crashes that erased it.
+* For an operation that failed or timed out: its first and last attempts, and where the last one's
+  messages ended.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
+from splitbrain.report.explanation.attempts import deliveries_of
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.facts import Cell, Fact
-from splitbrain.report.explanation.leads import answering_steps, wrong_answer
-from splitbrain.report.explanation.relevance import is_idle_pause
+from splitbrain.report.explanation.fault_steps import FaultSteps
+from splitbrain.report.explanation.leads import (
+    answering_steps,
+    last_changes,
+    last_loss_on_link,
+    last_sightings,
+    wrong_answer,
+)
 from splitbrain.sim.trace.validate import STEPS, Event
 
-_MAX_FAULTS, _MAX_VALUES = 3, 3
-_BOOT_EVENTS = 200  # how far after a recovery to look for the step that reloads the node's state
+_MAX_VALUES = 3
+_LAST_ATTEMPT_STEPS = 3
 
 
 class Chain:
@@ -26,7 +39,10 @@ class Chain:
         results: For each of those, the step and the index of its effect that carried the result.
         messages: The deliveries on which the failing step or the wrong answer acted.
         writes: The last step that stored each value that the violation quotes, and its key.
-        faults: The steps that show what faults did to the nodes involved, the most direct first.
+        last: The last event that can have contributed. Nothing after a wrong result caused it.
+        lost_on_link: The last message that a lossy link kept from a node that needed it, if any.
+        faults: The steps that show what the faults did.
+        steps: All links, the most important first.
     """
 
     def __init__(self, found: Candidates) -> None:
@@ -34,39 +50,130 @@ class Chain:
         self.answers = [*answering_steps(found)]
         self.results = [*self._results()]
         failing = [found.events[n] for n in (*wrong_answer(found), *found.named[-1:])]
-        self._last = found.end if found.is_stalled else max((e["id"] for e in failing), default=0)
+        self.last = found.end
+        if not found.is_stalled:
+            self.last = max((*found.named, *self.answers), default=found.end)
         self.messages = [
             event
             for event in failing
             if event["kind"] == "message" and event["cause"] is not None
             if event["src"] in found.servers
         ]
+        self.writes = self._writes()
+        self.lost_on_link = last_loss_on_link(found, self.last)
+        involved = [
+            *(event["node"] for event in failing),
+            *(event["src"] for event in self.messages),
+            *found.witness.nodes,
+            *(found.events[number]["node"] for number in (*self.answers, *self.writes)),
+        ]
+        faults = FaultSteps(found, [*dict.fromkeys(involved)], self.last)
+        self.faults = [*faults.needed, *faults.others]
+        links = (
+            *found.witness.ignored,
+            *self._earlier_deliveries(failing),
+            *self._deliveries_of_requests(),
+            *faults.needed,
+            *(event["cause"] for event in self.messages),
+            *self.writes,
+            *self._last_removal(),
+            *self.lost_on_link,
+            *self._last_drop(),
+            *found.attempts[:1],
+            *found.attempts[1:][-_LAST_ATTEMPT_STEPS:],
+            *faults.others,
+            *self._changes_and_losses(),
+        )
+        self.steps = [*dict.fromkeys(links)]
+
+    def _writes(self) -> list[int]:
+        found = self._found
         values = (spellings - found.servers for spellings in found.values[:_MAX_VALUES])
-        self.writes = [number for value in values for number in self._last_write(value)]
+        writes = [number for value in values for number in self._last_write(value)]
         # Add the last change to an entry of a map or log that the violation is about.
-        self.writes += [
+        writes += [
             number
             for number, one in found.pool.items()
-            if number <= self._last
+            if number <= self.last
             if any(key not in found.servers for _, key in found.subject_cells(one))
         ][-1:]
         if found.witness.liveness:  # other nodes' progress does not explain why these are stuck
-            self.writes = [n for n in self.writes if found.events[n]["node"] in found.suspects]
-        nodes = [*(e["node"] for e in failing), *(e["src"] for e in self.messages)]
-        nodes += found.witness.nodes
-        nodes += (found.events[number]["node"] for number in self.answers)
-        hits = {node: self._faults_on(node) for node in nodes if node in found.servers}
-        for node in (found.events[number]["node"] for number in self.writes):
-            hits.setdefault(node, [one for one in self._faults_on(node) if one["kind"] == "crash"])
-        self.faults = [*self._fault_steps(hits.values())]
+            return [number for number in writes if found.events[number]["node"] in found.suspects]
+        return writes
 
-    @property
-    def steps(self) -> list[int]:
-        """All links, the most important first."""
-        senders = (event["cause"] for event in self.messages)
-        return [
-            *dict.fromkeys((*self._found.witness.ignored, *senders, *self.writes, *self.faults))
+    def _last_removal(self) -> list[int]:
+        """Return the last step that removed an entry of a map that the violation is about."""
+        found = self._found
+        if found.is_unanswered:
+            return []
+        removals = [
+            number
+            for number, one in found.pool.items()
+            if number < self.last and one.removed
+            if any(c in one.removed and c[1] not in found.servers for c in found.subject_cells(one))
         ]
+        return removals[-1:]
+
+    def _last_drop(self) -> list[int]:
+        """Return the last dropped message that carried a value which the violation quotes.
+
+        The seed may also fail without the fault that dropped it, but this run did have that fault.
+        """
+        found = self._found
+        values = {fact for spellings in found.values for fact in spellings} - found.servers
+        drops = [
+            number
+            for number, one in found.pool.items()
+            if number <= self.last and one.event["kind"] == "drop"
+            if not values.isdisjoint(one.facts)
+        ]
+        return drops[-1:]
+
+    def _changes_and_losses(self) -> list[int]:
+        """Return the last changes of the offending state, and what became of a missing value."""
+        found = self._found
+        if found.is_unanswered:
+            return []
+        changes = last_changes(found, self.answers, self.last)
+        sightings = last_sightings(found, self.last, changes)
+        if found.witness.liveness:
+            return sightings
+        return [*reversed(changes), *self._previous_change(), *sightings]
+
+    def _previous_change(self) -> list[int]:
+        """Return the failing node's change of the offending state before the failing step."""
+        found = self._found
+        if not found.named:
+            return []
+        failing = found.events[found.named[-1]]
+        earlier = [
+            number
+            for number, one in found.pool.items()
+            if number < failing["id"] and one.event["node"] == failing["node"]
+            if found.changes_field(one)
+        ]
+        return earlier[-1:]
+
+    def _earlier_deliveries(self, failing: list[Event]) -> Iterator[int]:
+        """Yield the first delivery of each message that a failing step received again."""
+        for event in failing:
+            fates = self._found.earlier_fates(event)
+            yield from [one["id"] for one in fates if one["kind"] == "message"][:1]
+
+    def _deliveries_of_requests(self) -> Iterator[int]:
+        """Yield the first and last step that stored a conflicting request, if there are several.
+
+        A client that gets no answer is right to retry. Then only the first delivery is of interest.
+        """
+        found = self._found
+        for operation in found.witness.operations:
+            deliveries = deliveries_of(operation, found.events, found.end)
+            if found.witness.liveness:
+                yield from deliveries[:1]
+                continue
+            stored = [number for number in deliveries if found.facts(number).cells]
+            if len(stored) > 1:
+                yield from (stored[0], stored[-1])
 
     def _results(self) -> Iterator[tuple[int, int]]:
         for operation in self._found.witness.operations:
@@ -86,52 +193,10 @@ class Chain:
         writes = []
         for number, one in self._found.pool.items():
             node = one.event["node"]
-            if number <= self._last and node in self._found.servers and one.event["kind"] in STEPS:
+            if number <= self.last and node in self._found.servers and one.event["kind"] in STEPS:
                 for cell, facts in one.written.items():
                     has_value = not spellings.isdisjoint(facts)
                     if has_value and not holds.get((node, cell)):
                         writes.append(number)
                     holds[node, cell] = has_value
         return writes[-1:]
-
-    def _faults_on(self, node: str) -> list[Event]:
-        hits = self._found.faults.acting_on(node, self._last)
-        return [event for event in hits if not is_idle_pause(self._found, event)]
-
-    def _fault_steps(self, hits: Iterable[list[Event]]) -> Iterator[int]:
-        """Yield up to `_MAX_FAULTS` fault events, with the restart that follows each crash.
-
-        If the run has more faults than that, consider only each node's last crash and last pause,
-        or its last fault if it has neither.
-        """
-        are_few = len(self._found.faults.began) <= _MAX_FAULTS
-        ranked: list[tuple[bool, int, int]] = []
-        for place, events in enumerate(hits):
-            outages = {one["kind"]: one for one in events if one["kind"] in ("crash", "pause")}
-            latest = [*outages.values()] or events[-1:]
-            ranked += ((not outages, place, -one["id"]) for one in (events if are_few else latest))
-        for number in [*dict.fromkeys(-negative for *_, negative in sorted(ranked))][:_MAX_FAULTS]:
-            yield number
-            if (event := self._found.events[number])["kind"] == "crash":
-                yield from self._restart(event)
-
-    def _restart(self, crash: Event) -> list[int]:
-        """Return the step in which a crashed node set up its state or changed its files again."""
-        found, node = self._found, crash["node"]
-        recoveries = found.events.of_kinds(("recover",), self._last)
-        begin = next(
-            (e["id"] for e in recoveries if e["node"] == node and e["id"] > crash["id"]), 0
-        )
-        later = found.events[begin : min(begin + _BOOT_EVENTS, self._last + 1)] if begin else []
-        boot = [begin]
-        for event in later:
-            # A program may wait for its boot delay and its disk before it has read its state.
-            is_boot = event["kind"] == "start" or (
-                node in found.hidden and event["kind"] == "timer"
-            )
-            if is_boot and event["node"] == node and event["cause"] in boot:
-                one = found.facts(event["id"])
-                if one.cells or one.observed or found.events[begin].get("delta"):
-                    return [event["id"]]
-                boot.append(event["id"])
-        return []

@@ -39,6 +39,17 @@ class Change(NamedTuple):
     is_durable: bool = False
     spans_crash: bool = False
 
+    @property
+    def is_removal(self) -> bool:
+        """Whether a step took an entry or an item out of a collection."""
+        if self.spans_crash or self.part == "suffix":
+            return False
+        if self.part:
+            return bool(self.old)
+        if isinstance(self.old, list) and isinstance(self.new, list):
+            return len(self.new) < len(self.old)
+        return self.new is ABSENT and self.cell[1] is not None
+
 
 def differences(cell: Cell, name: str, old: Any, new: Any) -> Iterator[Change]:
     """Yield the smallest parts that differ, after a summary if many keys are added or removed."""
@@ -139,6 +150,17 @@ def describe_change(change: Change, text: Callable[[Any], Phrase], is_aside: boo
         for one in _differing_fields(change.old, change.new)
     ]
     return whole._replace(bare=f"{fields[0].bare}, …") if fields else whole
+
+
+def describe_removal(change: Change, text: Callable[[Any], Phrase]) -> str:
+    """Say in a few words what a step removed, without the value of a map's entry."""
+    if change.new is ABSENT:
+        return f"removes {change.name}"
+    removed = change.old if change.part else _without(change.old, change.new)
+    part = change._replace(part=change.part or "items")
+    if len(removed) == 1 and part.part == "items":
+        return f"{change.name} loses {text(removed[0]).bare}"
+    return f"{change.name} {_describe_part('loses', part, removed, text).bare}"
 
 
 def _describe_part(verb: str, change: Change, items: Any, text: Callable[[Any], Phrase]) -> Phrase:

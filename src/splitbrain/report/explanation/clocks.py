@@ -1,4 +1,4 @@
-"""Names the clock faults that a failure needs.
+"""Describes the clock errors that a scenario sets from the start.
 
 A wrong clock changes what a node reads, and no event shows that, so the steps seldom lead to it.
 """
@@ -6,33 +6,14 @@ A wrong clock changes what a node reads, and no event shows that, so the steps s
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import join_nodes
 from splitbrain.sim.faults.describe import format_drift
-from splitbrain.sim.faults.faults import CLOCK_FAULTS, ClockDrift, Fault
-from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.units import format_seconds
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
-    from splitbrain.scenarios.runs.result import RunResult
-
-
-def with_exact_clocks(run: RunResult) -> tuple[Scenario, Plan] | None:
-    """Return a run's scenario and faults without any clock error; None if it has none anyway."""
-    plan = Plan(tuple(map(_without_clock_error, run.initial_plan)))
-    if not run.scenario.clocks and plan.faults == run.initial_plan.faults:
-        return None
-    return replace(run.scenario, clocks={}), plan
-
-
-def _without_clock_error(fault: Fault) -> Fault:
-    # Removing the fault instead would change the targets that later faults draw.
-    if not isinstance(fault, CLOCK_FAULTS):
-        return fault
-    return replace(fault, ppm=0) if isinstance(fault, ClockDrift) else replace(fault, by_us=0)
 
 
 def describe_clocks(scenario: Scenario) -> Iterator[str]:

@@ -49,8 +49,8 @@ class EventFacts:
         facts: The values in its payload, changes and effects, each with the field that holds it.
         cells: The parts of the state that it changed.
         written: The facts in the new value of each of those.
+        removed: Those of the cells that are entries which it removed from a map.
         errors: The lines of its output that report an error.
-        signature: What it did, without the values. Routine events have a frequent signature.
     """
 
     def __init__(self, event: Event, hidden: Collection[str], *, has_stderr: bool = False) -> None:
@@ -69,6 +69,7 @@ class EventFacts:
         self.sent = [sent for one in effects if "send" in one and (sent := payload(one["value"]))]
         self.facts: dict[Fact, str] = {event["src"]: "src"} if "src" in event else {}
         self.cells: list[Cell] = []
+        self.removed: list[Cell] = []
         self.written: dict[Cell, dict[Fact, str]] = {}
         for part in (
             value,
@@ -82,17 +83,6 @@ class EventFacts:
             # A field that is set to the current time is only a timestamp.
             if field not in hidden and change != event["t"]:
                 self._add_change(field, change)
-        self.signature: Hashable = (
-            event["kind"],
-            _variant(value),
-            frozenset(path for path, _ in self.cells),
-            frozenset(map(_variant, (*self.observed, *self.logged, *self.sent))),
-        )
-
-    def overlap(self, other: EventFacts) -> float:
-        """Return the share of their facts that two events have in common."""
-        common = len(self.facts.keys() & other.facts)
-        return common / (len(self.facts) + len(other.facts) - common) if common else 0
 
     def _add_change(self, path: str, change: Any) -> None:
         entries: dict[str | None, Any] = {None: change}
@@ -103,6 +93,7 @@ class EventFacts:
                 return
             if "~set" in change:
                 entries = {**dict.fromkeys(change.get("~del", ())), **change["~set"]}
+                self.removed += ((path, key) for key in change.get("~del", ())[-_MAX_ITEMS:])
             elif "~from" in change:
                 numbered = enumerate(change["~entries"] or [None], change["~from"])
                 entries = {str(index): entry for index, entry in numbered}
@@ -184,6 +175,46 @@ def own_type(value: Any) -> str:
     """Return the class name of a trace value if the class is one of ours, or else ""."""
     name = type_name(value)
     return name if name in _OWN_KEYS and value.keys() == _OWN_KEYS[name] else ""
+
+
+def is_shutdown(event: Event) -> bool:
+    """Return whether a step is the one in which a program's host prepares for a crash."""
+    return own_type(event.get("value")) == "Shutdown"
+
+
+def kind_of_event(event: Event, hidden: Collection[str]) -> Hashable:
+    """Return what an event did, without the values: its trigger, changed fields and outputs.
+
+    A step that removes an entry differs from one that adds it, a refusal from a grant, and a
+    restart from the first boot.
+    """
+    if event["kind"] == "drop":
+        return "drop", type_name(payload(event["value"]))
+    changed = frozenset(
+        (field, _removes_entries(change))
+        for field, change in event.get("delta", {}).items()
+        if field not in hidden
+    )
+    outputs = frozenset(map(_kind_of_effect, event.get("effects", ())))
+    is_first_boot = event["kind"] == "start" and event["cause"] is None
+    return event["kind"], is_first_boot, _variant(payload(event.get("value"))), changed, outputs
+
+
+def _removes_entries(change: Any) -> bool:
+    if not isinstance(change, dict):
+        return False
+    return bool(change.get("~del")) or any(
+        map(_removes_entries, change.get("~fields", {}).values())
+    )
+
+
+def _kind_of_effect(effect: dict[str, Any]) -> Hashable:
+    for verb in ("set", "cancel"):
+        if verb in effect:
+            return verb, type_name(payload(effect[verb]))
+    if "reply" in effect:
+        return "reply", effect["outcome"]
+    return _variant(payload(effect.get("observe", effect.get("value"))))
 
 
 def _variant(value: Any) -> Hashable:

@@ -91,6 +91,14 @@ class FaultIndex:
                     hits.append(fault)
         return sorted((one for one in hits if one["id"] <= last), key=itemgetter("id"))
 
+    def hits_of(self, fault: Event) -> list[Event]:
+        """Return the first crash, pause or change of clock or disk by a fault, for each node."""
+        firsts: dict[str, Event] = {}
+        for one in self._hits:
+            if one["id"] > fault["id"] and one["node"] not in firsts and self.behind(one) is fault:
+                firsts[one["node"]] = one
+        return [*firsts.values()]
+
     def slowdowns(self, event: Event, sent_us: int) -> list[Event]:
         """Return the ``fault`` events that kept a node from handling a message sooner."""
         resumed = any(

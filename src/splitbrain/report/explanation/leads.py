@@ -1,14 +1,15 @@
-"""Finds the events that matter because of their part in a violation, whatever their score."""
+"""Follows a wrong result back to the step that produced it, and a lost value to its last trace."""
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.facts import Cell, EventFacts, Fact
 from splitbrain.report.explanation.model import WitnessOperation
-from splitbrain.report.explanation.relevance import is_relay
 from splitbrain.sim.trace.validate import STEPS
+
+_LINK_LOSS = "loss"  # the drop reason of a lossy link; a loss caused by a fault adds its index
 
 
 def answering_steps(found: Candidates) -> Iterator[int]:
@@ -33,17 +34,22 @@ def _answering_step(found: Candidates, operation: WitnessOperation) -> list[int]
     if operation.completed is None or operation.completed not in pool:
         return []
     step = pool[operation.completed]
-    while is_relay(found, step) and "src" in step.event and step.event["cause"] in pool:
+    while _is_relay(found, step) and "src" in step.event and step.event["cause"] in pool:
         step = pool[step.event["cause"]]
-    if not is_relay(found, step):
+    if not _is_relay(found, step):
         return [step.event["id"]]
     return [operation.completed] if operation.outcome == "ok" else []  # no other node answered
 
 
-def direct_cause(found: Candidates) -> list[int]:
-    """Return the step that sent the message on which the last witness event acted."""
-    events = (found.pool[number].event for number in found.named[-1:])
-    return [e["cause"] for e in events if e["kind"] == "message" and e["cause"] in found.pool]
+def _is_relay(found: Candidates, one: EventFacts) -> bool:
+    """Return whether a step only passes something on: a client's, or one of a TCP handshake."""
+    event = one.event
+    if event["kind"] not in STEPS or one.observed:
+        return False
+    if event["id"] in found.operation_ends and not one.cells and len(one.sent) < 2:
+        return True
+    is_handshake = event["kind"] == "message" and not one.trigger and not one.logged
+    return is_handshake or event["node"] not in found.servers
 
 
 def _other_writes(found: Candidates, number: int, cells: Iterable[Cell]) -> list[int]:
@@ -93,7 +99,7 @@ def last_sightings(found: Candidates, last: int, changes: list[int]) -> list[int
             one.event["node"]: number
             for number, one in found.pool.items()
             if one.event["kind"] in STEPS and not spellings.isdisjoint(one.facts)
-            if one.event["node"] in found.servers and number < last and not found.is_bystander(one)
+            if one.event["node"] in found.servers and number < last
         }
         if holders := sorted(latest, key=latest.__getitem__)[-2:]:
             crashes = (e for e in found.events.of_kinds(("crash",), last) if e["id"] in found.pool)
@@ -106,7 +112,15 @@ def last_sightings(found: Candidates, last: int, changes: list[int]) -> list[int
     return []
 
 
-def was_missed(found: Candidates, drop: EventFacts) -> bool:
+def last_loss_on_link(found: Candidates, last: int) -> list[int]:
+    """Return the last drop that mattered, among those that a lossy link and no fault caused."""
+    for number, one in reversed(found.pool.items()):
+        if number <= last and one.event.get("reason") == _LINK_LOSS and _was_missed(found, one):
+            return [number]
+    return []
+
+
+def _was_missed(found: Candidates, drop: EventFacts) -> bool:
     """Return whether a dropped message mattered to the violation, and no copy of it arrived.
 
     On a lossy link, many messages about a key are lost without harm, and most are sent again.
@@ -121,94 +135,3 @@ def was_missed(found: Candidates, drop: EventFacts) -> bool:
         and all(one.event[key] == drop.event[key] for key in ("node", "src", "value"))
         for one in found.pool.values()
     )
-
-
-def fault_effects(found: Candidates) -> list[int]:
-    """Return the last message that each of the latest faults stopped or delayed.
-
-    If the check named suspects, only messages to them count. A message with a payload is preferred
-    to a segment of TCP's handshake.
-    """
-    best: dict[int, tuple[bool, int]] = {}
-    is_general = not found.suspects or not (found.named or found.operation_ends)
-    for number, one in found.pool.items():
-        event = one.event
-        is_message = event["kind"] == "message" or found.is_undelivered(event)
-        to_suspect = is_general or event["node"] in found.suspects
-        if (
-            is_message
-            and to_suspect
-            and not (found.is_off_topic(one) or found.is_bystander(one))
-            and (fault := found.fault_behind(event))
-        ):
-            best[fault["id"]] = max(best.get(fault["id"], (False, 0)), (bool(one.trigger), number))
-    return sorted(number for _, number in best.values())[-2:]
-
-
-def context(found: Candidates, answers: list[int]) -> Iterator[int]:
-    """Yield the steps needed to understand the witness events, even if they are routine."""
-    for number in found.named[-2:]:
-        event = found.pool[number].event
-        if event["kind"] == "message" and event["cause"] in found.pool:
-            yield event["cause"]
-    for sender in direct_cause(found):  # add the previous write to the state that it changed
-        writes = _other_writes(found, sender, found.pool[sender].cells)
-        yield from [number for number in writes if number < sender][-1:]
-    if found.named:
-        node = found.pool[found.named[-1]].event["node"]
-        own = [(n, one) for n, one in found.pool.items() if one.event["node"] == node]
-        yield from [n for n, one in own if _changes_offending_state(found, one)][-4:]
-        # A program's state is hidden, so assume that it reacted to one of its last messages.
-        if node in found.hidden:
-            inputs = [n for n, one in own if one.event["kind"] == "message" and one.trigger]
-            yield from (n for n in inputs[-2:] if not found.is_routine(found.pool[n]))
-    errors = (
-        n for n, one in found.pool.items() if one.errors and one.event["node"] in found.suspects
-    )
-    yield from [*errors][-1:]
-    yield from missed_chances(found)
-    yield from _new_leaders(found)
-    yield from _inputs_of_programs(found, answers)
-
-
-def _new_leaders(found: Candidates) -> list[int]:
-    """Return the last steps in which a traced server took over after a fault."""
-    if not (found.has_traced and found.faults.began):
-        return []
-    since = found.faults.began[0]["id"]
-    later = (one.event for number, one in found.pool.items() if number > since)
-    return [event["id"] for event in later if event.get("delta", {}).get("role") == "leader"][-2:]
-
-
-def missed_chances(found: Candidates) -> Iterator[int]:
-    """Yield, for each suspect and message type, a delivery that could have ended a stall.
-
-    This is the first delivery after the stall began or, if there is none, the last one before.
-    """
-    firsts: dict[Hashable, int] = {}
-    for number, one in found.pool.items():
-        event = one.event
-        arrived = event["kind"] == "message" and event["node"] in found.suspects
-        is_about = not (found.central or found.suspects).isdisjoint(one.facts)
-        sort = event["node"], one.trigger
-        is_wanted = found.is_stalled and firsts.get(sort, 0) <= found.stalled_since
-        if is_wanted and arrived and is_about and one.trigger:
-            firsts[sort] = number
-    yield from firsts.values()
-
-
-def _inputs_of_programs(found: Candidates, answers: list[int]) -> Iterator[int]:
-    """Yield the first and last message of each sort that servers sent to an answering program.
-
-    A program's state is not in the trace, so no change of state leads to these messages.
-    """
-    answering = {found.pool[number].event["node"] for number in answers} & found.hidden.keys()
-    since = min((*found.operation_ends, found.end))
-    received: dict[Hashable, list[int]] = {}
-    for number, one in found.pool.items():
-        event = one.event
-        is_input = event["kind"] == "message" and one.trigger and event["src"] in found.servers
-        if is_input and event["node"] in answering and number > since and not found.is_routine(one):
-            received.setdefault((event["node"], one.signature), []).append(number)
-    for numbers in received.values():
-        yield from (numbers[0], numbers[-1])

@@ -73,7 +73,9 @@ class Effect(Struct, frozen=True):
         essential: Whether it is a link in the chain that leads to the violation.
     """
 
-    kind: Literal["outcome", "loss", "emits", "sends", "list", "state", "text"]
+    kind: Literal[
+        "outcome", "removal", "waiting", "loss", "emits", "sends", "list", "state", "text"
+    ]
     forms: tuple[str, ...]
     essential: bool = False
 
@@ -139,7 +141,11 @@ class Explanation(Struct, frozen=True, kw_only=True):
         nodes: The nodes that the check named.
         operations: The client operations that conflict, in order of invocation.
         steps: At most twelve events that led to the violation, in time order.
-        faults: The faults that affected those steps.
+        faults: The faults that the failure needs. If the run could not be repeated without them,
+            those that affected the steps.
+        needless_faults: The number of faults without which the same seed still fails.
+        is_missed_deadline: Whether something failed to happen in time, so that no step is the
+            violation itself.
         state: The offending state at the violation, as (nodes, values) pairs.
         frames: For an exception, the stack from the user's code to the frame that raised it.
         notes: Further remarks, such as the cause. A note that contains line breaks
@@ -163,6 +169,8 @@ class Explanation(Struct, frozen=True, kw_only=True):
     notes: tuple[str, ...] = ()
     idle_threads: tuple[str, ...] = ()
     causes: tuple[Cause, ...] = ()
+    needless_faults: int = 0
+    is_missed_deadline: bool = False
 
     def to_json(self) -> dict[str, Any]:
         """Return the explanation as a JSON-serializable dict."""
@@ -210,7 +218,7 @@ class Explanation(Struct, frozen=True, kw_only=True):
         left to the caller's heading.
 
         Args:
-            faults: Whether to list the faults that affected the steps.
+            faults: Whether to list the `faults` even if the failure needs all faults of its run.
         """
         from splitbrain.report.explanation.brief import brief_lines
 

@@ -16,11 +16,10 @@ from msgspec.structs import replace
 from splitbrain._runtime.text import join_nodes, truncate
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.chain import Chain
-from splitbrain.report.explanation.changes import Change, describe_change
-from splitbrain.report.explanation.facts import EventFacts, own_type, payload
+from splitbrain.report.explanation.changes import Change, describe_change, describe_removal
+from splitbrain.report.explanation.facts import EventFacts, is_shutdown, own_type, payload
 from splitbrain.report.explanation.faults import blocked_links
 from splitbrain.report.explanation.model import Effect, Step
-from splitbrain.report.explanation.selection import is_same_drop, is_shutdown
 from splitbrain.report.explanation.values import (
     ABSENT,
     FILE_OPERATIONS,
@@ -30,7 +29,7 @@ from splitbrain.report.explanation.values import (
     concerns,
     without_fields,
 )
-from splitbrain.report.number_format import duration, format_timestamp
+from splitbrain.report.number_format import duration
 from splitbrain.sim.faults.describe import format_drift
 from splitbrain.sim.faults.recorded import describe_recorded
 from splitbrain.sim.reasons import decode_damaged_paths, decode_drop_reason, decode_messages_out
@@ -76,12 +75,12 @@ class StepWriter:
         if kind in STEPS:
             action, parts = self._trigger(event, sent_us)
             one, main = found.facts(number), self._main(event)
-            effects = [*self._effects(one), *self._repetitions(one)]
+            effects = [*self._effects(one)]
             is_idle = not (event.get("delta") or event.get("effects") or kind == "start")
             if is_idle and event["node"] not in found.hidden:  # a program has state we cannot see
                 effects.insert(0, Effect("outcome", ("no effect",)))
         elif kind in WIRE:
-            nodes += [o.event["node"] for o in found.pool.values() if is_same_drop(event, o.event)]
+            nodes += [o.event["node"] for o in found.pool.values() if _is_same_drop(event, o.event)]
             nodes = [*dict.fromkeys(nodes)]
             action, parts = "", ("", " from ", f" to {join_nodes(nodes)} is {_fate(event)}")
         elif kind == "fault":
@@ -183,6 +182,11 @@ class StepWriter:
         event, number = one.event, one.event["id"]
         effects, lost = self._completed_effects(event)
         changes = self._shown_changes(event)
+        # A later step may look for what is gone, so a removal is shown whatever else the step did.
+        if removals := [change for change in changes if change.is_removal]:
+            yield self._list_removals(removals)
+            changes = [change for change in changes if not change.is_removal]
+        effects, waiting = self._without_waiting(event, effects)
         is_witness = number in self._found.named
         is_restart = self._is_restart(event) or number in self._chain.faults
         # A step's observations usually say more than its changes. So a relevant change is essential
@@ -196,7 +200,7 @@ class StepWriter:
                 yield replace(listed, essential=is_main or (is_restart and is_durable))
         linked = [event["effects"][index] for index in self._linked_outputs(event)]
         linked = [effect for effect in linked if effect in effects]
-        yield from self._observations(one, is_restart)
+        yield from self._observations(one, is_restart, is_crowded=bool(removals))
         # A traced server's only field is its role, which sums up the lines that changed it.
         if one.errors or (one.logged and not (self._found.has_traced and changes)):
             line = max(one.errors or one.logged, key=lambda s: concerns(s, self._found.subject))
@@ -214,6 +218,8 @@ class StepWriter:
             name = self._text(self._most_relevant(links or sends, 2)[0].value, _SHORT_LIST).bare
             shortest = f"sends {name}, …" if sends[1:] else f"sends {name}"
             yield Effect("sends", (shortest, *text), essential=bool(links))
+        if waiting:
+            yield self._list_waiting(waiting)
         if lost:
             yield Effect("outcome", (f"crashes before {lost} of its messages can leave",))
         replies = [_Item(e["value"], f"{e['outcome']} ") for e in effects if "reply" in e]
@@ -223,10 +229,14 @@ class StepWriter:
             )
             yield replace(_listing("returns ", *self._list(replies, 2)), essential=is_link)
         # Timers are routine, unless they are all that a step does or something failed to happen.
-        if self._found.is_stalled or not (changes or one.observed or sends or replies):
+        if self._found.is_stalled or not (
+            removals or changes or one.observed or sends or replies or waiting
+        ):
             yield from self._timers(event, effects)
 
-    def _observations(self, one: EventFacts, is_restart: bool) -> Iterator[Effect]:
+    def _observations(
+        self, one: EventFacts, is_restart: bool, *, is_crowded: bool
+    ) -> Iterator[Effect]:
         if on_files := [_Item(seen) for seen in one.observed if own_type(seen) in FILE_OPERATIONS]:
             listed = _listing("files: ", *self._list(on_files, 3 if self._found.has_traced else 10))
             changes_data = any(own_type(item.value) != "FileSync" for item in on_files)
@@ -235,7 +245,9 @@ class StepWriter:
             items, more = self._list(emitted, 6)
             last = Phrase.join(["emits …, " if items[1:] else "emits ", items[-1], more])
             whole = Phrase.join(["emits ", Phrase.join(items, ", "), more])
-            yield Effect("emits", (last.bare, last.flat, whole.flat, whole.full))
+            yield Effect(
+                "emits", (last.bare, last.flat, whole.flat, whole.full), essential=is_crowded
+            )
 
     def _timers(self, step: Event, effects: list[dict[str, Any]]) -> Iterator[Effect]:
         """Say what a step did last with each timer."""
@@ -259,6 +271,37 @@ class StepWriter:
         arrived = [n for n in stopped if self._found.has_left(step, n)]
         stopped = [n for n in stopped if n > max(arrived, default=-1)]
         return [effect for n, effect in enumerate(effects) if n not in stopped], len(stopped)
+
+    def _without_waiting(
+        self, step: Event, effects: list[dict[str, Any]]
+    ) -> tuple[list[dict[str, Any]], list[dict[str, Any]]]:
+        """Split off the messages and replies that an fsync held back until the violation."""
+        wait = self._found.witness.disk_waits.get(step["id"])
+        end_us = max(self._found.witness.time_us, self._found.events[self._found.end]["t"])
+        if wait is None or (wait.ended_us is not None and wait.ended_us <= end_us):
+            return effects, []
+        held = [
+            effect
+            for index, effect in enumerate(step["effects"])
+            if index in wait.messages or effect.get("reply") in wait.replies
+        ]
+        return [one for one in effects if one not in held], [one for one in effects if one in held]
+
+    def _list_waiting(self, outputs: list[dict[str, Any]]) -> Effect:
+        items = _sends_by_message(outputs)
+        items += [_Item(e["value"], f"the result {e['outcome']} ") for e in outputs if "reply" in e]
+        texts, more = self._list(items, 2)
+        verb = "wait" if len(items) > 1 else "waits"
+        subject = Phrase.join([Phrase.join(texts, " and ") if texts else "a packet", more])
+        return Effect("waiting", tuple(Phrase.join([subject, f" {verb} for the disk"])))
+
+    def _list_removals(self, removals: list[Change]) -> Effect:
+        """Describe what a step removed. The short form of several removals names their fields."""
+        fields = [*dict.fromkeys(change.cell[0] for change in removals)]
+        short = f"removes from {', '.join(fields)}"
+        if len(fields) == 1 and (len(removals) == 1 or removals[0].part == "keys"):
+            short = describe_removal(removals[0], self._text)
+        return Effect("removal", (short, self._list_changes(removals).forms[-1]))
 
     def _is_hosts_timer(self, step: Event, timer: Any) -> bool:
         """Return whether this is the one timer by which a host runs all of its program's timers."""
@@ -332,19 +375,6 @@ class StepWriter:
             return f"{verb} and {ending}s at once"
         return f"{verb} for {duration(back[0] - event['t'])}" if back else verb
 
-    def _repetitions(self, one: EventFacts) -> Iterator[Effect]:
-        """Say how often the step recurred while something else should have happened."""
-        alike = [
-            other.event["t"]
-            for number, other in self._found.pool.items()
-            if number > one.event["id"] > self._found.stalled_since
-            and other.signature == one.signature
-            and all(other.event.get(key) == one.event.get(key) for key in ("node", "src"))
-        ]
-        if len(alike) > 1:
-            count = Phrase.join([f"likewise at least {len(alike)} more times"])
-            yield _state([count, Phrase.join([f"until {format_timestamp(alike[-1])}"])])
-
     def _erased(self, crash: Event) -> Iterator[Effect]:
         """Yield the state, disk writes and file contents that a crash erased."""
         changes = (one for one in self._changes[crash["id"]] if one.old or not one.part)
@@ -354,7 +384,7 @@ class StepWriter:
         if crash.get("lost_writes"):
             yield _loss([Phrase.join([f"unsynced writes lost: {crash['lost_writes']}"])])
         shutdown = self._found.facts(max(0, crash["id"] - 1))
-        if is_shutdown(shutdown) and shutdown.observed:
+        if is_shutdown(shutdown.event) and shutdown.observed:
             # Of many damaged files, those that the program read afterwards matter.
             reads = self._found.witness.details.reads.get(crash["node"], {})
             paths = {path for path, time_us in reads.items() if time_us > crash["t"]}
@@ -397,6 +427,13 @@ def _sends_by_message(effects: list[dict[str, Any]]) -> list[_Item]:
         if "send" in effect and (payload(value) or value["kind"] == "syn"):
             receivers.setdefault(str(value), (value, []))[1].append(effect["send"])
     return [_Item(value, after=f" to {join_nodes(to)}") for value, to in receivers.values()]
+
+
+def _is_same_drop(one: Event, other: Event) -> bool:
+    """Return whether two events drop copies of one broadcast, which a single step can show."""
+    return one["kind"] == other["kind"] == "drop" and all(
+        one[key] == other[key] for key in ("cause", "value", "reason")
+    )
 
 
 def _is_local_reset(step: Event, peer: str | None, value: Any) -> bool:

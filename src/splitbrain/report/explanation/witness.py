@@ -13,6 +13,7 @@ from splitbrain._runtime.text import is_repetition
 from splitbrain.protocols.contract import declaration_of
 from splitbrain.protocols.step import Fire, Invoke, Receive, field_names
 from splitbrain.report.explanation.model import WitnessOperation
+from splitbrain.report.explanation.needed_faults import FaultTrials
 from splitbrain.report.explanation.operations import (
     add_sources,
     narrow,
@@ -25,7 +26,7 @@ from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failure_kind
 from splitbrain.sim.check.evidence import format_trace_value, to_trace_form
-from splitbrain.sim.check.invariants import EventuallyAlways
+from splitbrain.sim.cluster.outbox import DiskWait, DiskWaits
 from splitbrain.sim.faults.faults import Slow
 from splitbrain.sim.history.from_simulation import history_from_records
 from splitbrain.sim.programs.lifecycle import ProgramNode
@@ -59,12 +60,12 @@ class Witness:
         keys: The keys, transactions or log indexes concerned, as they appear in the trace.
         values: The values that were lost, duplicated or disputed, as they appear in the trace.
         liveness: Whether something failed to happen, so that no event is the violation itself.
-        until_us: The later time whose state ``happened`` describes, if the violation persisted.
         notes: Further sentences for the reader.
-        needs_clocks: Whether the same run does not fail with exact clocks.
-        clocks: If so, the clock errors that hold from the start, as text.
+        trials: What reruns have shown about the faults that the violation needs.
+        clocks: The clock errors that hold from the start, as text, if the violation needs them.
         queueing: The nodes whose steps may take time, so that their messages may queue.
         details: What the trace omits about programs.
+        disk_waits: The outputs that waited for an fsync, by the id of their step.
         ignored: The deliveries that, by the check's cause, should have ended a wait and did not.
     """
 
@@ -80,12 +81,12 @@ class Witness:
     keys: tuple[Any, ...] = ()
     values: tuple[Any, ...] = ()
     liveness: bool = False
-    until_us: int = 0
     notes: tuple[str, ...] = ()
-    needs_clocks: bool = False
+    trials: FaultTrials = field(default_factory=FaultTrials, compare=False)
     clocks: tuple[str, ...] = ()
     queueing: tuple[str, ...] = ()
     details: UntracedDetails = field(default_factory=UntracedDetails, compare=False)
+    disk_waits: Mapping[int, DiskWait] = field(default_factory=dict, compare=False)
     ignored: tuple[int, ...] = ()
 
 
@@ -102,6 +103,7 @@ def witness_of(run: RunResult, kind: str, found: Violated, events: LazyEvents) -
         _describe(check, kind, found, history, events, monitor),
         queueing=tuple(name for name, one in run.cluster.nodes.items() if one.service or is_slowed),
         details=run.cluster.get_or_create_shared_state(UntracedDetails),
+        disk_waits=run.cluster.get_or_create_shared_state(DiskWaits).by_step,
     )
     if run.error is not None:
         return _with_failed_step(witness, run, events)
@@ -111,12 +113,8 @@ def witness_of(run: RunResult, kind: str, found: Violated, events: LazyEvents) -
         # The check names only the node that took the last step, but the invariant reads them all.
         holders = [n for n, one in processes.items() if any(hasattr(one, f) for f in fields)]
         nodes = _distinct([*shown.nodes, *(holders or run.scenario.nodes)])
-        # The message of `eventually-always` describes the last state of the breach.
-        breaches = monitor.breaches if isinstance(monitor, EventuallyAlways) else ()
-        ends = [b.until_us for b in breaches if b.from_us <= shown.time_us][-1:]
-        until_us = max((run.end_us if end is None else end - 1 for end in ends), default=0)
         values = witness.values or _quoted_values(witness.happened, run.cluster)
-        witness = replace(witness, nodes=nodes, fields=fields, until_us=until_us, values=values)
+        witness = replace(witness, nodes=nodes, fields=fields, values=values)
     else:
         named = [one for name, one in processes.items() if name in shown.nodes]
         witness = replace(witness, fields=_stored_names(shown.fields, named or processes.values()))

@@ -89,7 +89,8 @@ def test_address_as_a_node_name_is_referred_to_the_parameter_ip(project):
 def test_fault_without_a_target_is_no_earlier_fault(project, fault):
     faults = [{"at": "100ms", "for": "100ms", **fault}]
     script = "role, term = 'candidate', 1"
-    notes = explain(run(project, script, ELECTION, LEADER, faults=faults, trace=True)).notes
+    failed = run(project, script, ELECTION, LEADER, faults=faults, trace=True)
+    notes = explain(failed, try_faults=False).notes
     assert "No injected fault preceded the violation" in notes
 
 

@@ -1,0 +1,173 @@
+"""An explanation lists the faults that the failure needs, as reruns of its seed show."""
+
+import random
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.report.explanation import explain, needed_faults
+from splitbrain.sim.cluster import Cluster
+
+
+@sb.timer
+class Tick:
+    pass
+
+
+@sb.observation
+class Ticked:
+    pass
+
+
+@sb.process
+class Boots:
+    """Counts its boots. It also ticks, so that a run has events."""
+
+    boots: int = sb.durable(0)
+
+    def on_start(self, ctx):
+        self.boots += 1
+        ctx.set_timer(Tick(), 100 * sb.MS)
+
+    @sb.on_timer(Tick)
+    def tick(self, ctx, timer):
+        ctx.observe(Ticked())
+        ctx.set_timer(timer, 100 * sb.MS)
+
+
+def n1_restarts_at_most_once(state):
+    return state["n1"] is None or state["n1"].boots <= 2 or "n1 has restarted twice"
+
+
+def never(state):
+    return "it never holds"
+
+
+def crash(node, second):
+    return {"at": f"{second}s", "for": "100ms", "crash": node}
+
+
+def described(node, second):
+    return f"{node} crashes at {second}s and recovers at {second}.1s"
+
+
+def boots(*faults, check=None, **options):
+    check = check or {"always": {"that": n1_restarts_at_most_once}}
+    scenario = {"protocol": Boots, "nodes": 3, "duration": "10s", "checks": [check]}
+    return sb.run(scenario, seed=1, faults=[*faults], **options)
+
+
+@pytest.fixture
+def simulations(monkeypatch):
+    """The clusters that have been started."""
+    clusters, start = [], Cluster.start
+    monkeypatch.setattr(Cluster, "start", lambda one: clusters.append(one) or start(one))
+    return clusters
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_listed_faults_are_the_first_two_crashes_of_n1_whatever_else_happens(seed):
+    draw = random.Random(seed)
+    seconds = draw.sample(range(1, 10), draw.randint(2, 8))
+    nodes = ["n1", "n1", *(draw.choice(["n1", "n2", "n3"]) for _ in seconds[2:])]
+    run = boots(*(crash(node, second) for node, second in zip(nodes, seconds, strict=True)))
+    first, second = sorted(at for node, at in zip(nodes, seconds, strict=True) if node == "n1")[:2]
+
+    found = explain(run)
+
+    assert found.faults == (described("n1", first), described("n1", second))
+    assert found.needless_faults == len(seconds) - 2
+    if len(seconds) == 2:
+        assert found.notes == ("Without any one of its 2 faults, this seed does not fail this way",)
+    else:
+        note = f"This seed also fails with only 2 of its {len(seconds)} faults, listed above"
+        assert found.notes == (note,)
+        assert f"  Fault: {described('n1', first)}" in found.brief_lines(faults=False)
+    crashes = [(step.nodes, step.time_us) for step in found.steps if step.kind == "crash"]
+    assert crashes == [(("n1",), first * sb.SECOND), (("n1",), second * sb.SECOND)]
+    # The steps are those of the original run, in which the other faults have shifted the ids.
+    events = run.cluster.recorder.events()
+    for step in found.steps:
+        assert (events[step.event]["t"], events[step.event]["kind"]) == (step.time_us, step.kind)
+
+
+def test_failure_without_any_fault_lists_none():
+    found = explain(boots(crash("n1", 1), crash("n2", 2), check={"finally": {"that": never}}))
+    assert found.faults == ()
+    assert found.notes == ("This seed also fails without any of its 2 faults",)
+
+
+def test_repetitions_of_a_needless_triggered_fault_are_needless_too():
+    again = {"at": "1s", "after": {"observes": "Ticked", "node": "n2"}, "repeat": 3}
+    found = explain(boots(crash("n2", 1) | again, crash("n1", 5), crash("n1", 6)))
+    assert found.faults == (described("n1", 5), described("n1", 6))
+    assert found.needless_faults == 3
+
+
+def fails_only_with_a_trace(run):
+    return run.cluster.recorder is None or "the run is recorded"
+
+
+def test_no_fault_is_called_needed_if_the_reruns_cannot_repeat_the_failure():
+    found = explain(boots(crash("n1", 1), check=fails_only_with_a_trace))
+    assert not any("this seed" in note.lower() for note in found.notes)
+
+
+def test_limit_on_runs_leaves_the_earliest_faults_untried(monkeypatch, simulations):
+    monkeypatch.setattr(needed_faults, "MAX_RUNS", 4)
+    faults = [crash("n2", second) for second in range(1, 7)] + [crash("n1", 7), crash("n1", 8)]
+    found = explain(boots(*faults))
+    # The runs are those without all faults, and without the ones at 8 s, 7 s and 6 s.
+    assert found.notes == ("This seed also fails without 1 of its 8 faults",)
+    assert {described("n1", 7), described("n1", 8)} <= {*found.faults}
+    assert described("n2", 6) not in found.faults
+    assert len([cluster for cluster in simulations if cluster.recorder is None]) == 4
+
+
+def test_run_that_is_too_long_is_not_repeated_without_its_faults(monkeypatch, simulations):
+    run = boots(crash("n1", 1), crash("n1", 2))
+    monkeypatch.setattr(needed_faults, "MAX_EVENTS", 2 * run.cluster.engine.events_processed)
+    assert explain(run).faults == (described("n1", 1), described("n1", 2))
+    assert all(cluster.recorder is not None for cluster in simulations)
+
+
+class Fragile(Boots):
+    def on_start(self, ctx):
+        assert self.boots == 0
+        super().on_start(ctx)
+
+
+def test_rerun_that_outlasts_the_failed_run_ends_with_the_budget(monkeypatch, simulations):
+    monkeypatch.setattr(needed_faults, "MAX_EVENTS", 5000)
+    run = boots(crash("n1", 1), protocol=Fragile, duration="10000s", raises=False)
+    found = explain(run)
+    assert max(cluster.engine.events_processed for cluster in simulations) < 10_000
+    assert not any("this seed" in note.lower() for note in found.notes)
+
+
+def test_raising_an_error_does_not_try_the_faults(simulations):
+    with pytest.raises(sb.RunError):
+        boots(crash("n1", 1), protocol=Fragile)
+    assert len(simulations) == 1
+
+
+def test_stored_run_has_the_finding_without_a_rerun(tmp_path, simulations):
+    run = boots(crash("n2", 1), crash("n1", 2), crash("n1", 3), out=tmp_path)
+    simulations.clear()
+    assert sb.explain(tmp_path) == explain(run)
+    assert sb.explain(tmp_path).needless_faults == 1
+    assert not simulations
+
+
+def nobody_has_restarted(state):
+    restarted = [node for node, process in state.items() if process.boots > 1]
+    return not restarted or f"{restarted[0]} has restarted"
+
+
+def test_lasting_breach_is_explained_by_the_step_and_the_fault_of_its_reported_complaint():
+    check = {"eventually-always": {"that": nobody_has_restarted, "bound": "1s"}}
+    found = explain(boots(crash("n3", 1), crash("n2", 2), check=check))
+    assert found.happened == "n2 has restarted"
+    assert found.faults == (described("n2", 2),)
+    (marked,) = (line for line in found.brief_lines() if line.startswith(">"))
+    assert marked.startswith("> 2.100s  n2  restarts")
