@@ -172,6 +172,12 @@ def test_dropped_message_is_mentioned_but_not_called_the_cause():
     assert found.notes[0] == cause.text
 
 
+def test_decision_that_waits_for_the_disk_is_not_called_sent():
+    slow = {"at": "1015ms", "disk": "n1", "fault": "slow", "delay": "3s"}
+    (cause,) = explain(run_of(COMMIT, faults=[slow], checks=NEVER_BLOCKS)).causes
+    assert "Decide from n1, has waited for the disk since 1.020s" in cause.text
+
+
 WRITES = {"clients": 1, "think": "100ms", "from": "600ms", "mix": {"put": "100%"}}
 TWO_DOWN = {"nodes": 3, "duration": "2s", "traffic": WRITES}
 TWO_DOWN["faults"] = [{"at": "500ms", "crash": ["n1", "n2"]}]

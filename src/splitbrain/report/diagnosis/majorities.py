@@ -7,7 +7,7 @@ them. A link that carried no message counts as working, and a path may lead thro
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import join_first
@@ -43,7 +43,7 @@ def explain_missing_majority(run: RunResult, past: Past, call: OperationRecord) 
     found = (
         _find_no_majority(links)
         or _find_deaf_leader(links, leader)
-        or _find_waiting_disks(run, past, links, leader, call)
+        or _find_waiting_disks(past, links, leader, call)
     )
     if found is None:
         return None
@@ -170,10 +170,13 @@ def _find_deaf_leader(links: _Links, leader: str | None) -> tuple[str, str] | No
 
 
 def _find_waiting_disks(
-    run: RunResult, past: Past, links: _Links, leader: str | None, call: OperationRecord
+    past: Past, links: _Links, leader: str | None, call: OperationRecord
 ) -> tuple[str, str] | None:
     """Find servers whose messages wait for an fsync: the leader, or too many for a majority."""
-    waiting = dict(_waiting_since(run, past, links.up))
+    waiting: dict[str, int] = {}  # since when, by server
+    for step in past.steps_waiting_for_disk():
+        if step["node"] in links.up:
+            waiting.setdefault(step["node"], step["t"])
     others = [node for node in links.up if node not in waiting]
     if leader not in waiting and links.is_majority(others):
         return None
@@ -185,17 +188,6 @@ def _find_waiting_disks(
     if not any(node in first_us and waiting[node] <= first_us[node] for node in waiting):
         return None
     return "disk", "; ".join([*links.describe_outages(), _describe_disks(waiting)])
-
-
-def _waiting_since(run: RunResult, past: Past, nodes: Iterable[str]) -> Iterator[tuple[str, int]]:
-    """Yield the running nodes with a message that never left, and the time of the oldest one."""
-    for node in nodes:
-        state = run.cluster.nodes.get(node)
-        if state is None or not state.up or state.paused:
-            continue
-        steps = [one.cause for one in state.unsent_messages() if 0 <= one.cause <= past.last]
-        if steps:
-            yield node, past.events[min(steps)]["t"]
 
 
 def _describe_disks(waiting: Mapping[str, int]) -> str:

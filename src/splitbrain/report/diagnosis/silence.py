@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.report.trace_index import LazyEvents
+from splitbrain.sim.cluster.outbox import DiskWait
 from splitbrain.sim.faults.records import FaultRecord
 from splitbrain.sim.reasons import decode_drop_reason
 from splitbrain.sim.trace.validate import Event
@@ -42,6 +43,7 @@ class Sent(NamedTuple):
     dst: str
     value: Any
     fate: Event | None
+    waits_for_disk: bool = False
 
     @property
     def name(self) -> str:
@@ -63,8 +65,10 @@ class Sent(NamedTuple):
         """Name the message, and say what became of it."""
         name, last = f"{self.name} from {self.step['node']}", self.last_event
         at = format_timestamp(last["t"])
+        if self.waits_for_disk:
+            return Finding("in-transit", f"{name}, has waited for the disk since {at}", last["id"])
         if self.fate is None:
-            text = f"{name}, was sent at {at} and not yet handled"  # it may still await an fsync
+            text = f"{name}, was sent at {at} and not yet handled"
             return Finding("in-transit", text, last["id"])
         if last["kind"] == "message":
             return Finding("received", f"{name}, arrived at {at}", last["id"])
@@ -81,8 +85,10 @@ def is_slowed(faults: Sequence[FaultRecord], node: str, at_us: int) -> bool:
 class Past:
     """The events of a trace up to a time. ``last`` is the id of the last of them."""
 
-    def __init__(self, events: LazyEvents, until_us: int) -> None:
-        self.events, self.until_us = events, until_us
+    def __init__(
+        self, events: LazyEvents, until_us: int, disk_waits: Mapping[int, DiskWait]
+    ) -> None:
+        self.events, self.until_us, self._disk_waits = events, until_us, disk_waits
         self.last = bisect_right(events, until_us, key=lambda event: event["t"]) - 1
 
     def first_at(self, time_us: int) -> int:
@@ -123,7 +129,29 @@ class Past:
             for index, effect in reversed([*enumerate(event.get("effects", ()))]):
                 if "send" in effect and matches(event["node"], effect["send"], effect["value"]):
                     fate = fates.get((event["id"], index))
-                    yield Sent(event, effect["send"], effect["value"], fate)
+                    is_held = fate is None and index in self._held_by_disk(event)
+                    yield Sent(event, effect["send"], effect["value"], fate, is_held)
+
+    def steps_waiting_for_disk(self) -> Iterator[Event]:
+        """Yield the steps whose messages still wait for an fsync, earliest first."""
+        for number, wait in sorted(self._disk_waits.items()):
+            if number <= self.last and self._lasts(wait):
+                step = self.events[number]
+                if self._held_by_disk(step):
+                    yield step
+
+    def _lasts(self, wait: DiskWait) -> bool:
+        return wait.ended_us is None or wait.ended_us > self.until_us
+
+    def _held_by_disk(self, step: Event) -> tuple[int, ...]:
+        """Return the indexes of a step's messages that still wait for an fsync."""
+        wait = self._disk_waits.get(step["id"])
+        if wait is None or not self._lasts(wait):
+            return ()
+        # A crash discards the messages, and a pause holds them even after the fsync.
+        crash = self.last_of(step["node"], "crash")
+        is_discarded = crash is not None and crash["id"] > step["id"]
+        return () if is_discarded or self.outage(step["node"]) else wait.messages
 
     def between(self, src: str, dst: str, first: int = 0) -> Iterator[Sent]:
         """Yield the messages from one node to another, latest first."""

@@ -26,6 +26,7 @@ from splitbrain.scenarios.runs.initial_states import initial_states
 from splitbrain.sim.check import commit, detector_timing, detectors, gossip
 from splitbrain.sim.check.evidence import to_trace_form
 from splitbrain.sim.check.liveness import PROGRESS
+from splitbrain.sim.cluster.outbox import DiskWaits
 from splitbrain.sim.node_lists import format_nodes
 
 if TYPE_CHECKING:
@@ -41,7 +42,10 @@ _MAX_VOTERS = 3
 def find_causes(run: RunResult, found: Violated, events: LazyEvents) -> tuple[Cause, ...]:
     """Return the causes of a violation; none for another check, or without a trace."""
     find, shown = _FINDERS.get(found.obligation), found.counterexample
-    return tuple(find(run, shown, Past(events, shown.time_us))) if find and events else ()
+    if not (find and events):
+        return ()
+    disk_waits = run.cluster.get_or_create_shared_state(DiskWaits).by_step
+    return tuple(find(run, shown, Past(events, shown.time_us, disk_waits)))
 
 
 def explain_refusals(run: RunResult, events: LazyEvents, steps: list[int]) -> list[Cause]:
