@@ -39,6 +39,7 @@ _PAYLOAD, _VALUE, _CHANGES, _SHORT_LIST = 84, 48, 70, 28  # widths
 _OUTAGES = {"crash": ("crashes", "recover"), "pause": ("pauses", "resume")}
 _FATES = {"duplicate": "duplicated", "corrupt": "corrupted", "hold": "held back"}
 _REMARKS = {"message": "a duplicate", "corrupt": "corrupted", "hold": "held back"}
+_MAX_REMOVAL_PATHS = 3
 _PAST_END = 1000  # a crash inside the last step is recorded after the drops of that step
 
 
@@ -298,8 +299,11 @@ class StepWriter:
     def _list_removals(self, removals: list[Change]) -> Effect:
         """Describe what a step removed. The short form of several removals names their fields."""
         fields = [*dict.fromkeys(change.cell[0] for change in removals)]
+        if len(fields) > _MAX_REMOVAL_PATHS:  # name the fields, and not each of their parts
+            fields = [*dict.fromkeys(change.field for change in removals)]
         short = f"removes from {', '.join(fields)}"
-        if len(fields) == 1 and (len(removals) == 1 or removals[0].part == "keys"):
+        is_one_collection = all(change.cell[0] == removals[0].cell[0] for change in removals)
+        if is_one_collection and (len(removals) == 1 or removals[0].part == "keys"):
             short = describe_removal(removals[0], self._text)
         return Effect("removal", (short, self._list_changes(removals).forms[-1]))
 
