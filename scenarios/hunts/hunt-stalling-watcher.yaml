@@ -23,6 +23,6 @@ faults:
   - {at: 45s, for: 3s, pause: n1}
 checks:
   - strong-accuracy
-  - strong-completeness: {bound: 20s}
+  - strong-completeness: {bound: 11s}
 duration: 50s
 seeds: [1, 2, 3]

@@ -8,7 +8,7 @@ the deadline or exercises none of the check's properties.
 
 A process is *crashed* if it is down at the end of the run, and *correct* otherwise, even if it has
 recovered from crashes. A recovery of monitor or target gives the pair another ``bound_us``. So
-does a pause of the monitor that begins before the deadline, since a paused monitor takes no step.
+does the monitor's first pause before the deadline, since a paused monitor takes no step.
 
 The checks are pure functions of the records they are given. Pass one record for every
 monitor-target pair of the run. Only these pairs are checked, with one exception: a crashed process
@@ -284,12 +284,19 @@ def _check_despite_pauses(
 
 
 def _deadline_after_pauses_us(record: PairRecord, due_us: int, bound_us: int) -> int | None:
-    """Start a bound anew after each pause of the monitor within it; None if one never ends."""
+    """Postpone a deadline for the monitor's pauses before it; return None if one never ends.
+
+    The bound starts anew after the first pause. Later ones only stop its clock, or else a monitor
+    that pauses regularly would never have to suspect anyone.
+    """
+    start_us, is_first = due_us - bound_us, True
     for paused_us, resumed_us in record.monitor_pauses:
-        if paused_us <= due_us and resumed_us > due_us - bound_us:
-            if resumed_us > record.end_us:
-                return None
-            due_us = resumed_us + bound_us
+        if paused_us > due_us or resumed_us <= start_us:
+            continue
+        if resumed_us > record.end_us:
+            return None
+        due_us = resumed_us + (bound_us if is_first else due_us - paused_us)
+        is_first = False
     return due_us
 
 

@@ -159,10 +159,14 @@ def permanent_output(run, pair, suspected, deadline):
 def suspects_in_time(run, pair, deadline):
     """Judge a suspicion by its deadline. A monitor that was paused meanwhile gets a new bound."""
     finding, bound = permanent_output(run, pair, True, deadline), run.experiment.bound
-    for paused, resumed in run.pauses[pair[0]]:
-        if not finding.held and paused <= deadline < resumed + bound:
-            deadline = resumed + bound
-            finding = permanent_output(run, pair, True, deadline)
+    pauses = [pause for pause in run.pauses[pair[0]] if pause[1] > deadline - bound]
+    if finding.held or not pauses or pauses[0][0] > deadline:
+        return finding
+    deadline = pauses[0][1] + bound
+    for paused, resumed in pauses[1:]:  # these only stop the clock
+        if paused <= deadline:
+            deadline += resumed - paused
+    finding = permanent_output(run, pair, True, deadline)
     return finding
 
 
