@@ -42,6 +42,15 @@ def _are_names(value: object) -> bool:
     return all(isinstance(one, str) for one in value)
 
 
+def is_hashable(value: object) -> bool:
+    """Return whether a value can be a key. A tuple cannot if it contains a list, for example."""
+    try:
+        hash(value)
+    except TypeError:
+        return False
+    return True
+
+
 def _is_configuration(value: object) -> bool:
     return _are_names(field_of(value, "voters")) and _are_names(field_of(value, "learners") or ())
 
@@ -50,6 +59,7 @@ _IS_READABLE: Mapping[str, Callable[[object], bool]] = {
     "peer": lambda value: isinstance(value, str),
     "configuration": _is_configuration,
     "participants": _are_names,
+    **dict.fromkeys(("tx", "participant"), is_hashable),
     **dict.fromkeys(("yes", "commit"), lambda value: parse_vote_or_decision(value) is not None),
 }
 

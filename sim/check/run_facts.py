@@ -19,8 +19,10 @@ from collections.abc import Collection, Container, Iterable, Sequence
 from functools import cached_property
 from typing import Any
 
+from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.sim.check.commit import Doubt, Transaction, collect_doubts, collect_transactions
 from splitbrain.sim.check.elections import (
+    STEPPED,
     LeaderEvent,
     Leadership,
     choose_leader_events,
@@ -28,7 +30,12 @@ from splitbrain.sim.check.elections import (
     leader_tenures,
 )
 from splitbrain.sim.check.node_stops import NodeStop, collect_stops
-from splitbrain.sim.check.observation_kinds import TRANSACTION_KINDS, documented_kind, is_routine
+from splitbrain.sim.check.observation_kinds import (
+    TRANSACTION_KINDS,
+    documented_kind,
+    is_hashable,
+    is_routine,
+)
 from splitbrain.sim.check.rumors import Rumor, collect_rumors
 from splitbrain.sim.check.stream import STOPS, NodeEvent, Record
 from splitbrain.sim.check.suspicions import (
@@ -38,7 +45,7 @@ from splitbrain.sim.check.suspicions import (
     collect_suspicions,
 )
 
-_LEFT_OUT = object()
+_LEFT_OUT: Record = (0, "", object(), -1)
 """Takes the place of an observation that a fact must not read, so that positions stay the same."""
 
 
@@ -74,6 +81,7 @@ class RunFacts:
     Attributes:
         undone: The numbers of the observations that a crash undid.
         undone_steps: The trace events that emitted them.
+        undone_step_downs: The (time in µs, node) of each ``SteppedDown`` among them.
         stream: The node events and the observations that count, without the routine ones.
         durable: The stream without the pending observations.
     """
@@ -94,16 +102,19 @@ class RunFacts:
         self._needs_began = needs_began
         self.undone = find_undone(stream, unstored) if unstored else set()
         self.undone_steps: set[int] = set()
+        self.undone_step_downs: list[tuple[int, str]] = []
         self.stream: list[Record] = []
         self.durable: list[Record] = []
         number = -1
         for record in stream:
-            _, _, seen, event = record
+            at, node, seen, event = record
             is_observation = type(seen) is not NodeEvent
             if is_observation:
                 number += 1
             if is_observation and number in self.undone:
                 self.undone_steps.add(event)
+                if kind_of(seen) == STEPPED:
+                    self.undone_step_downs.append((at, node))
             elif not is_routine(seen):
                 self.stream.append(record)
                 if not (is_observation and number in unstored):
@@ -153,10 +164,10 @@ class RunFacts:
     @cached_property
     def detector_outputs(self) -> Outputs:
         """What each failure detector reported about each peer."""
-        try:
-            return collect_detector_outputs(_only(("Suspect", "Trust"), self.honest))
-        except TypeError:  # a user's `detector` may be a value that JSON makes unhashable
-            return {}
+        return collect_detector_outputs(
+            record if is_hashable(field_of(record[2], "detector")) else _LEFT_OUT
+            for record in _only(("Suspect", "Trust"), self.honest)
+        )
 
     @cached_property
     def suspicions(self) -> list[Suspicion]:
@@ -172,10 +183,7 @@ class RunFacts:
     def transactions(self) -> dict[Any, Transaction]:
         """The transactions by id, with their durable votes and decisions."""
         records = _only(TRANSACTION_KINDS, self.durable)
-        try:
-            return collect_transactions(records, self.byzantine, needs_began=self._needs_began)
-        except TypeError:  # a user's observations may have the documented fields, with other types
-            return {}
+        return collect_transactions(records, self.byzantine, needs_began=self._needs_began)
 
     @cached_property
     def doubts(self) -> list[Doubt]:
@@ -185,8 +193,7 @@ class RunFacts:
 
 def _only(kinds: Container[str], stream: Iterable[Record]) -> Iterable[Record]:
     """Blank out all but the node events and the well-formed observations of some kinds."""
-    blank: Record = (0, "", _LEFT_OUT, -1)
     for record in stream:
         seen = record[2]
         is_wanted = type(seen) is NodeEvent or documented_kind(seen, kinds)
-        yield record if is_wanted else blank
+        yield record if is_wanted else _LEFT_OUT

@@ -294,12 +294,14 @@ def test_doubt_is_the_same_at_any_duration():
     assert texts(short, "doubt") and long.timeline == short.timeline
 
 
-def test_blocked_participants_are_told_after_the_crash_that_blocks_them():
-    run = run_of(COMMIT, faults=[{"at": "1030ms", "crash": "n1"}])
+def test_doubt_that_a_crash_prolongs_is_dated_at_the_votes():
+    run = run_of(COMMIT, faults=[{"at": "1030ms", "crash": "n1"}], metrics=["in-doubt"])
     assert texts(run)[1:] == [
-        "n1 (coordinator) crashes",
         "n2, n3 are in doubt about T1 until the end",
+        "n1 (coordinator) crashes",
     ]
+    longest_us = run.metrics["in-doubt"]["longest_us"]
+    assert run.timeline.entries[1].from_us == run.end_us - longest_us < 1_030_000
 
 
 @pytest.mark.parametrize(
@@ -358,6 +360,14 @@ def test_timeline_leaves_the_count_of_mistakes_to_the_table(detectors):
     assert count in re.findall(r"\w+", " ".join(texts(run_of(scenario))))
     (line,) = texts(measured)
     assert "wrongly suspect" in line and count not in re.findall(r"\w+", line)
+
+
+def test_timeline_leaves_the_length_of_a_mistake_to_the_table():
+    pause = {"at": "2s", "for": "3s", "pause": "n1"}
+    scenario = JITTERY | {"link": "1ms", "duration": "6s", "faults": [pause]}
+    scenario["parameters"] = {"detectors": {"hasty": HASTY}}
+    assert texts(run_of(scenario), "suspicion")[0].startswith("n2, n3 wrongly suspect n1 for ")
+    assert texts(run_of(scenario, metrics=["qos"]), "suspicion")[0] == "n2, n3 wrongly suspect n1"
 
 
 def test_approximate_detection_time_is_the_mean_that_the_table_gives():

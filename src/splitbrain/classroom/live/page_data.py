@@ -53,9 +53,10 @@ class RunSnapshot(NamedTuple):
         course = session.course
         lines = (next(iter(course.recorder.lines())), *course.lines())
         whole = course.over and not course.error
-        narration = guarantees = record = (
-            None  # a completed run has these from its trace and result
-        )
+        # A completed run has these from its trace and result.
+        narration = None
+        guarantees = None
+        record = None
         if not whole:
             run = course.result(checked=False)
             record = record_run(run)

@@ -9,8 +9,8 @@ events are counted instead of listed, and repeated or neighbouring faults share 
 notable depends on the protocol's time scale, never on the run's duration: a node in doubt for more
 than three round trips, and an outage of more than ten times the usual latency. Operations are
 listed only if there are at most eight. Undocumented observations appear with their class names and
-scalar fields. Detection times and counts of mistakes are left to the metric ``qos``, if the
-scenario has it.
+scalar fields. Detection times, and the number and lengths of mistakes, are left to the metric
+``qos``, if the scenario has it.
 """
 
 from __future__ import annotations
@@ -141,11 +141,11 @@ def read_facts(
     facts = [
         *faults,
         *leaders.election_facts(record, groups, is_detailed),
-        *(fact for own in groups for fact in leaders.leader_facts(own, record.states.roles)),
+        *leaders.tenure_facts(record),
         *logs.overwrite_facts(record),
         *suspected,
         *spread,
-        *transactions.facts(starts, until_us, is_detailed),
+        *transactions.facts(until_us, is_detailed),
         *operations.operation_facts(record, edges, bool(spread or transactions.found), is_detailed),
         *operations.membership_facts(record),
         *observation_facts(record.honest, has_transactions),

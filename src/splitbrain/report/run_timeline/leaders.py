@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections import Counter
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
-from itertools import pairwise
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import pluralize
@@ -51,21 +51,71 @@ def tenures_by_group(record: RunRecord) -> list[list[Leadership]]:
 
 def _group_tenures(record: RunRecord) -> list[list[Leadership]]:
     facts = record.facts
-    traced = [] if facts.role_events else [*_leader_events(record.states.roles)]
+    traced = record.cached(_traced_leader_events)
     tenures = facts.tenures_given(traced) if traced else facts.tenures
     groups = group_by(tenures, lambda one: record.group_of.get(one.node)).values()
-    shows_roles = record.is_bundled or facts.role_events or traced
-    if shows_roles or any(kind == STEPPED for _, _, kind, _ in facts.observed_leader_events):
-        return [*groups]
-    # Stepping down is invisible, so a tenure is known to last only until the next one begins.
-    return [
-        [a._replace(to_us=min(a.to_us, b.from_us), ended="") for a, b in pairwise(own)] + own[-1:]
-        for own in groups
-    ]
+    return [*groups] if _shows_step_downs(record) else [*map(_end_at_later_terms, groups)]
 
 
-def leader_facts(tenures: Sequence[Leadership], roles: Sequence[RoleChange] = ()) -> Iterator[Fact]:
-    """Yield each election, with any node that still considers itself leader, and each step-down."""
+def _traced_leader_events(record: RunRecord) -> list[LeaderEvent]:
+    return [] if record.facts.role_events else [*_leader_events(record.states.roles)]
+
+
+def _shows_step_downs(record: RunRecord) -> bool:
+    """Return whether a leader that stepped down would be seen to do so."""
+    facts = record.facts
+    if record.is_bundled or facts.role_events or record.cached(_traced_leader_events):
+        return True
+    has_stepped_down = any(kind == STEPPED for _, _, kind, _ in facts.observed_leader_events)
+    return has_stepped_down or bool(facts.undone_step_downs)
+
+
+def _end_at_later_terms(tenures: Sequence[Leadership]) -> list[Leadership]:
+    """End each tenure at the first election of a later term, since it may have ended unseen.
+
+    An election of the same or an earlier term deposes nobody. It is a split brain, and must show.
+    """
+    shortened = list(tenures)
+    undeposed: list[int] = []  # positions of tenures, whose terms never increase
+    for position, successor in enumerate(tenures):
+        while undeposed and tenures[undeposed[-1]].term < successor.term:
+            deposed = undeposed.pop()
+            if successor.from_us <= tenures[deposed].to_us:
+                shortened[deposed] = tenures[deposed]._replace(to_us=successor.from_us, ended="")
+        undeposed.append(position)
+    return shortened
+
+
+def tenure_facts(record: RunRecord) -> Iterator[Fact]:
+    """Yield the `leader_facts` of each group of nodes."""
+    undone: dict[str, list[int]] = {}
+    for at, node in sorted([*record.facts.undone_step_downs, *record.states.undone_step_downs]):
+        undone.setdefault(node, []).append(at)
+    shows_step_downs = _shows_step_downs(record)
+    for tenures in tenures_by_group(record):
+        yield from leader_facts(
+            tenures,
+            record.states.roles,
+            undone_step_downs=undone,
+            shows_step_downs=shows_step_downs,
+        )
+
+
+def leader_facts(
+    tenures: Sequence[Leadership],
+    roles: Sequence[RoleChange] = (),
+    *,
+    undone_step_downs: Mapping[str, Sequence[int]] | None = None,
+    shows_step_downs: bool = True,
+) -> Iterator[Fact]:
+    """Yield each election, with any node that still considers itself leader, and each step-down.
+
+    Args:
+        tenures: The tenures of one group of nodes.
+        roles: The changes of role, which tell why a leader stepped down.
+        undone_step_downs: When each node stepped down in steps that a crash undid, in order.
+        shows_step_downs: False if a leader may have stepped down unseen.
+    """
     starts = {(one.node, one.from_us) for one in tenures}
     causes = {(one.node, one.at_us): one for one in reversed(roles) if one.role != "leader"}
     current: list[Leadership] = []
@@ -74,8 +124,8 @@ def leader_facts(tenures: Sequence[Leadership], roles: Sequence[RoleChange] = ()
         text = _leads(one)
         if newer := [old for old in current if old.term > one.term]:
             text = f"{one.node} thinks it leads, but {_leads(newer[-1])}"
-        elif rivals := [old.node for old in current]:
-            text += f", but {with_verb(rivals, 'still thinks it leads', 'still think they lead')}"
+        elif shows_step_downs or one.term:  # otherwise nothing suggests that the tenures overlap
+            text += _describe_rivals(current, one.from_us, undone_step_downs or {})
         current.append(one)
         yield Fact(one.from_us, "leader", _describe_leaders, (one.node,), text, one, label="won")
         is_renewed = one.to_us > one.from_us and (one.node, one.to_us) in starts
@@ -87,6 +137,26 @@ def leader_facts(tenures: Sequence[Leadership], roles: Sequence[RoleChange] = ()
             elif cause and cause.timer == _CHECK_QUORUM_TIMER:
                 text += ", having heard from no majority (CheckQuorum)"
             yield Fact(one.to_us, "leader", _describe_leaders, (one.node,), text, one.to_us)
+
+
+def _describe_rivals(
+    rivals: Sequence[Leadership], at_us: int, undone_step_downs: Mapping[str, Sequence[int]]
+) -> str:
+    """Say, as a suffix, what the nodes whose tenures go on at an election believe then."""
+    believers, followers = [], []
+    for rival in rivals:
+        times = undone_step_downs.get(rival.node, ())
+        place = bisect_left(times, rival.from_us)
+        if place < len(times) and times[place] <= at_us:
+            followers.append(rival.node)
+        else:
+            believers.append(rival.node)
+    text = ""
+    if believers:
+        text += f", but {with_verb(believers, 'still thinks it leads', 'still think they lead')}"
+    if followers:
+        text += f", and {with_verb(followers, 'has', 'have')} stepped down only in memory"
+    return text
 
 
 def _leads(tenure: Leadership) -> str:

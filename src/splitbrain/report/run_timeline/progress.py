@@ -15,7 +15,7 @@ from splitbrain.report.run_timeline.facts import (
     nodes_of,
 )
 from splitbrain.report.run_timeline.faults import cuts_at
-from splitbrain.report.run_timeline.values import as_data, format_value
+from splitbrain.report.run_timeline.values import as_data, format_name, format_value
 from splitbrain.sim.check.observation_kinds import documented_kind
 from splitbrain.sim.check.stream import STOPS, NodeEvent
 
@@ -100,7 +100,7 @@ def _format_side(record: RunRecord, node: str, at: int) -> str:
 
 
 def _format_rumor(rumor: object) -> str:
-    return f"“{rumor}”" if isinstance(rumor, str) else format_value(rumor)
+    return f"“{rumor}”" if isinstance(rumor, str) else format_name(rumor)
 
 
 def extinction_facts(record: RunRecord) -> Iterator[Fact]:

@@ -11,7 +11,8 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from itertools import islice
-from typing import TYPE_CHECKING, Any, TypeVar
+from operator import is_
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 import msgspec
 
@@ -224,8 +225,18 @@ def record_run(run: RunResult) -> RunRecord:
         programs=cluster.get_or_create_shared_state(UntracedDetails),
         counts_lost_writes=untraced.lost_steps is not None and not has_lying_disk,
         is_bundled=is_bundled(run.scenario),
-        known=run.known,
+        known=_cache_of(run),
     )
+
+
+def _cache_of(run: RunResult) -> dict[Any, Any]:
+    """Return the cache of a run's records. A copy shares ``known``, but may have other data."""
+    sources = facts_of(run), run.history, run.usage, run.scenario
+    known_sources, cache = run.known.get(RunRecord, (None, {}))
+    if known_sources is None or not all(map(is_, sources, known_sources)):
+        cache = {}
+        run.known[RunRecord] = sources, cache
+    return cast("dict[Any, Any]", cache)
 
 
 def untraced_of(run: RunResult) -> Untraced:

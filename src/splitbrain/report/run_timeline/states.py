@@ -70,6 +70,7 @@ class States:
     """
 
     roles: list[RoleChange] = field(default_factory=list)
+    undone_step_downs: list[tuple[int, str]] = field(default_factory=list)  # (time in µs, node)
     overwrites: list[Overwrite] = field(default_factory=list)
     commits: list[tuple[int, str, int]] = field(default_factory=list)
     log_ranges: dict[str, range] = field(default_factory=dict)  # each node's final log indexes
@@ -125,7 +126,7 @@ def read_states(
 ) -> States:
     """Read the events' lines. ``groups`` gives the group of each node that is to be followed.
 
-    The roles leave out the ``undone_steps``, which a crash rolled back.
+    The roles and the overwrites leave out the ``undone_steps``, which a crash rolled back.
     """
     reader = None
     for step in _read_steps(lines):
@@ -138,27 +139,40 @@ def read_states(
 
 
 def read_log_terms(
-    lines: Iterable[bytes], nodes: Sequence[str], initial: Mapping[str, Any], times: Sequence[int]
+    lines: Iterable[bytes],
+    nodes: Sequence[str],
+    initial: Mapping[str, Any],
+    times: Sequence[int],
+    undone_steps: Container[int] = (),
 ) -> list[dict[str, dict[int, int]]]:
     """Return the term of each entry in the nodes' logs, by index, at each of some ordered times.
 
-    ``lines`` are those of a trace, header first.
+    ``lines`` are those of a trace, header first. The logs leave out the ``undone_steps``, except
+    for watched ones, of which only the script knows what it has stored.
     """
     replay, found = _new_replay(initial), []
     steps = _read_steps(islice(lines, 1, None))
     step = next(steps, None)
+    watched = _watched_nodes(initial)
+    # Later deltas build on the undone ones, so those are applied too, and the log is set aside.
+    stored: dict[str, dict[int, int]] = {}
     for at_us in times:
         while step is not None and step.t <= at_us:
-            if step.node in nodes:
+            if step.node is not None and step.node in nodes:
+                if UP_AFTER.get(step.kind):
+                    stored.pop(step.node, None)
+                if step.id in undone_steps and step.node not in stored and step.node not in watched:
+                    stored[step.node] = _log_terms(replay, step.node)
                 replay.apply({"node": step.node, "kind": step.kind, "delta": step.delta})
             step = next(steps, None)
-        logs = {}
-        for node in nodes:
-            first, entries = _entries_of(replay.fields(node).get("log"))
-            terms = enumerate(map(_entry_term, entries), first)
-            logs[node] = {index: term for index, term in terms if term}
-        found.append(logs)
+        found.append({node: _log_terms(replay, node) for node in nodes} | stored)
     return found
+
+
+def _log_terms(replay: StateReplay, node: str) -> dict[int, int]:
+    first, entries = _entries_of(replay.fields(node).get("log"))
+    terms = enumerate(map(_entry_term, entries), first)
+    return {index: term for index, term in terms if term}
 
 
 class _Reader:
@@ -207,6 +221,8 @@ class _Reader:
             if now[0] == "leader":
                 self._leaders[self._groups[node], now[1]] = node
             self.states.roles.append(RoleChange(step.t, node, *now, *cause, _timer_of(step)))
+        elif step.id in self._undone_steps and "role" in (step.delta or ()) and now[0] != "leader":
+            self.states.undone_step_downs.append((step.t, node))
         if type(index := fields.get("commit_index")) is int:
             if self._initial.get(node, {}).get("fields", {}).get("commit_index") == -1:
                 index += 1  # reports count from 1
@@ -252,7 +268,7 @@ class _Reader:
     def _note_late_copy(self, node: str, step: _Step, index: int, term: int | None) -> None:
         """Note the step if it has brought a last entry of an earlier term to a majority."""
         now, group = _term_of(self._replay.fields(node)), self._groups[node]
-        if term is None or term >= now:
+        if term is None or term >= now or step.id in self._undone_steps:
             return
         servers = [other for other, own in self._groups.items() if own == group]
         if sum(self._term_at(other, index) == term for other in servers) == len(servers) // 2 + 1:
@@ -286,6 +302,8 @@ class _Reader:
             self._sliced.add(node)
             self.states.has_sliced_logs = True
         if not lost or node in self._sliced or step.src is None:
+            return
+        if step.id in self._undone_steps and node not in self._watched:
             return
         group = self._groups[node]
         servers = [other for other, own in self._groups.items() if own == group]

@@ -58,7 +58,7 @@ def suspicion_facts(
 
     A suspicion of a live peer is omitted if it begins as the node boots, or before the peer's first
     boot, because it is only the detector's initial state. Unless ``counts_mistakes``, the lines
-    say who is wrongly suspected and by which detectors, but not how often.
+    say who is wrongly suspected and by which detectors, but not how often or for how long.
     """
     reader = _SuspicionReader(record, stops, counts_mistakes)
     placed = [one for suspicion in record.facts.suspicions for one in reader.read(suspicion)]
@@ -250,7 +250,8 @@ def _describe(circumstance: str, facts: Sequence[Fact], by_name: bool) -> str:
 
 
 def _describe_false(facts: Sequence[Fact]) -> str:
-    who, lengths = _who(facts, "wrongly suspects", "wrongly suspect"), format_lengths(facts)
+    who = _who(facts, "wrongly suspects", "wrongly suspect")
+    lengths = format_lengths(facts) if facts[0].data.is_counted else ""
     is_repeated = len(facts) > len({(fact.nodes, fact.text) for fact in facts})
     if facts[0].data.detectors and not facts[0].data.is_counted:
         names = join_with_and([*{fact.label: None for fact in facts}])

@@ -105,11 +105,10 @@ class Transactions:
         stops = self._stops.get(node, ())
         return any(from_us <= one.at_us < to_us and one.until_us != from_us for one in stops)
 
-    def facts(self, fault_times: Sequence[int], until_us: int, is_detailed: bool) -> Iterator[Fact]:
+    def facts(self, until_us: int, is_detailed: bool) -> Iterator[Fact]:
         """Yield all facts about transactions.
 
         Args:
-            fault_times: When the faults began, in order.
             until_us: The end of the timeline: the first violation, or else the end of the run.
             is_detailed: Whether to include routine facts, such as a short period in doubt.
         """
@@ -159,9 +158,6 @@ class Transactions:
                 key = name, commit, src
                 yield Fact(at, "doubt", _describe_resolutions, (node,), name, key, data=at - since)
             if is_detailed or not is_told:
-                if until is None and not is_detailed:  # list it after the fault that prolongs it
-                    later = fault_times[bisect_left(fault_times, since) :][:1]
-                    since = next((at for at in later if at <= since + threshold_us), since)
                 yield Fact(
                     since, "doubt", _describe_doubts, (node,), name, tx, until, is_period=True
                 )

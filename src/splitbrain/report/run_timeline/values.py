@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import json
+from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from operator import attrgetter
 from typing import Any
@@ -34,6 +35,13 @@ class _Revived:
         return hash(repr(self._data))
 
 
+class _RevivedMap(dict[str, Any]):
+    """Stands in for a `Map` or a `Log`, which are hashable and so may be part of an id."""
+
+    def __hash__(self) -> int:  # type: ignore[override]
+        return hash(frozenset((key, revive(value)) for key, value in self.items()))
+
+
 @lru_cache(maxsize=1024)
 def _stand_in(name: str, kind: str, roles: tuple[tuple[str, str | None], ...]) -> type[_Revived]:
     aliases = {role: property(attrgetter(own)) for role, own in roles if own and own != role}
@@ -46,8 +54,10 @@ def revive(data: Any, contracts: Mapping[str, Any] | None = None) -> Any:
     """Turn a trace's JSON into objects that checks can read, given a result's ``contracts``."""
     if isinstance(data, list):
         return tuple(map(revive, data))
-    if not (isinstance(data, dict) and isinstance(data.get("$"), str)):
+    if not isinstance(data, dict):
         return data
+    if not isinstance(data.get("$"), str):
+        return _RevivedMap(data)
     declared = (contracts or {}).get(data["$"])
     kind, roles = (declared["kind"], (*declared["fields"].items(),)) if declared else ("", ())
     return _stand_in(data["$"], kind, roles)(data)
@@ -57,6 +67,8 @@ def as_data(value: object) -> Any:
     """Return a value as a trace has it, or an empty mapping if no trace could hold it."""
     if isinstance(value, _Revived):
         return value._data
+    if isinstance(value, _RevivedMap):
+        return dict(value)
     if isinstance(value, tuple):
         return [*map(as_data, value)]
     try:
@@ -68,6 +80,26 @@ def as_data(value: object) -> Any:
 def format_value(value: object) -> str:
     """Format a value briefly: without field names, and without unset fields at the end."""
     return format_data(as_data(value))
+
+
+def format_name(value: object) -> str:
+    """Format a value that identifies something. Unlike `format_value`, spell a `Map` out."""
+    data = as_data(value)
+    is_map = isinstance(data, dict) and "$" not in data
+    return json.dumps(data, ensure_ascii=False) if is_map else format_data(data)
+
+
+def distinct_names(values: Iterable[object]) -> list[str]:
+    """Name some values, so that no two share a name and a later value changes no earlier name."""
+    names: dict[str, None] = {}
+    last_numbers: dict[str, int] = {}
+    for brief in map(format_name, values):
+        name = brief
+        while name in names:
+            last_numbers[brief] = last_numbers.get(brief, 1) + 1
+            name = f"{brief} ({last_numbers[brief]})"
+        names[name] = None
+    return list(names)
 
 
 def format_data(data: Any, depth: int = 3) -> str:

@@ -6,7 +6,7 @@ A plot or a page selects a time window of them, and derives nothing.
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from heapq import merge
 from itertools import chain
@@ -16,10 +16,11 @@ from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.report.run_timeline.leaders import tenures_by_group
 from splitbrain.report.run_timeline.record import RunRecord, Untraced
 from splitbrain.report.run_timeline.transactions import Transactions
-from splitbrain.report.run_timeline.values import as_data, format_value, revive
+from splitbrain.report.run_timeline.values import as_data, distinct_names, format_value, revive
 from splitbrain.sim.check.commit import Doubt, Transaction
 from splitbrain.sim.check.elections import Leadership
 from splitbrain.sim.check.node_stops import NodeStop, spans_by_node
+from splitbrain.sim.check.observation_kinds import is_hashable
 from splitbrain.sim.check.rumors import Arrival
 from splitbrain.sim.check.run_facts import RunFacts
 from splitbrain.sim.check.stream import NODE_EVENTS
@@ -156,11 +157,17 @@ def _name_facts(record: RunRecord) -> ShownFacts:
         suspicions=_suspicions_by_pair(facts),
         transactions=_name_transactions(commit, names),
         forced_records=list(_forced_records(facts, names)) if names else (),
-        rumors=[
-            NamedRumor(format_value(value), list(arrivals.values()))
-            for value, arrivals in facts.rumors.values()
-        ],
+        rumors=_name_rumors(facts),
     )
+
+
+def _name_rumors(facts: RunFacts) -> list[NamedRumor]:
+    rumors = facts.rumors.values()
+    names = distinct_names(one.value for one in rumors)
+    return [
+        NamedRumor(name, list(one.arrivals.values()))
+        for name, one in zip(names, rumors, strict=True)
+    ]
 
 
 def _without_participants(facts: RunFacts) -> RunFacts:
@@ -186,9 +193,11 @@ def _suspicions_by_pair(facts: RunFacts) -> dict[PairKey, PairSuspicions]:
     }
     for one in facts.suspicions:
         by_pair[one.pair].periods.append((one.suspect.at_us, one.until_us))
+    detectors = dict.fromkeys(pair.detector for pair in by_pair)
+    texts = distinct_names(_UNNAMED_DETECTOR if one is None else one for one in detectors)
+    names = dict(zip(detectors, texts, strict=True))
     return {
-        (_UNNAMED_DETECTOR if detector is None else format_value(detector), monitor, peer): own
-        for (detector, monitor, peer), own in by_pair.items()
+        (names[detector], monitor, peer): own for (detector, monitor, peer), own in by_pair.items()
     }
 
 
@@ -207,5 +216,5 @@ def _forced_records(facts: RunFacts, names: Mapping[Any, str]) -> Iterator[Force
     for _, node, seen, event in facts.durable:
         if kind_of(seen) == "Forced":
             tx = field_of(seen, "tx")
-            name = names.get(tx) if isinstance(tx, Hashable) else None
+            name = names.get(tx) if is_hashable(tx) else None
             yield ForcedRecord(event, node, format_value(field_of(seen, "record")), name)

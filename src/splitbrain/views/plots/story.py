@@ -45,6 +45,7 @@ class Story:
         leaderships: The tenures of the leaders.
         candidacies: The (node, start in µs, end in µs) of each candidacy.
         divergence: The first conflict between logs, if there is one.
+        transactions: The names of the transactions that a coordinator began at a time.
         outages: The outages, as the metric ``operations`` measures them.
     """
 
@@ -52,6 +53,7 @@ class Story:
     leaderships: Sequence[Leadership] = ()
     candidacies: Sequence[tuple[str, int, int]] = ()
     divergence: Divergence | None = None
+    transactions: Mapping[tuple[str, int], Sequence[str]] = field(default_factory=dict)
     outages: Unavailability | None = None
 
 
@@ -64,9 +66,12 @@ def read_story(record: RunRecord) -> Story:
         for one, end_us in zip(changes, ends, strict=True):
             if one.role == "candidate":
                 candidacies.append((node, one.at_us, end_us))
+    names: dict[tuple[str, int], list[str]] = {}
+    for name, begun, _ in shown_facts(record).transactions:
+        names.setdefault((begun.coordinator, begun.began_us), []).append(name)
     divergence = _find_divergence(record, leaderships)
     outages = read_outages(record)
-    return Story(fault_words(record), leaderships, candidacies, divergence, outages)
+    return Story(fault_words(record), leaderships, candidacies, divergence, names, outages)
 
 
 def _find_divergence(record: RunRecord, leaderships: Sequence[Leadership]) -> Divergence | None:
@@ -81,10 +86,10 @@ def _find_divergence(record: RunRecord, leaderships: Sequence[Leadership]) -> Di
     leader = earlier[-1] if earlier else None
     at_us = leader.from_us if leader else first.at_us - 1
     nodes = _group(record, record.group_of[first.node])
-    before, after = read_log_terms(record.lines(), nodes, record.initial_states(), [at_us, end_us])
+    before, after = _logs_at(record, nodes, [at_us, end_us])
     if before.get(first.node, {}).get(first.log_index) != first.term:  # it was appended later
         leader, at_us = None, first.at_us - 1
-        (before,) = read_log_terms(record.lines(), nodes, record.initial_states(), [at_us])
+        (before,) = _logs_at(record, nodes, [at_us])
     lost = frozenset(
         (one.node, one.log_index, one.term)
         for one in overwrites
@@ -97,12 +102,19 @@ def _find_divergence(record: RunRecord, leaderships: Sequence[Leadership]) -> Di
 def _final_divergence(record: RunRecord) -> Divergence | None:
     for group in dict.fromkeys(record.group_of[node] for _, node, _ in record.states.commits):
         nodes, end_us = _group(record, group), record.end_us
-        (logs,) = read_log_terms(record.lines(), nodes, record.initial_states(), [end_us])
+        (logs,) = _logs_at(record, nodes, [end_us])
         entries = {entry for log in logs.values() for entry in log.items()}
         terms_at = group_by(entries, lambda entry: entry[0])
         if conflicts := [index for index, terms in terms_at.items() if len(terms) > 1]:
             return Divergence(end_us, None, min(conflicts), logs, logs, frozenset())
     return None
+
+
+def _logs_at(
+    record: RunRecord, nodes: Sequence[str], times: Sequence[int]
+) -> Sequence[Mapping[str, LogTerms]]:
+    initial = record.initial_states()
+    return read_log_terms(record.lines(), nodes, initial, times, record.undone_steps())
 
 
 def _group(record: RunRecord, number: int) -> list[str]:

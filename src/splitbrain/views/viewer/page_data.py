@@ -266,6 +266,7 @@ class TraceScan:
             "network": network_data(self.header),
             "before": self._past.nodes if part.first else None,
             "leaders": self._leaders.changes_without({n - part.first for n in undone_steps}),
+            "leaders_in_memory": self._leaders.changes if undone_steps else None,
             "faults": collector.faults,
             "flying": self._in_flight.messages(part.first),
             "history": operations,

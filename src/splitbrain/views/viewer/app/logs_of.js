@@ -99,9 +99,9 @@ sb.logsAt = (i) => {
 
 /** Who leads: the selected node if it does, else that of the latest term; null for nobody. */
 const leaderOf = (nodes, i) => {
-  const leading = nodes.filter((node) => sb.role(node, i).role === 'leader');
+  const leading = nodes.filter((node) => sb.roleInMemory(node, i).role === 'leader');
   const selected = sb.run.nodes[sb.index(sb.selection?.node ?? -1)];
-  return leading.includes(selected) ? selected : (leading.sort((a, b) => sb.role(b, i).term - sb.role(a, i).term)[0] ?? null);
+  return leading.includes(selected) ? selected : (leading.sort((a, b) => sb.roleInMemory(b, i).term - sb.roleInMemory(a, i).term)[0] ?? null);
 };
 
 const LIFE = new Set(['crash', 'recover']);
@@ -128,7 +128,7 @@ sb.entriesRemovedBy = (i) => {
 
 const rowOf = (node, i, fields, known, change) => {
   const log = logIn(fields);
-  const { role, term, up, paused } = sb.role(node, i);
+  const { role, term, up, paused } = sb.roleInMemory(node, i);
   const words = !up ? 'down' : paused ? 'paused' : role === 'leader' ? `leads ${term ?? ''}` : term === null ? '' : `${sb.termWord()} ${term}`;
   const cell = (index) => cellOf(index, log, change?.before ?? log, fields, known);
   return { node, role: up ? (role ?? '') : 'down', words, log, last: lastOf(log), next: known.next, match: known.match, cell };

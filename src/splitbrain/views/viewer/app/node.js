@@ -46,7 +46,7 @@ const draw = () => {
 };
 
 const header = (node, name) => {
-  const { role, term, leader, up, paused } = sb.role(node, sb.cursor);
+  const { role, term, leader, up, paused } = sb.roleInMemory(node, sb.cursor);
   const about = !up ? ['down'] : [paused && 'paused', sb.roleWord(role)?.replaceAll('_', ' '), term !== null && `${sb.termWord()} ${term}`, leader && leader !== name && `follows ${leader}`];
   const chooser = sb.el('select', { 'aria-label': 'Node', onchange: (event) => sb.select({ node: event.target.value }) }, sb.run.nodes.map((one) => sb.el('option', { selected: one === name }, one)));
   return sb.el('div', { class: 'who', style: { 'border-color': sb.color(`node/${node}`) } }, chooser, sb.el('span', {}, about.filter(Boolean).join(', ') || 'up'));

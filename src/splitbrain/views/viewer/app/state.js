@@ -2,19 +2,26 @@
 
 let lanes = []; // by node: its events, in order
 let views = []; // by node: {at, role, term, leader}, each a list
+let viewsInMemory = []; // the same, with the steps that a crash undid
 let lives = []; // by node: {at, up, paused}, each a list
 
 sb.on('load', () => {
   const many = sb.run.nodes.length;
   lanes = byNode(many);
-  views = Array.from({ length: many }, () => ({ at: [], seen: [] }));
-  for (const [at, node, role, term, leader] of sb.run.leaders) {
-    const view = views[sb.run.nodes.indexOf(node)];
+  views = viewsOf(sb.run.leaders);
+  viewsInMemory = sb.run.leaders_in_memory ? viewsOf(sb.run.leaders_in_memory) : views;
+  lives = lanes.map((events, node) => life(events, sb.run.before?.[sb.run.nodes[node]]));
+});
+
+const viewsOf = (changes) => {
+  const made = sb.run.nodes.map(() => ({ at: [], seen: [] }));
+  for (const [at, node, role, term, leader] of changes) {
+    const view = made[sb.run.nodes.indexOf(node)];
     view.at.push(at);
     view.seen.push({ role, term, leader });
   }
-  lives = lanes.map((events, node) => life(events, sb.run.before?.[sb.run.nodes[node]]));
-});
+  return made;
+};
 
 const byNode = (many) => {
   const sizes = new Uint32Array(many);
@@ -73,8 +80,13 @@ sb.lapses = (node) => {
 };
 
 /** What a node is, in which term, and whom it follows, after event i. */
-sb.role = (node, i) => {
-  const of = views[sb.index(node)];
+sb.role = (node, i) => roleIn(views, node, i);
+
+/** The same, counting the steps that a crash undid, as `sb.state` does. Show this beside a node's fields. */
+sb.roleInMemory = (node, i) => roleIn(viewsInMemory, node, i);
+
+const roleIn = (byNumber, node, i) => {
+  const of = byNumber[sb.index(node)];
   const at = of ? sb.lastAtMost(of.at, i) : -1;
   const { up, paused } = sb.life(node, i);
   if (!up || at < 0) return { role: null, term: null, leader: null, up, paused };
