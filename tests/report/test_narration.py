@@ -216,6 +216,7 @@ def check_run(run, rng):
     for now, is_over, shown in [*cases, (run.end_us, True, told)]:
         known = KnownRun(events, run.scenario.nodes, invocations, now)
         known.is_over = is_over
+        known.has_qos_table = is_over and "qos" in run.scenario.raw.get("metrics", ())
         if "vote_timeout" in run.scenario.raw.get("parameters", {}):
             known.vote_timeout_us = parse_duration(run.scenario.raw["parameters"]["vote_timeout"])
         known.initial_logs = run.scenario.raw.get("parameters", {}).get("logs", {})

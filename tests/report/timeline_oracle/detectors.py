@@ -146,6 +146,9 @@ def mistake(run, line, pairs, count, lasting, times, is_repeated=None):
     rows = check_pairs(pairs, mistakes(run, line)) if pairs else mistakes(run, line)
     assert not is_repeated or len(rows) > len({(row["node"], row["peer"]) for row in rows})
     assert int(count or times or 1) <= len(rows)
+    if run.has_qos_table:
+        assert not lasting
+        return
     lengths = []
     for row in rows:
         ends = run.observed("Trust", node=row["node"], peer=row["peer"])

@@ -9,6 +9,7 @@ class KnownRun:
 
     initial_logs = MappingProxyType({})
     vote_timeout_us = 500_000
+    has_qos_table = False
 
     def __init__(self, events, servers, invocations, now):
         self.events = [event for event in events if event["t"] <= now]
