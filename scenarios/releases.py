@@ -203,6 +203,14 @@ class Release(NamedTuple):
         """
         return self >= (0, 8)
 
+    @property
+    def places_restarted_lists(self) -> bool:
+        """Whether ``watch`` notices that a list was compacted between a reading and a restart.
+
+        Otherwise the field ``raft_log`` shows its entries too early, and ``raft-logs`` stops there.
+        """
+        return self >= (0, 8)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

@@ -37,10 +37,11 @@ def check_watched_logs(run: RunResult, parameters: Mapping[str, Any]) -> Result:
     readings = [one for one in record.readings if one.node not in run.cluster.byzantine]
     if record.commit_doubt:
         readings = [one._replace(commit_index=0) for one in readings]
+    doubt = record.why_stopped or record.commit_doubt or _why_unread(record)
     result = check_logs(
         readings,
         has_commit="commit" in watched and not record.commit_doubt,
-        doubt=record.commit_doubt or _why_unread(record) or _why_misplaced(readings),
+        doubt=doubt or _why_misplaced(readings),
         why_unshared=_why_unshared(run, record),
     )
     if isinstance(result, Violated) and (why := _why_separate(run, readings, result)):

@@ -31,7 +31,7 @@ class Removal(NamedTuple):
         min_term: The lowest term that the node can have had when it removed the entry.
         max_term: The highest such term. It differs if states may have been skipped.
         has_new_snapshot: Whether the log now begins at a later index.
-        is_start_unknown: Whether the log is now empty, and does not show where it begins.
+        is_emptied: Whether a watched log is now empty, as it would be after a snapshot.
     """
 
     entry_term: int
@@ -39,7 +39,7 @@ class Removal(NamedTuple):
     min_term: int
     max_term: int
     has_new_snapshot: bool
-    is_start_unknown: bool
+    is_emptied: bool
 
 
 class RemovalKind(Enum):
@@ -48,9 +48,17 @@ class RemovalKind(Enum):
     UNCOMMITTED = auto()
     COMMITTED = auto()
     BY_DEPOSED_LEADER = auto()
-    BY_SNAPSHOT = auto()
     COMMITTED_OR_BY_DEPOSED_LEADER = auto()
     COMMITTED_OR_BY_SNAPSHOT = auto()
+
+
+def is_prefix_of_leader_log(last_entry_term: int | None, term: int) -> bool:
+    """Return whether a log is known to be a prefix of the log of the leader of ``term``.
+
+    That leader has whatever a node of its term knows to be committed. So the node's commit index
+    applies to such a log even if it is an earlier state, whose entries have been compacted since.
+    """
+    return last_entry_term == term
 
 
 def classify_removal(removal: Removal, commit: Commit | None) -> RemovalKind:
@@ -62,11 +70,10 @@ def classify_removal(removal: Removal, commit: Commit | None) -> RemovalKind:
     # that node's copy. Every leader from the term of the commit on has the entry (§5.4.3).
     if removal.max_term < commit.term:
         return RemovalKind.BY_DEPOSED_LEADER
-    if removal.successor_term is None and removal.is_start_unknown:
+    # InstallSnapshot may discard the whole log (figure 13), and new entries may follow before the
+    # next state is seen. But a node that compacts its log and truncates it ends up the same.
+    if removal.successor_term is None and (removal.is_emptied or removal.has_new_snapshot):
         return RemovalKind.COMMITTED_OR_BY_SNAPSHOT
-    # InstallSnapshot may discard the whole log (figure 13).
-    if removal.successor_term is None and removal.has_new_snapshot:
-        return RemovalKind.BY_SNAPSHOT
     # A deposed leader that lacks the entry is of a later term than the entry. If there is room for
     # one, the node may have obeyed it and then heard of the new term, with no state seen between.
     deposed_term = max(removal.min_term, removal.entry_term + 1, removal.successor_term or 0)

@@ -14,7 +14,13 @@ from typing import NamedTuple
 
 from splitbrain.protocols.api import Log
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.overwrites import Commit, Removal, RemovalKind, classify_removal
+from splitbrain.sim.check.overwrites import (
+    Commit,
+    Removal,
+    RemovalKind,
+    classify_removal,
+    is_prefix_of_leader_log,
+)
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.programs.command.watch import LogEntry
 
@@ -50,14 +56,19 @@ RETENTION = Obligation(
     anomaly=True,
 )
 OBLIGATIONS = (MATCHING, SAFETY, COMPLETENESS, RETENTION)
-_UNREAD_SNAPSHOTS = "not tested: snapshots, and entries that a node commits and compacts at once"
+_UNREAD_SNAPSHOTS = "not tested: snapshots, and entries that are compacted before they are read"
 _COLUMNS, _AGREEING_COLUMNS = 5, 1
 
 
 class Reading(NamedTuple):
     """A node's state between two steps. Indexes count from 1, whatever the program's own do.
 
-    ``is_after_boot`` marks the first reading of an incarnation.
+    Attributes:
+        is_after_boot: Whether this is the first reading of an incarnation.
+        shows_snapshot: Whether the log has a stand-in for a snapshot, and so shows where it begins
+            even if it is empty. Otherwise the start of an empty log is a guess.
+        intact_in_term: A term that the node was seen to reach after its previous reading, while it
+            still had all the entries of that reading, or 0.
     """
 
     at_us: int
@@ -68,6 +79,13 @@ class Reading(NamedTuple):
     term: int
     leads: bool
     is_after_boot: bool = False
+    shows_snapshot: bool = False
+    intact_in_term: int = 0
+
+    @property
+    def shows_start(self) -> bool:
+        """Whether ``log.first`` was read, and not guessed."""
+        return bool(self.log) or self.shows_snapshot
 
 
 class LogRecord:
@@ -78,6 +96,7 @@ class LogRecord:
         unread: The first and the last time of the steps after which a node could not be read, by
             node, if it has not been read since.
         commit_doubt: Why the commit indexes may be misread, or "".
+        why_stopped: Why the readings end before the run does, or "".
         first_election_us: When a node that takes commands first led, or 0.
         submitted: The number of commands.
         last_outcome: How the last call of ``submit`` ended, or "" if none has.
@@ -87,6 +106,7 @@ class LogRecord:
         self.readings: list[Reading] = []
         self.unread: dict[str, tuple[int, int]] = {}
         self.commit_doubt = ""
+        self.why_stopped = ""
         self.first_election_us = 0
         self.submitted = 0
         self.last_outcome = ""
@@ -102,6 +122,27 @@ def first_changed_index(before: Reading | None, now: Reading) -> int:
     if before is None or before.log.first != now.log.first:
         return now.log.first
     return now.log.shared_prefix(before.log) + 1
+
+
+def _lowest_term(before: Reading, now: Reading) -> int:
+    """Return the lowest term in which a node can have removed entries between two readings."""
+    return max(before.term, now.intact_in_term)
+
+
+def find_early_removals(readings: Iterable[Reading]) -> list[tuple[int, str, int]]:
+    """Find the removals that may have happened in an earlier term than the one they were read in.
+
+    Returns:
+        The time of each such reading in µs, its node, and the lowest possible term.
+    """
+    latest: dict[str, Reading] = {}
+    found = []
+    for now in readings:
+        before, latest[now.node] = latest.get(now.node, now), now
+        term = _lowest_term(before, now)
+        if term < now.term and first_changed_index(before, now) <= before.log.last_index:
+            found.append((now.at_us, now.node, term))
+    return found
 
 
 class _Conflict(Exception):
@@ -125,6 +166,7 @@ class _Checker:
         self._holders: dict[tuple[int, int], Reading] = {}  # by an entry's index and term
         self._committers: dict[int, Reading] = {}  # the first to commit each index
         self._last_committed = 0
+        self._last_compacted = 0
         self._leaders: dict[tuple[str, int], Reading] = {}  # the latest, by node and term
         self._emptied: dict[str, _Loss] = {}  # by node, until its log shows where it begins
         self._unclear_loss = ""
@@ -139,9 +181,12 @@ class _Checker:
         before, log = self._latest.get(now.node), now.log
         self._latest[now.node] = now
         self.has_snapshots |= log.first > 1
+        self._last_compacted = max(self._last_compacted, log.first - 1)
         changed = first_changed_index(before, now)
         for index in range(changed, log.last_index + 1):
             self._check_matching(now, index)
+        if before is not None:
+            self._check_compacted_commits(before, now)
         # A committed entry needs a check if it has changed, or if it was not committed before.
         unchecked = changed if before is None else min(changed, before.commit_index + 1)
         commit_index = min(now.commit_index, log.last_index)
@@ -160,63 +205,97 @@ class _Checker:
     def why_unclear(self) -> str:
         """Describe a removal of a committed entry that may or may not be a bug, or return ""."""
         for node, loss in self._emptied.items():
-            self._doubt_emptied_log(loss, self._latest[node])
+            self._doubt_snapshot(loss, self._latest[node])
         return self._unclear_loss
+
+    def _check_compacted_commits(self, before: Reading, now: Reading) -> None:
+        """Check the entries that a node has both committed and dropped since its last reading."""
+        old = before.log
+        if not old or not is_prefix_of_leader_log(old[old.last_index].term, now.term):
+            return
+        first = max(before.commit_index + 1, old.first)
+        for index in range(first, min(now.commit_index, old.last_index) + 1):
+            if entry_at(now.log, index) is None:
+                self._check_safety(now._replace(log=old), index)
 
     def _check_removals(self, before: Reading, now: Reading, changed: int) -> None:
         """Check the entries from ``changed`` on that a node has lost since its previous reading."""
-        if now.node in self._emptied and (now.log or now.is_after_boot):
+        if now.node in self._emptied and (now.shows_start or now.is_after_boot):
             self._resolve_emptied_log(self._emptied.pop(now.node), before, now)
         if now.is_after_boot:
             return
-        # Where an empty log begins is only a guess, so none of its entries counts as compacted.
-        first = max(changed, before.log.first) if now.log else before.log.first
+        # If the log's start is only a guess, none of the entries counts as compacted yet.
+        first = max(changed, before.log.first) if now.shows_start else before.log.first
         for index in range(first, before.log.last_index + 1):
             if entry_at(now.log, index) != before.log[index]:
-                self._check_retention(_Loss(before, now, index), is_start_unknown=not now.log)
+                self._check_retention(_Loss(before, now, index), is_emptied=not now.log)
 
-    def _check_retention(self, loss: _Loss, *, is_start_unknown: bool) -> None:
+    def _check_retention(self, loss: _Loss, *, is_emptied: bool) -> None:
         """Require a good reason for the removal of an entry, if it was committed."""
         before, now, index = loss
-        if (committer := self._committers.get(index)) is None:
-            return
         successor = entry_at(now.log, index)
         removal = Removal(
             entry_term=before.log[index].term,
             successor_term=None if successor is None else successor.term,
-            min_term=before.term,
+            min_term=_lowest_term(before, now),
             max_term=now.term,
             has_new_snapshot=bool(now.log) and now.log.first > before.log.first,
-            is_start_unknown=is_start_unknown,
+            is_emptied=is_emptied,
         )
+        if (committer := self._committers.get(index)) is None:
+            self._doubt_unread_commit(loss, removal)
+            return
         kind = classify_removal(removal, Commit(committer.log[index].term, committer.term))
         if kind is RemovalKind.COMMITTED:
             raise _Conflict(RETENTION, self._describe_loss(loss), index, committer, now)
-        if kind is RemovalKind.COMMITTED_OR_BY_SNAPSHOT:
+        if kind is RemovalKind.COMMITTED_OR_BY_SNAPSHOT and now.shows_start:
+            self._doubt_snapshot(loss, now)
+        elif kind is RemovalKind.COMMITTED_OR_BY_SNAPSHOT:
             self._emptied[now.node] = loss  # the last index is the hardest for a snapshot to cover
         elif kind is RemovalKind.COMMITTED_OR_BY_DEPOSED_LEADER and not self._unclear_loss:
             self._unclear_loss = (
                 f"at {_time_of(now)} {self._describe_loss(loss)}, while it went from term "
-                f"{before.term} to {now.term}; either that is a bug, or it first obeyed a leader "
-                f"of a term before {committer.term}"
+                f"{removal.min_term} to {now.term}; either that is a bug, or it first obeyed a "
+                f"leader of a term before {committer.term}"
+            )
+
+    def _doubt_unread_commit(self, loss: _Loss, removal: Removal) -> None:
+        """Note a removal at an index whose committed entry went into a snapshot unread."""
+        if loss.log_index > self._last_compacted or self._unclear_loss:
+            return
+        worst_case = Commit(removal.entry_term, removal.entry_term)
+        if classify_removal(removal, worst_case) is RemovalKind.COMMITTED:
+            self._unclear_loss = (
+                f"at {_time_of(loss.after)} {loss.after.node} removed the entry at index "
+                f"{loss.log_index}, which another node had compacted before it could be read; "
+                "either the two entries differed, or a committed one was removed, which is a bug"
             )
 
     def _resolve_emptied_log(self, loss: _Loss, last_empty: Reading, now: Reading) -> None:
         """Tell a snapshot from a truncation by where a log that was emptied begins afterwards."""
         if now.is_after_boot:
-            self._doubt_emptied_log(loss, last_empty)
+            self._doubt_snapshot(loss, last_empty)
         elif now.log.first == 1:  # it has no snapshot at all
-            self._check_retention(loss, is_start_unknown=False)
-        elif now.log.first <= loss.before.log.first:  # it may have installed its snapshot again
-            self._doubt_emptied_log(loss, now)
+            self._check_retention(loss, is_emptied=False)
+        else:
+            self._doubt_snapshot(loss, now)
 
-    def _doubt_emptied_log(self, loss: _Loss, later: Reading) -> None:
+    def _doubt_snapshot(self, loss: _Loss, later: Reading) -> None:
         """Note that a loss is unclear, unless a later reading's snapshot seems to cover it."""
-        covered = later.log.first - 1 if later.log else max(later.log.first - 1, later.commit_index)
-        if covered < loss.log_index and not self._unclear_loss:
-            self._unclear_loss = (
-                f"at {_time_of(loss.after)} {self._describe_loss(loss)}, and its log became empty; "
-                "either it installed a snapshot, or it truncated committed entries, which is a bug"
+        covered = later.log.first - 1
+        if not later.shows_start:
+            covered = max(covered, later.commit_index)
+        if covered >= loss.log_index or self._unclear_loss:
+            return
+        log = loss.after.log
+        change = f"then began at index {log.first}" if log else "became empty"
+        self._unclear_loss = (
+            f"at {_time_of(loss.after)} {self._describe_loss(loss)}, and its log {change}; either "
+            "it installed a snapshot, or it truncated committed entries, which is a bug"
+        )
+        if not later.shows_start:
+            self._unclear_loss += (
+                ". An empty log cannot show which; if the program takes no snapshots, it is the bug"
             )
 
     def _describe_loss(self, loss: _Loss) -> str:

@@ -27,14 +27,15 @@ from splitbrain.scenarios.process.watch.feeds import Evaluate, Feed, UnusableVal
 from splitbrain.sim.check.watched_logs import LogRecord, Reading, entry_at, first_changed_index
 from splitbrain.sim.programs.command.watch import LogEntry
 from splitbrain.sim.programs.host.host import Host
-from splitbrain.sim.programs.lifecycle import Checkpoint
+from splitbrain.sim.programs.lifecycle import Checkpoint, HostModel
 from splitbrain.sim.units import format_seconds
 
 _AUDITED_ENTRIES = 8
 _LOST_FRONT = (
-    "lost its first entries, either to a snapshot or to a bug that removes committed entries. To "
-    "tell which, write dict(enumerate(LOG, FIRST)), where FIRST is the index of LOG[0], such as "
-    "snapshot_index + 1, or 1 if the program takes no snapshots"
+    "lost its first entries, either to a snapshot or to a bug that removes committed entries. "
+    "Write dict(enumerate(LOG, FIRST)), where FIRST is the index of LOG[0], such as "
+    "snapshot_index + 1, or 1 if the program takes no snapshots. That tells the two apart once the "
+    "log has an entry again; a log that stays empty cannot show which it was"
 )
 
 
@@ -50,6 +51,11 @@ class _State(NamedTuple):
     is_dict: bool
     first_key: int | None
     commit: int | None
+
+    def extends(self, earlier: _State) -> bool:
+        """Return whether this log has all the entries of an earlier one, in the same places."""
+        kept = self.entries[: len(earlier.entries)]
+        return self.first_key == earlier.first_key and kept == earlier.entries
 
 
 class _Numbering:
@@ -87,6 +93,8 @@ class RaftLog(Feed):
         self._last: object = None
         self._peeked: _State | None = None
         self._before: Reading | None = None  # the previous reading of this incarnation
+        self._before_state: _State | None = None
+        self._peeked_term = self._intact_in_term = 0
 
     def show_previous_log(self) -> None:
         """Show the log from before a crash until it is read again, so that a loss stands out."""
@@ -98,6 +106,7 @@ class RaftLog(Feed):
         now_us, unread = self._host.cluster.now, self._record.unread
         since_us, _ = unread.get(self._host.node.id, (now_us, 0))
         unread[self._host.node.id] = since_us, now_us
+        self._note_new_term(peek)
         # The numbering is learned from an empty log, but busy threads may delay the first reading
         # until there are entries. So keep the first leader's state from just before its election,
         # which is fully initialized and still has no entries.
@@ -108,6 +117,19 @@ class RaftLog(Feed):
             numbering.has_led, numbering.before_election = True, self._peeked
         elif isinstance(state := peek(), _State):
             self._peeked = state
+
+    def _note_new_term(self, peek: Callable[[], object]) -> None:
+        """Note if the node has reached a new term with the entries of its last reading intact.
+
+        A node typically stores a new term before it changes its log. That it has the term does not
+        suffice, because it may have removed entries for a deposed leader earlier, also unread.
+        """
+        before, old, term = self._before, self._before_state, self._host.process.term
+        if before is None or old is None or term <= max(before.term, self._peeked_term):
+            return
+        self._peeked_term = term
+        if isinstance(state := peek(), _State) and state.extends(old):
+            self._intact_in_term = term
 
     def read(self, evaluate: Evaluate) -> _State | None:
         """Return the entries and the commit index."""
@@ -159,15 +181,23 @@ class RaftLog(Feed):
         if self._next_audit >= self._settled:
             self._next_audit = 0
         leads = process.role == "leader"
-        current = state, process.term, leads
-        if current == self._last or numbering.is_lost:
+        if numbering.is_lost:
+            return
+        at_us, event = host.cluster.now, host.node.step_cause
+        current = state, process.term if leads else None
+        if (before := self._before) and current == self._last:
+            if process.term != before.term:  # nothing else is new, so the log is not read anew
+                same = before._replace(is_after_boot=False, intact_in_term=0)
+                self._add(same._replace(at_us=at_us, event=event, term=process.term))
             return
         if numbering.placeholders is None:
             self._learn_numbering(numbering.before_election or state)
         commit = 0 if state.commit is None else max(0, state.commit - numbering.no_commit)
         log = self._standardize(state, commit)
         is_by_position = not (state.is_dict or numbering.believes_indexes)
-        if is_by_position and self._has_lost_front(state, log, commit):
+        if is_by_position and (
+            self._has_lost_front(log, commit) or self._notice_unread_compaction(state, log)
+        ):
             indexed = (one.own_index is not None for one in state.entries if one.marks)
             if numbering.base is None or not all(indexed):
                 numbering.is_lost = True
@@ -176,18 +206,40 @@ class RaftLog(Feed):
             log = self._standardize(state, commit)
         # Without an entry, nothing shows how much a snapshot covers.
         is_placed = bool(log) or not numbering.may_compact
-        position = host.cluster.now, host.node.id, host.node.step_cause
-        is_after_boot = self._before is None
-        now = Reading(*position, log, commit, process.term, leads and is_placed, is_after_boot)
+        now = Reading(
+            at_us,
+            host.node.id,
+            event,
+            log,
+            commit,
+            process.term,
+            leads and is_placed,
+            is_after_boot=self._before is None,
+            shows_snapshot=self._shows_snapshot(state, log),
+            intact_in_term=self._intact_in_term,
+        )
         self._check_interpretation(now)
-        self._record.readings.append(now)
-        self._last = current
+        self._add(now)
+        self._last, self._before_state = current, state
         stable = log.last_index if state.commit is None else min(commit, log.last_index)
         self._settled = max(0, stable - log.first - _AUDITED_ENTRIES)
-        self._before = numbering.latest[now.node] = now
         process.raft_log = log
         if "commit" in process._watched:
             process.commit_index = commit
+
+    def _add(self, now: Reading) -> None:
+        if not self._record.why_stopped:
+            self._record.readings.append(now)
+        self._before = self._numbering.latest[now.node] = now
+        self._intact_in_term = 0
+
+    def _shows_snapshot(self, state: _State, log: Log[LogEntry]) -> bool:
+        """Return whether a log begins with a stand-in for a snapshot, whose index is known."""
+        # A placeholder before index 1 shows nothing, because a program may keep it for ever.
+        if log.first == 1 or len(state.entries) == len(log):
+            return False
+        has_index = state.is_dict or state.entries[-1].own_index is not None
+        return has_index and self._numbering.base is not None
 
     def _learn_numbering(self, state: _State) -> None:
         numbering, commit = self._numbering, state.commit or 0
@@ -247,14 +299,11 @@ class RaftLog(Feed):
                 raise UnusableValue(f"{what}; {entries.PAIRS}")
         return LogEntry(parsed.term, " ".join(f"cmd{mark}x" for mark in parsed.marks))
 
-    def _has_lost_front(self, state: _State, log: Log[LogEntry], commit: int) -> bool:
+    def _has_lost_front(self, log: Log[LogEntry], commit: int) -> bool:
         """Return whether a list may have been compacted since this node's previous reading."""
         numbering = self._numbering
         if (before := numbering.latest.get(self._host.node.id)) is None:
             return False
-        # A node may have got entries, compacted them and crashed, all since its previous reading.
-        if before is not self._before and self._begins_with_later_entries(state, log):
-            return True
         old = before.log
         index = log.shared_prefix(old) + 1
         if index > old.last_index or any(entry.command for entry in old[:index]):
@@ -273,6 +322,25 @@ class RaftLog(Feed):
             one.commit_index >= index and entry_at(one.log, index) == old[index] for one in others
         )
         return is_committed or commit >= index or "commit" not in self._host.process._watched
+
+    def _notice_unread_compaction(self, state: _State, log: Log[LogEntry]) -> bool:
+        """Return whether a node got entries, compacted them and crashed, since its last reading.
+
+        A run of an earlier release must keep its events, so there the check is stopped instead.
+        """
+        host, record = self._host, self._record
+        has_restarted = self._before is None and host.node.id in self._numbering.latest
+        if not (has_restarted and self._begins_with_later_entries(state, log)):
+            return False
+        if host.cluster.get_or_create_shared_state(HostModel).places_restarted_lists:
+            return True
+        if not record.why_stopped:
+            record.why_stopped = (
+                f"at {format_seconds(host.cluster.now)} {host.node.id} restarted with a list that "
+                "lacks its first entries, which the release of this run cannot follow; run the "
+                "scenario without the key `release`"
+            )
+        return False
 
     def _begins_with_later_entries(self, state: _State, log: Log[LogEntry]) -> bool:
         """Return whether a list's first command is new at its place, and belongs at a later one."""

@@ -9,6 +9,8 @@ from collections import Counter
 from dataclasses import dataclass, field
 from random import Random
 
+import pytest
+
 from splitbrain.protocols.api import Log
 from splitbrain.report.run_timeline.states import read_states
 from splitbrain.sim.check.watched_logs import Reading, check_logs
@@ -44,11 +46,12 @@ class Append:
 class Model:
     """Raft with atomic elections, and messages that arrive late, twice or never.
 
-    If it ``truncates``, a follower cuts its log after the entries of every message.
+    If it ``truncates``, a follower cuts its log after the entries of every message. If it
+    ``compacts_at_once``, a node compacts its committed entries in the step that commits them.
     """
 
-    def __init__(self, truncates=False):
-        self.truncates = truncates
+    def __init__(self, truncates=False, compacts_at_once=False):
+        self.truncates, self.compacts_at_once = truncates, compacts_at_once
         self.servers = {node: Server() for node in NODES}
         self.commit_terms = {}  # by (index, entry)
         self.readings, self.sources = [], []
@@ -56,9 +59,11 @@ class Model:
 
     def read(self, node, src=None, is_after_boot=False):
         server, time = self.servers[node], len(self.readings) + 1
+        if self.compacts_at_once:
+            server.snapshot = max(server.snapshot, min(server.commit, len(server.log)))
         log = Log(server.log[server.snapshot :], first=server.snapshot + 1)
         state = log, server.commit, server.term, server.leads, is_after_boot
-        self.readings.append(Reading(time, node, time, *state))
+        self.readings.append(Reading(time, node, time, *state, shows_snapshot=log.first > 1))
         self.sources.append(src)
 
     def elect(self, node, voters):
@@ -150,8 +155,8 @@ def play_figure_8(model):
     return late
 
 
-def random_run(seed, truncates):
-    rng, model = Random(seed), Model(truncates)
+def random_run(seed, truncates, compacts_at_once=False):
+    rng, model = Random(seed), Model(truncates, compacts_at_once)
     messages = [play_figure_8(model)] if seed % 2 else []
     for _ in range(120):
         node, action = rng.choice(NODES), rng.random()
@@ -209,17 +214,52 @@ def test_correct_raft_removes_no_entry_that_it_must_keep():
     assert len(situations) == 4 and min(situations.values()) > 3, situations
 
 
-def test_correct_raft_is_not_violated_if_readings_are_skipped():
+@pytest.mark.parametrize("compacts_at_once", [False, True])
+def test_correct_raft_is_not_violated_if_readings_are_skipped(compacts_at_once):
     for seed in range(100):
-        rng, readings = Random(seed), random_run(seed, truncates=False).readings
+        rng, readings = Random(seed), random_run(seed, False, compacts_at_once).readings
         taken = [one for one in readings if one.is_after_boot or rng.random() < 0.5]
         assert check_logs(taken, has_commit=True) != "violated", seed
 
 
-def test_check_and_timeline_find_the_first_illegal_removal():
+def test_correct_raft_that_commits_and_compacts_in_one_step_holds():
+    for seed in range(60):
+        model = random_run(seed, truncates=False, compacts_at_once=True)
+        result = check_logs(model.readings, has_commit=True)
+        assert not model.illegal_times and not committed_overwrite_times(model), seed
+        assert result == "ok" or result.vacuous, (seed, result.why)
+
+
+@pytest.mark.parametrize("compacts_at_once", [False, True])
+def test_illegal_removal_never_holds_if_readings_before_it_are_skipped(compacts_at_once):
+    cuts = 0
+    for seed in range(150):
+        rng, model = Random(seed), random_run(seed, True, compacts_at_once)
+        if not model.illegal_times:
+            continue
+        # The node cuts its log, and may compact it in the same step.
+        *earlier, cut = model.readings[: model.illegal_times[0]]
+        snapshot = rng.randint(cut.log.first - 1, min(cut.commit_index, cut.log.last_index))
+        cut = cut._replace(log=cut.log.discard(snapshot), shows_snapshot=snapshot > 0)
+        # Others may be busy, but each shows its last state.
+        last = {one.node: one for one in earlier}
+        taken = [
+            one
+            for one in earlier
+            if one is last[one.node] or one.is_after_boot or rng.random() < 0.5
+        ]
+        for readings in (earlier, taken):
+            if max(one.commit_index for one in readings) > cut.log.last_index:
+                assert check_logs([*readings, cut], has_commit=True) != "ok", seed
+                cuts += 1
+    assert cuts > 20
+
+
+@pytest.mark.parametrize("compacts_at_once", [False, True])
+def test_check_and_timeline_find_the_first_illegal_removal(compacts_at_once):
     outcomes = Counter()
     for seed in range(150):
-        model = random_run(seed, truncates=True)
+        model = random_run(seed, True, compacts_at_once)
         result, marked = (
             check_logs(model.readings, has_commit=True),
             committed_overwrite_times(model),
@@ -230,7 +270,8 @@ def test_check_and_timeline_find_the_first_illegal_removal():
             assert not marked, seed
             assert bool(model.illegal_times) == (result == "unknown" and result.rule == RULE), seed
         outcomes[result.verdict] += 1
-    assert outcomes["violated"] > 30 and outcomes["ok"] > 10, outcomes
+    # A follower that compacts at once has fewer committed entries to lose.
+    assert outcomes["violated"] > (10 if compacts_at_once else 30) and outcomes["ok"] > 10, outcomes
 
 
 def test_late_message_of_a_deposed_leader_may_remove_a_committed_entry():
@@ -251,7 +292,7 @@ def test_removal_is_unclear_if_the_node_reached_the_term_of_the_commit_unread():
     assert committed_overwrite_times(model) == []
 
 
-def test_snapshot_may_discard_committed_entries_beyond_its_own():
+def test_loss_of_committed_entries_beyond_a_new_snapshot_is_unclear():
     entries = [LogEntry(1, f"cmd{number}x") for number in (1, 2, 3)]
     readings = [
         Reading(1, "n1", 1, Log(entries), 3, 1, leads=True),
@@ -259,6 +300,19 @@ def test_snapshot_may_discard_committed_entries_beyond_its_own():
         Reading(3, "n2", 3, Log(first=2), 1, 1, leads=False),
         Reading(4, "n2", 4, Log(entries[1:2], first=2), 1, 1, leads=False),
     ]
-    assert check_logs(readings, has_commit=True) == "ok"
-    assert check_logs([*readings[:2], readings[3]], has_commit=True) == "ok"
-    assert check_logs(readings[:3], has_commit=True) == "unknown"
+    for taken in (readings, [*readings[:2], readings[3]], readings[:3]):
+        result = check_logs(taken, has_commit=True)
+        assert result == "unknown" and "installed a snapshot, or it truncated" in result.why
+
+
+def test_removal_is_unclear_if_the_committed_entry_was_compacted_unread():
+    entries = [LogEntry(1, f"cmd{number}x") for number in (1, 2)]
+    readings = [
+        Reading(1, "n1", 1, Log(entries[:1]), 1, 1, leads=True),
+        Reading(2, "n2", 2, Log(entries), 1, 1, leads=False),
+        Reading(3, "n1", 3, Log(first=3), 2, 1, leads=True),
+        Reading(4, "n2", 4, Log(entries[:1]), 1, 1, leads=False),
+    ]
+    assert check_logs(readings[:3], has_commit=True) == "ok"
+    result = check_logs(readings, has_commit=True)
+    assert result == "unknown" and "compacted before it could be read" in result.why

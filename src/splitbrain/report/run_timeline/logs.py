@@ -30,11 +30,18 @@ _FAR_BEHIND = 10
 
 
 def overwrite_facts(record: RunRecord) -> Iterator[Fact]:
-    """Yield each step in which a node removed entries that conflict with the sender's."""
+    """Yield each step in which a node removed entries that conflict with the sender's.
+
+    A watched node may also remove committed entries of its own accord.
+    """
     steps = group_by(record.states.overwrites, lambda one: (one.at_us, one.node, one.by))
     for (at, node, by), lost in steps.items():
         key = by, *((one.log_index, one.term) for one in lost)
-        yield Fact(at, "overwrite", _describe_overwrites, (node,), key=key, data=lost)
+        if by == node:
+            text = f"{node} removes {_name_entries(lost)} from its own log (committed)"
+            yield Fact(at, "overwrite", joined, (node,), text, key)
+        else:
+            yield Fact(at, "overwrite", _describe_overwrites, (node,), key=key, data=lost)
     # The paper's figure 8: why an entry on a majority could be overwritten.
     uncommitted = (one for one in record.states.overwrites if one.is_committed is False)
     entries = {(record.group_of[one.node], one.log_index, one.term): None for one in uncommitted}
@@ -62,13 +69,17 @@ def _describe_overwrites(facts: Sequence[Fact]) -> str:
     if len({fact.key for fact in facts}) > 1:
         return counted
     first, last = facts[0].data[0], facts[0].data[-1]
-    which = f"entry {first.log_index}"
-    if last != first:
-        which = f"entries {first.log_index}–{last.log_index}"
     if fates == {False} and 2 * last.copies > last.servers:
         note = f" (uncommitted, but on {last.copies} of {last.servers} nodes)"
-    terms = format_terms([one.term for one in lost])
-    return first_fitting(f"{first.by} overwrites {which} of {terms} at {where}{note}", counted)
+    which = _name_entries(facts[0].data)
+    return first_fitting(f"{first.by} overwrites {which} at {where}{note}", counted)
+
+
+def _name_entries(lost: Sequence[Overwrite]) -> str:
+    """Name the entries that one step removed, by their indexes and terms."""
+    first, last = lost[0].log_index, lost[-1].log_index
+    which = f"entry {first}" if first == last else f"entries {first}–{last}"
+    return f"{which} of {format_terms([one.term for one in lost])}"
 
 
 def format_terms(terms: Sequence[int]) -> str:

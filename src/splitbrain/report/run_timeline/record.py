@@ -29,6 +29,7 @@ from splitbrain.sim import reasons
 from splitbrain.sim.check.observation_kinds import is_routine
 from splitbrain.sim.check.run_facts import RunFacts
 from splitbrain.sim.check.stream import NODE_EVENTS, NodeEvent
+from splitbrain.sim.check.watched_logs import LogRecord, find_early_removals
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.cluster.twins import SUFFIX
 from splitbrain.sim.faults.faults import Disk
@@ -66,6 +67,8 @@ class Untraced(msgspec.Struct, omit_defaults=True):
         operations: The operations that waited for a stopped node or a disk, which the trace omits
             or misdates, as (id, node, call, invoked, completed, outcome, value).
         failed_writes: The indexes of the full disks that gave a program the error ``ENOSPC``.
+        early_removals: The removals from watched logs that may have preceded a change of the
+            node's term, as (time of the reading in µs, node, lowest possible term).
     """
 
     startup_us: int = 0
@@ -77,6 +80,7 @@ class Untraced(msgspec.Struct, omit_defaults=True):
     lost_steps: list[int] | None = None
     operations: list[tuple[int, str, Any, int, int | None, Any, Any]] = []
     failed_writes: list[int] = []
+    early_removals: list[tuple[int, str, int]] = []
 
 
 @dataclass
@@ -174,7 +178,9 @@ class RunRecord:
         if States not in self.known:
             groups = {node: n for node, n in self.group_of.items() if node not in self.byzantine}
             events = islice(self.lines(), 1, None)
-            self.known[States] = read_states(events, groups, self.initial_states, self.undone_steps)
+            self.known[States] = read_states(
+                events, groups, self.initial_states, self.undone_steps, self.untraced.early_removals
+            )
         states: States = self.known[States]
         return states
 
@@ -261,6 +267,9 @@ def _collect_untraced(run: RunResult) -> Untraced:
     found.failed_writes = [usage.index for usage in run.usage if usage.has_failed_write]
     if cluster.recorder is None:
         return found
+    if "log" in run.scenario.kinds.watched:
+        readings = cluster.get_or_create_shared_state(LogRecord).readings
+        found.early_removals = find_early_removals(readings)
     stopped = {name for name, node in cluster.nodes.items() if node.disk is not None}
     if stopped:
         found.lost_steps = sorted({run.observations[number][3] for number in run.unstored})

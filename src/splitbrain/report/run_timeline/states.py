@@ -11,7 +11,13 @@ from typing import Any, NamedTuple, TypedDict
 import msgspec
 
 from splitbrain.sim.check.elections import TERM_FIELDS
-from splitbrain.sim.check.overwrites import Commit, Removal, RemovalKind, classify_removal
+from splitbrain.sim.check.overwrites import (
+    Commit,
+    Removal,
+    RemovalKind,
+    classify_removal,
+    is_prefix_of_leader_log,
+)
 from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.sim.trace.query import value_type_name
 from splitbrain.sim.trace.replay import UP_AFTER, StateReplay
@@ -36,7 +42,7 @@ class RoleChange(NamedTuple):
 
 
 class Overwrite(NamedTuple):
-    """A log entry that ``node`` removed on a message from ``by``.
+    """A log entry that ``node`` removed on a message from ``by``, or by itself if that is it.
 
     ``is_committed`` is True if the entry was committed and the node had to keep it, and False if it
     was not committed. It is None if the trace does not tell, or if the node had a reason to remove
@@ -123,16 +129,19 @@ def read_states(
     groups: Mapping[str, int],
     initial: Callable[[], Mapping[str, Any]],
     undone_steps: Callable[[], Container[int]] = tuple,
+    early_removals: Iterable[tuple[int, str, int]] = (),
 ) -> States:
     """Read the events' lines. ``groups`` gives the group of each node that is to be followed.
 
     The roles and the overwrites leave out the ``undone_steps``, which a crash rolled back.
+    ``early_removals`` is the result of `find_early_removals`, and is needed because a trace does
+    not show after which steps a watched log was read.
     """
     reader = None
     for step in _read_steps(lines):
         if step.node is not None and step.node in groups:
             if step.delta and reader is None:  # most protocols have none of the fields
-                reader = _Reader(groups, initial(), undone_steps())
+                reader = _Reader(groups, initial(), undone_steps(), early_removals)
             if reader and (step.delta or step.kind in UP_AFTER):
                 reader.add(step.node, step)
     return reader.states if reader else States()
@@ -177,10 +186,15 @@ def _log_terms(replay: StateReplay, node: str) -> dict[int, int]:
 
 class _Reader:
     def __init__(
-        self, groups: Mapping[str, int], initial: Mapping[str, Any], undone_steps: Container[int]
+        self,
+        groups: Mapping[str, int],
+        initial: Mapping[str, Any],
+        undone_steps: Container[int],
+        early_removals: Iterable[tuple[int, str, int]],
     ) -> None:
         self.states = States()
         self._undone_steps = undone_steps
+        self._lowest_terms = {(at_us, node): term for at_us, node, term in early_removals}
         self._groups, self._initial, self._replay = groups, initial, _new_replay(initial)
         self._watched = _watched_nodes(initial)
         self._leaders: dict[tuple[int, int], str] = {}  # by group and term
@@ -196,9 +210,11 @@ class _Reader:
         last_before = None
         cause = step.kind, step.src
         if node in self._watched and step.delta and "log" in step.delta:
+            self._note_compacted_commits(node, step.delta)
             step = self._as_message_from_leader(node, step, step.delta)
+            self._note_own_removal(node, step)
         if step.delta and "log" in step.delta and step.kind == "message":
-            self._replace_entries(node, step, step.delta["log"])
+            self.states.overwrites += self._find_overwrites(node, step, step.delta["log"])
             last_before = self._last_entry(node)
         if node in self._watched and step.kind in UP_AFTER:
             self._unread.add(node)
@@ -227,9 +243,9 @@ class _Reader:
             if self._initial.get(node, {}).get("fields", {}).get("commit_index") == -1:
                 index += 1  # reports count from 1
             if index != self._commits.get(node, 0):
+                self._note_committed(node, index, _term_of(fields))
                 self._commits[node] = index
                 self.states.commits.append((step.t, node, index))
-                self._note_committed(node, index)
 
     def _as_message_from_leader(self, node: str, step: _Step, delta: _Delta) -> _Step:
         """Attribute a change of a watched log's end to the leader of the node's term.
@@ -251,13 +267,29 @@ class _Reader:
         first, entries = _entries_of(self._replay.fields(node).get("log"))
         return bool(first == change["~first"] < change["~from"] < first + len(entries))
 
-    def _note_committed(self, node: str, index: int) -> None:
+    def _note_own_removal(self, node: str, step: _Step) -> None:
+        """Note the committed entries that a watched node removes with no leader to tell it to."""
+        if step.kind == "" and step.delta:
+            own_step = msgspec.structs.replace(step, src=node)
+            removed = self._find_overwrites(node, own_step, step.delta["log"])
+            self.states.overwrites += [one for one in removed if one.is_committed]
+
+    def _note_compacted_commits(self, node: str, delta: _Delta) -> None:
+        """Apply a step's commit index to a watched log, before the step may compact that log."""
+        term = delta.get("term", _term_of(self._replay.fields(node)))
+        _, last_entry_term = self._last_entry(node)
+        if "commit_index" in delta and is_prefix_of_leader_log(last_entry_term, term):
+            self._note_committed(node, delta["commit_index"], term)
+
+    def _note_committed(self, node: str, index: int, term: int) -> None:
+        """Note the entries between a node's previous commit index and ``index``."""
         group = self._groups[node]
-        fields = self._replay.fields(node)
-        first, entries = _entries_of(fields.get("log"))
-        for at in range(max(first, self._highest[group] + 1), min(index + 1, first + len(entries))):
-            if (entry_term := self._term_at(node, at)) is not None:
-                self._committed[group][at] = Commit(entry_term, _term_of(fields))
+        committed = self._committed[group]
+        first, entries = _entries_of(self._replay.fields(node).get("log"))
+        start = max(first, self._commits.get(node, 0) + 1)
+        for at in range(start, min(index + 1, first + len(entries))):
+            if at not in committed and (entry_term := self._term_at(node, at)) is not None:
+                committed[at] = Commit(entry_term, term)
         self._highest[group] = max(self._highest[group], index)
 
     def _last_entry(self, node: str) -> tuple[int, int | None]:
@@ -279,8 +311,8 @@ class _Reader:
         is_known = 0 <= index - first < len(entries) and node not in self._sliced
         return _entry_term(entries[index - first]) if is_known else None
 
-    def _replace_entries(self, node: str, step: _Step, change: Any) -> None:
-        """Note the entries that a change to the log removes. Call this before applying it."""
+    def _find_overwrites(self, node: str, step: _Step, change: Any) -> list[Overwrite]:
+        """Return the entries that a change to the log removes. Call this before applying it."""
         first, entries = _entries_of(self._replay.fields(node).get("log"))
         if isinstance(change, dict) and "~from" in change:
             start, new, kept_from = change["~from"], change["~entries"], change["~first"]
@@ -288,7 +320,7 @@ class _Reader:
             start, new = _entries_of(change)
             kept_from = start
             if new[: len(entries)] == entries and start == first:
-                return
+                return []
         lost = []  # of each removed entry: its index, its term, and the entry now in its place
         for index in range(max(start, first, kept_from), first + len(entries)):
             term = _entry_term(entries[index - first])
@@ -302,28 +334,32 @@ class _Reader:
             self._sliced.add(node)
             self.states.has_sliced_logs = True
         if not lost or node in self._sliced or step.src is None:
-            return
+            return []
         if step.id in self._undone_steps and node not in self._watched:
-            return
+            return []
         group = self._groups[node]
         servers = [other for other, own in self._groups.items() if own == group]
         fields, is_watched = self._replay.fields(node), node in self._watched
         new_term = _term_of({**fields, **(step.delta or {})})
+        min_term = new_term
+        if is_watched:  # a script may handle several messages between two readings
+            min_term = self._lowest_terms.get((step.t, node), _term_of(fields))
+        overwrites = []
         for index, term, successor in lost:
             removal = Removal(
                 entry_term=term,
                 successor_term=_entry_term(successor),
-                # A script may handle several messages between two readings.
-                min_term=_term_of(fields) if is_watched else new_term,
+                min_term=min_term,
                 max_term=new_term,
                 has_new_snapshot=kept_from > first,
-                is_start_unknown=is_watched and not new and start <= kept_from,
+                is_emptied=is_watched and not new and start <= kept_from,
             )
             is_committed = self._is_committed(node, index, removal)
             copies = sum(self._term_at(other, index) == term for other in servers)
-            self.states.overwrites.append(
+            overwrites.append(
                 Overwrite(step.t, node, step.src, index, term, is_committed, copies, len(servers))
             )
+        return overwrites
 
     def _is_committed(self, node: str, index: int, removal: Removal) -> bool | None:
         """Return the value of `Overwrite.is_committed`."""

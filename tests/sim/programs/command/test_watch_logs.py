@@ -238,6 +238,71 @@ def test_follower_must_keep_a_committed_entry_once_it_has_heard_of_the_term(proj
     assert run.verdict.rule == "committed-entries-stay"
 
 
+def overwrite_lines(run):
+    traced = run_scenario(run.scenario, run.seed)
+    return [one.text for one in traced.timeline.entries if one.kind == "overwrite"]
+
+
+FOUR_ENTRIES = "log |= {n: (1, f'cmd{n}x') for n in (1, 2, 3, 4)}"
+DICT_START = START.replace("[]", "{}")
+
+
+def test_entry_that_the_leader_commits_and_compacts_in_one_step_must_stay(project):
+    steps = FOUR_ENTRIES, "if me == 0: log, commit = {}, 4", "if me == 1: del log[4]"
+    run = scripted(project, *steps, start=DICT_START)
+    assert run.verdict == "violated" and run.verdict.rule == "committed-entries-stay"
+    assert overwrite_lines(run) == ["n1 overwrites entry 4 of term 1 at n2 (committed)"]
+
+
+def test_truncation_in_the_step_of_a_compaction_is_inconclusive(project):
+    steps = FOUR_ENTRIES, "commit = 4", "if me == 1: del log[1], log[4]"
+    run = scripted(project, *steps, start=DICT_START)
+    test_watch.assert_unknown(run, "n2 removed the entry at index 4", "then began at index 2")
+
+
+def test_truncation_back_to_a_stand_in_is_not_covered_by_the_commit_index(project):
+    compact = "commit = 4\ndel log[1]\nlog[2] = (1, None)"
+    steps = FOUR_ENTRIES, compact, "if me == 1: del log[3], log[4]", "log = {4: (1, None)}"
+    run = scripted(project, *steps, start=DICT_START)
+    test_watch.assert_unknown(run, "n2 removed the entry at index 3", "installed a snapshot")
+
+
+@pytest.mark.parametrize("stores_term_first", [True, False])
+def test_check_and_timeline_agree_on_a_removal_between_fsyncs(project, stores_term_first):
+    start = (
+        START + "def store(): f = open('f', 'w'); f.write('x'); f.flush(); os.fsync(f.fileno())\n"
+    )
+    append = "log += [(1, 'cmd1x'), (1, 'cmd2x')]\nrole = 'follower'"
+    commit = "if me == 0: role, term, commit = 'leader', 3, 2"
+    # The other order is that of a node that obeys the deposed leader of term 2.
+    unread = "term = 3; store(); log.pop()"
+    if not stores_term_first:
+        unread = "term = 2; log.pop(); store(); term = 3; store()"
+    steps = append, commit, f"if me == 1: {unread}"
+    run = scripted(project, *steps, start=start, disk={"sync": "10ms"})
+    assert run.verdict.rule == "committed-entries-stay"
+    assert run.verdict == ("violated" if stores_term_first else "unknown")
+    (line,) = overwrite_lines(run)
+    assert line.endswith("(committed)") == stores_term_first
+
+
+def test_advice_for_an_emptied_list_says_when_it_helps(project):
+    append = "log += [(1, 'cmd1x'), (1, 'cmd2x')]\ncommit = 1 if me else 2"
+    steps, refill = [append, "if me == 1: log.clear()"], "if me == 1: log.append((1, 'cmd1x'))"
+    test_watch.assert_unknown(scripted(project, *steps), "once the log has an entry again")
+    advised = VARIABLES | {"log": "dict(enumerate(log, 1))"}
+    assert scripted(project, *steps, refill, watch=advised).verdict == "violated"
+    still_empty = scripted(project, *steps, watch=advised)
+    test_watch.assert_unknown(still_empty, "if the program takes no snapshots, it is the bug")
+
+
+def test_timeline_shows_a_leader_that_cuts_its_own_committed_entries(project):
+    steps = FOUR_ENTRIES, "commit = 3", "if me == 0: del log[2], log[3], log[4]"
+    run = scripted(project, *steps, start=DICT_START)
+    assert run.verdict == "violated"
+    assert overwrite_lines(run) == ["n1 removes entries 2–3 of term 1 from its own log (committed)"]
+
+
 def test_entry_that_a_restart_loses_was_not_removed(project):
     append = "log += [(1, 'cmd1x'), (1, 'cmd2x')]\ncommit = 0 if me else 2"
     faults = [{"at": "500ms", "for": "100ms", "crash": "n3"}]
@@ -252,6 +317,11 @@ def test_list_that_was_compacted_unread_before_a_restart_is_not_misplaced(projec
     faults = [{"at": "500ms", "for": "100ms", "crash": "n3"}]
     run = scripted(project, *steps, start=start, faults=faults, parameters={"crash": "kill"})
     assert run.verdict != "violated" and run.attached["raft-logs"].readings[-1].log.first == 2
+    # Release 0.7 showed the entry at index 1. Its runs keep that, but not its wrong verdict.
+    fields = {"faults": faults, "parameters": {"crash": "kill"}, "release": "0.7"}
+    old_run = scripted(project, *steps, start=start, **fields)
+    assert old_run.cluster.nodes["n3"].process.raft_log.first == 1
+    test_watch.assert_unknown(old_run, "n3 restarted with a list that lacks its first entries")
 
 
 def test_commit_index_may_run_ahead_of_an_empty_dict(project):
