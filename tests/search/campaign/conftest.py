@@ -33,7 +33,7 @@ seeds: [1, 2, 3]
 """
 
 
-FIRST_BAD = 175  # the first seed of TINY that is violated
+FIRST_BAD = 175  # a violated seed of TINY; the sixty before it pass
 
 
 @pytest.fixture
