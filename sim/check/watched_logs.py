@@ -260,8 +260,13 @@ class _Checker:
             )
 
     def _doubt_unread_commit(self, loss: _Loss, removal: Removal) -> None:
-        """Note a removal at an index whose committed entry went into a snapshot unread."""
+        """Note a truncation at an index whose committed entry went into a snapshot unread."""
         if loss.log_index > self._last_compacted or self._unclear_loss:
+            return
+        # A log that now ends with another entry had a conflict with a leader's. That this leader
+        # has the committed entry is among what the verdict lists as not tested.
+        log = loss.after.log
+        if log and log[log.last_index] != entry_at(loss.before.log, log.last_index):
             return
         worst_case = Commit(removal.entry_term, removal.entry_term)
         if classify_removal(removal, worst_case) is RemovalKind.COMMITTED:

@@ -343,10 +343,19 @@ class RaftLog(Feed):
         return False
 
     def _begins_with_later_entries(self, state: _State, log: Log[LogEntry]) -> bool:
-        """Return whether a list's first command is new at its place, and belongs at a later one."""
+        """Return whether a list's first command is new at its place, and belongs at a later one.
+
+        In a list without commands, the last entry's own index decides.
+        """
         numbering, seen = self._numbering, self._numbering.seen
         commands = (pair for pair in enumerate(log, log.first) if pair[1].command)
-        if (first := next(commands, None)) is None or first in seen:
+        if (first := next(commands, None)) is None:
+            last = state.entries[-1] if state.entries else None
+            # An entry without a term is the original placeholder, whose index may be arbitrary.
+            if last is None or not last.term or last.own_index is None or numbering.base is None:
+                return False
+            return last.own_index - numbering.base + 1 > log.last_index
+        if first in seen:
             return False
         index, entry = first
         own_index = next(one.own_index for one in state.entries if one.marks)

@@ -316,3 +316,5 @@ def test_removal_is_unclear_if_the_committed_entry_was_compacted_unread():
     assert check_logs(readings[:3], has_commit=True) == "ok"
     result = check_logs(readings, has_commit=True)
     assert result == "unknown" and "compacted before it could be read" in result.why
+    repaired = readings[3]._replace(log=Log([entries[0], LogEntry(2, "")]), term=2)
+    assert check_logs([*readings[:3], repaired], has_commit=True) == "ok"

@@ -324,6 +324,20 @@ def test_list_that_was_compacted_unread_before_a_restart_is_not_misplaced(projec
     test_watch.assert_unknown(old_run, "n3 restarted with a list that lacks its first entries")
 
 
+def test_list_of_no_ops_that_was_compacted_unread_before_a_restart_is_not_misplaced(project):
+    no_ops = "[{'index': n, 'term': n, 'op': None} for n in (1, 2)]"
+    restore = f"if os.path.exists('f'): term, log = 2, {no_ops}[1:]"
+    start = START.replace("time.sleep", f"{restore}\ntime.sleep")
+    steps = (
+        "open('f', 'w').close()\nrole = 'follower'",
+        f"if me < 2: term, log, commit = 2, {no_ops}, 2",
+        "time.sleep(0.6)\nlog, commit = [{'index': 3, 'term': 2, 'op': 'cmd1x'}], 3",
+    )
+    faults = [{"at": "500ms", "for": "100ms", "crash": "n3"}]
+    run = scripted(project, *steps, start=start, faults=faults, parameters={"crash": "kill"})
+    assert run.passed, run.verdict.why
+
+
 def test_commit_index_may_run_ahead_of_an_empty_dict(project):
     steps = "if me < 2: log[1] = (1, 'cmd1x')", "commit = 1", "log[1] = (1, 'cmd1x')"
     assert scripted(project, *steps, start=START.replace("[]", "{}")).passed
