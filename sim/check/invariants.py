@@ -398,19 +398,39 @@ class _PredicateCheck:
         return evidence
 
 
+@dataclass(frozen=True, slots=True)
+class _Change:
+    """A step or crash after which a predicate was evaluated."""
+
+    at_us: int
+    nodes: tuple[NodeId, ...]
+    events: tuple[int, ...]
+
+
 @dataclass(slots=True)
 class _ViolationPeriod:
     """A period during which a predicate was false; ``until_us`` is None while it lasts.
 
-    ``complaint`` is what the predicate said last, and ``nodes`` and ``events`` are those of the
-    change with which it began to say that. A complaint has no identity but its words.
+    ``complaint`` is what the predicate said last, and ``complaint_start`` is the change with which
+    it began to say that. A complaint has no identity but its words.
     """
 
+    start: _Change
     complaint: str
-    nodes: tuple[NodeId, ...]
-    from_us: int
-    events: tuple[int, ...]
+    complaint_start: _Change
     until_us: int | None = None
+
+    @property
+    def from_us(self) -> int:
+        return self.start.at_us
+
+    def has_settled_by(self, at_us: int) -> bool:
+        """Return whether the complaint has kept its words from a time on.
+
+        One that quotes a counter or a clock changes with routine steps, which explain nothing.
+        """
+        # The evaluation at the end of the run follows no change, and has no nodes.
+        return self.complaint_start.at_us <= at_us and bool(self.complaint_start.nodes)
 
 
 class Always(_PredicateCheck):
@@ -481,12 +501,17 @@ class EventuallyAlways(_PredicateCheck):
             self.breaches[-1].until_us = now
         elif why is not None and lasting:
             breach = self.breaches[-1]
-            # The evaluation at the end of the run follows no change, and has no nodes.
-            if why != breach.complaint and nodes:
-                breach.nodes, breach.events = nodes, events
-            breach.complaint = why
+            if why != breach.complaint:
+                breach.complaint, breach.complaint_start = why, _Change(now, nodes, events)
         elif why is not None:
-            self.breaches.append(_ViolationPeriod(why, nodes, now, events))
+            change = _Change(now, nodes, events)
+            self.breaches.append(_ViolationPeriod(change, why, change))
+
+    def has_settled_complaint(self, at_us: int) -> bool:
+        """Return whether the complaint at a time remained the same until its breach ended."""
+        lasting = (one for one in self.breaches if one.until_us is None or one.until_us > at_us)
+        breach = next(lasting, None)
+        return breach is not None and breach.has_settled_by(at_us)
 
     def result(self, due_us: int, rule: Obligation = _EVENTUAL_INVARIANT) -> Result:
         """Check that the predicate held from ``due_us`` until now, the end of the run."""
@@ -506,8 +531,9 @@ class EventuallyAlways(_PredicateCheck):
                     f"{shown(one.from_us)} to {until}"
                 )
                 at_us = max(one.from_us, due_us)
+                change = one.complaint_start if one.has_settled_by(at_us) else one.start
                 return evidence.violate(
-                    rule, one.complaint, one.nodes, at_us, one.events, explanation=times
+                    rule, one.complaint, change.nodes, at_us, change.events, explanation=times
                 )
         since_us = max((one.until_us or 0 for one in self.breaches), default=0)
         summary = f"the property held from {shown(since_us)} until the end"

@@ -184,19 +184,101 @@ TWO_DOWN["faults"] = [{"at": "500ms", "crash": ["n1", "n2"]}]
 TWO_DOWN["checks"] = [{"progress": {"bound": "1s", "from": "600ms"}}]
 
 
-def test_missing_majority_is_the_cause_if_the_servers_elect_a_leader():
+def test_missing_majority_is_the_cause_if_the_servers_run_raft():
     (note, *_) = explain(run_of(TWO_DOWN, protocol="raft")).notes
     assert note.startswith("Cause: no operation") and note.endswith("n1, n2 were down")
 
 
 @pytest.mark.parametrize(
     "changes",
-    [{"protocol": "abd"}, {"protocol": "raft", "parameters": {"learners": ["n1"]}}],
-    ids=["no leader", "a learner"],
+    [
+        {"protocol": "abd"},
+        {"protocol": "raft", "parameters": {"learners": ["n1"]}},
+        {"protocol": "multi-paxos", "parameters": {"phase_1": 1, "phase_2": 3}},
+    ],
+    ids=["no leader", "a learner", "flexible quorums"],
 )
 def test_missing_majority_is_only_mentioned_if_the_quorum_may_be_another(changes):
     (cause,) = explain(run_of(TWO_DOWN, **changes)).causes
     assert cause.kind == "no-majority" and cause.is_circumstantial
+
+
+def test_missing_majority_is_only_mentioned_if_the_seed_fails_without_the_crashes():
+    cut_off = {"at": "400ms", "partition": [["c1"], ["n1", "n2", "n3"]]}
+    found = explain(run_of(TWO_DOWN, protocol="raft", faults=[cut_off, *TWO_DOWN["faults"]]))
+    (cause,) = found.causes
+    assert found.needless_faults == 1
+    assert cause.kind == "no-majority" and cause.is_circumstantial
+
+
+@sb.operation
+class Ask:
+    pass
+
+
+@sb.process
+class AsksOnce(own.QuorumServer):
+    """Sends one message to each follower for an operation, and never completes it."""
+
+    @sb.on_operation(Ask)
+    def ask(self, ctx, id, op):
+        for peer in self.peers:
+            ctx.send(peer, own.Canvass(self.term))
+
+
+@pytest.mark.parametrize(
+    ("loss", "reasons"),
+    [
+        ({"loss": "100%"}, ["deaf-leader"]),
+        ({"loss": "100%", "for": "200ms"}, []),
+        ({"loss": "99%"}, []),
+    ],
+    ids=["lasting", "over", "random"],
+)
+def test_leader_is_deaf_only_while_a_fault_drops_all_messages_to_it(loss, reasons):
+    fault = {"at": "500ms", "link": {"from": ["n2", "n3"], "to": "n1"}, "both": False, **loss}
+    scenario = {"protocol": AsksOnce, "nodes": 3, "link": "2ms", "duration": "2s"}
+    scenario["workload"] = [{"at": "600ms", "node": "n1", "invoke": "Ask"}]
+    run = run_of(scenario, faults=[fault], checks=TWO_DOWN["checks"])
+    assert [one.reason for one in explain(run).causes] == reasons
+
+
+def test_crash_without_which_the_seed_fails_too_is_not_the_cause():
+    scenario = {"protocol": own.TicketCommit, "nodes": 3, "link": "10ms", "duration": "2s"}
+    scenario["parameters"] = {"bug": "mute"}
+    scenario["workload"] = [{"at": "1s", "node": "n1", "invoke": "Open", "with": {"ticket": 0}}]
+    faults = [
+        {"at": "1015ms", "for": "10ms", "partition": {"from": ["n1"], "to": ["n3"]}},
+        {"at": "1200ms", "crash": "n1"},
+    ]
+    found = explain(run_of(scenario, faults=faults, checks=NEVER_BLOCKS))
+    (cause,) = found.causes
+    assert (cause.reason, cause.is_circumstantial, found.needless_faults) == ("down", True, 1)
+    assert found.notes[0] == cause.text
+
+
+@sb.process
+class NeverAnswers:
+    peers: tuple[sb.NodeId, ...]
+    relays: bool = False
+
+    @sb.on(sb.Request)
+    def serve(self, ctx, src, m):
+        if self.relays:
+            ctx.send(self.peers[0], own.Copied(m.sequence))
+
+    @sb.on(own.Copied)
+    def ignore(self, ctx, src, m):
+        pass
+
+
+@pytest.mark.parametrize("relays", [False, True])
+def test_silent_server_is_the_cause_only_if_it_has_written_to_nobody_else(relays):
+    scenario = {"protocol": NeverAnswers, "nodes": 2, "parameters": {"relays": relays}}
+    traffic = WRITES | {"client": {"timeout": "5s"}}
+    (cause,) = explain(run_of(TWO_DOWN | scenario, traffic=traffic, faults=[])).causes
+    assert "has sent c1 nothing since" in cause.text
+    assert cause.is_circumstantial == relays
 
 
 def test_refusal_that_no_rule_explains_gets_no_cause():

@@ -22,9 +22,9 @@ def explain(
     with fewer faults, to find those that the failure needs. A run that has no trace is first
     repeated with tracing on. Explaining a folder runs none of your code.
 
-    A repetition prints nothing, but other side effects of your code, such as writing a real file,
-    happen again. A run that hung or delivered more than a million messages is too costly to repeat,
-    so its explanation has no steps.
+    What a repetition prints is discarded, but other side effects of your code, such as logging or
+    writing a real file, happen again. A run that hung or delivered more than a million messages is
+    too costly to repeat, so its explanation has no steps.
 
     Args:
         run: A run, the result of `campaign` or `shrink`, or the folder of any of these. For a

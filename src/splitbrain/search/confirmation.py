@@ -28,7 +28,9 @@ def confirm_failure(run: RunResult, *, new_process: bool = False) -> Finding | N
     record_failed_program(run)
     finding, subject = None, (f"seed {run.seed}", run.scenario.name)
     if run.digest is not None:
-        explain(run)  # it reruns the program to locate its steps, so one rerun serves both
+        # This reruns the program to locate its steps, so one rerun serves both. The faults are
+        # tried later, if somebody asks for the explanation.
+        explain(run, try_faults=False)
     if rerun_program(run) is None:
         finding = Finding(
             "traced-rerun" if has_traced_commands(run.scenario.raw) else "rerun", *subject

@@ -1,11 +1,14 @@
 """An explanation lists the faults that the failure needs, as reruns of its seed show."""
 
+import asyncio
 import random
 
 import pytest
 
 import splitbrain as sb
+from splitbrain._runtime.watchdog import TimeUp
 from splitbrain.report.explanation import explain, needed_faults
+from splitbrain.search import confirmation
 from splitbrain.sim.cluster import Cluster
 
 
@@ -151,6 +154,63 @@ def test_raising_an_error_does_not_try_the_faults(simulations):
     assert len(simulations) == 1
 
 
+async def sleeper(node):
+    await asyncio.sleep(100)
+
+
+def has_under_two_faults(run):
+    return len(run.usage) < 2 or "there are two faults"
+
+
+def test_faults_of_a_program_are_tried_only_when_its_explanation_is_asked_for(simulations):
+    faults = [crash("n1", second) for second in (1, 2, 3)]
+    run = boots(*faults, protocol=sleeper, check=has_under_two_faults)
+    assert run.replayable and len(simulations) == 2
+    assert explain(run).needless_faults == 1
+
+
+def test_faults_of_a_program_that_does_not_replay_are_never_tried(simulations, monkeypatch):
+    monkeypatch.setattr(confirmation, "rerun_program", lambda run: None)
+    with pytest.warns(sb.NondeterminismWarning):
+        run = boots(crash("n1", 1), crash("n1", 2), protocol=sleeper, check=has_under_two_faults)
+    simulations.clear()
+    assert explain(run).needless_faults == 0
+    assert run.replayable is False and not simulations
+
+
+def demands_a_fault(run):
+    if not run.usage:
+        pytest.fail("this test needs a crash")
+    return "it failed"
+
+
+def test_rerun_that_calls_pytest_fail_leaves_its_fault_untried():
+    found = explain(boots(crash("n1", 1), check=demands_a_fault))
+    assert found.happened == "it failed"
+    assert not any("this seed" in note.lower() for note in found.notes)
+
+
+@pytest.mark.parametrize("error", [KeyboardInterrupt, TimeUp])
+def test_interrupt_in_a_rerun_ends_the_explanation(error, monkeypatch):
+    def interrupt(cluster):
+        raise error
+
+    run = boots(crash("n1", 1), check={"finally": {"that": never}})
+    monkeypatch.setattr(Cluster, "start", interrupt)
+    with pytest.raises(error):
+        explain(run)
+
+
+def n1_never_restarts(state):
+    return state["n1"] is None or state["n1"].boots <= 1 or "n1 has restarted"
+
+
+def test_restart_after_a_needless_crash_is_not_a_step():
+    run = boots(crash("n2", 1), crash("n1", 2), check={"always": {"that": n1_never_restarts}})
+    restarts = [line.split()[:3] for line in explain(run).brief_lines() if "restarts" in line]
+    assert restarts == [[">", "2.100s", "n1"]]
+
+
 def test_stored_run_has_the_finding_without_a_rerun(tmp_path, simulations):
     run = boots(crash("n2", 1), crash("n1", 2), crash("n1", 3), out=tmp_path)
     simulations.clear()
@@ -171,3 +231,39 @@ def test_lasting_breach_is_explained_by_the_step_and_the_fault_of_its_reported_c
     assert found.faults == (described("n2", 2),)
     (marked,) = (line for line in found.brief_lines() if line.startswith(">"))
     assert marked.startswith("> 2.100s  n2  restarts")
+
+
+@sb.process
+class CountsTicks(Boots):
+    ticks: int = sb.durable(0)
+
+    @sb.on_timer(Tick)
+    def tick(self, ctx, timer):
+        self.ticks += 1
+        ctx.set_timer(timer, 100 * sb.MS)
+
+
+def has_not_ticked(state):
+    ticks = sum(process.ticks for process in state.values())
+    return not ticks or f"{ticks} ticks"
+
+
+def test_complaint_that_keeps_changing_is_explained_from_the_start_of_its_breach():
+    check = {"eventually-always": {"that": has_not_ticked, "bound": "1s"}}
+    run = boots({"at": "1s", "crash": "n3"}, protocol=CountsTicks, check=check)
+    found = explain(run)
+    assert run.verdict.counterexample.nodes == ("n1",)
+    (marked,) = (line for line in found.brief_lines() if line.startswith(">"))
+    assert marked.startswith("> 0.100s  n1  timer Tick")
+    assert "This seed also fails without its fault" in found.notes
+
+
+def has_not_ticked_since_a_restart(state):
+    return nobody_has_restarted(state) is True or has_not_ticked(state)
+
+
+def test_complaint_that_keeps_changing_is_the_same_failure_on_any_node():
+    check = {"eventually-always": {"that": has_not_ticked_since_a_restart, "bound": "1s"}}
+    faults = [{"at": "1s", "for": "3s", "crash": "n3"}, crash("n2", 2)]
+    found = explain(boots(*faults, protocol=CountsTicks, check=check))
+    assert found.faults == ("n3 crashes at 1s and recovers at 4s",)

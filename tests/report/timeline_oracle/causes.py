@@ -236,9 +236,16 @@ def check_cause(run, whole, text, tx=None, timeout_us=None, invoked_us=None):
         node, peer, rest = match.groups()
         requests = sent(run, *((node, server) for server in run.servers))
         assert {one[1] for one in requests if one[0]["t"] >= invoked_us} == {peer}
-        return "client", *check_wait(run, node, peer, rest, invoked_us, requests[-1][0]["t"])
+        form, is_proved = check_wait(run, node, peer, rest, invoked_us, requests[-1][0]["t"])
+        if form == "silent":
+            current = [one for one in requests if one[0]["t"] >= invoked_us]
+            arrival = min(one[3]["id"] for one in current if fate_of(one) == "arrived")
+            onward = sent(run, *((peer, other) for other in run.servers if other != peer))
+            is_proved = is_proved and all(one[0]["id"] < arrival for one in onward)
+        return "client", form, is_proved
     if text.startswith("no operation"):
-        return "majority", check_majority(run, text, invoked_us), bool(run.entered("leader"))
+        is_raft = any("voted_for" in event.get("delta", ()) for event in run.events)
+        return "majority", check_majority(run, text, invoked_us), is_raft
     if match := re.match(r"(\w+) still suspects (\w+), whose last message to it, (.*)", text):
         assert not check_message(match[3], sent(run, (match[2], match[1]))[-1])
         return "still suspects", "last message", False

@@ -1,28 +1,32 @@
 """Explains why no operation succeeded for a while: the servers could not form a majority.
 
-Connectivity is read from what became of the messages, so it does not matter which fault dropped
-them. A link that carried no message counts as working, and a path may lead through other servers.
+A link counts as broken if it delivered nothing, and a fault that still blocks it has dropped one of
+its messages. A random loss proves nothing, since the next message might have arrived. A link that
+carried no message counts as working, and a path may lead through other servers.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import join_first
+from splitbrain.protocols.contract import declaration_of
 from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.run_facts import facts_of
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 from splitbrain.sim.node_lists import format_nodes
+from splitbrain.sim.reasons import decode_drop_reason
 
 if TYPE_CHECKING:
     from splitbrain.report.diagnosis.silence import Finding, Past
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.elections import Leadership
     from splitbrain.sim.cluster import OperationRecord
+    from splitbrain.sim.faults.records import FaultRecord
 
 _MAX_LISTED = 4
 
@@ -35,10 +39,11 @@ def explain_missing_majority(run: RunResult, past: Past, call: OperationRecord) 
         return None
     tenures = facts_of(run).tenures
     servers = _servers(run, tenures)
-    needs_majority = _needs_majority(run, servers, tenures)
+    needs_majority = _needs_majority(run, servers)
     if len(servers) < (2 if needs_majority else 3):  # a pair is usually a primary and its backup
         return None
-    links = _Links(past, servers, since_us)
+    blocking = {one.index for one in run.fault_records if blocks_messages(one, until_us)}
+    links = _Links(past, servers, since_us, blocking)
     leader = _only_leader(tenures, since_us, until_us)
     found = (
         _find_no_majority(links)
@@ -55,6 +60,14 @@ def explain_missing_majority(run: RunResult, past: Past, call: OperationRecord) 
         f"no operation invoked {period} succeeded in that time, and {why}",
         call.node,
         is_circumstantial=not needs_majority,
+    )
+
+
+def blocks_messages(record: FaultRecord, at_us: int) -> bool:
+    """Return whether a fault is in force at a time, and lets none of its messages through."""
+    fault = record.fault
+    return (
+        fault.affects == "network" and fault.without_end == "blocks" and record.is_in_force(at_us)
     )
 
 
@@ -75,28 +88,38 @@ def _only_leader(tenures: Sequence[Leadership], since_us: int, until_us: int) ->
     return only.node if only.from_us <= since_us and only.to_us >= until_us else None
 
 
-def _needs_majority(run: RunResult, servers: Sequence[str], tenures: Sequence[Leadership]) -> bool:
-    """Return whether the servers elect leaders by term or ballot, and all of them always vote.
+def _needs_majority(run: RunResult, servers: Sequence[str]) -> bool:
+    """Return whether the servers run Raft, whose quorums are majorities, and all of them vote.
 
-    No trace shows the size of a quorum. Other systems may well work with a minority of their nodes.
+    No trace shows the size of a quorum, and terms or ballots do not imply it: Flexible Paxos may
+    commit with two of five servers.
     """
     processes = [run.cluster.nodes[node].process for node in servers if node in run.cluster.nodes]
     has_non_voters = len(processes) < len(servers) or any(
         getattr(one, "voters", None) or getattr(one, "learners", None) for one in processes
     )
     changes_members = any(map(is_administrative, run.history))
-    return any(one.term for one in tenures) and not (has_non_voters or changes_members)
+    return all(map(_has_raft_fields, processes)) and not (has_non_voters or changes_members)
+
+
+def _has_raft_fields(process: object) -> bool:
+    declared = declaration_of(type(process)).fields
+    return all(hasattr(process, declared.get(role, role)) for role in ("voted_for", "commit_index"))
 
 
 class _Links:
     """Which servers could reach each other, from ``since_us`` to the end of ``past``.
+
+    ``blocking`` has the indexes of the faults whose drops show that a link is broken.
 
     Attributes:
         outages: The servers that were down or paused all that time.
         up: The other servers.
     """
 
-    def __init__(self, past: Past, servers: Sequence[str], since_us: int) -> None:
+    def __init__(
+        self, past: Past, servers: Sequence[str], since_us: int, blocking: Collection[int]
+    ) -> None:
         self.servers = servers
         self.outages: dict[str, Finding] = {}
         for node in servers:
@@ -107,7 +130,7 @@ class _Links:
         first = past.first_at(since_us)
         dropped, delivered = set(), set()
         for event in map(past.events.__getitem__, range(first, past.last + 1)):
-            if event["kind"] == "drop":
+            if event["kind"] == "drop" and decode_drop_reason(event["reason"]).fault in blocking:
                 dropped.add((event["src"], event["node"]))
             elif event["kind"] == "message" and (event["cause"] or 0) >= first:
                 delivered.add((event["src"], event["node"]))

@@ -6,7 +6,7 @@ is in the messages, so it is read here, when a failure is explained.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import islice
 from math import inf
 from typing import TYPE_CHECKING, Any
@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from splitbrain.report.diagnosis.majorities import explain_missing_majority
 from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.diagnosis.refusals import find_refusals
-from splitbrain.report.diagnosis.silence import Past, mentions
+from splitbrain.report.diagnosis.silence import Past, Sent, mentions
 from splitbrain.report.diagnosis.suspicions import SAMPLED_MESSAGES, explain_suspicion
 from splitbrain.report.diagnosis.waits import Wait, explain_wait
 from splitbrain.report.number_format import format_timestamp
@@ -117,7 +117,26 @@ def _explain_open_call(run: RunResult, past: Past, call: OperationRecord) -> Cau
         return None
     peer, asked_us = sent[0].dst, sent[0].step["t"]
     text = f"{node} waits for {peer}"
-    return explain_wait(past, Wait(node, peer, text, call.invoked_us, asked_us, "the last request"))
+    wait = Wait(node, peer, text, call.invoked_us, asked_us, "the last request")
+    cause = explain_wait(past, wait)
+    if cause and not past.outage(peer) and _may_have_relayed(past, sent):
+        return replace(cause, is_circumstantial=True)
+    return cause
+
+
+def _may_have_relayed(past: Past, requests: Sequence[Sent]) -> bool:
+    """Return whether the receiver of some requests has sent to a third node since it got one.
+
+    It may then be waiting itself, or may have left the answer to another node.
+    """
+    arrivals = [one.last_event["id"] for one in requests if one.has_arrived]
+    if not arrivals:
+        return False
+    client, server = requests[0].step["node"], requests[0].dst
+    onward = past.messages(
+        server, lambda src, dst, _: src == server and dst not in (client, server), min(arrivals)
+    )
+    return next(onward, None) is not None
 
 
 def _uninformed(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Cause]:

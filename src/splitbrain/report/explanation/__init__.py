@@ -14,6 +14,7 @@ import msgspec
 
 from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain._runtime.text import pluralize
+from splitbrain._runtime.watchdog import TimeUp
 from splitbrain._user_warnings import warn_user
 from splitbrain.report.explanation.amnesia import describe_amnesia
 from splitbrain.report.explanation.app_state import with_app_state
@@ -64,7 +65,10 @@ def explain(
     if failure is None:
         return None
     kind, found = failure
-    if (Explanation, kind) not in run.known:
+    # An explanation that was made without trials must not answer a later call that wants them.
+    try_faults = try_faults and bool(run.usage) and not run.nondeterminism
+    key = Explanation, kind, try_faults
+    if key not in run.known:
         recorded = _recorded(run, kind) if rerun else run
         known = _or_else(
             partial(
@@ -79,8 +83,8 @@ def explain(
             refusals = run.cluster.get_or_create_shared_state(Refusals)
             if refused := refusals.describe(known.time_us):
                 known = msgspec.structs.replace(known, notes=(*known.notes, refused))
-        run.known[Explanation, kind] = known
-    explanation: Explanation = run.known[Explanation, kind]
+        run.known[key] = known
+    explanation: Explanation = run.known[key]
     return explanation
 
 
@@ -123,7 +127,7 @@ def _explain_recorded(run: RunResult, kind: str, rerun: bool, try_faults: bool) 
     repeat_with = partial(_rerun, run, kind, run.scenario, trace=True)
     tracer = repeat_with if rerun and run.error is None and not run.nondeterminism else None
     located = _or_else(partial(with_locations, selected, run, events, tracer), selected)
-    located = _or_else(partial(with_causes, located, run, events), located)
+    located = _or_else(partial(with_causes, located, run, events, witness.trials.needless), located)
     return with_threads(with_exception(located, run), run)
 
 
@@ -178,21 +182,28 @@ def _needs_clock_errors(run: RunResult, kind: str) -> bool:
 
 
 def _rerun(run: RunResult, kind: str, scenario: Scenario, **options: Any) -> RunResult | None:
-    """Run a scenario silently with the seed of ``run``, unless that is too costly or fails."""
+    """Run a scenario with the seed of ``run``, unless that is too costly or fails.
+
+    What it prints is discarded. Logging stays enabled, because a program's log is part of its run.
+    """
     affordable = kind != HUNG and run.cluster.delivered_count <= _MAX_RERUN_MESSAGES
-    if run.on == "simulator" and affordable:
-        # Users' code that has side effects may fail in any way when it runs a second time.
+    if run.on != "simulator" or not affordable:
+        return None
+    try:
         with (
             warnings.catch_warnings(action="ignore"),
             open(os.devnull, "w", encoding="utf-8", errors="replace") as nowhere,
             redirect_stdout(STDOUT_TO_STDERR),
             redirect_stderr(nowhere),
-            suppress(Exception),
         ):
             if scenario is run.scenario:
                 return repeat_run(run, **options)
             return run_scenario(replace(scenario, metrics=()), run.seed, raises=False, **options)
-    return None
+    except (KeyboardInterrupt, TimeUp):
+        raise
+    except BaseException:
+        # Users' code may fail in any way when it runs again, even by `pytest.fail` or `sys.exit`.
+        return None
 
 
 def explain_witness(

@@ -150,7 +150,7 @@ class Candidates:
 
     def is_needless(self, event: Event) -> bool:
         """Return whether an event is the work of a fault without which the seed fails too."""
-        fault = self.fault_behind(event)
+        fault = self.fault_behind(event) or self.faults.behind_restart(event)
         return fault is not None and fault["fault"] in self.witness.trials.needless
 
     def fault_behind(self, event: Event) -> Event | None:

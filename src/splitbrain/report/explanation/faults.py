@@ -71,6 +71,19 @@ class FaultIndex:
             found = [fault for fault in earlier if self._may_cause(fault, event)]
         return found[0] if len(found) == 1 else None
 
+    def behind_restart(self, event: Event) -> Event | None:
+        """Return the fault whose crash a recovery, or the boot step after it, has ended."""
+        if event["kind"] not in ("recover", "start"):
+            return None
+        recovery = event["id"] if event["kind"] == "recover" else event["cause"]
+        crash = None
+        for one in (one for one in self._outages if one["node"] == event["node"]):
+            if one["id"] == recovery:
+                return crash and self.behind(crash)
+            if one["kind"] == "crash":
+                crash = one
+        return None
+
     def _resets_at(self, event: Event) -> list[Event]:
         return [one for one in self.began if one["t"] == event["t"] and "reset" in self._entry(one)]
 

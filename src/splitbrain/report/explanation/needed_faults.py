@@ -133,11 +133,14 @@ def _has_same_failure(run: RunResult, again: RunResult, kind: str) -> bool:
     if repeated is None:
         return False
     check = next(name for name, result in run.checks if result is original)
-    if isinstance(run.attached.get(check), EventuallyAlways):
-        # Lasting breaches overlap, and only one complaint is reported. Another node's complaint,
-        # which that one hid, has faults of its own.
-        return repeated.counterexample.nodes == original.counterexample.nodes
-    return True
+    monitor, shown = run.attached.get(check), original.counterexample
+    if not isinstance(monitor, EventuallyAlways) or not again.usage:
+        return True
+    if not monitor.has_settled_complaint(shown.time_us):  # its words and nodes are arbitrary
+        return True
+    # Lasting breaches overlap, and only one complaint is reported. Another node's complaint, which
+    # that one hid, has faults of its own.
+    return repeated.message == original.message or repeated.counterexample.nodes == shown.nodes
 
 
 class _Reruns:

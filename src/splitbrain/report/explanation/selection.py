@@ -36,7 +36,8 @@ def select_steps(found: Candidates, chain: Chain) -> list[int]:
     witnesses = [*dict.fromkeys((*found.named, *chain.answers))]
     if len(witnesses) > MAX_STEPS:  # keep the first, and as many of the last as fit
         witnesses = [witnesses[0], *witnesses[-(MAX_STEPS - 1) :]]
-    links = [*dict.fromkeys((*witnesses, *chain.steps))]
+    linked = (n for n in chain.steps if not _is_needless_restart(found, found.events[n]))
+    links = [*dict.fromkeys((*witnesses, *linked))]
     chosen = links[: max(len(witnesses), MAX_STEPS - _MIN_LAST_STEPS)]
     others = (*_last_of_each_kind(found, chain.last, chosen), *links)
     return sorted([*dict.fromkeys((*chosen, *others))][:MAX_STEPS])
@@ -90,7 +91,12 @@ def _may_be_shown(found: Candidates, event: Event) -> bool:
         # A first boot that only sets timers is routine, unless a missing timer may explain a stall.
         effects = event.get("effects", ())
         return any(found.witness.liveness or "send" in effect for effect in effects)
-    return not event.get("kernel") and not is_shutdown(event)
+    return not (event.get("kernel") or is_shutdown(event) or _is_needless_restart(found, event))
+
+
+def _is_needless_restart(found: Candidates, event: Event) -> bool:
+    """Return whether a step is the boot after a needless crash, which is not shown either."""
+    return event["kind"] == "start" and found.is_needless(event)
 
 
 def _is_housekeeping(found: Candidates, one: EventFacts) -> bool:
