@@ -507,11 +507,12 @@ class EventuallyAlways(_PredicateCheck):
             change = _Change(now, nodes, events)
             self.breaches.append(_ViolationPeriod(change, why, change))
 
-    def has_settled_complaint(self, at_us: int) -> bool:
-        """Return whether the complaint at a time remained the same until its breach ended."""
-        lasting = (one for one in self.breaches if one.until_us is None or one.until_us > at_us)
-        breach = next(lasting, None)
-        return breach is not None and breach.has_settled_by(at_us)
+    def breach_from(self, at_us: int) -> _ViolationPeriod | None:
+        """Return the first period in which the predicate was false at a time or later."""
+        for one in self.breaches:
+            if one.until_us is None or one.until_us >= at_us:
+                return one
+        return None
 
     def result(self, due_us: int, rule: Obligation = _EVENTUAL_INVARIANT) -> Result:
         """Check that the predicate held from ``due_us`` until now, the end of the run."""

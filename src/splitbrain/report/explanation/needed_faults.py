@@ -134,9 +134,14 @@ def _has_same_failure(run: RunResult, again: RunResult, kind: str) -> bool:
         return False
     check = next(name for name, result in run.checks if result is original)
     monitor, shown = run.attached.get(check), original.counterexample
-    if not isinstance(monitor, EventuallyAlways) or not again.usage:
+    if not isinstance(monitor, EventuallyAlways):
         return True
-    if not monitor.has_settled_complaint(shown.time_us):  # its words and nodes are arbitrary
+    # With fewer faults the deadline is earlier, and may catch a breach that the original tolerated.
+    if again.attached[check].breach_from(shown.time_us) is None:
+        return False
+    breach = monitor.breach_from(shown.time_us)
+    # If the complaint keeps changing, its words and nodes are arbitrary.
+    if not again.usage or breach is None or not breach.has_settled_by(shown.time_us):
         return True
     # Lasting breaches overlap, and only one complaint is reported. Another node's complaint, which
     # that one hid, has faults of its own.

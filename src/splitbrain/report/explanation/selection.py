@@ -1,8 +1,9 @@
 """Chooses the steps of an explanation: the chain to the violation, the faults, and the last steps.
 
 The `Chain` has the steps that the trace links to the violation. But a trace records no reads, and a
-step that should have happened leaves no event. So the rest of the room goes to the last step of
-each kind, which shows what the nodes were doing and what they had stopped doing.
+step that should have happened leaves no event. So the last step of each kind is added, which shows
+what the nodes were doing and what they had stopped doing. For a missed deadline, such steps get all
+the remaining room.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from splitbrain.report.explanation.facts import EventFacts, is_shutdown, own_typ
 from splitbrain.report.explanation.model import MAX_STEPS
 from splitbrain.sim.trace.validate import STEPS, Event
 
-_MIN_LAST_STEPS = 4  # the room that the chain leaves, unless the check itself names more events
+_LAST_STEPS = 4  # the room that the chain leaves, unless the check itself names more events
 _MAX_SCANNED = 20_000  # events before the violation
 
 
@@ -38,9 +39,11 @@ def select_steps(found: Candidates, chain: Chain) -> list[int]:
         witnesses = [witnesses[0], *witnesses[-(MAX_STEPS - 1) :]]
     linked = (n for n in chain.steps if not _is_needless_restart(found, found.events[n]))
     links = [*dict.fromkeys((*witnesses, *linked))]
-    chosen = links[: max(len(witnesses), MAX_STEPS - _MIN_LAST_STEPS)]
-    others = (*_last_of_each_kind(found, chain.last, chosen), *links)
-    return sorted([*dict.fromkeys((*chosen, *others))][:MAX_STEPS])
+    chosen = links[: max(len(witnesses), MAX_STEPS - _LAST_STEPS)]
+    last_steps = _last_of_each_kind(found, chain.last, chosen)
+    if not found.witness.liveness:  # a wrong step has a chain, and most other kinds are unrelated
+        last_steps = last_steps[:_LAST_STEPS]
+    return sorted([*dict.fromkeys((*chosen, *last_steps, *links))][:MAX_STEPS])
 
 
 def _last_of_each_kind(found: Candidates, last: int, shown: list[int]) -> list[int]:
