@@ -104,7 +104,8 @@ def _needs_majority(run: RunResult, servers: Sequence[str]) -> bool:
 
 def _has_raft_fields(process: object) -> bool:
     declared = declaration_of(type(process)).fields
-    return all(hasattr(process, declared.get(role, role)) for role in ("voted_for", "commit_index"))
+    names = (declared.get(role, role) for role in ("voted_for", "commit_index"))
+    return all(name is not None and hasattr(process, name) for name in names)
 
 
 class _Links:
