@@ -9,7 +9,7 @@ The work is bounded by counts of runs and events, and never by time, so that the
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from splitbrain.scenarios.checks.violation_kinds import failures
@@ -93,7 +93,9 @@ def try_without_faults(
 
     kept = planned
     # Most of the faults that came too late or hit nothing are needless, so one run tries them all.
-    effective = [usage for usage in planned if usage.touched and usage.start_time_us <= time_us]
+    in_time = (one.usage for one in run.fault_records if one.acted and one.began_us <= time_us)
+    indexes = {(usage.first_repetition or usage).index for usage in in_time}
+    effective = [usage for usage in planned if usage.index in indexes]
     if len(effective) < len(planned) and reruns.fails_with(effective):
         kept = effective
     needed = []
@@ -115,9 +117,8 @@ def _trials(run: RunResult, needed: Collection[Usage], needless: Collection[Usag
     """Extend the findings to the repetitions of triggered faults, which come with their entry."""
 
     def with_repetitions(planned: Collection[Usage]) -> list[Usage]:
-        triggered = (usage.fault for usage in planned if usage.fault.after is not None)
-        repeated = [replace(one, after=replace(one.after, repeat=1, skip=0)) for one in triggered]
-        return [*planned, *(u for u in run.usage if u.is_repetition and u.fault in repeated)]
+        indexes = {usage.index for usage in planned}
+        return [usage for usage in run.usage if (usage.first_repetition or usage).index in indexes]
 
     removed = frozenset(usage.index for usage in with_repetitions(needless))
     kept = {usage.index for usage in with_repetitions(needed)}
