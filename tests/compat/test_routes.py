@@ -77,6 +77,8 @@ def test_classroom_serves_its_routes() -> None:
             "set": {"path": "parameters.retries", "value": 3},
             "start": {"label": "Start from figure 7"},
             "reveal": {"title": "Chapter", "show": "tally"},
+            "restore": {},
+            "continue": {},
         }
         assert actions.keys() == routes["POST /do"].keys()
         for action, values in actions.items():
@@ -85,6 +87,9 @@ def test_classroom_serves_its_routes() -> None:
             if refused := {"reveal": "title", "set": "path", "start": "label"}.get(action):
                 refusal = json.loads(request(address, "/do", {"do": action, **body}, token, 400))
                 assert refusal["mistakes"][0]["given"] == repr(body[refused])
+            elif action in ("restore", "continue"):
+                refusal = json.loads(request(address, "/do", {"do": action}, token, 400))
+                assert refusal["mistakes"][0]["given"] == repr(action)
             else:
                 assert request(address, "/do", {"do": action, **body}, token)
 

@@ -24,6 +24,8 @@ RUNS = (
     "random_twice",  # a random target that is already down
     *CAMPAIGNS,
 )
+CORRECTED_DEADLINES = {("auto_pauses", 40_000_000): 39_683_000}
+"""Since 0.8, a delay is over when its last message arrives, and not when one could have arrived."""
 
 
 @pytest.fixture
@@ -69,7 +71,8 @@ def test_fixed_finds_the_stored_failure_again(campaign: str) -> None:
     assert (result["verdict"], result["seed"]) == ("fails", failing_seeds(campaign)[0])
     first = read_jsonl(f"campaigns/{campaign}/seeds.jsonl")[0]
     now, before = result["failures"][0], first["failures"][0]
-    assert (now["kind"], now["time_us"]) == (before["kind"], before["time_us"])
+    expected_us = CORRECTED_DEADLINES.get((campaign, before["time_us"]), before["time_us"])
+    assert (now["kind"], now["time_us"]) == (before["kind"], expected_us)
 
 
 @pytest.mark.slow
