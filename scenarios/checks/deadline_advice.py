@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import join_with_and
-from splitbrain.scenarios.checks.deadlines import awaited_faults, stable_from
+from splitbrain.scenarios.checks.deadlines import awaited_faults, endless_faults, stable_from
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.check.result import Result, Unknown
@@ -76,9 +76,8 @@ def settings_to_reach(run: RunResult, due_us: int, bound_us: int | None) -> dict
     scenario, settings = run.scenario, dict[str, str]()
     nemesis = scenario.nemesis if isinstance(scenario.nemesis, NemesisSpec) else None
     if bound_us is not None:
-        records = awaited_faults(run)
-        unending = [record for record in records if record.over_us is None]
-        ends = [record.over_us for record in records if record.over_us is not None]
+        unending = endless_faults(run)
+        ends = [record.over_us for record in awaited_faults(run) if record.over_us is not None]
         for record in unending:
             if record.index < len(scenario.faults.faults):
                 for_us = round_up((run.end_us - record.began_us) // 4, digits=1)

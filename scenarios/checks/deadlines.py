@@ -59,6 +59,12 @@ def awaited_faults(run: RunResult) -> list[FaultRecord]:
     return [_blocking_if_generated(run, record) for record in records]
 
 
+def endless_faults(run: RunResult) -> list[FaultRecord]:
+    """Return the faults that are never over, even idle ones, which may act in a longer run."""
+    records = (_blocking_if_generated(run, record) for record in run.fault_records)
+    return [record for record in records if record.over_us is None]
+
+
 def _blocking_if_generated(run: RunResult, record: FaultRecord) -> FaultRecord:
     """Let a generated background fault block, because nobody chose the bounds for that network."""
     if record.fault.is_background and record.usage.fault not in run.scenario.faults.faults:
