@@ -169,7 +169,7 @@ def test_a_monitor_that_pauses_regularly_still_has_a_deadline():
     pauses = {"at": "4s", "every": "3s", "for": "1s", "pause": "n1"}
     never = {"interval": "1s", "detectors": {"fixed": {"timeout": "60s"}}}
     result = run(PAIR, PEER_CRASHES, pauses, parameters=never)
-    # The bound of 4 s starts anew at 5 s, and stands still from 7 s to 8 s and from 10 s to 11 s.
+    # The bound of 4 s restarts at 5 s, and is paused from 7 s to 8 s and from 10 s to 11 s.
     assert result.verdict.counterexample.time_us == 11 * sb.SECOND
 
 

@@ -43,7 +43,7 @@ def explain_wait(past: Past, wait: Wait) -> Cause | None:
         for one in from_peer
         if wait.answerable_us is not None and one.step["t"] >= wait.answerable_us
     ]
-    # If the answer is on its way, or has arrived and was ignored, the peer is not to blame.
+    # If the answer is in transit, or has arrived and was ignored, the peer is not the cause.
     is_in_transit = any(one.fate is None for one in from_peer)
     may_have_answered = is_in_transit or any(one.has_arrived for one in possible_answers)
     if outage := past.outage(peer):

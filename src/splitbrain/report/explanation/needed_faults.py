@@ -1,7 +1,7 @@
 """Finds out which faults a failure needs, by running its seed again with fewer of them.
 
-Later faults are removed first. Otherwise a later fault could cause the failure anew once an earlier
-one is gone, and would be blamed for a violation that it had no part in.
+Later faults are removed first. Otherwise a later fault could cause the failure again once an
+earlier one is gone, and would be reported as the cause of a violation that it had no part in.
 
 The work is bounded by counts of runs and events, and never by time, so that the text repeats.
 """
