@@ -105,6 +105,6 @@ window.inspectPicture = (us) => {
     defects: [...overlaps(written), ...cutOff(written), ...strayLabels(), ...unnumbered(written)],
     replies: replies.length, answers: replies.filter((owner) => hasAnswer({ owner })).length,
     unmarked: replies.filter((packet) => !packet.querySelector('.answer, .sign')).length,
-    messages: all('.packet').length, labels: all('.packet .name').length,
+    messages: all('.packet:not(.routine)').length, labels: all('.packet .name').length,
   };
 };

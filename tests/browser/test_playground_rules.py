@@ -59,7 +59,8 @@ def test_student_sees_the_removed_rule_but_cannot_act(browser):
         skip_to(teacher, 300_000)
         assert not accessibility_violations(teacher.page)
         pre_vote = teacher.page.get_by_role("slider", name="PreVote")
-        assert pre_vote.is_disabled()
+        assert pre_vote.count() == 0
+        assert "figure 7" not in teacher.reads(".playground .state")
         teacher.press("Start over")
         assert pre_vote.is_enabled()
         assert teacher.reads(".rules") == "Remove a rule"

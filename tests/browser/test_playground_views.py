@@ -139,6 +139,24 @@ def test_split_vote_takes_two_actions_and_elects_nobody(browser):
         assert teacher.sees("n5") == "n5: leader, term 3, ignored n1"
 
 
+def test_raft_shows_only_what_a_class_needs_until_asked_for_more(browser):
+    with playing(browser, "raft") as teacher:
+        labels, indexes = teacher.page.locator(".packet .name"), teacher.page.locator(".index")
+        events = Reference(teacher.server.room.session.branch.scenario, 600_000).events
+        arrivals = [event for event in events if event["kind"] == "message"]
+        go(teacher, arrivals[0]["t"] - 1)
+        assert "RequestVote" in labels.all_text_contents()
+        go(teacher, arrivals[-1]["t"] - 1)
+        assert teacher.page.locator(".packet").count() > 0
+        assert (labels.count(), indexes.count()) == (0, 0)
+        teacher.choose("n1", "Show next and match")
+        assert indexes.count() == 10
+        assert_logs(teacher, saved(teacher))
+        assert "Click a node" in teacher.reads(".advice")
+        teacher.choose("n1", "Crash")
+        assert not teacher.reads(".advice").strip()
+
+
 def test_figure_7_is_repaired_one_rejection_at_a_time(browser):
     with playing(browser, "raft") as teacher:
         teacher.press("Start from figure 7")

@@ -185,7 +185,7 @@ const slider = (label, values, current, words, choose, enabled = sb.mayAct()) =>
 const parameter = ({ label, path, values, words }) => {
   const current = sb.playground.setting(path);
   const shown = words[values.indexOf(current)] ?? { true: 'on', false: 'off' }[current] ?? String(current);
-  return slider(label, values, current, shown, (value) => sb.playground.set(path, value), sb.mayAct() && !sb.playground.scriptedRule());
+  return slider(label, values, current, shown, (value) => sb.playground.set(path, value));
 };
 
 // Another start may have other nodes than the page was served with.
@@ -238,6 +238,9 @@ const controls = () => {
   ];
 };
 
+/** Returns whether the teacher has acted on a run. A change of its settings has the time 0. */
+const hasActed = () => sb.live.state.branches.some(({ acts }) => acts.some(({ at_us: us }) => us > 0));
+
 /** Returns the line under the picture: a problem, or what to do. */
 const advice = () => {
   const { result } = sb.run;
@@ -246,6 +249,7 @@ const advice = () => {
   if (ending) return ending;
   if (cluster() && !sb.refused) return cluster().advice();
   if (problem) return el('b', { class: 'wrong', role: 'alert' }, problem);
+  if (sb.live?.acts && (hasActed() || sb.playground.scriptedRule())) return '\u00a0'; // an empty line, so that the picture keeps its size
   if (sb.live?.acts) return `Click a node${sb.playground.isDots() ? '' : ' or a message'} to act on it. Draw a line to split the network.`;
   if (result?.verdict === 'unknown' && !given()) return el('span', { title: result.why }, `Inconclusive: ${result.why}`);
   return !given() && 'Idle time is skipped. Click a line of “What happened” to go there.';
@@ -283,7 +287,11 @@ const draw = () => {
   sb.renew(parts.bar, bar());
   sb.renew(parts.key, view.legend.map(([text, tone]) => el('span', { style: { color: sb.color(tone) } }, text)));
   sb.renew(parts.advice, advice());
-  sb.renew(parts.state, el('h2', {}, view.title), sb.mayAct() && given()?.starts.map(startButton), view.state(), el('p', { class: 'hint' }, view.note), given() && sb.playground.rules(), given() && el('div', { class: 'parameters' }, given().parameters.map(parameter)));
+  const isAdjustable = given() && !sb.playground.scriptedRule(); // a rule's run has its own start and parameters
+  sb.renew(
+    parts.state, el('h2', {}, view.title), isAdjustable && sb.mayAct() && given().starts.map(startButton), view.state(), el('p', { class: 'hint' }, view.note),
+    given() && sb.playground.rules(), isAdjustable && el('div', { class: 'parameters' }, given().parameters.map(parameter)),
+  );
   sb.renew(parts.lines, narration());
   revealLatest(parts.lines);
   sb.renew(parts.controls, controls());

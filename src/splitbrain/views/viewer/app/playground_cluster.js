@@ -31,7 +31,7 @@ const advice = () => {
   if (doubt) return wrong(`Checks are off: ${doubt}.`);
   if (!live) return 'This is a replay. The cluster runs on: go live to act on it.';
   if (bug) return `Each circle is a process, with the seeded bug ${bug}.`;
-  return sb.live.acts ? 'Each circle is a process. Click one to signal it. Draw a line to split the network.' : 'Each circle is a real process.';
+  return sb.live.acts && !cluster.marks().length ? 'Each circle is a process. Click one to signal it. Draw a line to split the network.' : 'Each circle is a real process.';
 };
 
 /** Keeps what real processes can do. Their timers and single messages cannot be steered. */

@@ -80,7 +80,7 @@ const node = (name) => {
   }
   const { outcome, detail, color } = (known.length && standing(name, known.at(-1))) || {};
   const badge = { 'voted no': 'voted no', '(presumed)': 'abort (presumed)' }[detail];
-  return { lines: [role(name), color && outcome], badge, badgeTone: 'ink' };
+  return { lines: [role(name), color && outcome], tone: color, badge, badgeTone: 'ink' };
 };
 
 const transact = (at, refusing) => {

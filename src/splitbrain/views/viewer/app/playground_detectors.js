@@ -139,7 +139,7 @@ const phiText = (value) => value !== null && (value > 99 ? 'φ > 99' : `φ = ${v
 /** Returns how the observer sees a node: with its φ, if the run has levels. */
 const observedNode = (name, level) => {
   if (name === observer()) return { lines: ['observer'], tone: 'accent', badge: suspectedBy(name) };
-  return { lines: ['alive', level && phiText(level(name, sb.now))], badge: suspectedBy(name) };
+  return { lines: [level && phiText(level(name, sb.now))], badge: suspectedBy(name) };
 };
 
 const accrual = ({ level, threshold }) => ({
@@ -211,7 +211,7 @@ const plain = () => ({
   title: 'Who suspects whom',
   note: 'A node suspects a peer that is silent for too long.',
   suggestion: 'Crash a node, or only pause it. Can the others tell the difference?',
-  node: (name) => ({ lines: ['alive'], badge: suspectedBy(name) }),
+  node: (name) => ({ lines: [], badge: suspectedBy(name) }),
   state: matrix,
 });
 

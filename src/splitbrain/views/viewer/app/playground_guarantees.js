@@ -57,9 +57,9 @@ const markNodes = (picture) => {
 let seen = ''; // the violation that was last shown, and its branch
 
 playground.guarantees = {
-  /** Draws the line of guarantees and any violation into `element`, and marks the nodes in `picture`. */
+  /** Draws the line of guarantees, or else their violation, into `element`, and marks the nodes in `picture`. */
   draw: (element, picture) => {
-    sb.renew(element, line(), shown() && banner(shown()));
+    sb.renew(element, shown() ? banner(shown()) : line());
     markNodes(picture);
   },
   /** Returns the time to mark on the slider, or null. A class must have seen the violation first. */

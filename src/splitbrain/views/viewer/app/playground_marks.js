@@ -184,7 +184,7 @@ const packet = (message, { at, r, hasText }, box, text) => {
   const menu = { title: look.why ? `${title}: ${look.why}` : title, fields: Object.entries(unwrap(value) ?? {}).filter(([field]) => field !== '$'), actions: [drop && ['Drop', drop]] };
   return el(
     'g', {
-      class: `packet ${hollow ? 'hollow' : ''} ${answer ?? ''}`, transform: `translate(${at})`, style: { color: sb.color(tone) },
+      class: `packet ${hollow ? 'hollow' : ''} ${look.isRoutine ? 'routine' : ''} ${answer ?? ''}`, transform: `translate(${at})`, style: { color: sb.color(tone) },
       ...pressable(key, answer ? `${title}: ${answer}` : title, (element) => openMenu(element, menu)),
     },
     el('circle', { class: 'target', r: 22 }),
@@ -204,7 +204,7 @@ const packets = (messages, room) => {
     const [{ key, look, lost }, marker] = [message, markers.get(message)];
     if (lost) return el('text', { class: 'lost', transform: `translate(${marker.at})`, y: 7, data: { key } }, '✕');
     const text = look.why ?? [sb.short(look.name, 20), look.detail].filter(Boolean).join(' · ');
-    const box = (shown.length <= FEW_MESSAGES || !written.has(text)) && labelBox(text, marker, room);
+    const box = (look.why || !look.isRoutine) && (shown.length <= FEW_MESSAGES || !written.has(text)) && labelBox(text, marker, room);
     if (box) written.add(text);
     return packet(message, marker, box, text);
   });

@@ -120,6 +120,21 @@ const removedEntries = (name) => {
   return new Map(recent.flatMap((event) => removals().get(event)));
 };
 
+let indexesChoice = ''; // 'on' or 'off', once the user has chosen
+sb.remember('indexes', () => indexesChoice, (text) => {
+  indexesChoice = text;
+  sb.draw();
+});
+
+/** Returns whether the leader's next and match indexes are drawn. A playground needs them only if its logs begin apart. */
+const showsProgress = () => (indexesChoice ? indexesChoice === 'on' : !sb.playground.preset() || Boolean(setting('parameters.logs')));
+
+const progressChoice = () => [`${showsProgress() ? 'Hide' : 'Show'} next and match`, () => {
+  indexesChoice = showsProgress() ? 'off' : 'on';
+  sb.fire('panels'); // tells the students' pages
+  sb.draw();
+}];
+
 /** Returns the indexes to draw: the latest, and those at which a conflict begins, a log ends or the leader's knowledge does. */
 const shownIndexes = (rows) => {
   const top = Math.max(MIN_COLUMNS, ...rows.flatMap(({ last, removed }) => [last, ...removed.keys()]));
@@ -138,7 +153,7 @@ const logCell = (row, index, roomy, ems) => {
   const struck = old && el('s', { class: 'old' }, roomy ? `term ${old.title}` : old.title);
   const former = old && roomy && entryText(old, 1.25 * ems, 'was '); // this line has a smaller font
   const was = former ? el('span', { class: 'old' }, former) : struck;
-  const next = index === row.next ? 'next' : '';
+  const next = index === row.next && showsProgress() ? 'next' : '';
   if (!entry) return cell(next, 'faint', null, was);
   if (entry.kinds.includes('snapshot')) return cell(`solid ${next}`, 'muted', null, null, { title: entry.told });
   const isCommitted = [entry, row.beforeCrash?.cell(index)].some((known) => known?.title === entry.title && known.kinds.includes('committed'));
@@ -155,7 +170,7 @@ const logs = () => {
   const roomy = !sb.narrow.matches && Math.max(indexes.at(-1), rows.length) <= ROOMY;
   const columns = indexes.flatMap((index, at) => (index > (indexes[at - 1] ?? 0) + 1 ? [null, index] : [index])); // null for omitted indexes
   const ems = Math.max(MIN_COMMAND_EMS, ROW_EMS[sb.narrow.matches ? 'narrow' : 'wide'] / indexes.length);
-  const known = leader === undefined ? [] : ['next', 'match'];
+  const known = leader === undefined || !showsProgress() ? [] : ['next', 'match'];
   return grid(
     [...columns.map((index) => String(index ?? '…')), ...known],
     rows.map((row) => [
@@ -210,6 +225,12 @@ const messageDetail = (value) => {
   return entries.length ? '1 entry' : null;
 };
 
+/** Heartbeats and their replies are always in flight, and the legend names them. */
+const message = (value) => {
+  const detail = messageDetail(value);
+  return { detail, isRoutine: !detail && (value?.prev_log_term !== undefined || value?.success === true) };
+};
+
 /** Applies the receiver's rules of RequestVote and AppendEntries, in the order of figure 2. */
 const refusal = ({ node: name, src }, request, { current_term: current, term = current, voted_for: vote, log }) => {
   const isVote = request.last_log_term !== undefined;
@@ -241,16 +262,17 @@ sb.views.raft = () => {
       if (servers().some((name) => roleOf(name).role === 'candidate' && fields(name).voted_for)) return 'A vote counts here once it is cast, before its reply arrives.';
       if (!hasLogs()) return 'Each row is what that node believes.';
       const { leader } = sb.logsAt(sb.cursor); // of two leaders, the one whose indexes are shown
-      return `An entry shows its term. Solid: committed.${leader ? ` ▲ ${leader}'s next index.` : ''}`;
+      return `An entry shows its term. Solid: committed.${leader && showsProgress() ? ` ▲ ${leader}'s next index.` : ''}`;
     },
     suggestion: 'Whose election timeout will run out first?',
     timerKey: electionTimers().size ? 'election timeout' : 'next timer',
     timer: electionTimer,
     fields: ['role', 'current_term', 'term', 'voted_for', 'commit_index', 'last_applied', 'next_index', 'match_index'],
     node,
+    choices: () => [hasLogs() && progressChoice()],
     actions: (name) => [request(name)],
     timeouts: (name) => [splitVote(name)],
-    message: (value) => ({ detail: messageDetail(value) }),
+    message,
     refusal,
     state: hasLogs() ? logs : roles,
   };
