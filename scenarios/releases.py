@@ -211,6 +211,14 @@ class Release(NamedTuple):
         """
         return self >= (0, 8)
 
+    @property
+    def counts_disk_pages(self) -> bool:
+        """Whether a program's full disk refuses only new pages, as Linux does.
+
+        Otherwise it refuses every new name, and the whole of every write that extends a file.
+        """
+        return self >= (0, 8)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

@@ -128,6 +128,7 @@ def build(scenario: Scenario, seed: int) -> Cluster:
     model = cluster.get_or_create_shared_state(HostModel)
     model.has_fsync_window = scenario.release.has_fsync_window
     model.places_restarted_lists = scenario.release.places_restarted_lists
+    model.counts_disk_pages = scenario.release.counts_disk_pages
     model.time_scale_us = scenario.time_scale_us
     make = scenario.maker()
     for node in scenario.nodes:

@@ -47,6 +47,7 @@ class Disk:
     torn: int = 0
     full: int = 0  # a write crashes the node
     out_of_space: int = 0  # a program's write fails
+    times_filled: int = 0  # how many `full` faults have begun; each takes all the free space again
     damaged: dict[int, str] = field(default_factory=dict)
     usages: list[tuple[str, Any]] = field(default_factory=list)
     """The active disk faults, as (kind, usage counter) pairs."""

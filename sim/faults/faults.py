@@ -646,7 +646,7 @@ class Disk(Fault):
       silently and permanently reset to its default instead.
     * ``full``: a step that writes to the disk crashes the node, which stays down until a
       ``recover`` or ``restart``. With ``enospc: true``, a Python program instead gets the error
-      ``ENOSPC`` if it creates or extends a file, as a traced command always does.
+      ``ENOSPC`` or a short write when it needs a new page, as a traced command always does.
     * ``slow``: each fsync takes longer by the time ``delay_us``. If the node runs a program and
       crashes during an fsync on its event loop, that step's file operations may be undone. Set
       ``undo: false`` to prevent that.

@@ -352,6 +352,8 @@ class NodeEffects:
             usage.touched += disk.corrupt_field(self.rng, usage.index if fault.detected else None)
         elif fault.kind == "corrupt":
             disk.clear_corruption(usage.index)
+        if on and fault.kind == "full":
+            disk.times_filled += 1
         if on and fault.kind in _DISK_STATES:
             disk.usages.append((fault.kind, usage))
         elif on:

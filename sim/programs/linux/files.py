@@ -14,7 +14,9 @@ from collections.abc import Iterator, Mapping
 from contextlib import closing, contextmanager
 
 from splitbrain.protocols.step import durable_state
+from splitbrain.sim.cluster.disk import Disk
 from splitbrain.sim.programs.command.keys import Launch
+from splitbrain.sim.programs.host.disk.free_space import FreeSpace
 from splitbrain.sim.programs.host.disk.storage import (
     change_to_observation,
     crash_volume,
@@ -47,6 +49,7 @@ class NodeStorage(Storage):
     def __init__(self, machine: Machine) -> None:
         super().__init__(Volume(real=""), Volume(real=""))
         self._machine, self._node = machine, machine.node
+        self.space = FreeSpace(self._find_full_disk, counts_pages=machine.model.counts_disk_pages)
         self._initial: Storage | None = None  # its files before the first boot
         self._booted_us = 0
         self._mirror = Mirror(self)
@@ -93,6 +96,7 @@ class NodeStorage(Storage):
         if mount in IN_MEMORY or (disk := self._node.disk) is None:
             super().apply_change(mount, change)
         else:
+            self.space.note_change(change)
             self.disk.apply_change(change)
             # There are two disks: `self.disk` is the volume with the files, and `disk` is the one
             # on which faults act. An empty write to the latter stands for this change. During a
@@ -119,11 +123,10 @@ class NodeStorage(Storage):
         if self._host.is_crash_pending and not was_pending:  # this operation triggered the crash
             self._host.crash_mid_step()
 
-    def is_full(self) -> bool:
-        if (disk := self._node.disk) is None or not (disk.full or disk.out_of_space):
-            return False
-        disk.record_enospc()
-        return True
+    def _find_full_disk(self) -> Disk | None:
+        """Return the node's disk if any ``full`` fault is in force, with or without ``enospc``."""
+        disk = self._node.disk
+        return disk if disk is not None and (disk.full or disk.out_of_space) else None
 
     def draw_latency_ns(self, *, is_sync: bool) -> tuple[int, int]:
         disk = self._node.disk

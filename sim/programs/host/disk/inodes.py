@@ -7,10 +7,12 @@ import io
 import os
 import stat
 from collections import deque
+from collections.abc import Iterable
 from functools import cached_property
 from typing import NamedTuple
 
-from splitbrain.sim.programs.host.disk.sparse import SparseBytes
+from splitbrain.sim.programs.host.disk.page_set import PageSet, pages_beyond, pages_touching
+from splitbrain.sim.programs.host.disk.sparse import PAGE_BYTES, ZERO_PAGE, SparseBytes
 from splitbrain.sim.programs.host.running import outside_simulation
 
 DEVICES = ("null", "zero", "random", "urandom", "stdout", "stderr")
@@ -93,6 +95,36 @@ class File(Inode):
             write.apply(data)
         return data
 
+    @cached_property
+    def allocated(self) -> PageSet:
+        """The pages that take up space. A file of the real disk is taken to have no holes."""
+        pages = PageSet()
+        pages.add(pages_touching(0, self.real_size))
+        return pages
+
+    def apply(self, write: Write) -> None:
+        """Change the contents that a read sees, and the pages that they take up."""
+        if write.data is not None:
+            self.allocated.add(pages_touching(write.offset, write.offset + len(write.data)))
+        elif write.offset < len(self.data):
+            self.allocated.remove(pages_beyond(write.offset))
+        write.apply(self.data)
+
+    def reallocate_after_loss(self) -> None:
+        """Match `allocated` to what is left, after a crash has lost a write or a truncation."""
+        self.allocated.remove(pages_beyond(len(self.data)))
+        for offset in self._offsets_of_pages_with_data():
+            self.allocated.add(pages_touching(offset, offset + 1))
+
+    def _offsets_of_pages_with_data(self) -> Iterable[int]:
+        data = self.data
+        offsets = range(0, len(data), PAGE_BYTES)
+        return (
+            offset
+            for offset in offsets
+            if not ZERO_PAGE.startswith(data[offset : offset + PAGE_BYTES])
+        )
+
     def invalidate_cached_data(self) -> None:
         """Derive `data` again after a crash."""
         vars(self).pop("data", None)
@@ -109,6 +141,9 @@ class SparseFile(File):
     def __init__(self, number: int, mode: int, mtime_ns: int = 0) -> None:
         super().__init__(number, mode, mtime_ns)
         self.durable: SparseBytes = SparseBytes()  # type: ignore[assignment]
+
+    def _offsets_of_pages_with_data(self) -> Iterable[int]:
+        return self.data.pages
 
 
 class Symlink(Inode):

@@ -14,16 +14,15 @@ A second durable field, ``has_files``, is a marker that goes missing if a fault 
 
 from __future__ import annotations
 
-import errno
 from collections import deque
 from functools import partial
 
 from splitbrain.sim.cluster.disk import CrashDamage, Disk
+from splitbrain.sim.programs.host.disk.free_space import FreeSpace
 from splitbrain.sim.programs.host.disk.inodes import Inode, Write
 from splitbrain.sim.programs.host.disk.volume import Change, Loss, Relink, Sync, Volume
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.machine import Machine
-from splitbrain.sim.programs.host.running import os_error
 from splitbrain.sim.programs.output import DirectoryChange, FileSync, FileTruncate, FileWrite
 
 HALT_PROBABILITY = 1 / 3
@@ -76,6 +75,7 @@ class Storage:
     def __init__(self, machine: Machine) -> None:
         self._machine = machine
         self.volume = Volume(folders=machine.initial_folders)
+        self.space = FreeSpace(self._find_full_disk, counts_pages=machine.model.counts_disk_pages)
         self._deferred: deque[tuple[int, int]] = deque()  # ranges of changes: (first, last)
         self._position = (0, 0)  # the node's `output_position` at the latest change
         self._first_since_output = 0  # the number of the first change at that position
@@ -117,6 +117,7 @@ class Storage:
         """
         was_pending = host.is_crash_pending
         maybe_crash_before_change(host)
+        self.space.note_change(change)
         self.volume.apply_change(change)
         track_unsynced(self._machine, change, self.volume.changes)
         self._defer_if_needed(is_due=isinstance(change, Sync) and not has_waited)
@@ -124,16 +125,10 @@ class Storage:
         if host.is_crash_pending and not was_pending:  # this change triggered the crash
             host.crash_mid_step()
 
-    @property
-    def is_out_of_space(self) -> bool:
-        """Whether a fault with ``enospc`` is in force."""
-        return (disk := self._machine.node.disk) is not None and disk.out_of_space > 0
-
-    def require_space(self) -> None:
-        """Raise ``ENOSPC`` if the disk is out of space. Call this before allocating space."""
-        if (disk := self._machine.node.disk) is not None and disk.out_of_space:
-            disk.record_enospc()
-            raise os_error(errno.ENOSPC)
+    def _find_full_disk(self) -> Disk | None:
+        """Return the node's disk if a ``full`` fault with ``enospc`` is in force."""
+        disk = self._machine.node.disk
+        return disk if disk is not None and disk.out_of_space else None
 
     def sync(self, host: Host, inode: Inode | None) -> None:
         """Let other threads run, and then sync the changes that were made before the call."""

@@ -120,7 +120,7 @@ class Volume:
             change if isinstance(change, Sync) else change._replace(number=self.changes)
         )
         if isinstance(change, Write):
-            change.apply(change.file.data)
+            change.file.apply(change)
         elif isinstance(change, Relink):
             for entry in change.entries:
                 if (replaced := entry.directory.get(entry.name)) is not None:
@@ -183,9 +183,11 @@ class Volume:
         keeps nothing else that is unsynced.
         """
         losses = []
+        damaged: set[File] = set()
         if self._journal:
             undone = rng.randrange(len(self._journal) + 1)
             self.mark_changes_complete(self.changes - undone)
+            damaged.update(change.file for change in self._journal if isinstance(change, Write))
             self._journal.clear()
             if undone:
                 text = f"the crash preceded the last {undone} file operation(s)"
@@ -201,7 +203,10 @@ class Volume:
                     and (loss := _lose_unsynced_writes(inode, rng, tears, discards))
                 ):
                     losses.append(loss)
+                    damaged.add(inode)
                 inode.invalidate_cached_data()
+                if inode in damaged:
+                    inode.reallocate_after_loss()
         return losses
 
     def _lose_unsynced_entries(self, rng: Random, discards: bool) -> Iterator[str]:

@@ -96,14 +96,21 @@ class Mirror:
             self._inodes[status.st_dev, status.st_ino] = Mirrored(inode, mount)
         return self.find_status(status)
 
+    def find_open_files(self, pids: Iterable[int]) -> set[Inode]:
+        """Return the models of the files for which these processes have a descriptor."""
+        links = (entry.path for pid in pids for entry in os.scandir(f"/proc/{pid}/fd"))
+        files = (self.find_status(os.stat(link)) for link in links)
+        return {file.inode for file in files if file is not None}
+
     def forget_deleted_files(self, pids: Iterable[int]) -> None:
         """Now and then, free the models that have no name and that no process has open."""
         if len(self._inodes) < self._next_sweep:
             return
-        links = (one.path for pid in pids for one in os.scandir(f"/proc/{pid}/fd"))
-        opened = {self.find_status(os.stat(link)) for link in links}
+        opened = self.find_open_files(pids)
         self._inodes = {
-            key: file for key, file in self._inodes.items() if file.inode.links or file in opened
+            key: file
+            for key, file in self._inodes.items()
+            if file.inode.links or file.inode in opened
         }
         self._next_sweep = len(self._inodes) + _SWEEP_INTERVAL
 

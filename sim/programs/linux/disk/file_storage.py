@@ -8,6 +8,7 @@ from contextlib import AbstractContextManager, nullcontext
 from pathlib import PurePosixPath
 
 from splitbrain.sim.programs.host.clock import EPOCH_US
+from splitbrain.sim.programs.host.disk.free_space import FreeSpace
 from splitbrain.sim.programs.host.disk.inodes import Directory, Entry, Inode, SparseFile, Write
 from splitbrain.sim.programs.host.disk.volume import Change, Relink, Sync, Volume
 from splitbrain.sim.programs.linux.tracer.namespaces import WRITABLE
@@ -28,10 +29,12 @@ class Storage:
     Attributes:
         disk: The volume of the mounts `ON_DISK`.
         memory: The volume of the mounts `IN_MEMORY`.
+        space: The free space of ``disk``.
     """
 
     def __init__(self, disk: Volume, memory: Volume) -> None:
         self.disk, self.memory = disk, memory
+        self.space = FreeSpace()
 
     @classmethod
     def from_templates(cls, files: Mapping[str, str], folders: tuple[str, ...] = ()) -> Storage:
@@ -77,6 +80,10 @@ class Storage:
         """Return the volume that holds a mount."""
         return self.memory if mount in IN_MEMORY else self.disk
 
+    def space_of(self, mount: str) -> FreeSpace:
+        """Return the free space of a mount. Those in memory are never full."""
+        return FreeSpace() if mount in IN_MEMORY else self.space
+
     def top_directory(self, mount: str) -> Directory:
         """Return the root directory of a mount."""
         top = self.volume_of(mount).root.initial[mount[1:]]
@@ -100,10 +107,6 @@ class Storage:
     def crash_point(self) -> AbstractContextManager[None]:
         """Enclose a file operation, before or after which a crash may strike."""
         return nullcontext()
-
-    def is_full(self) -> bool:
-        """Return whether the disk refuses an operation that needs space."""
-        return False
 
     def draw_latency_ns(self, *, is_sync: bool) -> tuple[int, int]:
         """Return how long an fsync or a change takes, and how much of that a fault adds."""

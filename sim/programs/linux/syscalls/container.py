@@ -169,6 +169,7 @@ class Container:
             ProcFiles(self.tracer, self.descriptors, status.number_of), status.number_of
         )
         self.streams.write_file = file_calls.write_at_position
+        mirror.storage.space.find_open_files = lambda: mirror.find_open_files(self.tracer.processes)
         self._handlers |= table.COMMAND.handlers(
             calls=calls,
             container=self,

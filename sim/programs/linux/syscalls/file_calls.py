@@ -15,6 +15,7 @@ import stat
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
+from splitbrain.sim.programs.host.disk.free_space import FreeSpace
 from splitbrain.sim.programs.host.disk.inodes import Directory, Entry, SparseFile, Symlink, Write
 from splitbrain.sim.programs.host.disk.volume import Relink, Sync
 from splitbrain.sim.programs.linux.disk.file_mirror import Mirror, Mirrored, check_space, walk
@@ -65,8 +66,8 @@ class FileCalls:
     def openat(self, process: SystemCalls, thread: Thread, *arguments: int) -> Result:
         at, address, flags, mode = arguments[:4]
         path = _read_path(process, thread, at, address)
-        if flags & os.O_CREAT and self._lacks_space_for(path):
-            return -errno.ENOSPC
+        if flags & os.O_CREAT:
+            self._admit_name(path)
         self._mirror.forget_deleted_files(process.tracer.processes)
         with self._storage.crash_point():
             # Direct I/O bypasses only the page cache, and older kernels refuse it on tmpfs.
@@ -110,8 +111,8 @@ class FileCalls:
         self, process: SystemCalls, thread: Thread, verb: str, paths: Sequence[str]
     ) -> Result:
         """Execute the thread's call, which creates, removes or renames these absolute paths."""
-        if verb not in _REMOVALS and self._lacks_space_for(paths[0]):
-            return -errno.ENOSPC
+        if verb not in _REMOVALS:
+            self._admit_name(paths[0])
         # Locate the paths first, because a rename may change where they lead.
         places = [self._locate(path) for path in paths]
         with self._storage.crash_point():
@@ -205,8 +206,8 @@ class FileCalls:
             start = file.inode.size()
         else:
             start = os.lseek(copy, 0, os.SEEK_CUR) if offset is None else offset
-        if start + size > file.inode.size() and self._is_full(file.mount):
-            return -errno.ENOSPC
+        assert isinstance(file.inode, SparseFile)
+        size = self._space_for(file).admit_write(file.inode, start, size)
         check_space(file.mount, copy, size)
         data = transfer.gather(0, size)
         with self._storage.crash_point():
@@ -257,16 +258,16 @@ class FileCalls:
         is_writable = fcntl.fcntl(copy, fcntl.F_GETFL) & (os.O_WRONLY | os.O_RDWR)
         if file is None or not is_writable or start < 0 or size <= 0:
             return None
+        assert isinstance(file.inode, SparseFile)
         if mode & ~_KEEP_SIZE:  # of the other modes, tmpfs supports only punching holes
             with self._storage.crash_point(), open(f"/proc/self/fd/{copy}", "rb", 0) as reader:
                 result = process.tracer.execute(thread)
                 self._mirror.capture(file, reader.fileno(), start, start + size)
+            if result == 0:
+                self._space_for(file).punch_hole(file.inode, start, size)
             return result
-        if start + size <= file.inode.size():
-            return 0
-        if self._is_full(file.mount):
-            return -errno.ENOSPC
-        if mode & _KEEP_SIZE:
+        self._space_for(file).reserve(file.inode, start, size)
+        if start + size <= file.inode.size() or mode & _KEEP_SIZE:
             return 0
         # Make a hole with ftruncate, because tmpfs would allocate the memory.
         end = start + size
@@ -380,12 +381,21 @@ class FileCalls:
 
         return wait()
 
-    def _is_full(self, mount: str) -> bool:
-        return mount not in IN_MEMORY and self._storage.is_full()
+    # -- free space -----------------------------------------------------------------------
 
-    def _lacks_space_for(self, path: str) -> bool:
-        parent = None if self._mirror.stat(path, follow=False) else self._locate(path)[0]
-        return parent is not None and self._is_full(parent.mount)
+    def _space_for(self, file: Mirrored) -> FreeSpace:
+        """Return the free space of a file's mount, once the model has all the file's pages."""
+        space = self._storage.space_of(file.mount)
+        if space.is_full and space.counts_pages:
+            self._mirror.capture_mapped(file)
+        return space
+
+    def _admit_name(self, path: str) -> None:
+        if not self._storage.space.is_full or self._mirror.stat(path, follow=False):
+            return
+        parent, _ = self._locate(path)
+        if parent is not None:
+            self._storage.space_of(parent.mount).admit_name()
 
     # -- attributes, which are always durable ---------------------------------------------
 

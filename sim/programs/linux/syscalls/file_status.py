@@ -109,7 +109,11 @@ class FileStatus:
             disk = abi.Statfs(_EXT4_MAGIC, namelen=255, flags=_ST_VALID | read_only)
             disk.bsize = disk.frsize = _BLOCK_BYTES
             disk.blocks = disk.files = disk.ffree = _DISK_BLOCKS
-            disk.bfree = disk.bavail = 0 if self._mirror.storage.is_full() else _DISK_BLOCKS
+            disk.bfree = disk.bavail = _DISK_BLOCKS
+            space = self._mirror.storage.space
+            if space.is_full:
+                space.record_effect()
+                disk.bfree = disk.bavail = space.count_free_pages()
             process.memory.write(out, disk)
         return result
 

@@ -46,6 +46,10 @@ class Descriptors:
         self.storage = host.machine.get_or_create_component(Storage)
         self._open: dict[int, OpenFile] = {}
         self._closed: list[int] = []  # a heap of the descriptors that can be reused
+        self.storage.space.find_open_files = self._list_open_inodes
+
+    def _list_open_inodes(self) -> list[Inode]:
+        return [file.inode for file in self._open.values()]
 
     def add(self, file: OpenFile) -> int:
         """Assign the lowest free descriptor."""
@@ -61,7 +65,7 @@ class Descriptors:
         return file
 
     def write_or_truncate(self, file: File, offset: int, data: bytes | None) -> None:
-        """Write to a file, or truncate it if ``data`` is None."""
+        """Write to a file, or truncate it if ``data`` is None. The caller checks for space."""
         if offset < 0:
             raise os_error(errno.EINVAL)
         if offset + len(data or b"") > MAX_FILE_BYTES:
@@ -70,8 +74,6 @@ class Descriptors:
                 "configure smaller files, because they are kept in memory",
                 is_traceable=False,
             )
-        if data and offset + len(data) > len(file.data):  # a truncation makes only a hole
-            self.storage.require_space()
         file.mtime_ns = self.host.clock.wall_us() * 1000
         if data or (data is None and offset != len(file.data)):  # otherwise, nothing changes
             self.storage.apply_change(self.host, Write(file, offset, data))
@@ -131,6 +133,9 @@ class Descriptors:
             raise os_error(errno.EBADF)
         if isinstance(inode, File):
             start = len(inode.data) if file.flags & os.O_APPEND else offset
+            if start < 0:
+                raise os_error(errno.EINVAL)
+            data = data[: self.storage.space.admit_write(inode, start, len(data))]
             self.write_or_truncate(inode, start, data)
             if file.flags & _SYNC_FLAGS:
                 # Sync without the delay of an fsync. A buffered file holds a real lock during this
@@ -151,16 +156,18 @@ class Descriptors:
         return self.write(fd, b"".join(buffers))
 
     def ftruncate(self, fd: int, length: int) -> None:
+        self.write_or_truncate(self._get_writable_file(fd), length, None)
+
+    def posix_fallocate(self, fd: int, offset: int, length: int) -> None:
+        file = self._get_writable_file(fd)
+        self.storage.space.reserve(file, offset, length)
+        self.write_or_truncate(file, max(offset + length, file.size()), None)
+
+    def _get_writable_file(self, fd: int) -> File:
         file = self.get(fd)
         if not (isinstance(file.inode, File) and file.flags & (os.O_WRONLY | os.O_RDWR)):
             raise os_error(errno.EINVAL)
-        self.write_or_truncate(file.inode, length, None)
-
-    def posix_fallocate(self, fd: int, offset: int, length: int) -> None:
-        size = self.get(fd).inode.size()
-        if offset + length > size:
-            self.storage.require_space()
-        self.ftruncate(fd, max(offset + length, size))
+        return file.inode
 
     def fsync(self, fd: Any) -> None:
         self.storage.sync(self.host, self.get(fd).inode)

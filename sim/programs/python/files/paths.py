@@ -138,7 +138,7 @@ class FileSystem:
     def _change_directory_entries(self, verb: str, *changes: tuple[Location, Inode | None]) -> None:
         """Put each inode at its location, as one change to the disk. None removes the entry."""
         if verb not in ("rename", "rmdir", "unlink"):
-            self.descriptors.storage.require_space()
+            self.descriptors.storage.space.admit_name()
         entries = tuple(at.make_directory_entry(inode) for at, inode in changes)
         labels = [self._format_path_for_trace(at) for at, _ in changes]
         for entry, label in zip(entries, labels, strict=True):
@@ -318,8 +318,9 @@ class FileSystem:
         """Report an empty 64 GiB disk, so that runs do not depend on the real one."""
         self._lookup_inode(path)
         counts = [1 << 24] * 6  # total, free and available, first of blocks and then of inodes
-        if self.descriptors.storage.is_out_of_space:
-            counts[1:3] = 0, 0
+        space = self.descriptors.storage.space
+        if space.is_full:
+            counts[1] = counts[2] = space.count_free_pages()
         return os.statvfs_result((4096, 4096, *counts, 0, _MAX_NAME_BYTES))
 
     fstatvfs = statvfs

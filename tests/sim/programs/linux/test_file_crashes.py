@@ -160,13 +160,11 @@ def test_fsync_blocks_only_its_thread_and_for_the_latency_of_the_disk(traced):
 def test_full_disk_refuses_what_needs_space(traced):
     source = """
         fd = os.open("f", os.O_RDWR | os.O_CREAT)
-        os.write(fd, b"old")
+        os.write(fd, b"x" * 4096)
         time.sleep(1)
         for act in (
             lambda: os.write(fd, b"more"),
-            lambda: os.posix_fallocate(fd, 0, 9),
-            lambda: os.mkdir("d"),
-            lambda: open("g", "w"),
+            lambda: os.posix_fallocate(fd, 0, 4097),
             lambda: os.pwrite(fd, b"new", 0),
             lambda: open("/dev/shm/g", "w").write("x"),
             lambda: os.statvfs(".").f_bavail,
@@ -179,7 +177,7 @@ def test_full_disk_refuses_what_needs_space(traced):
         time.sleep(9)
     """
     run = traced.python(source, faults=[{"at": "500ms", "disk": "n1", "fault": "full"}])
-    assert traced.output(run) == ["No space left on device"] * 4 + ["3", "1", "0", "None"]
+    assert traced.output(run) == ["No space left on device"] * 2 + ["3", "1", "0", "None"]
 
 
 COUNT_BOOTS = "printf x >>count; cat count; echo; sync; sleep 99"
