@@ -66,6 +66,7 @@ def run_stage(spec: Spec, stage: Stage, source: SpecFile | None = None) -> Itera
     """Yield successive outcomes of a stage. The last one counts."""
     passed, rules = Evidence(_RUNS), RuleCoverage()
     checks: list[tuple[str, Result]] = []
+    written = spec.written_scenarios(stage)
     for number, raw in enumerate(spec.scenarios(stage)):
         try:
             scenario = from_value(raw)
@@ -80,11 +81,15 @@ def run_stage(spec: Spec, stage: Stage, source: SpecFile | None = None) -> Itera
             else:
                 yield Outcome("failed", "interface", f"keep the skeleton's declarations: {error}")
             return
+        # The implicit check `recovers` is younger than some assignments, and would change their
+        # grades. It applies only to a scenario that has its own key `release`.
+        is_listed = recovers.listed_bound_us(scenario) is not None
+        runner = _Runner(spec.limits, checks_recovery=is_listed or releases.KEY in written[number])
         for seed in scenario.seeds:
             text = yaml_text(raw | {"seeds": [seed]})
             yield Outcome("running", scenario=text)
-            run = _run(scenario, seed, spec.limits)
-            outcome = _nondeterminism(run, spec.limits) or _failure(run, spec, stage)
+            run = runner.run(scenario, seed)
+            outcome = _nondeterminism(run, runner) or _failure(run, spec, stage)
             if outcome is None:
                 passed.count(_RUNS)
                 rules.add(rule_fields(run))
@@ -94,7 +99,7 @@ def run_stage(spec: Spec, stage: Stage, source: SpecFile | None = None) -> Itera
             if outcome.status == "failed" and failures(run) and not isinstance(run.error, RunHung):
                 # The verdict is already reported, so it stands even if the worker dies from now on.
                 with suppress(Exception):
-                    yield from _shrink_and_explain(run, outcome, spec.limits)
+                    yield from _shrink_and_explain(run, outcome, runner)
             return
     verdict = passed.verdict()
     if rules.gap:
@@ -105,45 +110,50 @@ def run_stage(spec: Spec, stage: Stage, source: SpecFile | None = None) -> Itera
         yield Outcome("error", "assignment", verdict.why)
 
 
-def _run(scenario: Scenario, seed: int, limits: Limits, *, trace: bool = False) -> RunResult:
-    exceeded = _EventBudgetExceeded(
-        f"the run took more than {limits.events:,} events; look for messages that trigger each "
-        "other forever, and for very short timers"
-    )
+@dataclasses.dataclass(frozen=True)
+class _Runner:
+    """Runs a scenario within the assignment's event budget."""
 
-    def limit_events(cluster: Cluster) -> None:
-        engine, detect_livelock = cluster.engine, cluster.engine.look
+    limits: Limits
+    checks_recovery: bool
 
-        def poll() -> None:
-            if engine.events_processed > limits.events:
-                raise exceeded
-            detect_livelock()
+    def run(self, scenario: Scenario, seed: int, *, trace: bool = False) -> RunResult:
+        exceeded = _EventBudgetExceeded(
+            f"the run took more than {self.limits.events:,} events; look for messages that "
+            "trigger each other forever, and for very short timers"
+        )
 
-        engine.look = poll
+        def limit_events(cluster: Cluster) -> None:
+            engine, detect_livelock = cluster.engine, cluster.engine.look
 
-    # An assignment that names no release may be older than the implicit check `recovers`.
-    is_meant = releases.KEY in scenario.raw or recovers.listed_bound_us(scenario) is not None
-    run = run_scenario(
-        scenario,
-        seed,
-        trace=trace,
-        raises=False,
-        prepare=limit_events,
-        probing="copy" if is_meant else "never",
-    )
-    if run.error is None and run.cluster.engine.events_processed > limits.events:
-        run.error = exceeded  # since the last poll
-    return run
+            def poll() -> None:
+                if engine.events_processed > self.limits.events:
+                    raise exceeded
+                detect_livelock()
+
+            engine.look = poll
+
+        run = run_scenario(
+            scenario,
+            seed,
+            trace=trace,
+            raises=False,
+            prepare=limit_events,
+            probing="copy" if self.checks_recovery else "never",
+        )
+        if run.error is None and run.cluster.engine.events_processed > self.limits.events:
+            run.error = exceeded  # since the last poll
+        return run
 
 
-def _nondeterminism(run: RunResult, limits: Limits) -> Outcome | None:
+def _nondeterminism(run: RunResult, runner: _Runner) -> Outcome | None:
     def behaviour(one: RunResult) -> object:
         return one.cluster.engine.events_processed, one.observations, one.cluster.history
 
     if run.nondeterminism:
         return Outcome("rejected", "determinism", "\n".join(f.message for f in run.nondeterminism))
     repeat = run.seed == run.scenario.seeds[0] and run.error is None
-    if repeat and behaviour(run) != behaviour(_run(run.scenario, run.seed, limits)):
+    if repeat and behaviour(run) != behaviour(runner.run(run.scenario, run.seed)):
         reason = "two runs with one seed differ; keep all state in fields, and use ctx.choose"
         return Outcome("rejected", "determinism", reason)
     return None
@@ -197,13 +207,13 @@ def _raised_by_submission(error: RunError, spec: Spec) -> bool:
     )
 
 
-def _shrink_and_explain(run: RunResult, outcome: Outcome, limits: Limits) -> Iterator[Outcome]:
+def _shrink_and_explain(run: RunResult, outcome: Outcome, runner: _Runner) -> Iterator[Outcome]:
     kind, violation = failures(run)[0]
     raw: Raw = explicit_scenario(run, kind.split(": ")[0])
-    candidates = CandidateRunner(kind, seeds=0, runs=limits.shrink_runs)
+    candidates = CandidateRunner(kind, seeds=0, runs=runner.limits.shrink_runs)
     case = Case(raw, run.seed, violation.counterexample.time_us)
     case = _ScheduleShrinker(case, candidates).run()
-    shrunk = _run(from_value(case.raw), case.seed, limits, trace=True)
+    shrunk = runner.run(from_value(case.raw), case.seed, trace=True)
     reason = outcome.reason if run.error else dict(reversed(failures(shrunk)))[kind].why
     outcome = replace(outcome, reason=reason, scenario=yaml_text(case.raw))
     yield outcome  # restarts the time limit
