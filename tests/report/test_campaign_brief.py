@@ -1,11 +1,15 @@
 """The short report of a campaign."""
 
+import asyncio
 import json
+import warnings
 from pathlib import Path
 
+import click
 import pytest
 
 import splitbrain as sb
+from splitbrain.report.campaign import report
 from splitbrain.report.campaign_brief import brief_report
 
 STORED = sorted((Path(__file__).parents[1] / "compat").glob("*/stored/campaigns/*/summary.json"))
@@ -56,3 +60,64 @@ def test_a_kind_of_fault_that_took_effect_is_not_called_untried():
     assert "not tried: drift and disk faults" in text_of(summary)
     summary["coverage"] = {**summary["coverage"], "faults": {"clock_drift": {"bit": 1}}}
     assert "not tried: disk faults; add assumptions max_fsync" in text_of(summary)
+
+
+def test_a_pass_begins_with_its_verdict_and_leaves_idle_rules_to_the_full_report():
+    summary = sb.campaign("one-way-partition", seeds=1).summary
+    summary = {**summary, "evaluated": {"mine": {"used": 5, "idle-rule": 0}, "unused": {"a": 0}}}
+    lines = [*brief_report(summary, Path("out"))]
+    assert click.unstyle(lines[2]) == "HOLDS: mine, unused"
+    assert "never evaluated: unused" in text_of(summary)
+    full = "\n".join(report(summary, Path("out")))
+    for detail in ("idle-rule", "abstract state"):
+        assert detail in full and detail not in text_of(summary)
+
+
+def test_the_rarest_faults_are_counted_together():
+    summary = dict(sb.campaign("one-way-partition", seeds=1).summary)
+    counts = {"crash": 9, "partition:split": 4, "partition:isolate": 4, "pause": 7, "hold": 2}
+    faults = {kind: {"bit": n} for kind, n in {**counts, "link:loss": 1, "reset": 0}.items()}
+    summary["coverage"] = {**summary["coverage"], "faults": faults}
+    assert "under 9 crashes, 8 partitions, 7 pauses and 3 other faults" in text_of(summary)
+
+
+SMALL = {
+    "protocol": "heartbeat",
+    "nodes": 3,
+    "duration": "3s",
+    "checks": [{"always": {"that": "builtins:bool"}}],
+}
+CRASH = {"at": "1s", "crash": "n1", "for": "1s"}
+
+
+@pytest.mark.parametrize(
+    ("settings", "says"),
+    [
+        ({}, "No seed had any faults"),
+        ({"faults": [CRASH, CRASH | {"crash": "n2"}]}, "Every seed had the same 2 faults"),
+        ({"faults": [CRASH], "draw": {"nodes": [3, 4]}}, "Every seed had the same fault,"),
+        ({"draw": {"faults": [[CRASH], [CRASH | {"crash": "n2"}]]}}, "may have been missed"),
+        ({"nemesis": {"kinds": ["crash"]}}, "may have been missed"),
+    ],
+)
+def test_a_failure_rate_is_estimated_only_if_the_seeds_differ_in_faults(settings, says):
+    text = text_of(sb.campaign(SMALL | settings, seeds=3).summary)
+    assert says in text
+    assert ("--set nemesis=auto" in text) != ("may have been missed" in text)
+
+
+async def warns_twice():
+    warnings.warn("the first complaint", stacklevel=1)
+    warnings.warn("the second complaint", stacklevel=1)
+    await asyncio.sleep(10)
+
+
+def test_the_warnings_of_a_program_share_a_line_below_the_verdict():
+    program = {"protocol": f"{__name__}:warns_twice"}
+    with pytest.warns(UserWarning, match="complaint"):
+        summary = dict(sb.campaign(SMALL | program, seeds=1).summary)
+    summary["warnings"] += [{"message": "a doubt about all seeds", "count": 1, "seed": 1}]
+    lines = [*brief_report(summary, Path("out"))]
+    (line,) = (line for line in lines[3:] if "complaint" in line)
+    assert "2 warnings" in line and "a doubt about all seeds" in text_of(summary)
+    assert "the second complaint" in " ".join(report(summary, Path("out")))

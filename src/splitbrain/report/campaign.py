@@ -59,6 +59,8 @@ def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) 
     yield from _coverage_conditions(summary.get("situations", {}), summary["seeds"]["done"])
     yield from _coverage(summary["coverage"])
     yield from not_tried_lines(summary)
+    if "same_faults" in summary and not summary["failures"]:
+        yield f"{describe_same_faults(summary)} To generate faults, add --set nemesis=auto."
     yield from notes
     yield ""
     yield f"folder: {folder}"
@@ -87,6 +89,15 @@ def not_tried_lines(summary: Mapping[str, Any]) -> Iterator[str]:
         yield f"not tried: {what} faults; add assumptions {', '.join(keys)}"
     if summary.get("auto_nemesis", {}).get("no_permanent_crash") and not summary["failures"]:
         yield f"not tried: {NO_PERMANENT_CRASH}"
+
+
+def describe_same_faults(summary: Mapping[str, Any]) -> str:
+    """Say that the seeds of a campaign without a nemesis did not differ in their faults."""
+    count = summary["same_faults"]
+    if count == 0:
+        return "No seed had any faults, because the scenario lists none and has no nemesis."
+    faults = "fault" if count == 1 else f"{count:,} faults"
+    return f"Every seed had the same {faults}, because the scenario has no nemesis."
 
 
 def explanation_lines(heading: str, stored: Mapping[str, Any], indent: str) -> Iterator[str]:

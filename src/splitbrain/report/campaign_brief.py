@@ -1,4 +1,4 @@
-"""The short report of a campaign: what it tested or found, the verdict, and the next commands."""
+"""The short report of a campaign: its verdict, what it tried or found, and the next commands."""
 
 from __future__ import annotations
 
@@ -9,18 +9,26 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime import shell
-from splitbrain._runtime.text import is_repetition, join_first, pluralize
-from splitbrain.report.campaign import format_crash_damage, format_seeds, not_tried_lines
-from splitbrain.report.explanation.brief import counterexample_lines, first_few, wrapped
+from splitbrain._runtime.text import is_repetition, join_first, join_with_and, pluralize, truncate
+from splitbrain.report.campaign import (
+    describe_same_faults,
+    format_crash_damage,
+    format_seeds,
+    not_tried_lines,
+)
+from splitbrain.report.explanation.brief import WIDTH, counterexample_lines, first_few, wrapped
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import note_lines, warning_lines
-from splitbrain.report.run_summary import without_module
+from splitbrain.report.run_summary import VERDICT_LABELS, without_module
+from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.registry import CHECKS
+from splitbrain.search.campaign.summary import with_mistake_option
 
 Summary = Mapping[str, Any]
 _MAX_NAMES, _MAX_SEEDS, _MAX_ROWS, _LABEL = 6, 5, 6, 10
+_MAX_FAULT_FAMILIES = _MAX_UNREACHED = 3
 _FAULT_NOUNS: Mapping[str, tuple[str, ...]] = {
     "crash": ("crash", "crashes"),
     "partition": ("partition",),
@@ -46,57 +54,62 @@ def brief_report(
     variant = f" with {', '.join(changes)}" if changes else ""
     yield from wrapped(f"{summary['scenario']}{variant}: {pluralize(done, 'seed')}")
     yield ""
-    failures = summary["failures"]
-    yield from _counterexample(failures[0]) if failures else _activity(summary)
-    yield ""
-    yield from _verdicts(summary)
+    if failures := summary["failures"]:
+        yield from _counterexample(failures[0])
+        yield ""
+        yield from _failure_kinds(failures)
+    else:
+        yield from _verdict(summary)
+        yield from wrapped(_activity(summary), "  ")
+    yield from _inconclusive_seeds(summary)
     yield from note_lines(summary)
+    yield from _warnings(summary)
     if not failures:  # coverage says what a pass is worth, and does not help with a failure
-        yield from _gaps(summary)
-        for line in not_tried_lines(summary):
-            yield from wrapped(line)
+        yield from first_few([wrapped(gap, "  ") for gap in _gaps(summary)], _MAX_ROWS, "remarks")
     yield from notes
-    for warning in warning_lines(summary, "seed"):
-        yield from wrapped(warning)
     yield ""
     yield from _next_steps(summary, shell.quote(str(folder)), metrics)
 
 
-def _row(label: str, text: str, verdict: str = "") -> list[str]:
-    first, *rest = wrapped(text, " " * _LABEL, "")
-    return [coloured(verdict, label) + first[len(label) :], *rest]
+def _names(names: Sequence[str], limit: int = _MAX_NAMES) -> str:
+    return join_first([*map(without_module, names)], limit)
 
 
-def _names(names: Sequence[str]) -> str:
-    return join_first([*map(without_module, names)], _MAX_NAMES)
+def _verdict(summary: Summary) -> Iterator[str]:
+    """State the verdict of a campaign without failures, in the words of a run's report."""
+    verdict = summary["verdict"]
+    if verdict == "ok":
+        detail = _names([*summary.get("evaluated", ())]) or "no seed failed"
+    else:
+        detail = summary.get("why", "no seed failed")
+    label = VERDICT_LABELS[verdict]
+    first, *rest = wrapped(f"{label}: {detail}")
+    yield coloured(verdict, label) + first[len(label) :]
+    yield from rest
 
 
-def _activity(summary: Summary) -> Iterator[str]:
-    coverage = summary["coverage"]
-    families = Counter[str]()
-    for kind, one in coverage["faults"].items():
-        families[kind.partition(":")[0]] += one["bit"]
-    faults = [
-        pluralize(count, *_FAULT_NOUNS.get(family, (f"{family} fault",)))
-        for family, count in (+families).most_common()
-    ]
-    yield from _row("faults", f"{', '.join(faults) or 'none'} took effect")
-    if damage := coverage.get("crash_damage"):
-        yield from _row("damage", format_crash_damage(damage))
-    reached, never = len(coverage["handled"]), len(coverage["never_handled"])
-    handlers = f"{reached} of {reached + never} handlers; " if reached + never else ""
-    states = pluralize(coverage["states"]["distinct"], "abstract state")
-    done, growth = summary["seeds"]["done"], coverage["states"]["growth"]
-    if earlier := [point for point in growth if point[0] <= done / 2]:
-        seeds, known = earlier[-1]
-        new = coverage["states"]["distinct"] - known
-        states += f", {new:,} of them new in the last {pluralize(done - seeds, 'seed')}"
-    yield from _row("reached", handlers + states)
+def _activity(summary: Summary) -> str:
+    """Say what the first check saw, and which faults took effect."""
+    faults = _effective_faults(summary["coverage"]["faults"])
     for check, rules in summary.get("evaluated", {}).items():
         rule, count = next(iter(rules.items()), ("", 0))  # the required activity comes first
         if count:
-            yield from _row("checked", f"{count:,} {_unit(check, rule)}")
-            break
+            return f"checked {count:,} {_unit(check, rule)}, under {faults}"
+    return f"ran under {faults}"
+
+
+def _effective_faults(counts_by_kind: Mapping[str, Mapping[str, int]]) -> str:
+    families = Counter[str]()
+    for kind, counts in counts_by_kind.items():
+        families[kind.partition(":")[0]] += counts["bit"]
+    ranked = (+families).most_common()
+    named = ranked if len(ranked) <= _MAX_FAULT_FAMILIES + 1 else ranked[:_MAX_FAULT_FAMILIES]
+    phrases = [
+        pluralize(count, *_FAULT_NOUNS.get(family, (f"{family} fault",))) for family, count in named
+    ]
+    if others := sum(count for _, count in ranked[len(named) :]):
+        phrases.append(pluralize(others, "other fault"))
+    return join_with_and(phrases) if phrases else "no faults"
 
 
 def _unit(check: str, rule: str) -> str:
@@ -118,36 +131,57 @@ def _counterexample(failure: Summary) -> Iterator[str]:
             yield from wrapped(f"at {place}", "  ")
 
 
-def _verdicts(summary: Summary) -> Iterator[str]:
+def _failure_kinds(failures: Sequence[Summary]) -> Iterator[str]:
     rows = []
-    for failure in summary["failures"]:
+    for failure in failures:
         label = "ERROR" if "traceback" in failure else "VIOLATED"
         text = f"{format_seeds(failure, _MAX_SEEDS)}: {failure['kind']}"
-        rows.append(_row(label, text, "violated"))
+        first, *rest = wrapped(text, " " * _LABEL, "")
+        rows.append([coloured("violated", label) + first[len(label) :], *rest])
     yield from first_few(rows, _MAX_ROWS, "kinds of failure")
-    counts = summary["verdicts"]
-    if counts["ok"] and not summary["failures"]:
-        checks = _names([*summary.get("evaluated", ())])
-        yield from _row("ok", pluralize(counts["ok"], "seed") + (checks and f": {checks}"), "ok")
-    reasons = [f"{format_seeds(reason, 3)}: {reason['why']}" for reason in summary["unknown"]]
-    yield from first_few([_row("unknown", one, "unknown") for one in reasons], _MAX_ROWS, "reasons")
-    why = summary.get("why", "")
-    is_said = any(is_repetition(reason["why"], why) for reason in summary["unknown"])
-    if summary["verdict"] == "unknown" and why and not is_said:
-        yield from _row("unknown", f"as a whole: {why}", "unknown")
+
+
+def _inconclusive_seeds(summary: Summary) -> Iterator[str]:
+    """Give the reasons of inconclusive seeds, except one that the campaign's verdict gives."""
+    stated = summary.get("why", "") if summary["verdict"] == "unknown" else ""
+    reasons = [
+        wrapped(f"inconclusive in {format_seeds(reason, 3)}: {reason['why']}", "  ")
+        for reason in summary["unknown"]
+        if not is_repetition(reason["why"], stated)
+    ]
+    yield from first_few(reasons, _MAX_ROWS, "reasons")
+
+
+def _warnings(summary: Summary) -> Iterator[str]:
+    """Yield the warnings. Those about a program share one line, since each node repeats them."""
+    listed = summary.get("warnings", [])
+    of_program = [one for one in listed if one.get("of_program")]
+    is_summarized = len(of_program) > 1
+    if is_summarized:
+        listed = [one for one in listed if not one.get("of_program")]
+    for line in warning_lines({"warnings": listed}, "seed"):
+        yield from wrapped(line, "  ")
+    if is_summarized:
+        count = f"{len(of_program):,} warnings about the program (see --verbose)"
+        yield truncate(f"  {count}, such as: {one_line(of_program[0]['message'])}", WIDTH)
 
 
 def _gaps(summary: Summary) -> Iterator[str]:
-    coverage = summary["coverage"]
+    """Yield what the seeds left untested. Rules that did not apply are left to the full report."""
+    coverage, evaluated = summary["coverage"], summary.get("evaluated", {})
+    yield from not_tried_lines(summary)
+    idle_checks = [check for check, rules in evaluated.items() if rules and not any(rules.values())]
     gaps = {
+        "checks that were never evaluated": idle_checks,
         "faults that never took effect": coverage["faults_never_bit"],
         "faults never drawn": coverage["faults_never_drawn"],
-        "never reached": [*coverage["roles_never"], *coverage["never_handled"]],
     }
-    for check, rules in summary.get("evaluated", {}).items():
-        gaps[f"never evaluated by {check}"] = [rule for rule, count in rules.items() if not count]
-    lists = [wrapped(f"{what}: {_names(names)}") for what, names in gaps.items() if names]
-    yield from first_few(lists, _MAX_ROWS, "lists")
+    yield from (f"{what}: {_names(names)}" for what, names in gaps.items() if names)
+    if unreached := [*coverage["roles_never"], *coverage["never_handled"]]:
+        yield f"never reached: {_names(unreached, _MAX_UNREACHED)}"
+    damage = coverage.get("crash_damage")
+    if damage and not damage["lost"]:
+        yield format_crash_damage(damage)
 
 
 def _next_steps(summary: Summary, folder: str, metrics: bool) -> Iterator[str]:
@@ -158,15 +192,25 @@ def _next_steps(summary: Summary, folder: str, metrics: bool) -> Iterator[str]:
             yield shell.with_trust(f"minimize:    splitbrain shrink {folder}")
         yield shell.with_trust(f"after a fix: splitbrain fixed {folder}")
         return
+    command = shell.join(with_mistake_option(shlex.split(summary["command"])))
     if summary["verdict"] == "ok":
+        if "same_faults" in summary:
+            # More seeds would repeat the faults, so a failure rate would promise too much.
+            yield describe_same_faults(summary)
+            generating = f"splitbrain fuzz {command} --set nemesis=auto"
+            yield shell.with_trust(f"generate faults: {generating}")
+            yield f"folder:          {folder}"
+            return
         # The upper end of the 95 % interval of the share of failing seeds.
         share = 100 * summary["failing"]["interval"]["high"]
         yield f"A bug that shows in fewer than {share:.2g}% of seeds may have been missed."
         more = f"--out {folder} --new {9 * summary['seeds']['done']}"
         more += "" if metrics else " --no-metrics"
-        yield shell.with_trust(f"more seeds: splitbrain campaign {summary['command']} {more}")
-    elif summary["unknown"]:
+        yield shell.with_trust(f"more seeds: splitbrain fuzz {command} {more}")
+        return
+    if "same_faults" in summary:
+        yield f"{describe_same_faults(summary)} Try --set nemesis=auto."
+    if summary["unknown"]:
         seed = summary["unknown"][0]["seeds"][0]
-        yield shell.with_trust(f"see why: splitbrain run {summary['command']} --seed {seed}")
-    if summary["verdict"] != "ok":
-        yield f"folder:  {folder}"
+        yield shell.with_trust(f"see why: splitbrain run {command} --seed {seed}")
+    yield f"folder:  {folder}"

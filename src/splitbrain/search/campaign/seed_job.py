@@ -41,7 +41,7 @@ from splitbrain.search.campaign.seed_rows import (
     flatten_metrics,
     result_fields,
 )
-from splitbrain.search.campaign.seed_warnings import recorded_warnings
+from splitbrain.search.campaign.seed_warnings import mark_program_warnings, recorded_warnings
 from splitbrain.search.campaign.tally import FAILING_VERDICTS
 from splitbrain.sim.campaign.result_store import Row
 from splitbrain.sim.programs.lifecycle import CannotRun
@@ -143,6 +143,8 @@ class SeedJob:
         with recorded_warnings() as warned:
             row = self._outcome(scenario, seed, probe)
         self._check_programs(seed)
+        if scenario.kinds.has_asyncio:
+            warned = mark_program_warnings(warned)
         drawn = {"drawn": dict(scenario.drawn)} if scenario.drawn else {}
         row = {"seed": seed, **drawn, **row, **({"warnings": warned} if warned else {})}
         if self.coverage:

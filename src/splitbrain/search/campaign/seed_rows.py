@@ -18,7 +18,8 @@ A row is one line of ``seeds.jsonl``, with these keys::
     is_fault_free            true if ``nemesis: auto`` left this seed without faults
     spans_crash, reads_back  if a node recovered after a success: whether a later operation
                              succeeded, and whether one returned earlier data
-    warnings                 each with category and message, and module and line if known
+    warnings                 each with category and message, and module and line if known;
+                             of_program is true for those of a run of programs
     metrics                  values by dotted path; times in µs
     faults                   for each kind of fault: how many were planned, how many took effect,
                              and how many effects they had

@@ -11,6 +11,7 @@ from types import FrameType
 from typing import Any
 
 from splitbrain._user_warnings import warn_user
+from splitbrain.scenarios.process.nondeterminism import NondeterminismWarning
 
 _MAX_PER_SEED = 10
 
@@ -27,7 +28,7 @@ def recorded_warnings() -> Iterator[list[dict[str, Any]]]:
     block = sys._getframe(2)  # beyond contextlib
 
     def record(text: object, category: type[Warning], file: str, line: int, *_: object) -> None:
-        name, module = f"{category.__module__}:{category.__name__}", _module_of(file, block)
+        name, module = _category_name(category), _module_of(file, block)
         if len(rows) < _MAX_PER_SEED and (name, str(text), module) not in found:
             found.add((name, str(text), module))
             place = {"module": module, "line": line} if module else {}
@@ -38,6 +39,19 @@ def recorded_warnings() -> Iterator[list[dict[str, Any]]]:
         warnings.simplefilter("ignore", ResourceWarning)
         warnings.showwarning = record  # type: ignore[assignment]
         yield rows
+
+
+def mark_program_warnings(rows: Iterable[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Mark the warnings of a run of programs, which a campaign's short report only summarizes.
+
+    A warning of nondeterminism stays unmarked, because it puts every result in doubt.
+    """
+    unmarked = _category_name(NondeterminismWarning)
+    return [row if row["category"] == unmarked else {**row, "of_program": True} for row in rows]
+
+
+def _category_name(category: type[Warning]) -> str:
+    return f"{category.__module__}:{category.__name__}"
 
 
 def _module_of(file: str, block: FrameType) -> str:

@@ -6,7 +6,8 @@ The summary has the schema ``splitbrain.campaign/1``. For each kind of failure i
 with a 95 % Wilson interval, the first ten seeds, an explanation, and commands to reproduce, shrink
 and analyze it. ``evaluated`` counts the evaluations of each rule over all seeds: a rule that was
 never evaluated was not tested. ``started_in`` is the path from the campaign's folder to the
-directory in which it was started, and ``auto_nemesis`` has what ``nemesis: auto`` chose.
+directory in which it was started, and ``auto_nemesis`` has what ``nemesis: auto`` chose. If
+nothing generates faults, ``same_faults`` is the number of listed faults, which every seed had.
 """
 
 from __future__ import annotations
@@ -26,6 +27,7 @@ from splitbrain.search.campaign.tally import Tally
 from splitbrain.sim.check.stats import mean, percentiles, student_interval, wilson_interval
 
 if TYPE_CHECKING:
+    from splitbrain.scenarios.model import Scenario
     from splitbrain.search.campaign.definition import Campaign
     from splitbrain.sim.campaign.result_store import Row
 
@@ -51,6 +53,7 @@ def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
         "command": shlex.join(campaign.command),
         "campaign": campaign.digest,
         **({"auto_nemesis": auto} if (auto := campaign.auto_nemesis) else {}),
+        **_same_faults(campaign.scenario, totals),
         **({"predicates": code} if (code := predicate_digests(campaign.scenario)) else {}),
         "seeds": {"done": len(done), "which": ranges(done), **deferred},
         **tally.to_json(),
@@ -75,6 +78,13 @@ def summary_warning(message: str, seeds: Sequence[int]) -> dict[str, Any]:
     return {"category": category, "message": message, "count": len(seeds), "seed": seeds[0]}
 
 
+def _same_faults(scenario: Scenario, totals: _Totals) -> dict[str, int]:
+    """Count the listed faults, unless a nemesis, a draw or a SimPy process may vary the faults."""
+    if scenario.nemesis is not None or scenario.simpy or totals.draws_faults:
+        return {}
+    return {"same_faults": len(scenario.faults.faults)}
+
+
 class _Totals:
     """Running totals over a campaign's result rows."""
 
@@ -91,6 +101,7 @@ class _Totals:
         self.states = 0
         self.delivered = 0
         self.deferred = 0
+        self.draws_faults = False
 
     def add(self, row: Row) -> None:
         seed = row["seed"]
@@ -113,6 +124,8 @@ class _Totals:
         self.new_states.append(len(row["new_states"]))
         self.delivered += row["delivered"]
         self.deferred += row.get("deferred", False)
+        drawn_keys = {path.partition(".")[0] for path in row.get("drawn", ())}
+        self.draws_faults |= not drawn_keys.isdisjoint(("faults", "nemesis"))
 
     def _fail(self, seed: int, failure: Mapping[str, Any]) -> None:
         known = self.failures.setdefault(failure["kind"], {"seeds": [], "first": failure})
@@ -134,7 +147,7 @@ def _kinds(
 def _kind(
     kind: str, seeds: Sequence[int], first: Mapping[str, Any], runs: int, command: Sequence[str]
 ) -> dict[str, Any]:
-    words = [*_with_mistake_option(command), "--seed", str(seeds[0])]
+    words = [*with_mistake_option(command), "--seed", str(seeds[0])]
     commands: dict[str, Any] = {"run": shell.with_trust(shell.join(["splitbrain", "run", *words]))}
     if "traceback" in first:
         commands["traceback"] = list(first["traceback"])
@@ -154,7 +167,7 @@ def _kind(
     }
 
 
-def _with_mistake_option(command: Sequence[str]) -> Sequence[str]:
+def with_mistake_option(command: Sequence[str]) -> Sequence[str]:
     """Write a final ``--set mistake=NAME`` as ``--mistake NAME``, which is how users type it."""
     key, _, name = command[-1].partition("=")
     if len(command) > 2 and command[-2] == "--set" and key == "mistake":
