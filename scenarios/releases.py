@@ -219,6 +219,11 @@ class Release(NamedTuple):
         """
         return self >= (0, 8)
 
+    @property
+    def spares_one_shot_nodes(self) -> bool:
+        """Whether a nemesis never restarts a command that has ``one_shot``."""
+        return self >= (0, 8)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

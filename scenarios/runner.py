@@ -27,6 +27,7 @@ from splitbrain.scenarios.process.nondeterminism import NondeterminismMonitor
 from splitbrain.scenarios.recovery_probe import Probing, RecoveryProbe
 from splitbrain.scenarios.run_status import announce_if_slow
 from splitbrain.scenarios.runs.fault_targets import target_rules
+from splitbrain.scenarios.runs.one_shot import without_one_shot_restarts
 from splitbrain.scenarios.runs.result import Observation, RunResult, header
 from splitbrain.scenarios.simpy_processes import attach_simpy_processes
 from splitbrain.scenarios.startup import (
@@ -81,7 +82,12 @@ def full_plan(scenario: Scenario, cluster: Cluster) -> Plan:
         return scenario.faults
     stream, where = cluster.streams["nemesis-plan"], _fault_targets(scenario)
     drawn = draw_plan(scenario.nemesis, scenario.nodes, stream, **where)
-    return Plan((*scenario.faults.faults, *with_drawn_pause_order(scenario, drawn, stream)))
+    return Plan((*scenario.faults.faults, *_fit_to_nodes(scenario, drawn, stream)))
+
+
+def _fit_to_nodes(scenario: Scenario, drawn: Iterable[Fault], rng: Random) -> list[Fault]:
+    """Adapt the faults that a nemesis has drawn to what the scenario's nodes run."""
+    return without_one_shot_restarts(scenario, with_drawn_pause_order(scenario, drawn, rng), rng)
 
 
 def with_drawn_pause_order(scenario: Scenario, faults: Iterable[Fault], rng: Random) -> list[Fault]:
@@ -201,7 +207,7 @@ class ActiveRun:
             cluster.now - offset_us if cluster.startup.is_complete else -1,
             **_fault_targets(self.scenario),
         )
-        coming = (*kept, *with_drawn_pause_order(self.scenario, drawn, stream))
+        coming = (*kept, *_fit_to_nodes(self.scenario, drawn, stream))
         injector.replace_upcoming_faults(coming, [describe_for_trace(fault) for fault in coming])
 
     def stop_faults_and_invariants(self) -> None:

@@ -22,6 +22,7 @@ from splitbrain.scenarios.process.system_model import (
     describe_model,
     describe_network,
 )
+from splitbrain.scenarios.runs.one_shot import spared_nodes
 from splitbrain.sim.units import format_duration
 
 
@@ -35,6 +36,7 @@ class FaultModel:
         crashes: The crash model of each node.
         groups: The nodes of each kind.
         spare_delay_us: Under a bound on delay, how much of it the links leave for faults.
+        one_shot: The nodes that must not be restarted, because their command runs only once.
     """
 
     assumptions: Assumptions
@@ -42,6 +44,7 @@ class FaultModel:
     crashes: Mapping[NodeId, Crashes]
     groups: tuple[tuple[NodeId, ...], ...]
     spare_delay_us: int
+    one_shot: frozenset[NodeId] = frozenset()
 
     @property
     def is_asynchronous(self) -> bool:
@@ -96,12 +99,13 @@ def fault_model(scenario: Scenario, client_kinds: frozenset[str] = frozenset()) 
     """Return the assumptions of a scenario's protocols, overridden by the scenario's own.
 
     The nodes of ``client_kinds`` belong to the test rather than to the system, so they crash only
-    if the scenario names their kind under ``crashes``.
+    if the scenario names their kind under ``crashes``. A one-shot command never restarts.
     """
     make, overrides = scenario.maker(), dict(scenario.assumptions)
     crashes = overrides.pop("crashes", {})
     if not scenario.release.draws_disk_faults:
         overrides.setdefault("max_fsync", 0)
+    one_shot = frozenset(spared_nodes(scenario))
     by_kind: dict[str, Assumptions] = {}
     for kind in (kind for kind in scenario.kinds if kind.nodes):
         declared = common_assumptions(map(make, kind.nodes))
@@ -111,14 +115,20 @@ def fault_model(scenario: Scenario, client_kinds: frozenset[str] = frozenset()) 
             declared = replace(declared, crashes=crashes)  # type: ignore[arg-type]
         if isinstance(crashes, Mapping) and kind.name in crashes:
             declared = replace(declared, crashes=crashes[kind.name])
+        if declared.crashes == "recover" and one_shot.issuperset(kind.nodes):
+            declared = replace(declared, crashes="none")
         by_kind[kind.name] = replace(declared, **overrides)
     common = reduce(and_, by_kind.values())
     if scenario.traffic is not None and not scenario.traffic.options.network_duplicates:
         common = replace(common, duplicates=False)
     models = {name: one.crashes for name, one in by_kind.items()}
     by_node = {node: models[kind.name] for kind in scenario.kinds for node in kind.nodes}
+    for node, model in by_node.items():  # `node_parameters` may single out some nodes of a kind
+        if model == "recover" and node in one_shot:
+            by_node[node] = "none"
     groups = tuple(kind.nodes for kind in scenario.kinds)
-    return FaultModel(common, models, by_node, groups, _spare_delay(scenario, common.max_delay))
+    spare_delay_us = _spare_delay(scenario, common.max_delay)
+    return FaultModel(common, models, by_node, groups, spare_delay_us, one_shot)
 
 
 def _spare_delay(scenario: Scenario, bound_us: int | None) -> int:

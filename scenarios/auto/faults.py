@@ -235,7 +235,7 @@ class FaultPlanner:
     def _can_crash_leader(self) -> bool:
         # A role is resolved only at run time, so crashing it could exceed `max_failures` or hit a
         # node that is not assumed to recover.
-        may_lead = {*(self.pilot.leader_candidates or self._nodes)}
+        may_lead = self.pilot.leader_candidates or {*self._nodes} - self.model.one_shot
         is_limited = self.model.assumptions.max_failures is not None
         return not is_limited and may_lead <= {*self.model.nodes_that("recover")}
 

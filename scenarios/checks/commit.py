@@ -11,12 +11,14 @@ from collections.abc import Mapping
 from statistics import mean
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._runtime.text import join_nodes
 from splitbrain.protocols.commit.transactions import Transact, Work
 from splitbrain.protocols.contract import MAY_BLOCK, MayBlock, declaration_of, kind_of
 from splitbrain.protocols.values import Map
 from splitbrain.scenarios.checks.checker_inputs import crashed_nodes, is_bundled, stable_from
 from splitbrain.scenarios.checks.run_facts import facts_of
 from splitbrain.scenarios.checks.search_budget import search_budget
+from splitbrain.scenarios.runs.one_shot import is_one_shot_client
 from splitbrain.sim.check.commit import (
     AC1,
     AC3,
@@ -25,7 +27,9 @@ from splitbrain.sim.check.commit import (
     OBLIGATIONS,
     Transaction,
     check_commit_properties,
+    collect_doubts,
     collect_transactions,
+    format_tx_id,
 )
 from splitbrain.sim.check.commit_evidence import NO_COUNTED, ONE_DECIDER, find_inconclusive_reasons
 from splitbrain.sim.check.evidence import Evidence
@@ -53,7 +57,12 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     """
     byzantine = [name for name in run.scenario.nodes if name in run.cluster.byzantine]
     bound_us = parameters["bound_us"] or None
-    down_at_end = [name for name in crashed_nodes(run) if name in run.scenario.nodes]
+    # A client gives up precisely when the protocol blocks, so its being down must excuse nobody.
+    down_at_end = [
+        name
+        for name in crashed_nodes(run)
+        if name in run.scenario.nodes and not is_one_shot_client(run.cluster.nodes[name].process)
+    ]
     ever_crashed = {node for _, node, kind in run.cluster.lifecycle if kind == "crash"}
     given_may_block = parameters.get("may_block")
     may_block = given_may_block or _promised_blocking(run, frozenset(down_at_end))
@@ -65,7 +74,7 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     evidence = Evidence(*OBLIGATIONS)
     if is_watched:
         failure_free = False
-        may_block = _limit_to_watched(run, found, may_block, evidence)
+        may_block = _limit_to_watched(run, found, may_block, evidence, has_bound=bool(bound_us))
         if bound_us and found and not any(one.yes for one in found.values()):
             why = "no node's `decisions` showed 'prepared', so none is known to await a decision"
             evidence.undecided(AC5, f"{why}; translate the state after a yes vote, or drop `bound`")
@@ -122,7 +131,12 @@ def _record_missing_observations(
 
 
 def _limit_to_watched(
-    run: RunResult, found: Mapping[Any, Transaction], may_block: MayBlock, evidence: Evidence
+    run: RunResult,
+    found: Mapping[Any, Transaction],
+    may_block: MayBlock,
+    evidence: Evidence,
+    *,
+    has_bound: bool,
 ) -> MayBlock:
     """Record in ``evidence`` the rules that ``watch: {decisions: …}`` shows too little to check.
 
@@ -133,8 +147,7 @@ def _limit_to_watched(
         evidence.skip(rule, "each transaction's participants, which `watch` does not show")
     deciders = [{node for _, node, _, _ in one.decided} for one in found.values()]
     if any(deciders) and all(len(nodes) < 2 for nodes in deciders):
-        why = "no two nodes decided the same transaction; do their `decisions` use the same ids?"
-        evidence.undecided(AC1, why)
+        evidence.undecided(AC1, _describe_lone_decisions(found, has_bound=has_bound))
     coordinators = run.scenario.kinds.named.get("coordinator", ())
     if may_block == "coordinator-down" and len(coordinators) == 1:
         for one in found.values():
@@ -147,6 +160,31 @@ def _limit_to_watched(
         evidence.undecided(AC5, why)
         return "any-crash"
     return may_block
+
+
+def _describe_lone_decisions(found: Mapping[Any, Transaction], *, has_bound: bool) -> str:
+    """Say why no decision can be compared with that of a second node."""
+    why = "no two nodes decided the same transaction"
+    shared = {
+        tx: one
+        for tx, one in found.items()
+        if len({one.coordinator, *(step.node for step in one.steps)} - {""}) > 1
+    }
+    if not shared:
+        return f"{why}; do their `decisions` use the same ids?"
+    doubts = [doubt for doubt in collect_doubts(shared) if doubt.decision is None]
+    if not doubts:
+        tx = format_tx_id(next(iter(shared)))
+        return f"{why}, although several know transaction {tx}; does each one record its outcome?"
+    tx = doubts[0].tx
+    nodes = sorted(doubt.start.node for doubt in doubts if doubt.tx == tx)
+    verb = "is" if len(nodes) == 1 else "are"
+    why += f": {join_nodes(nodes)} {verb} still in doubt about transaction {format_tx_id(tx)}"
+    if has_bound:
+        return why
+    return (
+        f"{why}. To require a decision, give the check a deadline: {{atomic-commit: {{bound: 3s}}}}"
+    )
 
 
 def _promised_blocking(run: RunResult, down: frozenset[str]) -> MayBlock:

@@ -321,7 +321,8 @@ class RunResult:
         details = self.cluster.get_or_create_shared_state(UntracedDetails)
         deaths = [*details.dead_threads.describe(), *details.failed_clients.describe()]
         unchecked = unchecked_log_notes(self.scenario) if self.passed else ()
-        return [*deaths, *properties.mismatches(), *self.recovery_notes, *unchecked]
+        repeated = details.describe_repeated_clients()
+        return [*deaths, *repeated, *properties.mismatches(), *self.recovery_notes, *unchecked]
 
     def to_json(self) -> dict[str, Any]:
         """Return the result as a JSON-serializable dict with schema ``splitbrain.run/1``."""

@@ -129,6 +129,7 @@ class UntracedDetails:
         exits: The status of each exit that nobody requested, by (time, node).
         dead_threads: The threads that died of anything but a network error.
         failed_clients: The one-shot clients that died of a network error.
+        repeated_clients: The times at which each one-shot client began again after a fault.
     """
 
     def __init__(self, _cluster: object = None) -> None:
@@ -138,6 +139,18 @@ class UntracedDetails:
         self.clean_stops: set[tuple[int, str]] = set()
         self.exits: dict[tuple[int, str], int] = {}
         self.dead_threads, self.failed_clients = Deaths(), Deaths()
+        self.repeated_clients: dict[str, list[int]] = {}
+
+    def describe_repeated_clients(self) -> list[str]:
+        """Say which one-shot clients a fault has made run more than once."""
+        lines = []
+        for node, times_us in self.repeated_clients.items():
+            how_often = "twice" if len(times_us) == 1 else f"{len(times_us) + 1} times"
+            lines.append(
+                f"the one-shot client {node} ran {how_often}, because a fault restarted it at "
+                f"{format_duration(times_us[0])}; it may have repeated its requests and their ids"
+            )
+        return lines
 
     def record_exit(self, at_us: int, node: str, status: int, *, is_requested: bool) -> None:
         """Note the exit of a command, which a fault may have requested with SIGTERM."""

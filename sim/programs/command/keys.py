@@ -88,7 +88,8 @@ class CommandKeys:
             ``"raft{number}.example.com"``. ``gethostname`` returns the first.
         command_folders: One or more folders that exist on the node's simulated disk when it boots.
         command_one_shot: Whether the command is a client that runs once. In process, it may end
-            with a network error or a timeout. No fault restarts it once it has finished.
+            with a network error or a timeout. A nemesis never restarts it, and a listed fault does
+            so only if it has not finished.
         start_delay_us: How long the node is down at the beginning of the run. If other nodes have
             ``ready`` and this one has not, it counts from when they are ready.
         restart: ``on-failure`` or ``always`` starts the command again when it exits. After an

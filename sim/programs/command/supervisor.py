@@ -35,7 +35,7 @@ from splitbrain.sim.programs.host.machine import Machine
 from splitbrain.sim.programs.host.net.packets import Tcp, TcpControl, Udp
 from splitbrain.sim.programs.host.running import Halt
 from splitbrain.sim.programs.lifecycle import CommandExit, StartupFailed
-from splitbrain.sim.programs.output import reports_error, strip_ansi_colours
+from splitbrain.sim.programs.output import UntracedDetails, reports_error, strip_ansi_colours
 from splitbrain.sim.programs.refusals import Refusals
 from splitbrain.sim.units import format_duration
 
@@ -88,6 +88,7 @@ class Supervisor:
         self._booted_us: int | None = None  # None while no incarnation runs
         self._ready_port: int | None = None
         self._has_started = self._is_stopping = False
+        self._was_interrupted = False  # whether a fault has ended the last incarnation
         self._failed_start = self._last_exit = ""  # descriptions, for error messages
         node.cluster.cleanup.callback(self._report_failed_start)
 
@@ -132,6 +133,10 @@ class Supervisor:
 
     def record_boot(self) -> None:
         """Begin an incarnation."""
+        if self._was_interrupted and self._node.process.command_one_shot:
+            details = self._node.cluster.get_or_create_shared_state(UntracedDetails)
+            details.repeated_clients.setdefault(self._node.id, []).append(self._node.cluster.now)
+        self._was_interrupted = False
         self._booted_us, self.has_sent, self.is_idle = self._node.cluster.now, False, False
         self._is_stopping, self.network_error, self._tried_port = False, "", None
         self._output.clear()
@@ -200,6 +205,7 @@ class Supervisor:
         """Note that a fault or the end of the run has killed the incarnation, if one is running."""
         if self._booted_us is None:
             return
+        self._was_interrupted = True
         if self._startup.is_complete:  # being down is now the fault's doing, not the command's
             self._startup.unready.pop(self._node.id, None)
             self._last_exit = ""

@@ -30,11 +30,11 @@ except OSError:
 CLIENT = "import socket\nsocket.socket(type=socket.SOCK_DGRAM).sendto(b'go', ('n1', 7000))\n"
 
 
-def with_client(project, script, watch, checks, client=CLIENT, **fields):
+def with_client(project, script, watch, checks, client=CLIENT, client_keys=(), **fields):
     project.write({"client.py": client})
     parameters = {
         "server": {"command": "python server.py {index}", "watch": watch},
-        "user": {"command": "python client.py"},
+        "user": {"command": "python client.py", **dict(client_keys)},
     }
     protocol, nodes = {"server": "command", "user": "command"}, {"server": 3, "user": 1}
     return run(project, script, None, checks, parameters, protocol=protocol, nodes=nodes, **fields)
@@ -103,6 +103,31 @@ def test_finished_client_does_not_excuse_a_node_in_doubt(project):
     crash = [{"at": "1s", "crash": "n3"}]
     result = with_client(project, STUCK, {"decisions": "tx"}, TERMINATION, faults=crash)
     assert_unknown(result, "while n3 is down")
+
+
+def test_failed_one_shot_client_excuses_a_node_in_doubt_only_if_it_is_watched(project):
+    client = CLIENT + "tx = {}\nraise TimeoutError"
+    watch = {"decisions": "tx"}
+    result = with_client(project, STUCK, watch, TERMINATION, client, {"one_shot": True})
+    assert result.verdict.rule == "AC5" and result.verdict.verdict == "violated"
+    watched = {"one_shot": True, "watch": watch}
+    assert_unknown(with_client(project, STUCK, watch, TERMINATION, client, watched), "n4 is down")
+
+
+@pytest.mark.parametrize(
+    ("table", "expected", "unexpected"),
+    [
+        ("{'a': 'prepared' if me else 'commit'}", ["n2", "n3", "in doubt", "bound"], "same ids"),
+        ("{me: 'prepared' if me else 'commit'}", ["same ids"], "in doubt"),
+        ("{'a': 'no' if me else 'abort'}", ["record its outcome"], "same ids"),
+    ],
+)
+def test_lone_decision_is_blamed_on_ids_only_if_none_is_shared(
+    project, table, expected, unexpected
+):
+    result = run(project, f"tx = {table}", {"decisions": "tx"}, ["atomic-commit"])
+    assert_unknown(result, *expected)
+    assert unexpected not in result.verdict.why
 
 
 def test_finished_client_is_no_crash_for_detectors_or_recovery(project):

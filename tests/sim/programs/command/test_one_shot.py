@@ -3,6 +3,7 @@
 import errno
 import socket
 from http.client import IncompleteRead
+from random import Random
 from urllib.error import HTTPError, URLError
 
 import pytest
@@ -10,6 +11,7 @@ import pytest
 import splitbrain as sb
 from splitbrain.report.run_brief import brief_report
 from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.runs.one_shot import without_one_shot_restarts
 from splitbrain.search.campaign.tally import Tally, evidence_fields
 from splitbrain.sim.programs.host.net.network_errors import is_network_error
 
@@ -93,12 +95,59 @@ def test_fault_restarts_a_finished_client_unless_it_is_one_shot(project, paramet
 
 def test_one_shot_client_that_a_crash_interrupts_starts_again(project):
     faults = [{"at": "100ms", "for": "100ms", "crash": "n2"}]
-    assert project.output(run(project, "request()", ONE_SHOT, faults)) == ["pay"]
+    result = run(project, "request()", ONE_SHOT, faults)
+    assert project.output(result) == ["pay"]
+    (note,) = result.notes
+    assert "n2 ran twice" in note
+
+
+def test_one_shot_client_with_a_start_delay_runs_once(project):
+    result = run(project, "request()", {**ONE_SHOT, "start_delay": "300ms"})
+    assert project.output(result) == ["pay"] and result.notes == []
+
+
+def with_endless_client(project, **fields):
+    project.write({"server.py": SERVER, "client.py": CLIENT + "print('up')\ntime.sleep(99)"})
+    data = project.scenario(
+        parameters={"user": {"command": "python client.py", **ONE_SHOT}},
+        protocol={"server": "command", "user": "command"},
+        nodes={"server": 2, "user": 1},
+        **fields,
+    )
+    return sb.load(data)
+
+
+@pytest.mark.parametrize("target", ["all", {"random": 2}, ["n1", "n2", "user"]])
+def test_generated_crash_of_several_nodes_leaves_out_the_one_shot_client(project, target):
+    scenario = with_endless_client(project, faults=[{"at": "1s", "for": "1s", "crash": target}])
+    (crash,) = without_one_shot_restarts(scenario, scenario.faults, Random(1))
+    assert sorted(one.name for one in crash.targets) == ["n1", "n2"]
+
+
+def restarted_nodes(project, nemesis, **fields):
+    scenario = with_endless_client(project, nemesis=nemesis, **fields)
+    runs = (run_scenario(scenario, seed, trace=False) for seed in range(1, 13))
+    return {node for one in runs for _, node, kind in one.cluster.lifecycle if kind == "recover"}
+
+
+@pytest.mark.parametrize(
+    "nemesis",
+    [
+        "auto",
+        {"kinds": ["crash", "crash_loop"]},
+        {"kinds": [{"kind": "crash", "targets": ["user", "n1", "n2"]}]},
+        {"kinds": [{"kind": "crash", "after": {"observes": "Output"}, "for": "10ms"}, "crash"]},
+    ],
+)
+def test_nemesis_restarts_a_one_shot_client_only_as_release_0_7(project, nemesis):
+    assert restarted_nodes(project, nemesis) == {"n1", "n2"}
+    assert "n3" in restarted_nodes(project, nemesis, release="0.7")
 
 
 def test_one_shot_client_can_retry_until_it_succeeds(project):
     result = run(project, "request()", {**ONE_SHOT, "restart": "on-failure"}, CUT_OFF)
     assert project.output(result) == ["pay"]
+    assert "ran twice" not in " ".join(result.notes)
 
 
 def test_one_shot_client_cannot_always_restart(project):
