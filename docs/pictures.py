@@ -115,6 +115,7 @@ def screens(names: Sequence[str]) -> None:
         browser,
         classroom,
         cluster_playground,
+        detectors,
         invitation,
         lab,
         lesson,
@@ -127,7 +128,8 @@ def screens(names: Sequence[str]) -> None:
     panels = not names or any(name.startswith("view") for name in names)
     site, join = wanted(names, "site.png"), wanted(names, "classroom-join.png")
     plays, real = wanted(names, "playground.png"), wanted(names, "playground-cluster.png")
-    if not (lessons or panels or live or site or join or plays or real):
+    compares = wanted(names, "playground-detectors.png")
+    if not (lessons or panels or live or site or join or plays or real or compares):
         return
     with tempfile.TemporaryDirectory() as folder, browser() as chromium:
         for output in views(chromium, Path(folder)) if panels else ():
@@ -137,6 +139,8 @@ def screens(names: Sequence[str]) -> None:
             save_picture(classroom(chromium, Path(folder)), "classroom.png")
         if plays:
             save_picture(playground(chromium, Path(folder)), "playground.png")
+        if compares:
+            save_picture(detectors(chromium, Path(folder)), "playground-detectors.png")
         if real:
             save_picture(cluster_playground(chromium, Path(folder)), "playground-cluster.png")
         if join:

@@ -161,6 +161,32 @@ def playground(browser: Any, folder: Path) -> Path:
     return path
 
 
+def detectors(browser: Any, folder: Path) -> Path:
+    """Capture the comparison of failure detectors after a crash, and then under jitter."""
+    with live_server("detectors", ()) as address:
+        page = browser.new_page(viewport=SIZE, reduced_motion="reduce", color_scheme="light")
+        page.goto(address)
+        page.wait_for_selector("html[data-ready]")
+        for us, act in (
+            (19_000_000, {"crash": "n2"}),
+            (23_000_000, {"recover": "n2"}),
+            (32_000_000, {"network": "jitter", "to": "4s"}),
+        ):
+            seek(page, us)
+            page.evaluate("act => splitbrain.playground.act(act)", act)
+        seek(page, 52_000_000)
+        path = screenshot(page, folder / "playground-detectors.png")
+        page.close()
+    return path
+
+
+def seek(page: Any, us: int) -> None:
+    """Go to a time of a playground, and wait until it has been simulated."""
+    page.evaluate("us => splitbrain.playground.seek(us)", us)
+    wait_until(page, f"splitbrain.now === {us}")
+    page.wait_for_selector(".stage[aria-busy=false]")
+
+
 def cluster_playground(browser: Any, folder: Path) -> Path:
     """Capture the playground on real processes, after a kill and with two leaders."""
     from tests.grpc_runner.served_cluster import serving_cluster

@@ -19,7 +19,8 @@ pytestmark = pytest.mark.slow
 CHECK = Path(__file__).with_name("picture_layout.js").read_text(encoding="utf-8")
 SIZES = {"projector": (1920, 1080), "laptop": (1366, 768), "phone": (390, 844)}
 STORY_S = 48  # like all times of a story, in seconds of playback
-CASES = [f"{name}-{nodes}" for name, nodes in product(PLAYGROUNDS, (3, 5, 9))]
+RESIZABLE = [name for name in PLAYGROUNDS if name != "detectors"]
+CASES = ["detectors-2", *(f"{name}-{nodes}" for name, nodes in product(RESIZABLE, (3, 5, 9)))]
 LONG_VALUE = "a value that fits in no cell of the log, and in no label of a message"
 
 
@@ -30,7 +31,7 @@ def story(name, nodes):
         (10, {"partition": [minority]}),
         (22, {"heal": "all"}),
         (28, {"crash": last}),
-        (36, {"partition": {"bridge": "n2"}}),
+        (36, {"partition": {"bridge": "n2"} if len(nodes) > 2 else [minority]}),
         (44, {"heal": "all"}),
     ]
     transact = {"invoke": "Transact", "node": "n1"}
@@ -47,6 +48,10 @@ def story(name, nodes):
             (1, {**transact, "with": {"add": {**add, "n2/x": -1}}}),
             (7, {**transact, "with": {"add": add}}),
             (29, {**transact, "with": {"add": add}}),
+        ],
+        "detectors": [
+            (2, {"network": "jitter", "to": "4s"}),
+            (24, {"network": "loss", "to": "5%"}),
         ],
         "gossip": [
             (at, {"invoke": "Publish", "node": node, "with": {"rumor": rumor}})

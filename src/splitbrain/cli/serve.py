@@ -184,8 +184,10 @@ def _playground(name: str) -> Playground | None:
     from splitbrain.scenarios.process.core_protocols import core_protocol
 
     core = core_protocol(name)
-    if core is None or core.name not in PLAYGROUNDS or Path(name).is_file():
+    if Path(name).is_file():
         return None
+    if core is None or core.name not in PLAYGROUNDS:
+        return PLAYGROUNDS.get(name)  # one that compares protocols has a name of its own
     if name in library():
         click.echo(f"serving the scenario {name}; for the playground, give {core.short}", err=True)
         return None

@@ -32,9 +32,9 @@ def saved_run(room, us):
 
 
 @pytest.mark.parametrize("name", PLAYGROUNDS)
-def test_playground_offers_one_to_five_rules(name):
+def test_playground_offers_one_to_six_rules(name):
     least = 3 if name in ("raft", "two-phase-commit") else 1
-    assert least <= len(room_of(name).offers()["rules"]) <= 5
+    assert least <= len(room_of(name).offers()["rules"]) <= 6
 
 
 @pytest.mark.parametrize(("name", "rule"), EVERY_RULE)

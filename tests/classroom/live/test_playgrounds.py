@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
 
 import splitbrain as sb
@@ -12,6 +14,7 @@ from splitbrain.classroom.site.offline_classroom import TabRoom
 from splitbrain.cli.serve import _playground
 from splitbrain.scenarios.loader import load
 from splitbrain.scenarios.process.core_protocols import STARTER_PROTOCOLS
+from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.sim.validation import FieldError
 
 
@@ -147,3 +150,30 @@ def test_participant_that_is_still_in_doubt_is_narrated_apart_from_the_others():
     assert (
         line["wordings"][-1][2] == "n2, n4 are in doubt about T1 for 200ms; n3 is in doubt about T1"
     )
+
+
+def test_network_condition_replaces_the_earlier_one_and_leaves_the_past_alone():
+    room = room_of("detectors")
+    calm = [line for line in room.session.course.lines() if json.loads(line)["t"] < 5_000_000]
+    act(room, {"network": "jitter", "to": "1s"}, 5_000_000)
+    act(room, {"network": "loss", "to": "5%"}, 5_001_000)
+    act(room, {"network": "jitter", "to": "4s"}, 5_002_000)
+    act(room, {"network": "loss", "to": "0%"}, 9_000_000)
+    assert room.session.branch.scenario.raw["faults"] == [
+        {"at": "5s", "until": "5.002s", "link": "all", "jitter": "1s"},
+        {"at": "5.001s", "until": "9s", "link": "all", "loss": "5%"},
+        {"at": "5.002s", "link": "all", "jitter": "4s"},
+    ]
+    assert room.session.course.lines()[: len(calm)] == calm
+
+
+@pytest.mark.parametrize(
+    "action",
+    [{"network": "speed", "to": "1s"}, {"network": "loss"}, {"network": "jitter", "to": "much"}],
+    ids=str,
+)
+def test_invalid_network_condition_is_rejected(action):
+    room = room_of("detectors")
+    with pytest.raises((FieldError, ScenarioError)):
+        act(room, action, 1000)
+    assert len(room.session.branches) == 1

@@ -7,6 +7,7 @@ fault:
     {"partition": [["n1", "n2"]]}              {"heal": "all"}
     {"fire": "n2", "type": "ElectionTimeout"}  {"client": "c1", "put": ["k1", "v1"]}
     {"message": {"event": 812, "index": 0}, "does": "drop"}
+    {"network": "jitter", "to": "2s"}          {"network": "loss", "to": "0%"}
 
 `apply_action` returns the edited scenario. A running simulation is never modified directly: the
 edited scenario is run again, which keeps every session replayable.
@@ -190,6 +191,28 @@ def _heal(act: Line, scene: ActionContext) -> tuple[Scenario, str]:
     return healed, f"healed at {scene.at}: {description}"
 
 
+_CALM = {"jitter": "0s", "loss": "0%"}
+
+
+def _network(act: Line, scene: ActionContext) -> tuple[Scenario, str]:
+    """Replace the jitter or the loss that a fault adds to all links. Zero ends that fault."""
+    key, value = act["network"], act.get("to")
+    if not isinstance(key, str) or key not in _CALM:
+        raise FieldError(key, " or ".join(_CALM), path=("network",))
+    if act.keys() != {"network", "to"} or value is None:
+        raise FieldError(dict(act), 'an action such as {"network": "loss", "to": "5%"}')
+    written = serialize_plan(Plan(tuple(scene.scenario.faults)))
+    earlier = [
+        index
+        for index, _ in scene.active_faults(f.Link)
+        if written[index]["link"] == "all" and key in written[index]
+    ]
+    scenario = _end_faults(scene, earlier)
+    if value != _CALM[key]:
+        scenario, _ = _fault({"link": "all", key: value}, replace(scene, scenario=scenario))
+    return scenario, f"{key} {value} from {scene.at}"
+
+
 # -- one message, one timer -----------------------------------------------------------------------
 
 
@@ -272,6 +295,7 @@ def _invoke(act: Line, scene: ActionContext) -> tuple[Scenario, str]:
 
 _HANDLERS: Mapping[str, Callable[[Line, ActionContext], tuple[Scenario, str]]] = {
     "heal": _heal,
+    "network": _network,
     "recover": _restore_handler(f.Crash, "recover"),
     "resume": _restore_handler(f.Pause, "resume"),
     "message": _message,

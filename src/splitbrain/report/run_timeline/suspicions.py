@@ -143,7 +143,7 @@ class _SuspicionReader:
 def detector_facts(record: RunRecord, suspicions: Sequence[Fact]) -> Iterator[Fact]:
     """Yield each compared detector's detection time and mistakes, as in the metric ``qos``."""
     detectors = find_detectors(record)
-    pairs = group_by(_pair_records(record) if detectors else (), lambda one: one.run)
+    pairs = group_by(pair_records(record) if detectors else (), lambda one: one.run)
     samples = {name: [*map(extract_qos_samples, pairs.get(name, ()))] for name in detectors}
     cut_off = (_describe_apart, _describe_after_partition)
     for name, own in samples.items():
@@ -161,7 +161,7 @@ def detector_facts(record: RunRecord, suspicions: Sequence[Fact]) -> Iterator[Fa
         yield Fact(at, "detector", _describe_detectors, (), f"{name} {text}", name, data=brief)
 
 
-def _pair_records(record: RunRecord) -> Iterator[PairRecord]:
+def pair_records(record: RunRecord) -> Iterator[PairRecord]:
     """Yield the suspicions of each pair in the checks' form. ``run`` holds the detector's name."""
     downs = spans_by_node(record.facts.stops, ("crash",), record.end_us + 1)
     by_pair = group_by(record.facts.suspicions, lambda one: one.pair)

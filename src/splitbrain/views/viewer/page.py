@@ -41,6 +41,7 @@ _ORDER = """
     playground_parts playground_messages playground_timeouts playground_marks
     playground_guarantees
     playground_raft playground_commit playground_detectors playground_gossip
+    playground_comparison playground_conditions
     playground_dots playground_protocols
     playground_rules playground_end
     playground_opening playground_cluster follow
@@ -52,7 +53,7 @@ SCRIPTS = tuple(_ORDER.split())
 STYLES = (
     *("style", "panels", "guide", "logs", "live"),
     "playground_rules",
-    *("playground", "playground_views", "explanation", "print"),
+    *("playground", "playground_views", "playground_comparison", "explanation", "print"),
 )
 
 

@@ -26,6 +26,7 @@ from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
 from splitbrain.views.plots.shown_facts import shown_facts
 from splitbrain.views.viewer.chart_series import LIFECYCLE_KINDS, SeriesCollector
+from splitbrain.views.viewer.detector_comparison import detector_comparison
 from splitbrain.views.viewer.event_columns import OBSERVES, REPLIES, Columns, Line, event_flags
 from splitbrain.views.viewer.guarantees import guarantees_data
 from splitbrain.views.viewer.in_flight_messages import InFlightTracker
@@ -274,6 +275,7 @@ class TraceScan:
             if check_history and whole
             else None,
             "series": self._series.series(facts, part.until_us, part.first, undone_steps),
+            "comparison_of_detectors": detector_comparison(record),
             "lanes": lane_states(facts, part.until_us),
             "commit": transaction_table(facts, part.first),
         }

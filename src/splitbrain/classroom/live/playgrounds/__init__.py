@@ -8,7 +8,7 @@ continue in the playground, serve it again with the same ``--out``.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -42,13 +42,18 @@ class Start:
 
 @dataclass(frozen=True, slots=True)
 class Playground:
-    """A core protocol's playground. ``speed`` is in simulated seconds per second."""
+    """A core protocol's playground. ``speed`` is in simulated seconds per second.
+
+    A slider in ``parameters`` repeats the run. One in ``conditions`` changes the network from the
+    time shown, so that a protocol is seen to adapt; its path is the key of a ``network`` action.
+    """
 
     name: str
     title: str
     speed: float
     parameters: tuple[Parameter, ...]
     starts: tuple[Start, ...] = ()
+    conditions: tuple[Parameter, ...] = ()
 
     def scenario(self, changes: Mapping[str, Any] | None = None) -> Scenario:
         """Load the scenario, with overrides by dotted path."""
@@ -86,6 +91,20 @@ _PRE_VOTE = Parameter("PreVote", "parameters.pre_vote", (False, True))
 _CHECK_QUORUM = Parameter("CheckQuorum", "parameters.check_quorum", (False, True))
 _COOPERATIVE = Parameter("Cooperative termination", "parameters.cooperative", (False, True))
 
+_DETECTORS = Playground(
+    "detectors",
+    "Failure detectors",
+    1,
+    parameters=(
+        replace(_TIMEOUT, values=("1.5s", "2.5s", "3.5s", "5.5s")),
+        replace(_THRESHOLD, values=(1, 3, 8, 16)),
+    ),
+    conditions=(
+        Parameter("Jitter", "jitter", ("0s", "1s", "2s", "4s"), ("calm", "+1s", "+2s", "+4s")),
+        Parameter("Loss", "loss", ("0%", "5%", "10%", "20%")),
+    ),
+)
+
 _FIGURE_7 = Start(
     "Start from figure 7",
     {
@@ -113,6 +132,7 @@ _FIGURE_7 = Start(
 PLAYGROUNDS = {
     one.name: one
     for one in (
+        _DETECTORS,
         Playground("heartbeat", "Heartbeat", 0.5, (_TIMEOUT, _LOSS)),
         Playground("phi-accrual", "Phi accrual", 0.5, (_THRESHOLD, _LOSS, _JITTER)),
         Playground("gossip", "Gossip", 0.5, (_MODE, _FANOUT, _NODES)),

@@ -290,7 +290,7 @@ const draw = () => {
   const isAdjustable = given() && !sb.playground.scriptedRule(); // a rule's run has its own start and parameters
   sb.renew(
     parts.state, el('h2', {}, view.title), isAdjustable && sb.mayAct() && given().starts.map(startButton), view.state(), el('p', { class: 'hint' }, view.note),
-    given() && sb.playground.rules(), isAdjustable && el('div', { class: 'parameters' }, given().parameters.map(parameter)),
+    given() && sb.playground.rules(), isAdjustable && el('div', { class: 'parameters' }, sb.playground.conditions().map((one) => slider(...one)), given().parameters.map(parameter)),
   );
   sb.renew(parts.lines, narration());
   revealLatest(parts.lines);

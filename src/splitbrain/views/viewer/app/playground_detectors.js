@@ -44,6 +44,12 @@ const suspectedBy = (peer) => {
   return `suspected by ${who}${isOneOfSeveral ? ` (${sb.short(found[0].detector, 10)})` : ''}`;
 };
 
+const suspectingDetectors = (peer) => {
+  const names = suspicions().filter((one) => one.peer === peer).map(({ detector }) => detector);
+  if (names.length > 1) return `suspected by ${names.length === 2 && sb.run.comparison_of_detectors.detectors.length === 2 ? 'both' : names.length}`;
+  return names.length > 0 && `suspected by ${sb.short(names[0], 10)}`;
+};
+
 /** Draws a monitor's opinion of a peer. The meter is the monitor's next timer that names the peer. */
 const opinion = (monitor, peer, detail, roomy = true) => {
   const { up, paused } = sb.life(monitor, sb.cursor);
@@ -216,14 +222,14 @@ const plain = () => ({
 });
 
 sb.views.detector = () => {
-  if (!series().pairs.length && !isQuietRunOf(...CHECKS)) return undefined;
+  if (!series().pairs.length && !sb.run.comparison_of_detectors && !isQuietRunOf(...CHECKS)) return undefined;
   const levels = sampledLevels() ?? evaluatedLevels();
-  const view = keepsTables() ? gossipTable(levels) : levels ? accrual(levels) : plain();
+  const view = sb.views.comparison(suspectingDetectors) ?? (keepsTables() ? gossipTable(levels) : levels ? accrual(levels) : plain());
   if (series().left_out) view.note = `${series().left_out} pairs of nodes are omitted, because the run has too many samples.`;
   return Object.assign(view, {
     key: [['⇢ suspects', 'fail']],
     timerKey: 'next heartbeat',
-    timer: (name) => nextTimer(name, sendingTimers()),
+    timer: view.timer ?? ((name) => nextTimer(name, sendingTimers())),
     suspicions: arrows,
   });
 };

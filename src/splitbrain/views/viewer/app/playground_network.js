@@ -9,10 +9,11 @@ const NODE_GAP = 14; // between a node's edge and the end of a message's way
 
 const radius = () => Math.min(FULL_RADIUS, 430 / nodes().length);
 const isWide = () => !sb.narrow.matches && innerWidth > 1.55 * innerHeight;
-const reach = () => [(isWide() ? 317 : 267) - radius(), 267 - radius()];
+const isPair = () => Boolean(sb.run.comparison_of_detectors); // two nodes beside a large chart
+const reach = () => (isPair() ? [135, 60] : [(isWide() ? 317 : 267) - radius(), 267 - radius()]);
 
 const onRing = (place, scale = 1) => {
-  const angle = (2 * Math.PI * place) / nodes().length;
+  const angle = (2 * Math.PI * place) / nodes().length + (isPair() ? Math.PI / 2 : 0);
   return [scale * reach()[0] * Math.sin(angle), -scale * reach()[1] * Math.cos(angle)];
 };
 
@@ -65,6 +66,7 @@ const hop = ({ from, to, part }) => {
 };
 
 const viewBox = () => {
+  if (isPair()) return '-225 -120 450 250';
   const width = reach()[0] + radius() + (nodes().length > 6 && isWide() ? 100 : 46);
   const bottom = Math.max(282, ringBottom() + (clients().length ? 2 * CLIENT_RADIUS + 12 : 0));
   return `${-width} -318 ${2 * width} ${318 + bottom}`;
