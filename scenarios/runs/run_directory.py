@@ -7,6 +7,7 @@ import json
 import os
 import re
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryFile
@@ -24,6 +25,7 @@ RUNS = "SPLITBRAIN_RUNS"
 """The environment variable that sets where runs are saved; the default is ``./runs``."""
 TRACE, RESULT, SCENARIO, PLAN = "trace.jsonl.gz", "result.json", "scenario.yaml", "plan.yaml"
 VIEW, NODES = "view.html", "nodes.json"
+_IGNORE_ALL = b"# Created by splitbrain.\n*\n"
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,6 +55,29 @@ def default_folder(run: RunResult, *, overridden: bool = False) -> Path:
 def runs_folder() -> Path:
     """Return the directory in which runs are saved: ``$SPLITBRAIN_RUNS``, or ``runs``."""
     return Path(os.environ.get(RUNS) or "runs")
+
+
+def ensure_runs_folder() -> Path:
+    """Return `runs_folder` to a caller that is about to write there.
+
+    A missing ``./runs`` is created with a ``.gitignore``. A folder that exists or that
+    ``$SPLITBRAIN_RUNS`` names is the user's, who may want to commit it.
+    """
+    folder = runs_folder()
+    if not os.environ.get(RUNS):
+        with suppress(OSError):  # it exists, or the caller's own write will report the problem
+            folder.mkdir()
+            (folder / ".gitignore").write_bytes(_IGNORE_ALL)
+    return folder
+
+
+def is_in_ignored_runs_folder(path: Path) -> bool:
+    """Return whether git ignores ``path`` because `ensure_runs_folder` made one of its parents."""
+    for parent in path.resolve().parents:
+        with suppress(OSError):
+            if (parent / ".gitignore").read_bytes() == _IGNORE_ALL:
+                return True
+    return False
 
 
 def cache_folder() -> Path:

@@ -151,7 +151,7 @@ def test_a_seeded_bug_breaks_a_real_cluster(browser, tmp_path):
         presenter.awaits(".advice", "seeded bug term-not-durable")
         presenter.choose(leader, "Restart")
         presenter.awaits(".playground .violation p", leader)
-    (saved,) = (tmp_path / "runs").iterdir()  # on exit
+    (saved,) = (tmp_path / "runs").glob("*/")  # on exit
     explained = CliRunner().invoke(main, ["explain", str(saved)])
     assert (explained.exit_code, leader in explained.output) == (0, True), explained.output
     assert "No injected fault" not in explained.output

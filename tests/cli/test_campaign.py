@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
@@ -94,18 +96,23 @@ def test_the_worst_verdict_sets_the_exit_code(
     assert (Path(found["folder"]) / "summary.json").is_file()
 
 
-def test_equal_campaigns_share_a_default_folder(
-    alone: Splitbrain, tiny: Path, tmp_path: Path
+def test_a_repeated_campaign_takes_a_new_folder_and_the_latest_is_resumed(
+    alone: Splitbrain, tiny: Path
 ) -> None:
-    assert alone(tiny.name, "--seeds", "3").exit_code == 0
-    (folder,) = (tmp_path / "runs").iterdir()
-    assert folder.name.startswith("tiny-campaign-")
-    refused = alone(tiny.name, "--seeds", "5")
+    def folder_and_seeds(*options: object) -> tuple[str, int]:
+        summary = json.loads(alone(tiny.name, *options, "--json").stdout)
+        return Path(summary["folder"]).name, summary["seeds"]["done"]
+
+    first, _ = folder_and_seeds("--num-seeds", 2, "--resume")
+    assert re.fullmatch("tiny-campaign-[0-9a-f]{8}", first)
+    assert folder_and_seeds("--num-seeds", 1) == (f"{first}-2", 1)
+    assert folder_and_seeds("--new", 2) == (f"{first}-2", 3)
+    shutil.copytree(f"runs/{first}", f"runs/{first}-10")
+    assert folder_and_seeds("--seeds", "3..3", "--resume") == (f"{first}-10", 3)
+    shutil.rmtree(f"runs/{first}")
+    assert folder_and_seeds("--num-seeds", 1) == (f"{first}-11", 1)
+    refused = alone(tiny.name, "--num-seeds", 1, "--out", f"runs/{first}-2")
     assert refused.exit_code == 2 and "--resume" in refused.stderr
-    assert alone(tiny.name, "--seeds", "5", "--resume").exit_code == 0
-    assert len((folder / "seeds.jsonl").read_text().splitlines()) == 5
-    assert alone(tiny.name, "--seeds", "5", "--set", "link.loss=0%").exit_code == 0
-    assert len(list((tmp_path / "runs").iterdir())) == 2
 
 
 @pytest.mark.parametrize(

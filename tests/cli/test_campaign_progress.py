@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
 
 from splitbrain.cli.campaign_progress import Progress
-from splitbrain.search.campaign.campaign import Campaign
+from splitbrain.cli.seed_runner import run_seeds
+from splitbrain.search.campaign.campaign import Campaign, Stop
 from splitbrain.search.campaign.campaign_directory import Folder
+from splitbrain.sim.campaign.pools import InlinePool
 from tests.search.campaign.conftest import FIRST_BAD, campaign, tiny
 
 __all__ = ["campaign", "tiny"]  # fixtures
@@ -32,3 +35,14 @@ def test_progress_shows_rate_and_time_left(
     assert first == "tiny: 4 of 1,000 seeds, 0.33/s, 49:48 left, 1 failed (1 converged)"
     assert last == "tiny: 4 seeds in 0:12, 0.33/s"
     assert "0:48 left" in limited.line(now[0])
+
+
+def test_progress_leaves_out_the_seeds_of_an_earlier_phase(
+    campaign: Campaign, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch
+) -> None:
+    monkeypatch.setattr("splitbrain.cli.campaign_progress._ELSEWHERE_S", 0)
+    folder = Folder(tmp_path / "out", campaign)
+    for seeds in ([1, 2, 3], [3, 4]):
+        capsys.readouterr()
+        run_seeds(campaign, seeds, folder, InlinePool(), stop=Stop(), quiet=False)
+    assert re.findall(r"(\d+) of (\d+) seeds", capsys.readouterr().err)[-1] == ("2", "2")

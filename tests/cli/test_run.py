@@ -254,7 +254,7 @@ def test_ctrl_c_keeps_the_seeds_that_are_done(
     done = splitbrain("run", tiny, "--seeds", "1..9")
     assert (done.exit_code, done.stdout) == (130, "")
     assert "2 of 9 runs are complete and stored" in done.stderr
-    kept = sorted(path.name.split("-")[1] for path in Path("runs").iterdir())
+    kept = sorted(path.name.split("-")[1] for path in Path("runs").glob("*/"))
     assert kept == ["seed1", "seed2"]
     assert len(list(Path("runs").glob("*/result.json"))) == 2
 

@@ -27,7 +27,7 @@ def test_a_scenario_is_run_first(splitbrain: Splitbrain, tiny: Path) -> None:
     found = json.loads(done.stdout)
     assert (done.exit_code, found["schema"], found["page"]) == (0, "splitbrain.view/1", "page.html")
     assert found["bytes"] == Path("page.html").stat().st_size
-    assert [path.name[:10] for path in Path("runs").iterdir()] == ["tiny-seed2"]
+    assert [path.name[:10] for path in Path("runs").glob("*/")] == ["tiny-seed2"]
 
 
 def test_window_limits_the_included_events(splitbrain: Splitbrain, run: Path) -> None:

@@ -176,7 +176,7 @@ def test_a_server_attaches_to_a_recorded_cluster_and_leaves_it_running(cluster, 
         assert not [one for one in shown if token in one or b"PRIVATE KEY" in one]
         assert not [one for one in contents(folder / "cluster").values() if token in one]
     assert all(map(served.cluster.process_of, ("n2", "n3", "n4")))
-    (saved,) = (folder / "runs").iterdir()
+    (saved,) = (folder / "runs").glob("*/")
     assert faults(read_trace(saved / "trace.jsonl.gz").events) == past
     assert json.loads((saved / "result.json").read_text())["verdict"] == "ok"
     assert "a run that `serve` saved has none" in splitbrain("replay", str(saved)).stderr

@@ -17,7 +17,12 @@ from splitbrain.scenarios.checks.client_queues import warn_of_client_queues
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.recovery_notes import recovery_notes
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.scenarios.runs.run_directory import check_writable, default_folder, runs_folder
+from splitbrain.scenarios.runs.run_directory import (
+    check_writable,
+    default_folder,
+    ensure_runs_folder,
+    runs_folder,
+)
 from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
 from splitbrain.scenarios.setup_warnings import setup_warnings
 from splitbrain.sim.cluster import Cluster
@@ -169,6 +174,7 @@ def new_run_folder(result: RunResult, *, overridden: bool = False) -> Path:
     """Return an available folder under ``runs/`` for storing a run."""
     from splitbrain.views.artifacts import free_folder
 
+    ensure_runs_folder()
     return free_folder(default_folder(result, overridden=overridden))
 
 

@@ -78,9 +78,9 @@ _TRACED_SEEDS = 20  # a run of real servers takes seconds
 @click.option(
     "--resume",
     is_flag=True,
-    help="Continue the stored campaign, skipping its completed seeds.",
+    help="Continue the campaign in --out, or else its latest folder in runs/.",
 )
-@out_option("DIR", "Folder for the campaign. [default: in runs/]")
+@out_option("DIR", "Folder for the campaign. [default: a new one in runs/]")
 @trust_option()
 @json_option
 @quiet_option
@@ -124,8 +124,9 @@ def command(
     from splitbrain.report.campaign_brief import brief_report
     from splitbrain.report.client_links import client_links
     from splitbrain.scenarios.process.command_executables import has_traced_commands
+    from splitbrain.scenarios.runs.run_directory import ensure_runs_folder
     from splitbrain.search.campaign.campaign import Stop, plan_campaign
-    from splitbrain.search.campaign.campaign_directory import default_folder
+    from splitbrain.search.campaign.campaign_directory import choose_default_folder
 
     if until_failure and stop_after is not None:
         ctx.fail("--until-failure means --stop-after 1; give only one of them")
@@ -137,11 +138,13 @@ def command(
         seeds = range(1, _TRACED_SEEDS + 1)
         if not (quiet or as_json):
             note(f"Running {_TRACED_SEEDS} seeds; for more, pass --num-seeds N or --time 10m")
-    path = out or default_folder(campaign)
+    path = out or choose_default_folder(campaign, resume=resume or new is not None)
     folder, chosen = open_campaign(campaign, path, seeds, resume=resume, new=new)
     stop = Stop(1 if until_failure else stop_after, time_s)
     more: dict[str, Any] = {"chunk": chunk, "seed_s": seed_us / 1e6, "explains": True}
     pool, quiet = pool_of(on, workers), quiet or as_json
+    if out is None:
+        ensure_runs_folder()
     if not quiet:
         more |= {"announce": note, "is_brief": not verbose}
     ended = run_seeds(campaign, chosen, folder, pool, stop=stop, quiet=quiet, **more)

@@ -19,7 +19,11 @@ _SHOWN_KINDS = 3
 
 
 class Progress:
-    """Shows a campaign's status: five times a second on a terminal, else every ten seconds."""
+    """Shows a campaign's status: five times a second on a terminal, else every ten seconds.
+
+    ``other_seeds`` counts the folder's seeds that are not among the ``total``, such as those of an
+    earlier phase.
+    """
 
     def __init__(
         self,
@@ -27,13 +31,14 @@ class Progress:
         total: int,
         folder: Folder,
         *,
+        other_seeds: int = 0,
         limit_s: float | None = None,
         quiet: bool = False,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self._label, self._total, self._folder = label, total, folder
         self._limit_s, self._quiet, self._clock = limit_s, quiet, clock
-        self._before = len(folder)
+        self._before, self._other_seeds = len(folder), other_seeds
         self._began = self._shown = clock()
         self._wait_s = _TERMINAL_S if sys.stderr.isatty() else _ELSEWHERE_S
 
@@ -58,9 +63,10 @@ class Progress:
     def line(self, now: float) -> str:
         """Format the status, as in ``raft: 1,200 of 10,000 seeds, 85/s, 1:43 left, 0 failed``."""
         done, took = self._done(now)
-        text = f"{self._label}: {len(self._folder):,} of {self._total:,} seeds"
+        stored = len(self._folder) - self._other_seeds
+        text = f"{self._label}: {stored:,} of {self._total:,} seeds"
         if done:
-            left = max(0, self._total - len(self._folder)) * took / done
+            left = max(0, self._total - stored) * took / done
             if self._limit_s is not None:
                 left = min(left, max(0, self._limit_s - took))
             text += f", {_rate(done / took)}, {_time(left)} left"

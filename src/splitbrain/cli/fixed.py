@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 import click
 
 from splitbrain._runtime import shell
+from splitbrain._runtime.text import pluralize
 from splitbrain.cli.common import (
     json_option,
     note,
@@ -100,7 +101,7 @@ def command(
     the test.
     """
     from splitbrain._api.fix_verification import fix_trial
-    from splitbrain.scenarios.runs.run_directory import runs_folder
+    from splitbrain.scenarios.runs.run_directory import ensure_runs_folder
     from splitbrain.search.campaign.campaign import Stop
 
     start, out, quiet = Path.cwd(), out and out.absolute(), quiet or as_json
@@ -110,7 +111,7 @@ def command(
     if not quiet:
         _note_changes(trial)
         _warn_of_few_failures(known, trial.needed, confidence)
-    path = out or runs_folder().resolve() / f"{plan.scenario.name}-fixed-{plan.digest}"
+    path = out or ensure_runs_folder().resolve() / f"{plan.scenario.name}-fixed-{plan.digest}"
     folder, seeds = trial.open(path)
     if len(folder) and not quiet:
         note(f"reusing the results in {path}; if an installed library changed, use a new --out")
@@ -191,7 +192,8 @@ def _lines(known: KnownFailure, result: FixResult, rerun: str) -> Iterator[str]:
     yield f"now:    {coloured('ok', 'PASSES')}: none of {result.seeds:,} new seeds failed"
     yield f"        nor did the {result.known_seeds_run:,} that failed before"
     if result.inconclusive:
-        yield f"        {result.inconclusive:,} new seeds were inconclusive and did not count"
+        seeds = pluralize(result.inconclusive, "new seed was", "new seeds were")
+        yield f"        {seeds} inconclusive and did not count"
     if result.caveat is not None:
         yield f"This does not show that the bug is fixed: {result.caveat}."
         return

@@ -194,9 +194,9 @@ def _at_terminal() -> bool:
 
 
 def _default_page(name: str) -> Path:
-    from splitbrain.scenarios.runs.run_directory import runs_folder
+    from splitbrain.scenarios.runs.run_directory import ensure_runs_folder
 
-    return runs_folder() / f"{name}.html"
+    return ensure_runs_folder() / f"{name}.html"
 
 
 def _prepare_lesson(

@@ -62,8 +62,15 @@ def run_seeds(
     from splitbrain.cli.campaign_progress import Progress
     from splitbrain.sim.campaign.pools import PoolError
 
+    wanted = seeds if isinstance(seeds, range) else set(seeds)
+    others = sum(seed not in wanted for seed in folder)
     progress = Progress(
-        campaign.scenario.name, len(seeds), folder, limit_s=stop.after_s, quiet=quiet
+        campaign.scenario.name,
+        len(seeds),
+        folder,
+        other_seeds=others,
+        limit_s=stop.after_s,
+        quiet=quiet,
     )
     ended = complete = False
     try:

@@ -30,7 +30,7 @@ def unpack_shared(name: str, *, trust: bool) -> tuple[Path, SharedRun] | None:
     from splitbrain.classroom.site.sharing import module_name, read_shared_run
     from splitbrain.scenarios.runs.code_shipping import install_sources
     from splitbrain.scenarios.runs.manifest import known_files, write_files
-    from splitbrain.scenarios.runs.run_directory import runs_folder
+    from splitbrain.scenarios.runs.run_directory import ensure_runs_folder
 
     found = read_shared_run(name)
     if found is None:
@@ -44,7 +44,7 @@ def unpack_shared(name: str, *, trust: bool) -> tuple[Path, SharedRun] | None:
             {f"{module}.py": files[f"{module}.py"]}
         )  # shadows a module of the same name
     digest = sha256(b"\0".join(files.values())).hexdigest()[:12]
-    folder = runs_folder() / f"shared-{digest}"
+    folder = ensure_runs_folder() / f"shared-{digest}"
     folder.mkdir(parents=True, exist_ok=True)
     write_files(folder, files, known_files(folder))
     return folder / "scenario.yaml", found

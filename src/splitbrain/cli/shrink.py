@@ -221,13 +221,13 @@ def resolve_run_argument(
     folder under ``runs/`` whose name ends with ``what``.
     """
     from splitbrain._api.failing_runs import run_inputs
-    from splitbrain.scenarios.runs.run_directory import runs_folder
+    from splitbrain.scenarios.runs.run_directory import ensure_runs_folder
 
     inputs, path = run_inputs(run, seed, parse_overrides(changes)), recorded_run(run)
     if path is not None:
         return *inputs, (path if path.is_dir() else path.parent) / what
     number = "" if seed is None else f"-seed{seed}"
-    return *inputs, runs_folder() / f"{inputs.scenario.name}{number}-{what}"
+    return *inputs, ensure_runs_folder() / f"{inputs.scenario.name}{number}-{what}"
 
 
 class _Progress:
@@ -293,9 +293,14 @@ def _seed_change(result: ShrinkResult) -> Iterator[str]:
 
 
 def _next_commands(result: ShrinkResult, import_paths: list[str]) -> Iterator[str]:
+    from splitbrain.scenarios.runs.run_directory import is_in_ignored_runs_folder
+
     minimal, test, *_ = result.files.values()
     again = shell.with_trust(f"splitbrain run {shell.quote(str(minimal))}")
     if import_paths:  # the modules are beside the original scenario, but not beside this one
         again = shell.with_variable("PYTHONPATH", os.pathsep.join(import_paths), again)
     yield f"run:    {again}"
     yield f"test:   python -m pytest {shell.quote(str(test))}"
+    if is_in_ignored_runs_folder(Path(test)):
+        adjust = ", and adjust the import paths at its top" if import_paths else ""
+        yield f"keep:   git ignores this folder, so copy the test out of it{adjust}"

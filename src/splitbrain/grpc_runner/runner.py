@@ -24,7 +24,7 @@ from splitbrain.grpc_runner.run_log import FILE
 from splitbrain.grpc_runner.supported_features import check
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import full_plan
-from splitbrain.scenarios.runs.run_directory import runs_folder
+from splitbrain.scenarios.runs.run_directory import ensure_runs_folder
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.faults.plan import Plan
 
@@ -61,7 +61,7 @@ def run_real(
         plan = full_plan(scenario, Cluster(seed=seed, topology=scenario.topology))
     check(scenario, plan)
     began = time.perf_counter()
-    base = runs_folder().resolve()  # a real disk; the temp directory may be in memory
+    base = ensure_runs_folder().resolve()  # a real disk; the temp directory may be in memory
     base.mkdir(parents=True, exist_ok=True)
     folder = Path(tempfile.mkdtemp(prefix=".real-", dir=base))
     network = more["network"] = Namespaces(scenario.nodes) if namespaces else None

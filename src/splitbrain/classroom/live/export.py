@@ -24,7 +24,7 @@ from splitbrain.classroom.live.persistence import (
 from splitbrain.classroom.live.session import Branch, Session
 from splitbrain.scenarios.loader import read_raw
 from splitbrain.scenarios.releases import CURRENT, KEY, Release, parse_release
-from splitbrain.scenarios.runs.run_directory import RUNS
+from splitbrain.scenarios.runs.run_directory import ensure_runs_folder
 from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
 SCHEMA = "splitbrain.live/1"
@@ -37,7 +37,7 @@ _UNRECORDED = (Release(0, 5), Release(0, 6))  # candidates for a folder that nam
 
 def free_folder(name: str) -> Path:
     """Create the folder ``runs/<name>-live``, adding a numeric suffix if it already exists."""
-    base = Path(os.environ.get(RUNS) or "runs")
+    base = ensure_runs_folder()
     return next(one for one in _numbered(base / f"{name}-live") if _claim_folder(one))
 
 

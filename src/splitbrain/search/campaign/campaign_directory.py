@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -45,6 +46,26 @@ IDENTITY, SEEDS, SUMMARY = "campaign.json", "seeds.jsonl", "summary.json"
 def default_folder(campaign: Campaign) -> Path:
     """Return the default output folder, ``runs/<scenario>-campaign-<campaign digest>``."""
     return runs_folder() / f"{campaign.scenario.name}-campaign-{campaign.digest}"
+
+
+def choose_default_folder(campaign: Campaign, *, resume: bool) -> Path:
+    """Return the folder for a campaign that was given none.
+
+    The first one gets `default_folder`, and its repetitions the suffixes ``-2``, ``-3`` and so on.
+    With ``resume``, return the latest of those that exist.
+    """
+    first = default_folder(campaign)
+    pattern = re.compile(re.escape(first.name) + r"(?:-([0-9]+))?")
+    used = {
+        int(match[1] or 1): path
+        for path in first.parent.glob("*-campaign-*")
+        if (match := pattern.fullmatch(path.name))
+    }
+    if resume:
+        stored = [number for number, path in used.items() if (path / IDENTITY).is_file()]
+        if stored:
+            return used[max(stored)]
+    return first.with_name(f"{first.name}-{max(used) + 1}") if used else first
 
 
 class Folder:
