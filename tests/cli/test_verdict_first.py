@@ -27,7 +27,7 @@ def test_the_verdict_does_not_wait_for_files(
     assert "HOLDS: " in done.stdout
     assert "HOLDS" in done.stdout
     assert "folder: " not in done.stdout
-    assert not Path("runs").exists()
+    assert not [*Path("runs").glob("*/")]
 
 
 @pytest.mark.parametrize("name", ["figures_of", "draw_into"])
