@@ -41,8 +41,10 @@ APART := -n 2 --dist loadfile $(EXTERNAL)
 help: ## show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
 
-demo: .venv/.demo ## run the five core protocols, each under a partition and a crash
-	@$(BIN)/python -m examples.demo
+# The demo needs only the core, so the user can read it while the extras are installed.
+demo: .venv/.core ## run the five core protocols, each under a partition and a crash
+	@PYTHONPATH=src $(BIN)/python -m examples.demo
+	@$(MAKE) --no-print-directory --silent .venv/.demo
 
 test: .venv/.ready ## test the core, and sample the rest; AREA=cli runs what test-all has in tests/cli
 ifdef AREA
@@ -165,17 +167,28 @@ $(BIN)/python:
 
 SAY_IF_UNPINNED = @test -n "$(PINS)" || echo "This Python is newer than 3.15, the last one tested, so constraints.txt is ignored"
 
-.venv/.demo: $(SOURCES) | $(BIN)/python $(OLD_NAMES)
+LIST_CORE_DEPENDENCIES := import tomllib; \
+  print(*tomllib.load(open("pyproject.toml", "rb"))["project"]["dependencies"], sep="\n")
+
+.venv/.core: pyproject.toml constraints.txt | $(BIN)/python
 	$(SAY_IF_UNPINNED)
-	@echo "Installing splitbrain, matplotlib, pytest, Hypothesis and gRPC into .venv; this takes about a minute"
+	@echo "Installing the core's dependencies into .venv"
+	@$(BIN)/python -c '$(LIST_CORE_DEPENDENCIES)' >.venv/core-requirements.txt
+	@$(PIP) -r .venv/core-requirements.txt
+	@touch $@
+
+.venv/.demo: $(SOURCES) | $(BIN)/python $(OLD_NAMES)
+	@echo
+	@echo "Installing the splitbrain command, matplotlib, pytest, Hypothesis and gRPC; this takes up to a minute"
 	@$(PIP) -e '.[plot,testing,grpc]'
 	@touch $@
+	@echo "Done. Next: . .venv/bin/activate"
 
 .venv/.ready: $(SOURCES) | $(BIN)/python $(OLD_NAMES)
 	$(SAY_IF_UNPINNED)
 	@echo "Installing what the tests need into .venv"
 	@$(PIP) -e '.[plot,test,rich,dask,grpc,wasm,tracing]'
-	@touch .venv/.demo $@
+	@touch .venv/.core .venv/.demo $@
 
 # Old dependencies trigger deprecation warnings, so warnings are not errors in this environment.
 .venv-lowest/.ready: pyproject.toml constraints-lowest.txt
