@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from copy import deepcopy
+from difflib import get_close_matches
 from typing import Any
 
 from splitbrain._runtime.parameters import key_aliases
@@ -127,8 +128,27 @@ def _resolve_segment(raw: Raw, container: Any, path: Path, step: str) -> str | i
     if known is None or step in known:
         return step
     names = dict.fromkeys((*container, *known))
+    if not path and (nested := _nested_setting(raw, step, names)):
+        raise FieldError(
+            step, "a key of a scenario", path=(step,), hint=f"did you mean {nested!r}?"
+        )
     where = format_field_path(path) or "a scenario"
     raise unknown_name_error(step, names, f"the keys of {where}", (*path, step))
+
+
+def _nested_setting(raw: Raw, name: str, top_level: Iterable[str]) -> str | None:
+    """Return the path of the parameter or link setting that ``name`` is closest to, if any.
+
+    Return None if a top-level key is closer.
+    """
+    paths = {
+        key: f"{section}.{key}"
+        for section in ("link", "parameters")
+        for key in _valid_keys(raw, (section,)) or ()
+    }
+    candidates: dict[str, str | None] = {**paths, **dict.fromkeys(map(str, top_level))}
+    closest = get_close_matches(name, candidates, n=1, cutoff=0.8)
+    return candidates[closest[0]] if closest else None
 
 
 def _index(container: list[Any], path: Path, step: str) -> int:

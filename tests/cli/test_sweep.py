@@ -133,3 +133,51 @@ def test_ctrl_c_keeps_what_is_done_and_leaves_no_process(
     rows = (out / "rows.jsonl").read_text().splitlines()
     assert len(rows) > 3
     assert all(json.loads(row) for row in rows)
+
+
+def test_a_metric_is_computed_although_the_scenario_does_not_list_it(scenario: Path) -> None:
+    options = (scenario, "--seeds", "1..2", "--workers", 1, "--json")
+    options += ("--metric", "bandwidth.bytes_per_node_s")
+    asked = json.loads(invoke(*options).stdout)
+    listed = json.loads(invoke(*options, "--set", "metrics=[bandwidth]").stdout)
+    assert asked["points"] == listed["points"]
+    assert asked["points"][0]["metrics"]["bandwidth.bytes_per_node_s"]["mean"] > 0
+
+
+def test_resuming_with_another_metric_repeats_only_the_runs_that_lack_it(
+    scenario: Path, tmp_path: Path
+) -> None:
+    def resumed(metric: str, *more: str) -> Result:
+        options = ("--set", "metrics=[]", "--workers", 1, "--out", tmp_path / "out", "--resume")
+        return invoke(scenario, *options, "--metric", metric, *more)
+
+    assert "n=3" in resumed("qos.t_d").stdout
+    stopped = resumed("bandwidth.bytes_per_node_s", "--time", "1us")
+    assert "repeating 3 stored runs" in stopped.stderr and "n=1" in stopped.stdout
+    unharmed = resumed("qos.t_d")
+    assert "n=3" in unharmed.stdout and "repeating" not in unharmed.stderr
+    finished = resumed("bandwidth.bytes_per_node_s")
+    assert "repeating 2 stored runs" in finished.stderr and "n=3" in finished.stdout
+
+
+@pytest.mark.parametrize(
+    ("metric", "says"), [("qoss.t_d", "did you mean 'qos'?"), ("no.such:metric.x", "no.such")]
+)
+def test_an_unknown_metric_is_refused_before_any_run(
+    scenario: Path, tmp_path: Path, metric: str, says: str
+) -> None:
+    done = invoke(scenario, "--metric", metric, "--out", tmp_path / "out")
+    assert done.exit_code == 2 and says in done.stderr
+    assert not (tmp_path / "out").exists()
+
+
+def test_a_path_that_only_the_first_run_lacks_gets_a_note(scenario: Path) -> None:
+    vary = "faults=[],[{at: 20s, crash: n3}]"
+    done = invoke(scenario, "--vary", vary, "--num-seeds", 1, "--metric", "qos.t_d", "--workers", 1)
+    assert done.stderr.index("first run lacks the metric qos.t_d") < done.stderr.index("2 of 2")
+    assert "n=1" in done.stdout
+
+
+def test_a_sweep_without_metrics_says_how_to_get_some(scenario: Path) -> None:
+    done = invoke(scenario, "--set", "metrics=[]", "--num-seeds", 1, "--workers", 1)
+    assert "--set 'metrics=[NAME]'" in done.stderr

@@ -25,14 +25,21 @@ from splitbrain._api.importable_names import (
 )
 from splitbrain._api.loading import load
 from splitbrain._api.multi_run_results import BatchResult
+from splitbrain._runtime.text import pluralize
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.runs.run_directory import check_writable
 from splitbrain.search.campaign.job_runner import SEED_S
 from splitbrain.search.campaign.seed_warnings import reissue
 from splitbrain.search.campaign.sweep import Sweep, run_sweep, sweep_of
+from splitbrain.search.campaign.sweep_metrics import families_of, stored_families
 from splitbrain.search.campaign.sweep_store import Store, write_chosen_metrics
-from splitbrain.search.campaign.sweep_table import choose_metrics, points, to_json
+from splitbrain.search.campaign.sweep_table import (
+    choose_metrics,
+    missing_metric_notes,
+    points,
+    to_json,
+)
 from splitbrain.search.campaign.tally import Tally
 from splitbrain.sim.check.result import Result
 from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
@@ -71,7 +78,8 @@ def sweep(
         wanted: The scenario, in any form that `load` accepts.
         vary: The values to try for each dotted path of the scenario.
         seeds: A count N for seeds 1 to N, or the seeds themselves.
-        metrics: Metrics to summarize, such as ``"qos.phi.t_d"``. Defaults to the main ones.
+        metrics: Metrics to summarize, such as ``"qos.phi.t_d"``. They are computed even if the
+            scenario does not list them. Defaults to the main ones of the scenario's metrics.
         workers: The number of processes, or ``"auto"`` for one per core.
         time: A wall-clock limit: seconds, or a string like ``"10m"``. It is checked whenever a run
             ends.
@@ -103,7 +111,13 @@ def sweep(
         if worker_count(workers) > 1:
             require_importable_by_workers(raw)
     runner = SweepRunner(plan, None if out is None else Path(out))
-    runner.run(workers, time_s=seconds(time), resume=resume, seed_s=seconds(seed_time) or 0)
+    runner.run(
+        workers,
+        time_s=seconds(time),
+        resume=resume,
+        seed_s=seconds(seed_time) or 0,
+        metrics=metrics,
+    )
     result = runner.result(metrics)
     reissue(result.warnings)
     return result
@@ -127,11 +141,22 @@ class SweepRunner:
         *,
         time_s: float | None,
         resume: bool,
+        metrics: Sequence[str] = (),
+        advise: Callable[[str], None] = lambda text: None,
         progress: Callable[[int, int], None] | None = None,
         seed_s: float = SEED_S,
         isolate: bool = False,
     ) -> None:
-        """Run the remaining jobs. The last three arguments are those of `run_sweep`."""
+        """Run the remaining jobs. The last three arguments are those of `run_sweep`.
+
+        The runs also compute the families of ``metrics``, and stored runs that lack one are
+        repeated. ``advise`` receives a note about that, and about paths that the first run lacks.
+
+        Raises:
+            CampaignError: If a metric's family is unknown. Nothing has run by then.
+        """
+        families = families_of(metrics, self.plan.raw.get("metrics") or ())
+        unchecked = [*metrics]
         start = monotonic()
         store: Store | None = None
 
@@ -139,6 +164,11 @@ class SweepRunner:
             self.rows[row["job"]] = row
             if store is not None:
                 store.append_row(row)
+            # After the last run, `result` refuses a missing metric instead.
+            if unchecked and row["verdict"] != "error" and len(self.rows) < len(self.plan):
+                for text in missing_metric_notes(row, unchecked):
+                    advise(text)
+                unchecked.clear()
             expired = time_s is not None and monotonic() - start >= time_s
             if expired and len(self.rows) < len(self.plan):
                 raise _TimeLimitReached
@@ -147,7 +177,12 @@ class SweepRunner:
             if self.folder is not None:
                 check_writable(self.folder)
                 store = stack.enter_context(Store(self.folder, self.plan, resume=resume))
-                self.rows.update((row["job"], row) for row in store.done)
+                # The other rows stay in the file until their replacements arrive.
+                usable = [row for row in store.done if row["metrics"].keys() >= set(families)]
+                self.rows.update((row["job"], row) for row in usable)
+                if lacking := len(store.done) - len(usable):
+                    advise(f"repeating {pluralize(lacking, 'stored run')}, to add a metric")
+                families = (*stored_families(store.done), *families)
             rows = run_sweep(
                 self.plan,
                 workers=worker_count(workers),
@@ -157,6 +192,7 @@ class SweepRunner:
                 seed_s=seed_s,
                 inputs=None if store is None else store.inputs,
                 isolate=isolate,
+                more_metrics=families,
             )
             if store is not None:
                 store.finish(rows)

@@ -51,7 +51,7 @@ from splitbrain.cli.seed_runner import seed_time_option
     "metrics",
     multiple=True,
     metavar="PATH",
-    help="Metric to show, such as elections.leaderless.longest_us; may be repeated.",
+    help="Metric to compute and show, such as elections.leaderless.longest_us; may be repeated.",
 )
 @override_options
 @worker_count_option()
@@ -118,6 +118,8 @@ def command(
             workers,
             time_s=time_s,
             resume=resume,
+            metrics=metrics,
+            advise=(lambda text: None) if quiet else _advise,
             progress=None if quiet else _progress,
             seed_s=seed_us / 1e6,
             isolate=True,
@@ -150,6 +152,11 @@ def command(
         values = " ".join(f"{path}={value}" for path, value in row["settings"].items())
         note(f"seed {row['seed']} {values}: {row['why']}")
     ctx.exit(INTERRUPTED if interrupted else worst_exit_code([result.summary["verdict"]]))
+
+
+def _advise(text: str) -> None:
+    end_status()
+    note(text)
 
 
 def _progress(done: int, total: int) -> None:

@@ -151,3 +151,17 @@ def test_malformed_assignment_is_rejected(text: str) -> None:
 def test_overrides_are_checked_by_the_loader() -> None:
     with pytest.raises(ScenarioError, match=r"parameters\.interval: given 5, allowed: a duration"):
         from_value(with_overrides(RAW, {"parameters.interval": 5}))
+
+
+@pytest.mark.parametrize(
+    ("path", "meant"),
+    [
+        ("fanout", "parameters.fanout"),
+        ("fanot", "parameters.fanout"),
+        ("loss", "link.loss"),
+        ("fault", "faults"),
+    ],
+)
+def test_a_setting_without_its_section_gets_a_suggestion(path: str, meant: str) -> None:
+    with pytest.raises(ScenarioError, match=f"did you mean '{meant}'"):
+        with_overrides({"protocol": "gossip"}, {path: 2})

@@ -75,6 +75,7 @@ class SeedJob:
         pilot: The pickled pilot of ``nemesis: auto``; if empty, each worker runs its own.
         campaign_id: Equal for the jobs of one campaign, which share a worker's loaded scenario.
         plans_inspection: Whether the row of a program's failure may have an ``inspection_plan``.
+        more_metrics: Metric families to compute besides the scenario's.
     """
 
     raw: bytes
@@ -93,6 +94,7 @@ class SeedJob:
     pilot: bytes = b""
     campaign_id: str = ""
     plans_inspection: bool = False
+    more_metrics: tuple[str, ...] = ()
 
     @classmethod
     def for_scenario(cls, raw: Mapping[str, Any], source: Path | None, *, metrics: bool) -> SeedJob:
@@ -127,6 +129,9 @@ class SeedJob:
             scenario = job_scenario(self).for_seed(seed)
         except ScenarioError as error:
             raise CampaignError(str(error)) from None
+        if self.more_metrics:
+            families = dict.fromkeys((*scenario.metrics, *self.more_metrics))
+            scenario = replace(scenario, metrics=tuple(families))
         if not self.defers:
             return self._checked_row(scenario, seed)
         deferral = Deferral()

@@ -256,6 +256,7 @@ def run_sweep(
     seed_s: float = SEED_S,
     inputs: StoredInputs | None = None,
     isolate: bool = False,
+    more_metrics: tuple[str, ...] = (),
 ) -> list[Row]:
     """Run a sweep and return all rows in job order, skipping the jobs that have a row in ``done``.
 
@@ -265,6 +266,7 @@ def run_sweep(
 
     A run that exceeds ``seed_s`` seconds (0 for no limit) is recorded as hung. ``inputs`` receives
     the user's files that the rows depend on. With ``isolate``, even one worker is a subprocess.
+    ``more_metrics`` names metric families to compute besides the scenario's.
     """
     if workers < 1:
         raise CampaignError(f"workers: expected at least 1, got {workers}")
@@ -278,7 +280,9 @@ def run_sweep(
         if progress is not None:
             progress(len(found), len(sweep))
 
-    templates = _templates(sweep, limit_s=seed_s, watches_data=inputs is not None)
+    templates = _templates(
+        sweep, limit_s=seed_s, watches_data=inputs is not None, more_metrics=more_metrics
+    )
     workers = min(workers, len(pending)) or 1
     pool: Pool = ProcessPool(workers) if isolate or workers > 1 else InlinePool()
     finished = False

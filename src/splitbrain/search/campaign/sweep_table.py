@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from difflib import get_close_matches
 from typing import Any, Protocol
 
+from splitbrain._runtime.text import join_first
 from splitbrain.report.number_format import label_with_unit, unit_of
 from splitbrain.report.table import columns
+from splitbrain.scenarios.checks.metrics import METRICS
 from splitbrain.search.campaign.errors import CampaignError
 from splitbrain.search.campaign.seed_rows import flatten_metrics as flatten_metrics
 from splitbrain.search.campaign.sweep import Sweep
@@ -82,14 +84,8 @@ def choose_metrics(rows: Iterable[Row], wanted: Sequence[str] = ()) -> list[str]
     rows = list(rows)
     available = _available_metrics(rows)
     for path in wanted:
-        if path not in available and not any(path in _values_by_path(row) for row in rows):
-            near = get_close_matches(path, available, n=1)
-            hint = f"; did you mean {near[0]}?" if near else "."
-            known = ", ".join(available[:_MAX_LISTED]) or "none"
-            known += (
-                f" and {len(available) - _MAX_LISTED} more" if len(available) > _MAX_LISTED else ""
-            )
-            raise CampaignError(f"no run has the metric {path}{hint} Available metrics: {known}")
+        if not any(has_metric(row, path) for row in rows):
+            raise CampaignError(f"no run has the metric {path}{_alternatives(path, available)}")
     if wanted:
         return list(dict.fromkeys(wanted))
     return (
@@ -99,8 +95,37 @@ def choose_metrics(rows: Iterable[Row], wanted: Sequence[str] = ()) -> list[str]
     )
 
 
+def has_metric(row: Row, path: str) -> bool:
+    """Return whether a run has a value for a metric."""
+    return path in _values_by_path(row)
+
+
+def missing_metric_notes(first: Row, wanted: Iterable[str]) -> Iterator[str]:
+    """Yield a note for each wanted metric that the first run lacks. Later runs may have it."""
+    for path in wanted:
+        if not has_metric(first, path):
+            alternatives = _alternatives(path, _available_metrics([first]))
+            yield f"continuing, although the first run lacks the metric {path}{alternatives}"
+
+
+def _alternatives(path: str, available: Sequence[str]) -> str:
+    """End a sentence about a missing metric, and list the others, those of its family first."""
+    near = get_close_matches(path, available, n=1)
+    hint = f"; did you mean {near[0]}?" if near else "."
+    family = path.partition(".")[0]
+    ordered = sorted(available, key=lambda other: other.partition(".")[0] != family)
+    return f"{hint} Available metrics: {join_first(ordered, _MAX_LISTED) or 'none'}"
+
+
 def other_metrics_hint(rows: Iterable[Row], shown: Sequence[str]) -> str:
     """Return a hint at the metrics that are not shown, or an empty string if there are none."""
+    rows = list(rows)
+    finished = [row for row in rows if row["verdict"] != "error"]
+    if finished and not any(row["metrics"] for row in finished):
+        return (
+            "the scenario lists no metrics; add one with --set 'metrics=[NAME]', where NAME is one "
+            f"of: {', '.join(METRICS.names)}"
+        )
     others = [path for path in _available_metrics(rows) if path not in shown]
     if not others:
         return ""
