@@ -19,6 +19,7 @@ from splitbrain import __version__
 from splitbrain.classroom.lessons.catalogue import NAMES, lesson
 from splitbrain.classroom.lessons.exercise import exercise_of
 from splitbrain.classroom.lessons.runner import play
+from splitbrain.classroom.live.lecture import tab_titles
 from splitbrain.classroom.site import build
 from splitbrain.classroom.site.build import items, site
 from splitbrain.classroom.site.pyodide_runtime import MissingRuntime, load_runtime
@@ -465,3 +466,20 @@ def test_last_chapter_of_a_lesson_opens_its_playground(page: Any) -> None:
     frame.get_by_role("button", name="Open the playground").click()
     frame.get_by_role("button", name="n1: coordinator").wait_for()
     assert page.url.endswith("#play=two-phase-commit")
+
+
+@pytest.mark.slow
+def test_playgrounds_are_tabs_that_keep_their_state(page: Any) -> None:
+    page.evaluate("location.hash = 'play=gossip-heartbeat'")
+    frame = page.frame_locator("#view")
+    frame.get_by_role("button", name="n3:").click(timeout=120_000)
+    tabs = frame.locator(".playground nav button")
+    assert tabs.all_inner_texts() == [*list(tab_titles().values())[:4], "Gossip heartbeat ▾"]
+    frame.get_by_role("menuitem", name="Crash").click()
+    frame.get_by_role("button", name="n3: crashed").wait_for()
+    frame.get_by_role("slider", name="Time").fill("1500")
+    tabs.get_by_text("Gossip", exact=True).click()
+    frame.get_by_role("button", name="n10:").wait_for()
+    page.go_back()
+    frame.get_by_role("button", name="n3: crashed").wait_for()
+    assert page.evaluate("lab.viewer().now") == 1_500_000

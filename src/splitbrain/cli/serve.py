@@ -7,9 +7,10 @@ import os
 import signal
 import socket
 import threading
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, nullcontext, suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
+from http import HTTPStatus
 from pathlib import Path
 from tempfile import TemporaryDirectory, mkstemp
 from typing import TYPE_CHECKING, Any
@@ -36,6 +37,7 @@ from splitbrain.cli.seed_options import seed_option
 if TYPE_CHECKING:
     from splitbrain.classroom.live.access_tokens import Addresses
     from splitbrain.classroom.live.export import SessionStore
+    from splitbrain.classroom.live.lecture import LectureRecord
     from splitbrain.classroom.live.page_data import GuideFactory
     from splitbrain.classroom.live.playgrounds import Playground
     from splitbrain.classroom.live.server import Server
@@ -47,14 +49,15 @@ SCHEMA = "splitbrain.serve/1"
 
 
 @with_examples(
-    "splitbrain serve raft --open                            # a playground",
+    "splitbrain serve --open                                 # all playgrounds, as tabs",
+    "splitbrain serve raft --open                            # one playground",
     "splitbrain serve raft --on grpc --open                  # the same, on real processes",
     "splitbrain serve raft-split-brain --open",
     "splitbrain serve raft-split-brain --set 'faults=[]'     # nothing fails unless you break it",
     "splitbrain serve my-scenario.yaml --seed 7 --out lecture-3",
     "splitbrain serve raft-figure-8 --bind 192.168.1.20      # students can watch",
 )
-@scenario_argument(metavar="PROTOCOL|NAME|FILE")
+@scenario_argument(metavar="[PROTOCOL|NAME|FILE]", required=False)
 @seed_option
 @override_options
 @click.option(
@@ -100,7 +103,7 @@ SCHEMA = "splitbrain.serve/1"
 @trust_option()
 @json_option
 def command(
-    scenario: str,
+    scenario: str | None,
     seed: int | None,
     changes: tuple[str, ...],
     on: str,
@@ -114,6 +117,7 @@ def command(
 ) -> None:
     """Run a scenario live in the browser: crash, partition and heal nodes, rewind and branch.
 
+    Without an argument, all playgrounds open as tabs, which students follow at one URL.
     A PROTOCOL opens its playground: heartbeat, phi-accrual, gossip, gossip-heartbeat, raft or 2pc.
 
     Every action that you take is added to the scenario, so the run can be replayed exactly. Each
@@ -124,6 +128,14 @@ def command(
     from splitbrain.scenarios.loader import load_scenario
     from splitbrain.scenarios.reading.overrides import parse_assignment
 
+    if scenario is None:
+        if changes or on == "grpc" or cluster is not None or stop_us is not None:
+            raise CommandError(
+                "--set, --mistake, --until, --on grpc and --dir apply to a single playground or "
+                "scenario; name one, as in `splitbrain serve raft`"
+            )
+        _serve_lecture(seed, address, port, out, opens=opens, as_json=as_json)
+        return
     playground = _playground(scenario)
     if on == "grpc":
         if playground is None or playground.name != "raft":
@@ -151,6 +163,90 @@ def command(
         as_json=as_json,
         playground=playground,
     )
+
+
+def _serve_lecture(
+    seed: int | None,
+    address: str | None,
+    port: int | None,
+    out: Path | None,
+    *,
+    opens: bool,
+    as_json: bool,
+) -> None:
+    """Serve all playgrounds as tabs until Ctrl-C. Each is saved in a subfolder of its name."""
+    from splitbrain.classroom.live.errors import RequestRejectedError
+    from splitbrain.classroom.live.export import free_folder
+    from splitbrain.classroom.live.lecture import LECTURE, Lecture, LectureRecord
+    from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
+    from splitbrain.classroom.live.session import Session
+
+    folder = free_folder("playgrounds") if out is None else out
+    tabs: list[_SavedRoom] = []
+    open_tabs = ExitStack()
+    server: Server | None = None
+
+    def open_room(name: str) -> Room:
+        playground = PLAYGROUNDS[name]
+        session = Session(playground.scenario(), seed)
+        open_tabs.callback(session.close)
+        try:
+            tab = open_tabs.enter_context(_saved_room(session, folder / name, playground))
+        except CommandError as error:
+            if server is None:
+                raise
+            # The class goes on in its current tab, and the teacher's page shows the reason.
+            raise RequestRejectedError(HTTPStatus.CONFLICT, error.message, "another tab") from None
+        tabs.append(tab)
+        return tab.room
+
+    def record_shown(name: str) -> None:
+        with suppress(OSError):  # the room has reported that the folder is not writable
+            LectureRecord(record.id, name, record.schema).write(folder)
+
+    with _lock_session(folder), open_tabs:
+        resumed = _read_lecture(folder)
+        record = resumed or LectureRecord.new()
+        lecture = Lecture(record.shown, open_room, record_shown)
+        try:
+            server = _server(lecture.room, record.id, folder, address, port)
+            server.lecture = lecture
+            yours = _announce(server, folder, as_json=as_json)
+            with _open_in_browser(yours, folder) if opens else nullcontext():
+                _until_stopped(server)
+        finally:
+            lecture.close()
+            is_changed = any(tab.keeper.files for tab in tabs)
+            stays = bool(resumed) or is_changed or (out is not None and server is not None)
+            for tab in tabs:
+                tab.stays |= stays
+            open_tabs.close()
+            if not stays:
+                with suppress(OSError):  # the folder may hold the user's own files
+                    _addresses_of(record.id).unlink(missing_ok=True)
+                    (folder / LECTURE).unlink()
+                    folder.rmdir()
+    if not as_json:
+        _print_saved([tab.keeper for tab in tabs], folder)
+
+
+def _read_lecture(folder: Path) -> LectureRecord | None:
+    """Return the record of the lecture in ``folder``, or None if a new one may begin there."""
+    from splitbrain.classroom.live.export import CLASS
+    from splitbrain.classroom.live.lecture import LECTURE, LectureRecord
+
+    if (folder / CLASS).exists():
+        raise CommandError(
+            f"{folder} holds the session of a single playground, scenario or lesson; name that "
+            "again to resume it, or omit --out for a new folder"
+        )
+    try:
+        return LectureRecord.read(folder)
+    except ValueError as error:
+        raise CommandError(
+            f"cannot read {folder / LECTURE}: {error}. Delete it, and the playgrounds resume at "
+            "new URLs"
+        ) from None
 
 
 def _serve_cluster(
@@ -215,10 +311,48 @@ def with_server(
     given. Without ``out``, a new folder is named after ``name`` or the scenario, and is kept only
     if the user changed the run.
     """
-    from splitbrain.classroom.live.export import SessionStore, free_folder
-    from splitbrain.classroom.live.shared_session import Room
+    from splitbrain.classroom.live.export import free_folder
+    from splitbrain.classroom.live.lecture import LECTURE
 
     folder = free_folder(name or session.branch.scenario.name) if out is None else out
+    if (folder / LECTURE).exists():
+        raise CommandError(
+            f"{folder} holds the tabs of all playgrounds; resume them with `splitbrain serve --out "
+            f"{quote(str(folder))}`, or give --out one of its subfolders"
+        )
+    with _saved_room(session, folder, playground, stop_us, guiding) as saved:
+        server = _server(saved.room, saved.keeper.name, folder, address, port)
+        saved.stays |= out is not None
+        if guiding is None and not as_json:
+            _note_size(saved.room)
+        yours = _announce(server, folder, as_json=as_json)
+        with _open_in_browser(yours, folder) if opens else nullcontext():
+            _until_stopped(server)
+    if not as_json:
+        _print_saved([saved.keeper], folder)
+
+
+@dataclass(slots=True)
+class _SavedRoom:
+    """A room and its files. ``stays`` keeps the files even if the user has changed nothing."""
+
+    room: Room
+    keeper: SessionStore
+    stays: bool
+
+
+@contextmanager
+def _saved_room(
+    session: Session,
+    folder: Path,
+    playground: Playground | None,
+    stop_us: int | None = None,
+    guiding: GuideFactory | None = None,
+) -> Iterator[_SavedRoom]:
+    """Open a room that resumes from ``folder``, and saves each change there."""
+    from splitbrain.classroom.live.export import SessionStore
+    from splitbrain.classroom.live.shared_session import Room
+
     keeper = SessionStore(folder, note)
 
     def keep(session: Session) -> None:
@@ -228,29 +362,30 @@ def with_server(
             note(f"splitbrain: cannot write {folder}: {error.strerror or error}")
 
     with _lock_session(folder):
-        stays = _resume_session(keeper, session)
+        is_resumed = _resume_session(keeper, session)
         keep(session)
         room = Room(session, keep, stop_us, guiding, playground)
+        saved = _SavedRoom(room, keeper, stays=is_resumed)
         try:
-            server = _server(room, keeper, address, port)
-            stays = stays or out is not None
-            if guiding is None and not as_json:
-                _note_size(room)
-            yours = _announce(server, folder, as_json=as_json)
-            with _open_in_browser(yours, folder) if opens else nullcontext():
-                _until_stopped(server)
+            yield saved
         finally:
             room.close()
-            if stays or keeper.files:
+            if saved.stays or keeper.files:
                 keep(session)  # records the last viewed branch
             else:
                 keeper.clear()
                 _addresses_of(keeper.name).unlink(missing_ok=True)
-    if keeper.files and not as_json:
-        for name, file in keeper.files.items():
-            print_text(f"{file}  {name}")
-        print_text(with_trust(f"run again: splitbrain run {quote(str(file))}"))
-        note(f"To resume this session, repeat the command with --out {quote(str(folder))}")
+
+
+def _print_saved(keepers: Sequence[SessionStore], folder: Path) -> None:
+    """List the branches that were saved, if there are any, and say how to use them."""
+    branches = [branch for keeper in keepers for branch in keeper.files.items()]
+    if not branches:
+        return
+    for name, file in branches:
+        print_text(f"{file}  {name}")
+    print_text(with_trust(f"run again: splitbrain run {quote(str(file))}"))
+    note(f"To resume this session, repeat the command with --out {quote(str(folder))}")
 
 
 def _note_size(room: Room) -> None:
@@ -384,11 +519,11 @@ def _addresses_of(name: str) -> Path:
     return Path(click.get_app_dir("splitbrain")) / "classes" / f"{name}.json"
 
 
-def _server(room: Room, keeper: SessionStore, address: str | None, port: int | None) -> Server:
-    """Create the web server, by default on the address and port that the session last used."""
+def _server(room: Room, name: str, folder: Path, address: str | None, port: int | None) -> Server:
+    """Create the web server, by default on the address and port that the class ``name`` had."""
     from splitbrain.classroom.live.access_tokens import Addresses, remove_expired_tokens
 
-    file = _addresses_of(keeper.name)
+    file = _addresses_of(name)
     remove_expired_tokens(file.parent)
     known = Addresses.read(file) or Addresses.new()
     bind = known.bind if address is None else address
@@ -400,8 +535,8 @@ def _server(room: Room, keeper: SessionStore, address: str | None, port: int | N
         server = _bind_server(room, known, bind, 0)
         note(f"Port {known.port} is taken, so the session's URLs have a new port.")
     try:
-        folder = str(keeper.folder.absolute())
-        replace(known, bind=bind, port=server.server_address[1], folder=folder).write(file)
+        place = str(folder.absolute())
+        replace(known, bind=bind, port=server.server_address[1], folder=place).write(file)
     except OSError as error:
         why = f"cannot write {file}: {error.strerror or error}"
         note(f"{why}. The session's URLs will change if the server restarts.")

@@ -8,11 +8,15 @@ r"""The classroom's HTTP server: the viewer page, JSON commands and server-sent 
 | ``GET /run?known=…`` | any | its changes since the answer that had this ``checksum`` |
 | ``GET /scenario?token=…`` | any | the current branch as scenario YAML |
 | ``POST /do`` | teacher | the result of `Room.do` |
+| ``POST /show`` | teacher | empty; a lecture shows the tab ``{"playground": NAME}`` |
 | ``POST /answer`` | any | empty; `Room.answer` tallies the quiz answers for the teacher |
 
 The teacher's token permits commands and is accepted only from the server's own machine. The
 students' token permits viewing. The Host and Origin headers must match this server, which prevents
 DNS rebinding and cross-site requests. Errors are JSON, or HTML if the client asks for it.
+
+In a lecture, a request is about the playground that is shown, unless it names another open one with
+``?playground=NAME``. A stream of updates ends with the event ``tab`` once its playground is left.
 
 A script can act as the teacher by posting a fault, written as in a scenario but without ``at``:
 
@@ -47,6 +51,7 @@ from splitbrain.classroom.live.errors import (
     UNKNOWN_TOKEN_MESSAGE,
     RequestRejectedError,
 )
+from splitbrain.classroom.live.lecture import Lecture, tab_titles
 from splitbrain.classroom.live.shared_session import Room, StaleRunError, error_body
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.sim.cluster.recorder import encode_json
@@ -68,7 +73,8 @@ POLL_S = 1.0
 class Server(ThreadingHTTPServer):
     """The HTTP server of a live classroom.
 
-    Port 0 picks a free port. Pass ``known`` to reuse the access tokens of an earlier server.
+    Port 0 picks a free port. Pass ``known`` to reuse the access tokens of an earlier server. A
+    server that is given a `lecture` shows that lecture's rooms instead of ``room``.
     """
 
     daemon_threads = True
@@ -85,11 +91,16 @@ class Server(ThreadingHTTPServer):
     ) -> None:
         self.address_family = socket.AF_INET6 if ":" in address else socket.AF_INET
         self.room = room
+        self.lecture: Lecture | None = None
         known = known or Addresses.new()
         self.teacher, self.follower = known.teacher, known.follower
         self.places = ConnectionSlots()
         super().__init__((address, port), Handler)
         self.student_url = self.url(self.follower)
+
+    def shown_room(self) -> Room:
+        """Return the room that the class sees."""
+        return self.room if self.lecture is None else self.lecture.room
 
     def invitation(self) -> dict[str, Any]:
         """Return the student URL, its QR code, and whether only this machine can reach it."""
@@ -140,7 +151,7 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         """Handle a teacher's command or a student's quiz answers."""
-        self._dispatch({"/do": self._do, "/answer": self._take_answer})
+        self._dispatch({"/do": self._do, "/show": self._show_tab, "/answer": self._take_answer})
 
     def send_error(self, code: int, message: str | None = None, explain: str | None = None) -> None:
         """Report ``http.server`` errors (bad request line, unknown method) as JSON."""
@@ -231,24 +242,43 @@ class Handler(BaseHTTPRequestHandler):
             HTTPStatus.FORBIDDEN, "invalid access token", allowed, UNKNOWN_TOKEN_MESSAGE
         )
 
+    def _require_teacher(self) -> None:
+        if not self.acts:
+            raise RequestRejectedError(
+                HTTPStatus.FORBIDDEN, "this token is read-only", "the teacher's token"
+            )
+
+    def _room(self) -> Room:
+        """Return the room that the request is about."""
+        lecture = self.server.lecture
+        if lecture is None or "playground" not in self.query:
+            return self.server.shown_room()
+        name = self.query["playground"][0]
+        if name not in lecture.rooms:
+            error = f"the playground {name!r} is not open"
+            raise RequestRejectedError(HTTPStatus.NOT_FOUND, error, ", ".join(lecture.rooms))
+        return lecture.rooms[name]
+
     # -- GET routes -----------------------------------------------------------------------
 
     def _page(self, token: str) -> None:
-        shown = self.server.room.data()
+        room = self.server.shown_room()
+        shown = room.data()
         live = {"token": token, "acts": self.acts, "version": shown.version, "run": shown.run}
-        live |= {"state": self.server.room.state(), "offers": self.server.room.offers()}
+        live |= {"state": room.state(), "offers": room.offers()}
         live["finding"] = shown.finding and shown.finding.to_json()
-        live["look"] = self.server.room.session.look
-        live["revealed"] = self.server.room.revealed()
+        live["look"] = room.session.look
+        live["revealed"] = room.revealed()
+        live["tabs"] = self.server.lecture and tab_titles()
         live["join"] = self.server.invitation() if self.acts else None
-        variants = self.server.room.variants() if self.acts else []  # they reveal answers
+        variants = room.variants() if self.acts else []  # they reveal answers
         page = html(
             shown.page, live=live, guide=shown.guide, variants=variants, solutions=self.acts
         )
         self._send(HTTPStatus.OK, _HTML, page.encode())
 
     def _run(self) -> None:
-        shown = self.server.room.data()
+        shown = self._room().data()
         about: dict[str, Any] = {"version": shown.version, "run": shown.run}
         if shown.guide is not None and shown.finding is not None:
             guide = shown.guide.to_json() if self.acts else shown.guide.without_solutions()
@@ -257,7 +287,7 @@ class Handler(BaseHTTPRequestHandler):
         self._json(HTTPStatus.OK, {**about, **shown.page.to_json(known)})
 
     def _scenario(self) -> None:
-        text = self.server.room.text()
+        text = self._room().text()
         self._send(HTTPStatus.OK, "text/plain; charset=utf-8", text.encode())
 
     def _events(self) -> None:
@@ -278,7 +308,15 @@ class Handler(BaseHTTPRequestHandler):
     def _stream_updates(self) -> None:
         known = {} if self.acts else {"answers": sys.maxsize}  # students get only "revealed"
         heartbeat_s = -HEARTBEAT_S
-        while (updates := self.server.room.news(known, POLL_S)) is not None:
+        lecture, room = self.server.lecture, self.server.shown_room()
+        # A page that has been offline may reconnect for a playground that is no longer shown.
+        is_outdated = False
+        if lecture is not None and "playground" in self.query:
+            is_outdated = lecture.rooms.get(self.query["playground"][0]) is not room
+        while (updates := room.news(known, POLL_S)) is not None:
+            if is_outdated or room is not self.server.shown_room():
+                self.wfile.write(b"event: tab\ndata: {}\n\n")
+                return
             if peer_closed(self.connection):
                 return
             for name, (serial, data) in updates.items():
@@ -288,21 +326,18 @@ class Handler(BaseHTTPRequestHandler):
                 self.wfile.write(b"event: here\ndata: {}\n\n")
                 heartbeat_s = time.monotonic()
             if not self.acts:
-                time.sleep(self.server.room.student_interval_s)
+                time.sleep(room.student_interval_s)
         self.wfile.write(b"event: end\ndata: {}\n\n")
 
     # -- POST routes ----------------------------------------------------------------------
 
     def _do(self) -> None:
-        if not self.acts:
-            raise RequestRejectedError(
-                HTTPStatus.FORBIDDEN, "this token is read-only", "the teacher's token"
-            )
-        command = self._body()
+        self._require_teacher()
+        command, room = self._body(), self._room()
         try:
-            done = self.server.room.do(command)
+            done = room.do(command)
         except StaleRunError as error:
-            state = self.server.room.state()  # lets the page reload the run and retry
+            state = room.state()  # lets the page reload the run and retry
             raise RequestRejectedError(
                 HTTPStatus.CONFLICT, str(error), error.allowed, state=state
             ) from None
@@ -310,9 +345,22 @@ class Handler(BaseHTTPRequestHandler):
             raise RequestRejectedError(HTTPStatus.BAD_REQUEST, **error_body(error)) from None
         self._json(HTTPStatus.OK, done)
 
+    def _show_tab(self) -> None:
+        self._require_teacher()
+        body = self._body()
+        if self.server.lecture is None:
+            allowed = "a server that `splitbrain serve` has started without an argument"
+            raise RequestRejectedError(HTTPStatus.BAD_REQUEST, "this server has no tabs", allowed)
+        name = body.get("playground") if isinstance(body, dict) else None
+        if not isinstance(name, str) or name not in tab_titles():
+            allowed = f'{{"playground": NAME}}, with one of {", ".join(tab_titles())}'
+            raise RequestRejectedError(HTTPStatus.BAD_REQUEST, f"given {body!r:.200}", allowed)
+        self.server.lecture.show(name)
+        self._json(HTTPStatus.OK, {})
+
     def _take_answer(self) -> None:
         try:
-            self.server.room.answer(self._body())
+            self._room().answer(self._body())
         except FieldError as error:
             raise RequestRejectedError(HTTPStatus.BAD_REQUEST, **error_body(error)) from None
         self._json(HTTPStatus.OK, {})

@@ -80,6 +80,7 @@ class Lab:
     def __init__(self, on_update: UpdateCallback = lambda text: None) -> None:
         self._send = on_update
         self._room: TabRoom | None = None
+        self._playgrounds: dict[str, TabRoom] = {}
 
     def answer(self, command: str) -> str:
         """Execute a JSON command ``{"do": name, …}`` and return the JSON response.
@@ -215,13 +216,15 @@ class Lab:
         return {"page": self._room.page()}
 
     def do_play(self, name: str) -> dict[str, Any]:
-        """Start a core protocol's playground and return its page."""
+        """Return the page of a playground, which keeps its run from an earlier visit."""
         from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
         from splitbrain.classroom.live.session import Session
         from splitbrain.classroom.site.offline_classroom import TabRoom
 
-        playground = PLAYGROUNDS[name]
-        self._room = TabRoom(Session(playground.scenario()), playground=playground)
+        if name not in self._playgrounds:
+            playground = PLAYGROUNDS[name]
+            self._playgrounds[name] = TabRoom(Session(playground.scenario()), playground=playground)
+        self._room = self._playgrounds[name]
         return {"page": self._room.page()}
 
     def do_lesson(

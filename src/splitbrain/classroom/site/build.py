@@ -16,7 +16,7 @@ from splitbrain._version import __version__
 from splitbrain.classroom.lessons.catalogue import NAMES, lesson
 from splitbrain.classroom.lessons.exercise import rules, starter_yaml
 from splitbrain.classroom.lessons.runner import fill_text
-from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
+from splitbrain.classroom.live.lecture import tab_titles
 from splitbrain.classroom.site.bundling import build_bundle, licences
 from splitbrain.classroom.site.fault_examples import fault_examples
 from splitbrain.classroom.site.opening import recording
@@ -98,7 +98,7 @@ def page(offered: Sequence[Item], about: Sequence[tuple[str, str]], data: str) -
     that contain the Python runtime.
     """
     given = {"version": __version__, "items": offered, "licences": about, "opening": recording()}
-    given["playgrounds"] = {name: one.title for name, one in PLAYGROUNDS.items()}
+    given["playgrounds"] = tab_titles()
     filled = {
         "style": f"{app_source('style.css')}\n{_app('site.css')}",
         "given": json.dumps(given, ensure_ascii=False).replace("<", "\\u003c"),

@@ -53,7 +53,7 @@ class TabRoom(Room):
         """Render the viewer page with the teacher's controls enabled."""
         shown = self.data()
         live = {"token": "", "acts": True, "state": self.state(), "offers": self.offers()}
-        live |= _about(shown)
+        live |= {**_about(shown), "look": self.session.look}
         return html(shown.page, live=live, guide=shown.guide)
 
     def ask(self, path: str, command: object) -> tuple[int, Any]:

@@ -44,7 +44,7 @@ _ORDER = """
     playground_comparison playground_conditions
     playground_dots playground_protocols
     playground_rules playground_end
-    playground_opening playground_cluster follow
+    playground_opening playground_tabs playground_cluster follow
     explanation_bars explanation_diagram explanation
     page
 """

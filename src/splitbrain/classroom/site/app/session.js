@@ -160,6 +160,7 @@ const interact = () => {
 const open = (item, autorun = true) => {
   generation += 1;
   clearTimeout(checking);
+  if (sb.viewer()?.live && sb.viewer().playground.preset()) sb.viewer().playground.leave();
   sb.clear();
   fill(drafts[item.name] ?? item);
   sb.saved.chosen = item.name;

@@ -13,6 +13,8 @@ const here = () => ({ us: isLive() ? 0 : Math.max(0, sb.now), chapter: sb.chapte
 let told = ''; // what the class knows of this page
 let waits = 0;
 
+sb.tellPlace = () => sb.tell({ do: 'look', ...here() });
+
 const tell = () => {
   if (waits || !sb.mayTell() || !sb.extra.live.token) return; // the lab has no students
   waits = setTimeout(() => {
@@ -20,7 +22,7 @@ const tell = () => {
     const look = JSON.stringify(here());
     if (look === told || !sb.mayTell()) return;
     told = look;
-    sb.tell({ do: 'look', ...here() });
+    sb.tellPlace();
   }, 200);
 };
 for (const name of ['cursor', 'span', 'select', 'filter', 'panels', 'play']) sb.on(name, tell);
@@ -89,10 +91,14 @@ const switchFollowing = (event) => {
 
 const KEY = `splitbrain ${location.pathname}`;
 
+/** Each of a server's tabs has its own place, whereas the theme and the choice to follow are those of the latest page. */
+const tabKey = () => (sb.extra.live.tabs ? `${KEY} ${sb.playground.preset().name}` : KEY);
+
 const keep = () => {
   if (!sb.extra?.live?.token) return; // a page without an address of its own
   try {
-    sessionStorage.setItem(KEY, JSON.stringify({ ...here(), view: sb.view(PLACE), answers: [...sb.answers], votes: [...sb.votes], follows: sb.live.follows }));
+    const page = { ...here(), view: sb.view(PLACE), answers: [...sb.answers], votes: [...sb.votes], follows: sb.live.follows, theme: sb.theme, scale: sb.scale };
+    for (const key of [KEY, tabKey()]) sessionStorage.setItem(key, JSON.stringify(page));
   } catch {
     // a page inside another one may keep nothing
   }
@@ -100,9 +106,9 @@ const keep = () => {
 addEventListener('pagehide', keep);
 addEventListener('visibilitychange', keep); // a phone may end a page that is not seen
 
-const kept = () => {
+const kept = (key) => {
   try {
-    return JSON.parse(sessionStorage.getItem(KEY));
+    return JSON.parse(sessionStorage.getItem(key));
   } catch {
     return null;
   }
@@ -114,14 +120,15 @@ const stand = ({ us, chapter, view, answers = [] }) => {
   if (parts.has('tools')) sb.setLesson(false);
   if (chapter !== undefined && chapter !== null && sb.chapter() !== null) sb.turnTo(sb.savedChapter(parts, chapter, us));
   sb.see(parts);
+  if (!parts.has('playing')) sb.play(false); // the picture opens playing
   sb.goTime(us, true);
 };
 
 sb.on('ready', () => {
   if (!sb.live) return;
-  const before = sb.extra.live.token ? kept() : null;
+  const [latest, before] = sb.extra.live.token ? [kept(KEY), kept(tabKey())] : [];
   if (!sb.live.acts) {
-    sb.live.follows = before?.follows ?? true;
+    sb.live.follows = latest?.follows ?? true;
     const box = sb.el('input', { type: 'checkbox', checked: sb.live.follows, onchange: switchFollowing });
     document.getElementById('work').before(sb.el('label', { class: 'follow' }, box, ' Follow the teacher'));
   }
@@ -129,6 +136,7 @@ sb.on('ready', () => {
   sb.fire('revealed', sb.extra.live.revealed ?? {});
   const look = before ?? (sb.live.acts ? sb.extra.live.look : null);
   if (look?.us !== undefined) stand(look);
+  if (sb.extra.live.tabs && latest) sb.setTheme(latest.theme, latest.scale);
   if (!sb.live.acts) sb.follow(sb.extra.live.look);
   told = JSON.stringify(here());
 });

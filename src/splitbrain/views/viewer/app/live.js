@@ -1,6 +1,16 @@
 // A page of `splitbrain serve`: it hears what the room does, and the teacher's page tells it what to do.
 
-const given = () => sb.extra?.live ?? null; // {token, acts, version, run, state, offers, finding}
+const given = () => sb.extra?.live ?? null; // {token, acts, version, run, state, offers, finding, tabs}
+
+/** Returns the address of a request. If the server has tabs, it names this page's, which the teacher may have left meanwhile. */
+const route = (path, query = {}) => {
+  const parts = new URLSearchParams(given().tabs ? { ...query, playground: given().offers.playground.name } : query);
+  return String(parts) ? `${path}?${parts}` : path;
+};
+
+const post = (path, body) => fetch(route(path), {
+  method: 'POST', headers: { Authorization: `Bearer ${given().token}`, 'Content-Type': 'application/json' }, body: JSON.stringify(body),
+});
 
 /**
  * What the room says: {state, acts, gone, follows}; null in a page that stands alone.
@@ -67,7 +77,7 @@ let silence = 0; // the timer; 0 until it has said so
 
 /** Hears what the room says, also when its server has been away. */
 const listen = () => {
-  const news = new EventSource(`/events?token=${encodeURIComponent(given().token)}`);
+  const news = new EventSource(route('/events', { token: given().token }));
   const hear = () => {
     clearTimeout(silence);
     silence = setTimeout(() => {
@@ -86,6 +96,10 @@ const listen = () => {
   news.addEventListener('look', (event) => sb.follow(JSON.parse(event.data)));
   news.addEventListener('answers', (event) => sb.fire('tally', JSON.parse(event.data)));
   news.addEventListener('revealed', (event) => sb.fire('revealed', JSON.parse(event.data)));
+  news.addEventListener('tab', () => {
+    news.close();
+    loadShownTab();
+  });
   news.addEventListener('end', leave);
   news.onopen = () => {
     sb.live.gone = false;
@@ -98,6 +112,14 @@ const listen = () => {
   };
 };
 
+let isLeaving = false;
+
+/** Replaces this page by that of the playground that the server shows. The address loses its view, which was this run's. */
+const loadShownTab = () => {
+  if (!isLeaving) location.replace(location.pathname);
+  isLeaving = true;
+};
+
 /** News and answers come on two ways: the latest counts. Another room has other numbers. */
 const take = (state) => {
   const other = state.room !== sb.live.state.room;
@@ -106,6 +128,7 @@ const take = (state) => {
 };
 
 const leave = () => {
+  if (isLeaving) return; // the browser ends this page's requests
   const known = sb.live.gone;
   sb.live.gone = true;
   if (!known) sb.say(sb.away());
@@ -122,7 +145,7 @@ sb.catchUp = catchUp;
 const load = async () => {
   try {
     while (loaded < sb.live.state.version) {
-      const answer = await fetch(`/run?known=${sb.packed.checksum ?? ''}`, { headers: { Authorization: `Bearer ${given().token}` } });
+      const answer = await fetch(route('/run', { known: sb.packed.checksum ?? '' }), { headers: { Authorization: `Bearer ${given().token}` } });
       if (!answer.ok) throw new Error((await answer.json()).error);
       const data = await answer.json();
       if (data.run !== run) seen = -1;
@@ -151,9 +174,7 @@ const load = async () => {
  */
 sb.tell = async (command) => {
   try {
-    const answer = await fetch('/do', {
-      method: 'POST', headers: { Authorization: `Bearer ${given().token}`, 'Content-Type': 'application/json' }, body: JSON.stringify(command),
-    });
+    const answer = await post('/do', command);
     const told = await answer.json();
     if (answer.ok) {
       if (command.do !== 'look') sb.refused = '';
@@ -173,6 +194,17 @@ sb.tell = async (command) => {
   return null;
 };
 sb.refused = '';
+
+/** Makes a server that has tabs show another playground, to the class too. */
+sb.showTab = async (name) => {
+  try {
+    const answer = await post('/show', { playground: name });
+    if (answer.ok) loadShownTab();
+    else sb.refuse((await answer.json()).error);
+  } catch {
+    leave();
+  }
+};
 
 sb.refuse = (why) => {
   sb.refused = why;

@@ -145,15 +145,6 @@ const showTools = () => {
 
 // -- drawing ------------------------------------------------------------------------------------
 
-const playgroundTabs = () => {
-  const host = window.labHost;
-  const tabs = Object.entries(host?.playgrounds ?? { [given().name]: given().title });
-  return [
-    el(host ? 'button' : 'b', { class: 'brand', title: host && 'Lessons and scenarios', onclick: host?.home }, 'split', el('span', {}, 'brain')),
-    el('nav', { 'aria-label': 'Protocols' }, tabs.map(([name, title]) => button(title, () => host?.play(name), { 'aria-current': name === given().name && 'page' }))),
-  ];
-};
-
 const runTitle = () => {
   const { header, result } = sb.run;
   const title = header.scenario?.title ?? header.name;
@@ -166,7 +157,7 @@ const fileButtons = () => {
 };
 
 const bar = () => [
-  given() ? playgroundTabs() : runTitle(),
+  given() ? sb.playground.tabs() : runTitle(),
   sb.mayTell() && [sb.joinButton(), fileButtons()],
   !given() && sb.canExplain() && button('Explanation', () => sb.explain()),
   (sb.mayTell() || !given()) && button('All tools', showTools, { title: 'The space-time diagram, events and node states' }),
