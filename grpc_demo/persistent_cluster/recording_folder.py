@@ -95,25 +95,38 @@ class RecordingFolder:
         return LineTail(self._processes)
 
     @contextmanager
+    def own(self) -> Iterator[int]:
+        """Wait until no other process owns this temporary cluster, and yield the lock's descriptor.
+
+        The owner alone may kill the nodes, save the run and delete the cluster.
+
+        Raises:
+            FileNotFoundError: If the recording has not begun, or has been deleted.
+        """
+        with _locked(self.path, fcntl.LOCK_EX) as fd:
+            yield fd
+
+    @contextmanager
     def watch(self) -> Iterator[None]:
         """Tell other commands that a server shows this cluster. Several servers may do so."""
-        with self._locked(fcntl.LOCK_SH):
+        with _locked(self.path.parent, fcntl.LOCK_SH):
             yield
 
     @property
     def is_watched(self) -> bool:
         """Whether a server shows this cluster."""
         try:
-            with self._locked(fcntl.LOCK_EX | fcntl.LOCK_NB):
+            with _locked(self.path.parent, fcntl.LOCK_EX | fcntl.LOCK_NB):
                 return False
         except BlockingIOError:
             return True
 
-    @contextmanager
-    def _locked(self, mode: int) -> Iterator[None]:
-        fd = os.open(self.path.parent, os.O_RDONLY | os.O_DIRECTORY)
-        try:
-            fcntl.flock(fd, mode)
-            yield
-        finally:
-            os.close(fd)
+
+@contextmanager
+def _locked(directory: Path, mode: int) -> Iterator[int]:
+    fd = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
+    try:
+        fcntl.flock(fd, mode)
+        yield fd
+    finally:
+        os.close(fd)

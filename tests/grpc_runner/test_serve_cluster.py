@@ -7,16 +7,24 @@ import os
 import signal
 import subprocess
 import sys
+from contextlib import contextmanager
 
 import pytest
 
 from splitbrain.cli.serve_actions import ClusterActions
 from splitbrain.grpc_demo.disk.atomic_files import lock_directory
 from splitbrain.grpc_demo.persistent_cluster import PersistentCluster, process_state
+from splitbrain.grpc_demo.persistent_cluster.janitor import kill_nodes
 from splitbrain.sim.trace.read import read_trace
 from splitbrain.sim.validation import FieldError
 from tests.cli.conftest import environment, folder, splitbrain
-from tests.grpc_runner.served_cluster import SPLITBRAIN, Served, eventually, serving_cluster
+from tests.grpc_runner.served_cluster import (
+    SPLITBRAIN,
+    WITH_DEFAULT_ACTION,
+    Served,
+    eventually,
+    serving_cluster,
+)
 
 __all__ = ["environment", "folder", "splitbrain"]  # fixtures
 
@@ -86,6 +94,13 @@ def test_an_action_must_name_a_node(act, folder):
         ClusterActions(folder / "cluster").apply(act)
 
 
+@pytest.mark.parametrize("value", [True, 1.5, None, ["a"]])
+def test_a_value_of_the_wrong_type_is_refused(value, folder):
+    PersistentCluster.create(folder / "cluster", 1)
+    with pytest.raises(FieldError, match="a text or an integer"):
+        ClusterActions(folder / "cluster").apply({"client": "c1", "put": ["x", value]})
+
+
 @pytest.mark.parametrize("word", ["crash", "pause"])
 def test_a_process_that_the_lock_file_names_by_mistake_gets_no_signal(word, folder):
     PersistentCluster.create(folder / "cluster", 1)
@@ -103,24 +118,95 @@ def test_a_process_that_the_lock_file_names_by_mistake_gets_no_signal(word, fold
     assert bystander.returncode == 0
 
 
-@pytest.mark.slow
-@pytest.mark.usefixtures("cluster")
-def test_the_next_server_adopts_the_cluster_of_one_that_was_killed(splitbrain, folder):
-    options = "--dir", "cluster", "--set", "nodes=1", "--mistake", "votes-twice"
-    command = [*SPLITBRAIN, *SERVE, "--json", *options]
-    with subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, text=True) as killed:
+@contextmanager
+def server_process(folder, *options, stderr=subprocess.PIPE):
+    """Start a server that the test itself ends, and leave nothing running if the test fails."""
+    command = [*SPLITBRAIN, *SERVE, "--json", "--dir", "cluster", "--out", "runs", *options]
+    command = [sys.executable, "-c", WITH_DEFAULT_ACTION, str(int(signal.SIGHUP)), *command]
+    pipes = {"stdout": subprocess.PIPE, "stderr": stderr}
+    with subprocess.Popen(command, cwd=folder, text=True, **pipes) as process:
         try:
-            cluster = Served(folder, killed).cluster
+            yield Served(folder, process)
         finally:
-            killed.kill()
-    pid = cluster.process_of("n1")
-    with serving_cluster(folder, stop=signal.SIGTERM) as served:
-        assert served.state()["cluster"]["processes"] == {"n1": {"pid": pid, "state": "running"}}
-        assert "has the seeded bug votes-twice" in (folder / "stderr").read_text()
-        for words in (("up", "--detach"), ("put", "x", "1", "--timeout", "60")):
-            assert "deletes its data on exit" in splitbrain("cluster", *words).stderr
+            process.kill()
+
+
+def has_exited(pid):
+    return process_state(pid) in ("", "Z")
+
+
+def saved_faults(folder):
+    return [faults(read_trace(path).events) for path in folder.glob("runs/*/trace.jsonl.gz")]
+
+
+@pytest.mark.slow
+def test_the_nodes_of_a_killed_server_exit_and_the_next_one_saves_their_run(splitbrain, folder):
+    options = "--set", "nodes=2", "--mistake", "votes-twice"
+    with server_process(folder, *options) as killed, server_process(folder) as second:
+        killed.act({"crash": "n2"})
+        assert "deletes its data on exit" in splitbrain("cluster", "up", "--detach").stderr
+        killed.act({"pause": "n1"})
+        pids = [killed.cluster.process_of(node) for node in ("n1", "n2")]
+        assert all(pids)
+        killed.process.kill()
+        eventually(lambda: all(map(has_exited, pids)))
+
+        eventually(lambda: second.state()["over"])
+        state = second.state()
+        assert "has been shut down" in state["error"]
+        assert {one["state"] for one in state["cluster"]["processes"].values()} == {"dead"}
+
+        with server_process(folder, *options) as again:
+            assert saved_faults(folder) == [[("crash", "n2"), ("recover", "n2"), ("pause", "n1")]]
+            assert second.do({"do": "act", "act": {"crash": "n1"}})[0] == 400
+            assert again.cluster.process_of("n1")
+            again.process.terminate()
+            assert "has the seeded bug votes-twice" in again.process.communicate()[1]
+        assert not (folder / "cluster").exists()
+
+        second.process.terminate()
+        notes = second.process.communicate()[1]
+        assert "goes away when the server that started it exits" in notes
+        assert "has been shut down" in notes
+
+
+@pytest.mark.slow
+def test_the_recording_is_kept_until_it_has_been_saved(folder):
+    with server_process(folder, "--set", "nodes=1") as served:
+        pid = served.cluster.process_of("n1")
+        served.act({"pause": "n1"})
+        (folder / "runs").write_text("in the way")
+        served.process.terminate()
+        error = served.process.communicate()[1]
+    assert served.process.returncode == 2
+    assert str(folder / "cluster/recording") in error
+    assert has_exited(pid)
+    (folder / "runs").unlink()
+
+    terminal, device = os.openpty()
+    with server_process(folder, "--set", "nodes=1", stderr=device) as served:
+        os.close(device)
+        assert saved_faults(folder) == [[("pause", "n1")]]
+        served.act({"crash": "n1"})
+        os.close(terminal)  # from now on, printing to it fails
+        served.process.send_signal(signal.SIGHUP)
+        assert served.process.wait() == 0
+    assert sorted(saved_faults(folder)) == [[("crash", "n1")], [("pause", "n1")]]
     assert not (folder / "cluster").exists()
-    eventually(lambda: process_state(pid) in ("", "Z"))
+
+
+@pytest.mark.slow
+def test_a_node_that_is_still_starting_is_killed_too(folder):
+    demonstration = {"latency_s": 0}
+    cluster = PersistentCluster.create(folder / "cluster", 1, demonstration=demonstration)
+    cluster.recording.begin()
+    cluster.launch("n1")
+    try:
+        (line,) = cluster.recording.follow_processes().read()
+        kill_nodes(folder / "cluster")
+        assert has_exited(json.loads(line)["pid"])
+    finally:
+        cluster.down()
 
 
 @pytest.fixture

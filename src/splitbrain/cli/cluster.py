@@ -130,15 +130,15 @@ def up(
 def _choose_recording(cluster: PersistentCluster, record: bool) -> None:
     """Begin or end the cluster's recording, unless a node is running or a server is showing it."""
     recording = cluster.recording
-    if recording.is_watched:
+    if recording.is_watched and recording.is_active:
         if cluster.demonstration:
             note(f"{TEMPORARY}; for a lasting one, choose another --dir")
         return
     if cluster.demonstration:
         raise CommandError(
             f"{cluster.directory} holds the temporary cluster of a `splitbrain serve raft --on "
-            "grpc` that was killed; it is slowed down, and may have a seeded bug. Run that "
-            "command without --mistake and --set, which deletes it on exit, or choose another --dir"
+            "grpc` that has ended; it is slowed down, and may have a seeded bug. Repeat that "
+            "command, which saves its run and deletes it, or choose another --dir"
         )
     if not any(map(cluster.process_of, cluster.nodes)):
         if record:

@@ -19,6 +19,7 @@ from click.core import ParameterSource
 from splitbrain._api.extras import require_grpc
 from splitbrain._runtime.shell import quote
 from splitbrain.cli import common
+from splitbrain.cli.closed_terminal import on_hang_up
 from splitbrain.cli.error_handling import CommandError
 
 if TYPE_CHECKING:
@@ -92,14 +93,11 @@ def open_cluster(folder: Path) -> PersistentCluster:
 def interrupt_on_termination() -> None:
     """Treat SIGTERM and a closed terminal like Ctrl-C."""
 
-    def hang_up(*_: object) -> None:
-        # Both the shell and the kernel send SIGHUP, and the second must not interrupt the cleanup.
-        signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    def interrupt() -> None:
         raise KeyboardInterrupt
 
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:  # as it is under nohup
-        signal.signal(signal.SIGHUP, hang_up)
+    on_hang_up(interrupt)
 
 
 def with_client(

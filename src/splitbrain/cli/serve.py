@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from splitbrain._runtime.shell import quote, with_trust
+from splitbrain.cli.closed_terminal import on_hang_up
 from splitbrain.cli.common import (
     duration,
     json_option,
@@ -506,6 +507,7 @@ def _until_stopped(server: Server) -> None:
     ended = threading.Event()
     for number in (signal.SIGINT, signal.SIGTERM):  # a second signal must not abort the shutdown
         signal.signal(number, lambda *_: ended.set())
+    on_hang_up(ended.set)
     threading.Thread(target=server.serve_forever, name="serve", daemon=True).start()
     while not ended.wait(0.5):  # on Windows, Ctrl-C does not interrupt a wait
         pass

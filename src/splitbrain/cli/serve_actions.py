@@ -17,7 +17,10 @@ from splitbrain.sim.validation import FieldError
 if TYPE_CHECKING:
     from splitbrain.grpc_demo.persistent_cluster import PersistentCluster
 
-_ALLOWED = "crash, recover, pause or resume with a node's name; partition; heal; put or get"
+_ALLOWED = (
+    "crash, recover, pause or resume with a node's name; partition; heal; get with a key; or put "
+    "with a key, and a text or an integer"
+)
 
 
 class ClusterActions:
@@ -70,7 +73,7 @@ class ClusterActions:
                 return apply_partition(cluster, [",".join(side)])
             case {"heal": _}:
                 return "; ".join(heal_cluster(cluster))
-            case {"client": str(client), "put": [str(key), str() | int() as value]}:
+            case {"client": str(client), "put": [str(key), value]} if type(value) in (str, int):
                 return _request(cluster, client, Put(key, value))
             case {"client": str(client), "get": [str(key)]}:
                 return _request(cluster, client, Get(key))

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import signal
 from collections.abc import Iterator, Mapping
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, contextmanager, nullcontext, suppress
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -17,6 +17,7 @@ from splitbrain._api.extras import require_grpc
 from splitbrain._runtime.shell import quote
 from splitbrain.classroom.live.cluster_room import ClusterRoom
 from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
+from splitbrain.cli.closed_terminal import on_hang_up
 from splitbrain.cli.cluster_common import interrupt_on_termination, open_cluster
 from splitbrain.cli.common import note
 from splitbrain.cli.error_handling import CommandError
@@ -47,6 +48,7 @@ def cluster_room(folder: Path, changes: Mapping[str, Any], out: Path) -> Iterato
     """Yield a room that shows the cluster in ``folder``, and saves runs in ``out``."""
     require_grpc()
     from splitbrain.grpc_demo.persistent_cluster import PersistentCluster
+    from splitbrain.grpc_demo.persistent_cluster.janitor import janitor
 
     keys, runs = folder.resolve(), out.resolve()
     if keys.is_relative_to(runs) or runs.is_relative_to(keys):
@@ -55,24 +57,28 @@ def cluster_room(folder: Path, changes: Mapping[str, Any], out: Path) -> Iterato
             "--out and a --dir of which neither contains the other"
         )
     check_writable(out)
-    cluster = _existing_cluster(folder, changes) if PersistentCluster.is_in(folder) else None
-    is_new = cluster is None
+    _clear_abandoned_cluster(folder, out)
+    is_own = not PersistentCluster.is_in(folder)
+    cluster = _create(folder, changes) if is_own else _existing_cluster(folder, changes)
+    interrupt_on_termination()
+    room: ClusterRoom | None = None
     with ExitStack() as stack:
-        cluster = cluster or _create(folder, changes)
-        interrupt_on_termination()
-        # This server deletes a temporary cluster on exit, unless another server already shows it.
-        is_own = bool(cluster.demonstration) and not cluster.recording.is_watched
+        if is_own:
+            cluster.recording.begin()
         stack.enter_context(cluster.recording.watch())
         if is_own:
-            stack.callback(_delete, cluster)
-        if is_new:
+            stack.enter_context(janitor(cluster))
+            stack.callback(lambda: _shut_down(folder, room, out))
             note(f"starting {len(cluster.nodes)} nodes in {folder}, which is deleted on exit")
-            cluster.recording.begin()
             for node, why in cluster.up(cluster.nodes).items():
                 raise CommandError(f"{node} did not start: {why}")
+        elif cluster.demonstration:
+            note(
+                f"attaching to the temporary cluster in {folder}, which goes away when the server "
+                "that started it exits"
+            )
         else:
-            fate = "deleted on exit" if is_own else "left running"
-            note(f"attaching to the cluster in {folder}, which is {fate}")
+            note(f"attaching to the cluster in {folder}, which is left running")
         bug = cluster.demonstration.get("changes", {}).get("mistake", "")
         if bug:
             note(f"it has the seeded bug {bug}")
@@ -80,28 +86,86 @@ def cluster_room(folder: Path, changes: Mapping[str, Any], out: Path) -> Iterato
             note(f"for this cluster, `splitbrain cluster` needs --dir {quote(str(folder))}")
         actions = ClusterActions(folder)
         stack.callback(actions.close)
-        room = ClusterRoom(PLAYGROUND, partial(_observe, cluster), actions.apply, out)
+        ended = f"the cluster in {folder} has been shut down; the page can still show and save it"
+        observe = partial(_observe, cluster)
+        room = ClusterRoom(PLAYGROUND, observe, actions.apply, out, on_end=partial(note, ended))
         try:
-            with suppress(KeyboardInterrupt):  # the terminal was closed
+            with suppress(KeyboardInterrupt):  # it came before the web server's own handler
                 yield room
         finally:
             _ignore_interrupts()
             room.close()
-    if is_own and room.is_eventful:  # its recording is gone
-        saved = quote(str(room.save()))
-        note(f"to see the run again: splitbrain view {saved}")
-        if room.violation:
-            note(f"violated: {room.violation}; to see why: splitbrain explain {saved}")
 
 
-def _existing_cluster(folder: Path, changes: Mapping[str, Any]) -> PersistentCluster | None:
-    """Return the cluster to attach to, or None after deleting an abandoned temporary one."""
+def _clear_abandoned_cluster(folder: Path, out: Path) -> None:
+    """Save and delete the temporary cluster of a server that was killed, or could not save."""
+    from splitbrain.grpc_demo.persistent_cluster import PersistentCluster
+    from splitbrain.grpc_demo.persistent_cluster.janitor import kill_nodes
+
+    if not PersistentCluster.is_in(folder):
+        return
+    cluster = open_cluster(folder)
+    recording = cluster.recording
+    if not cluster.demonstration or (recording.is_watched and recording.is_active):
+        return
+    with ExitStack() as stack:
+        with suppress(FileNotFoundError):
+            stack.enter_context(recording.own())  # its server or janitor may still be at work
+        if (abandoned := kill_nodes(folder)) is None:
+            return
+        note(f"clearing away the temporary cluster that an earlier server left in {folder}")
+        with _keep_recording_on_failure(abandoned, out):
+            observe = partial(_observe, abandoned)
+            room = ClusterRoom(PLAYGROUND, observe, ClusterActions(folder).apply, out)
+            room.close()
+            saved = room.save() if room.is_eventful else None
+        abandoned.delete()
+    _print_next_commands(room, saved)
+
+
+def _shut_down(folder: Path, room: ClusterRoom | None, out: Path) -> None:
+    """Kill the nodes of this server's temporary cluster, save its run, and only then delete it."""
+    from splitbrain.grpc_demo.persistent_cluster.janitor import kill_nodes
+
+    _ignore_interrupts()
+    cluster = kill_nodes(folder)
+    saved = None
+    if room is not None:
+        with _keep_recording_on_failure(cluster, out) if cluster else nullcontext():
+            room.finish()
+            saved = room.save() if room.is_eventful else None
+    if cluster is not None:
+        cluster.delete()
+    if room is not None:
+        _print_next_commands(room, saved)
+
+
+@contextmanager
+def _keep_recording_on_failure(cluster: PersistentCluster, out: Path) -> Iterator[None]:
+    """Turn a failure to save into an error that says where the recording is."""
+    try:
+        yield
+    except Exception as error:  # whatever it is, a real run cannot be repeated
+        why = getattr(error, "strerror", None) or error
+        raise CommandError(
+            f"cannot save the run in {out}: {why}. The nodes have stopped, and their recording is "
+            f"kept in {cluster.recording.path.absolute()}. To save it, repeat the command with an "
+            f"--out that can be written; to discard it, delete {cluster.directory}"
+        ) from error
+
+
+def _print_next_commands(room: ClusterRoom, saved: Path | None) -> None:
+    if saved is None:
+        return
+    note(f"to see the run again: splitbrain view {quote(str(saved))}")
+    if room.violation:
+        note(f"violated: {room.violation}; to see why: splitbrain explain {quote(str(saved))}")
+
+
+def _existing_cluster(folder: Path, changes: Mapping[str, Any]) -> PersistentCluster:
+    """Return the cluster to attach to."""
     cluster = open_cluster(folder)
     is_running = any(map(cluster.process_of, cluster.nodes))
-    if cluster.demonstration and not is_running and not cluster.recording.is_watched:
-        note(f"deleting the temporary cluster that an earlier server left in {folder}")
-        cluster.delete()
-        return None
     another = f"for a new, temporary cluster, add --dir {quote(f'{folder}-demo')}"
     if changes:
         raise CommandError(
@@ -167,14 +231,6 @@ def _observe(cluster: PersistentCluster) -> GrowingTrace:
 
 
 def _ignore_interrupts() -> None:
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+    for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, signal.SIG_IGN)
-
-
-def _delete(cluster: PersistentCluster) -> None:
-    """Kill the nodes of a temporary cluster, and delete it."""
-    _ignore_interrupts()
-    if cluster.is_in(cluster.directory):
-        cluster = cluster.find(cluster.directory)  # another command may have added nodes
-    cluster.down(patience_s=0)
-    cluster.delete()
+    on_hang_up(lambda: None)

@@ -55,6 +55,7 @@ class ClusterRoom(Room):
         observe: Returns a new trace of the cluster's recording, from its beginning.
         act: Applies an action of the presenter, and describes it.
         out: The folder in which runs are saved.
+        on_end: Called if the cluster is shut down while the room is open.
     """
 
     student_interval_s = 1.0
@@ -65,8 +66,9 @@ class ClusterRoom(Room):
         observe: Callable[[], GrowingTrace],
         act: Callable[[Mapping[str, Any]], str],
         out: Path,
+        on_end: Callable[[], None] = lambda: None,
     ) -> None:
-        self._observe, self._act, self._out = observe, act, out
+        self._observe, self._act, self._out, self._on_end = observe, act, out, on_end
         self._trace = observe()
         self._tracing = threading.Lock()  # separate from the room's lock, as a save takes seconds
         self._observed = _ObservedSession(Branch("", self._trace.run.scenario))
@@ -93,10 +95,18 @@ class ClusterRoom(Room):
                 with self._lock:
                     self._stop(f"{type(error).__name__}: {error}")
                     self._publish()
+        if self._trace.feed.has_ended:
+            self._on_end()
+
+    def finish(self) -> None:
+        """Add the last records to the run, after the room has closed and the nodes have stopped."""
+        if not self._observed.course.over:
+            self._update()
 
     def _stop(self, why: str) -> None:
+        fate = "has been shut down" if self._trace.feed.has_ended else "runs on"
         self._observed.course.over = True
-        self._observed.course.error = f"The picture has stopped: {why}. The cluster runs on."
+        self._observed.course.error = f"The picture has stopped: {why}. The cluster {fate}."
 
     def _update(self) -> None:
         with self._tracing:
@@ -106,7 +116,8 @@ class ClusterRoom(Room):
                 self._next_check_s = 0.0
                 self._trace.extend()
             trace = self._trace
-            if self._violation is None and (trace.stopped or time.monotonic() > self._next_check_s):
+            stopped = trace.stopped or ("the recording has ended" if trace.feed.has_ended else "")
+            if self._violation is None and (stopped or time.monotonic() > self._next_check_s):
                 self._check()
             lines = trace.lines()
         with self._lock:
@@ -118,8 +129,8 @@ class ClusterRoom(Room):
                 "violation": self._violation,
                 "bug": trace.run.scenario.mistake,
             }
-            if trace.stopped:
-                self._stop(trace.stopped)
+            if stopped:
+                self._stop(stopped)
             self._publish()
 
     def _check(self) -> None:
@@ -159,6 +170,8 @@ class ClusterRoom(Room):
             case {"do": "look"}:
                 return super().do(command)
             case {"do": "act", "act": dict(act)}:
+                if self._trace.feed.has_ended:  # its folder may hold another cluster by now
+                    raise FieldError(act, "save, since the cluster has been shut down")
                 return {"text": self._act(act)}
             case {"do": "save"}:
                 try:

@@ -253,7 +253,10 @@ def _fire(act: Line, scene: ActionContext) -> tuple[Scenario, str]:
         return _fault(act, scene)
     line = {key: value for key, value in act.items() if key != "value"}
     _fault(line, scene)  # validate the other keys first
-    node = scene.cluster().nodes[act["fire"]]
+    nodes = scene.cluster().nodes
+    if not isinstance(act["fire"], str) or act["fire"] not in nodes:
+        raise FieldError(act["fire"], "the name of one node, to go with `value`", path=("fire",))
+    node = nodes[act["fire"]]
     shown = [to_json_data(timer.value) for timer in node.timers_by_deadline(act.get("type", ""))]
     if act["value"] not in shown:
         allowed = f"a timer pending on {act['fire']} at {scene.at}: {shown or 'there is none'}"

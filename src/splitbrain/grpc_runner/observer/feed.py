@@ -31,7 +31,11 @@ Entry = tuple[str, Record | ProcessRecord]
 
 
 class Feed:
-    """The records of ``nodes`` in time order."""
+    """The records of ``nodes`` in time order.
+
+    Attributes:
+        has_ended: Whether the recording has ended, so that `take` has returned all of it.
+    """
 
     def __init__(self, folder: RecordingFolder, nodes: Sequence[str]) -> None:
         self._processes: dict[tuple[str, int], ProcessRecord] = {}  # the latest, by node and pid
@@ -44,13 +48,18 @@ class Feed:
         self._pids: dict[str, int] = {}  # of the latest incarnations
         self._last_record_us: dict[tuple[str, int], int] = {}  # by node and pid
         self._looked_us: int | None = None
+        self.has_ended = False
 
     def take(self) -> tuple[list[Entry], int]:
         """Return the new records up to some recent time, and that time."""
         # Read the clock before the files. A node flushes a step before it sends its messages, so
         # for any delivery before `now_us`, the files already contain the step that sent it.
         now_us = machine_us()
+        self.has_ended = not self._folder.is_active
         self._read()
+        if self.has_ended:
+            rest, self._queue = sorted(self._queue, key=lambda entry: entry[1].at_us), []
+            return rest, now_us
         if self._looked_us is None or now_us - self._looked_us >= _LOOK_US:
             self._note_changes()
             self._looked_us = now_us
@@ -63,7 +72,10 @@ class Feed:
     def latest_processes(self) -> dict[str, dict[str, object]]:
         """Return the ``pid`` and ``state`` of each node's latest process, preferring a live one."""
         ordered = sorted(self._processes.values(), key=lambda one: (one.state != "dead", one.at_us))
-        return {one.node: {"pid": one.pid, "state": one.state} for one in ordered}
+        return {
+            one.node: {"pid": one.pid, "state": "dead" if self.has_ended else one.state}
+            for one in ordered
+        }
 
     def _read(self) -> None:
         for node, (tail, decoder) in self._tails.items():

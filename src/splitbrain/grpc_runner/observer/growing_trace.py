@@ -121,7 +121,8 @@ class GrowingTrace:
                 case LimitRecord():
                     limit = f"{record.limit_bytes / 1e6:g} MB"
                     self.stopped = f"the recording of {node} has reached its limit of {limit}"
-        self._advance(until_us)
+        if not self.feed.has_ended:  # it may have ended days ago
+            self._advance(until_us)
 
     def _advance(self, machine_us: int) -> None:
         """Advance the clock, and handle the message and client deadlines that pass on the way.
