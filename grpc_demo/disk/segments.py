@@ -42,6 +42,10 @@ class CorruptStore(StoreError):
     """Raised when stored data is corrupt; the node must stop, as acknowledged state may be lost."""
 
 
+class StrayFile(CorruptStore):
+    """Raised for a file that is named like one of the store's, but is not. No data is lost."""
+
+
 @dataclass(frozen=True, slots=True)
 class TornTail:
     """An incomplete final write: the log segment is valid up to byte ``offset``."""
@@ -99,12 +103,22 @@ def read_segment(path: Path, first: int, *, last: bool) -> Iterator[tuple[int, b
         yield torn
 
 
+def numbered_files(directory: Path, prefix: str) -> list[tuple[int, Path]]:
+    """List the segments or snapshots in a data directory, in the order of their numbers."""
+    files = []
+    for path in directory.glob(prefix + "*"):
+        digits = path.name.removeprefix(prefix)
+        if not (digits.isdecimal() and path.is_file()):
+            raise StrayFile(f"{path}: this file does not belong to the store; move it away")
+        files.append((int(digits), path))
+    return sorted(files)
+
+
 def last_record(directory: Path) -> int:
     """Return the sequence number of the last complete record in a data directory, or 0."""
-    path = max(directory.glob("log-*"), default=None)
-    if path is None:
+    if not (segments := numbered_files(directory, "log-")):
         return 0
-    first = int(path.name.removeprefix("log-"))
+    first, path = segments[-1]
     whole = [record for record in read_segment(path, first, last=True) if type(record) is tuple]
     return first - 1 + len(whole)
 

@@ -29,7 +29,8 @@ from splitbrain.protocols.values import NodeId
 def storage_id(directory: Path) -> str:
     """Return the storage id of a data directory, or "" if the id or directory is missing."""
     try:
-        return (directory / "STORAGE").read_text().strip()
+        # A damaged byte makes this another id, which is refused like that of a replaced directory.
+        return (directory / "STORAGE").read_text("ascii", "backslashreplace").strip()
     except (FileNotFoundError, NotADirectoryError):
         return ""
 
@@ -46,7 +47,7 @@ def own_id(directory: Path) -> str:
 def why_lost(directory: Path) -> str | None:
     """Return why a data directory was marked as having lost data, or None if it is usable."""
     try:
-        return (directory / "LOST").read_text()
+        return (directory / "LOST").read_text("utf-8", "replace")
     except (FileNotFoundError, NotADirectoryError):
         return None
 

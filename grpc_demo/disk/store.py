@@ -38,6 +38,7 @@ from splitbrain.grpc_demo.disk.segments import (
     CorruptStore,
     StoreError,
     TornTail,
+    numbered_files,
     pack,
     read_segment,
     segment_header,
@@ -147,10 +148,10 @@ class Store:
     def _recover(self) -> None:
         for left in self.directory.glob("*.new"):
             left.unlink()
-        snapshots = self._numbered_files("state-")
+        snapshots = numbered_files(self.directory, "state-")
         if snapshots:
             self._load_state(*snapshots[-1])
-        segments = self._numbered_files("log-")
+        segments = numbered_files(self.directory, "log-")
         if not segments:
             if snapshots:
                 raise CorruptStore(
@@ -163,15 +164,6 @@ class Store:
         self._fd = os.open(segments[-1][1], os.O_RDWR | os.O_APPEND | os.O_CLOEXEC)
         sync_file(self._fd)  # the previous incarnation may have crashed before its fsync
         self._segment_size = os.fstat(self._fd).st_size
-
-    def _numbered_files(self, prefix: str) -> list[tuple[int, Path]]:
-        files = []
-        for path in self.directory.glob(prefix + "*"):
-            digits = path.name.removeprefix(prefix)
-            if not digits.isdigit():
-                raise CorruptStore(f"{path}: this file does not belong to the store; move it away")
-            files.append((int(digits), path))
-        return sorted(files)
 
     def _load_state(self, sequence: int, path: Path) -> None:
         data = path.read_bytes()
@@ -329,7 +321,8 @@ class Store:
         head = struct.pack(">8sQI", _STATE_MAGIC, sequence, len(payload))
         data = head + struct.pack(">I", crc32c(head + payload)) + payload
         replace_file(self.directory / f"state-{sequence:020d}", data)
-        for number, path in (*self._numbered_files("state-"), *self._numbered_files("log-")):
+        snapshots = numbered_files(self.directory, "state-")
+        for number, path in (*snapshots, *numbered_files(self.directory, "log-")):
             kept = number == sequence if "state-" in path.name else number > sequence
             if not kept:
                 path.unlink()

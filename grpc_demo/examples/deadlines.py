@@ -2,8 +2,8 @@
 
 Give every call a ``timeout``; the server's default is 30 s. When a follower forwards a call to the
 leader, it passes on the remaining deadline and any cancellation. Neither a deadline nor a
-cancellation undoes a write: the example's put times out, and commits later. Clients must handle
-this indeterminate outcome (``Outcome.kind == "info"``).
+cancellation undoes a write: one put times out, another is cancelled, and both commit later. Clients
+must handle this indeterminate outcome (``Outcome.kind == "info"``).
 """
 
 from __future__ import annotations
@@ -37,38 +37,47 @@ async def wait_for_calls(admin: Any, count: int) -> int:
     return actual
 
 
+def put(keys: Any, key: str, text: str, *, timeout: float) -> Any:
+    """Start a put that a follower may forward to the leader, and return the call."""
+    request = PutRequest(key=key, value=Value(text=text))
+    return keys.Put(request, timeout=timeout, metadata=((FORWARD, "1"),))
+
+
 async def show(cluster: LocalCluster) -> None:
     """Slow down the leader's disk, then let one call exceed its deadline and cancel another."""
     leader, follower = await leader_and_follower(cluster)
-    put = PutRequest(key="x", value=Value(text="second"))
     async with cluster.channel(leader) as near, cluster.channel(follower) as far:
         admin: Any = AdminStub(near)
         keys: Any = KVStub(far)
         # Connect first, so that the deadline is not spent on connecting.
-        await keys.Put(PutRequest(key="y", value=put.value), timeout=10, metadata=((FORWARD, "1"),))
+        for key in ("x", "y"):
+            await put(keys, key, "old", timeout=10)
+        print("x and y are 'old'")
         await admin.SetDisk(SetDiskRequest(sync_delay_us=1_200_000), timeout=5)
 
         # The follower forwards the call to the leader with the remaining deadline.
         began = time.perf_counter()
-        call = keys.Put(put, timeout=0.5, metadata=((FORWARD, "1"),))
+        call = put(keys, "x", "timed out", timeout=0.5)
         print(f"{leader}'s disk takes 1.2 s; calls waiting there: {await wait_for_calls(admin, 1)}")
         try:
             await call
         except grpc.aio.AioRpcError as error:
-            print(f"{error.code().name} after {time.perf_counter() - began:.2f} s")
+            elapsed_s = time.perf_counter() - began
+            print(f"put x = 'timed out': {error.code().name} after {elapsed_s:.2f} s")
         print(f"calls waiting at {leader} now: {await wait_for_calls(admin, 0)}")
 
-        call = keys.Put(put, timeout=30, metadata=((FORWARD, "1"),))
+        call = put(keys, "y", "cancelled", timeout=30)
         await wait_for_calls(admin, 1)
         call.cancel()
         waiting = await wait_for_calls(admin, 0)
-        print(f"cancelled: {call.cancelled()}; waiting at {leader}: {waiting}")
+        print(f"put y = 'cancelled': cancelled: {call.cancelled()}; waiting at {leader}: {waiting}")
 
-        # A deadline ends the waiting, not the work: the first put was in the log by then.
+        # A deadline ends the waiting, not the work: both puts were in the log by then.
         await admin.SetDisk(SetDiskRequest(), timeout=5)
         await asyncio.sleep(1)
-        answer = await keys.Get(GetRequest(key="x"), timeout=10, metadata=((FORWARD, "1"),))
-        print(f"a second later x is {answer.value.text!r}")
+        for key in ("x", "y"):
+            answer = await keys.Get(GetRequest(key=key), timeout=10, metadata=((FORWARD, "1"),))
+            print(f"a second later {key} is {answer.value.text!r}")
 
 
 main = program(show)

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from splitbrain.grpc_demo.codec import Codec
 from splitbrain.grpc_demo.config import build_process, parse
-from splitbrain.grpc_demo.disk.segments import last_record
+from splitbrain.grpc_demo.disk.segments import StrayFile, last_record
 from splitbrain.grpc_demo.disk.storage_ids import KnownStorages, storage_id, why_lost
 from splitbrain.grpc_demo.disk.store import CorruptStore, Store, StoreError
 from splitbrain.grpc_demo.node import open_store
@@ -35,10 +35,11 @@ def data_loss_reason(cluster: PersistentCluster, node: str) -> str | None:
     if not (folder / "META").exists():
         return f"{folder} is missing or empty"
     if before and before != storage_id(folder):
-        return f"{folder} is not the original data directory of {node}"
+        file = folder / "STORAGE"
+        return f"{folder} is not the original data directory of {node}, or {file} is damaged"
     if cluster.process_of(node):
         return None  # its log grows while it is read, so peers may already know a longer one
-    with contextlib.suppress(CorruptStore):
+    with contextlib.suppress(StoreError):
         return _rollback_reason(cluster, node, last_record(folder))
     return None
 
@@ -63,6 +64,8 @@ def corruption_reason(cluster: PersistentCluster, node: str) -> str | None:
     """Return the error from opening a stopped node's store, or None if it is readable."""
     try:
         _open(cluster, node).close()
+    except StrayFile:  # the node's data is whole, so it must not be replaced
+        return None
     except StoreError as error:
         return str(error)
     return None

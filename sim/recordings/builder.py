@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from itertools import pairwise
 from math import gcd
 from statistics import median_low
+from typing import NamedTuple
 
 from splitbrain.protocols.values import MS, SECOND
 from splitbrain.sim.recordings import timeline
@@ -33,6 +34,17 @@ _REORDER_WINDOW = 1000
 _FIRST_SEQUENCES = 10
 _MAX_LOOP_RUN = 20
 _MAX_LISTED = 8
+_HOUR = 60 * MINUTE
+_DWARFING_FACTOR = 100
+"""A gap of over an hour is left out if it is this many times as long as all probes together."""
+
+
+class _Jump(NamedTuple):
+    """A step of over an hour, forwards or backwards, from the previous timestamp to a line's."""
+
+    line: int
+    earlier_us: int
+    later_us: int
 
 
 class RecordingBuilder:
@@ -44,6 +56,7 @@ class RecordingBuilder:
         numbered: Some probe had a sequence number, so losses leave gaps in those.
         has_headers: Ping's headers were kept, so a run without a reply is visible.
         gap_lines: The loss lines that have no time, and so leave a gap between their neighbours.
+        line: The number of the line that is being read.
         whole_seconds: No timestamp so far had a fraction.
     """
 
@@ -61,7 +74,9 @@ class RecordingBuilder:
         self._hosts: dict[str, bool] = {}
         self._segments = [Segment()]
         self._sequence: int | None = None
-        self._latest_us = UNTIMED
+        self._latest_us = self._previous_us = UNTIMED
+        self.line = 0
+        self._jumps: list[_Jump] = []
 
     def accepts_host(self, name: str, address: str = "") -> bool:
         """Return whether to read the probes of a destination: the chosen one, or else the first."""
@@ -137,6 +152,10 @@ class RecordingBuilder:
     ) -> None:
         """Add a reply, or a loss that a late reply may still replace."""
         sent = UNTIMED if sent_us is None else sent_us
+        if sent_us is not None:
+            if self._previous_us != UNTIMED and abs(sent_us - self._previous_us) > _HOUR - SECOND:
+                self._jumps.append(_Jump(self.line, *sorted((self._previous_us, sent_us))))
+            self._previous_us = sent_us
         step = 1 if sequence is None else self._distance_from_newest_probe(sequence, rtt_us, sent)
         if step <= 0:
             if rtt_us != LOST:
@@ -276,8 +295,13 @@ class RecordingBuilder:
                 declared=self.columns["rtt"].lower().startswith("rtt_"),
             )
 
-    def _check_for_slow_recorder(self, segments: list[Segment], interval_us: int) -> None:
-        """Doubt a step that fits one omitted row, but also a recorder that sleeps between pings."""
+    def _check_for_slow_recorder(
+        self, segments: list[Segment], interval_us: int, wrong_dates: int
+    ) -> None:
+        """Doubt a step that fits one omitted row, but also a recorder that sleeps between pings.
+
+        A row with a wrong date was sorted out of its place, and so explains one such step.
+        """
         rounding_us = SECOND if self.whole_seconds else 0
         count = sum(
             interval_us <= rounding_us or abs(gap_us - 2 * interval_us) > interval_us / 5
@@ -285,7 +309,7 @@ class RecordingBuilder:
             for gap_us in probe_spacings(segment)
             if timeline.intervals_in(gap_us, interval_us, rounding_us) == 2
         )
-        if count:
+        if count > wrong_dates:
             self.doubt(
                 f"no loss, but steps of about two intervals ({count:,})",
                 f"evenly spaced times; give --interval {interval_us / SECOND:.3g}s if lost probes "
@@ -337,9 +361,10 @@ class RecordingBuilder:
             self.counts["runs of a loop, read as one recording"] = len(segments)
             segments = [timeline.concatenate(segments)]
         exact_us = self._estimate_interval(segments if run_size == 1 else runs)
+        unsplit, segments = segments, self._split_at_dwarfing_gaps(segments, exact_us)
         may_omit_rows = self.rows_omit_losses and "rtt" in self.columns and not self.loss_lines
         if may_omit_rows and self.interval_us is None:
-            self._check_for_slow_recorder(segments, exact_us)
+            self._check_for_slow_recorder(segments, exact_us, len(segments) - len(unsplit))
         interval_us = self.interval_us or round(float(f"{exact_us:.2g}"))  # ping's 1 s is 1.001 s
         self.interval_us = interval_us
         rounding_us = SECOND if self.whole_seconds else 0
@@ -356,6 +381,31 @@ class RecordingBuilder:
             for segment in segments:
                 timeline.spread_rounded_times(segment, exact_us)
         return segments, interval_us
+
+    def _split_at_dwarfing_gaps(self, segments: list[Segment], interval_us: int) -> list[Segment]:
+        """Leave out each gap that dwarfs the recording, as a wrong date makes one.
+
+        As an outage, it would pass for weeks of observation, and narrow every confidence interval.
+        """
+        limit_us = max(_HOUR, _DWARFING_FACTOR * self.probes * interval_us)
+        parts, gaps = [], []
+        for segment in segments:
+            start = 0
+            for end, before_us, after_us in timeline.long_gaps(segment, interval_us, limit_us):
+                parts.append(_slice(segment, start, end))
+                gaps.append((before_us, after_us))
+                start = end
+            parts.append(_slice(segment, start, len(segment.rtt_us)) if start else segment)
+        if gaps:
+            before_us, after_us = gaps[0]
+            middle_us, hours = (before_us + after_us) // 2, (after_us - before_us) / _HOUR
+            lines = (one.line for one in self._jumps if one.earlier_us < middle_us < one.later_us)
+            more = f", and so are {len(gaps) - 1:,} more" if len(gaps) > 1 else ""
+            self.notes.append(
+                f"the time jumps by {hours:,.0f} hours at line {next(lines, self.line)}, which "
+                f"dwarfs the recording; that gap is left out{more}. Check the date"
+            )
+        return parts
 
     def _estimate_interval(self, segments: list[Segment]) -> int:
         spacings = [gap for segment in segments for gap in probe_spacings(segment)]

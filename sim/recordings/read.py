@@ -74,6 +74,7 @@ def _parse_recording(
         )
         for position, line, complete in chain(head, lines):
             count += 1
+            builder.line = position
             try:
                 if not (ignored and contains_any(line.lower(), ignored)):
                     parser.feed(line)

@@ -2,7 +2,7 @@
 
 A file may list its losses and still have gaps, for example because the recorder was suspended. Such
 a gap is not counted among the losses, but is replayed as an outage, so it can cause a false
-positive.
+positive. Only a gap that dwarfs the whole recording is left out, as a restart of the recorder is.
 """
 
 from __future__ import annotations
@@ -33,6 +33,13 @@ def pauses(segment: Segment, interval_us: int) -> Iterator[tuple[int, int]]:
     for before_us, after_us in pairwise(segment.sent_us):
         if after_us - before_us > 2 * interval_us + SECOND:
             yield before_us, after_us - before_us - interval_us
+
+
+def long_gaps(segment: Segment, interval_us: int, limit_us: int) -> Iterator[tuple[int, int, int]]:
+    """Yield (index of the next probe, start, end) of each gap that no probe accounts for."""
+    for (i, before_us), (j, after_us) in pairwise(known_send_times(segment)):
+        if after_us - before_us - (j - i) * interval_us > limit_us:
+            yield j, before_us, after_us
 
 
 def sorted_by_time(rows: Segment) -> Segment:

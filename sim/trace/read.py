@@ -44,6 +44,7 @@ LONG = 10_000
 """Traces with more events than this are kept compressed in memory."""
 
 _GZIP_MAGIC = b"\x1f\x8b"
+_TAIL_BYTES = 2**18  # far more than an end line has
 _decode = msgspec.json.Decoder().decode
 PathLike = str | os.PathLike[str]
 
@@ -105,6 +106,19 @@ def iter_raw_lines(path: PathLike) -> Iterator[bytes]:
     """Stream the raw lines of a trace file; raise TraceError if it cannot be read."""
     with _open_trace_file(path) as file:
         yield from _iter_file_lines(file)
+
+
+def has_end_line(path: PathLike) -> bool:
+    """Return whether a trace file is complete, without the cost of parsing its events."""
+    tail = b""
+    try:
+        with _open_trace_file(path) as file:
+            stream = gzip.GzipFile(fileobj=file) if file.peek(2)[:2] == _GZIP_MAGIC else file
+            while piece := stream.read(_TAIL_BYTES):
+                tail = tail[-_TAIL_BYTES:] + piece
+        return _is_end_line(_decode_line(tail.removesuffix(b"\n").rpartition(b"\n")[2]))
+    except (TraceError, OSError, EOFError, zlib.error):
+        return False
 
 
 # -- bytes ------------------------------------------------------------------------------------
@@ -227,7 +241,7 @@ class _Reader:
         update, check = self._hash.update, checker.check
         while (line := self._next_line()) is not None:
             value = _decode_line(line)
-            if isinstance(value, dict) and "end" in value and "id" not in value:
+            if _is_end_line(value):
                 self._check_end_line(value["end"], checker)
                 return
             _check_ends_with_newline(line)
@@ -245,6 +259,10 @@ class _Reader:
                 "there is a line after the end line, which must be the last line of a trace",
                 hint=hint,
             )
+
+
+def _is_end_line(value: object) -> bool:
+    return isinstance(value, dict) and "end" in value and "id" not in value
 
 
 def _check_ends_with_newline(line: bytes) -> None:

@@ -33,14 +33,41 @@ def test_without_a_filter_every_event_has_its_line(
     assert ids(done.stdout) == list(range(len(trace.events)))
 
 
-def test_a_truncated_trace_gets_a_warning(
-    splitbrain: Splitbrain, run: Path, tmp_path: Path
+@pytest.mark.parametrize(
+    "line",
+    [
+        "trace RUN",
+        "replay RUN",
+        "diff RUN RUN",
+        "view RUN",
+        "plot RUN",
+        "convert RUN --to sqlite",
+        "ask RUN VALUES(1)",
+        "shrink RUN",
+        "decided RUN",
+    ],
+)
+def test_every_reader_names_a_cut_trace_and_a_damaged_result(
+    line: str, splitbrain: Splitbrain, run: Path, tmp_path: Path
 ) -> None:
+    if line.startswith("plot"):
+        pytest.importorskip("matplotlib")
     lines = gzip.decompress((run / "trace.jsonl.gz").read_bytes()).splitlines(keepends=True)
-    cut = tmp_path / "cut.jsonl"
-    cut.write_bytes(b"".join(lines[:9]))
-    for command in ("trace", "replay"):
-        assert "cut.jsonl has no end line" in splitbrain(command, cut).stderr
+    damaged = tmp_path / "damaged"
+    damaged.mkdir()
+    (damaged / "trace.jsonl").write_bytes(b"".join(lines[:9]))
+    (damaged / "result.json").write_bytes((run / "result.json").read_bytes()[:50])
+    notes = splitbrain(*(damaged if word == "RUN" else word for word in line.split())).stderr
+    assert "trace.jsonl has no end line" in notes
+    assert "result.json is damaged" in notes
+
+
+def test_a_cached_query_warns_too_but_only_of_damage(splitbrain: Splitbrain, run: Path) -> None:
+    assert splitbrain("ask", run, "VALUES(1)", "--json").stderr == ""
+    (run / "result.json").write_text("{")
+    for _ in range(2):
+        notes = splitbrain("ask", run, "VALUES(1)", "--json").stderr
+        assert ("result.json is damaged" in notes, "end line" in notes) == (True, False)
 
 
 def test_an_event_must_match_all_filter_terms(

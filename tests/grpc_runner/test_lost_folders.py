@@ -9,9 +9,11 @@ import pytest
 
 from benchmarks.lost_folders import cycles
 from splitbrain.grpc_demo.disk.storage_ids import own_id
+from splitbrain.grpc_demo.disk.store import StoreError
 from splitbrain.grpc_demo.persistent_cluster import PersistentCluster
 from splitbrain.grpc_demo.persistent_cluster.data_directories import (
     _open,
+    corruption_reason,
     data_loss_reason,
     force_single_node,
     surviving_logs,
@@ -54,6 +56,30 @@ def test_rescue_continues_with_one_node_after_majority_data_loss(
         assert splitbrain("cluster", "add").stdout.startswith("n4 is a member")
     finally:
         splitbrain("cluster", "down")
+
+
+@pytest.fixture
+def stopped(tmp_path: Path) -> PersistentCluster:
+    """A cluster of one node that has run."""
+    cluster = PersistentCluster.create(tmp_path / "cluster", 1)
+    _open(cluster, "n1").close()
+    cluster.storages["n1"] = own_id(cluster.directory / "n1")
+    return cluster
+
+
+@pytest.mark.parametrize("name", ["log-00000000000000000001.orig", "log-²", "state-old"])
+def test_a_stray_file_is_named_and_is_no_reason_to_replace_its_node(name, stopped) -> None:
+    (stopped.directory / "n1" / name).touch()
+    assert (data_loss_reason(stopped, "n1"), corruption_reason(stopped, "n1")) == (None, None)
+    with pytest.raises(StoreError, match=f"{name}: this file does not belong"):
+        _open(stopped, "n1")
+
+
+@pytest.mark.parametrize("name", ["STORAGE", "META", "log-00000000000000000001"])
+def test_a_damaged_file_is_named(name, stopped) -> None:
+    path = stopped.directory / "n1" / name
+    path.write_bytes(b"\xff" + path.read_bytes()[1:])
+    assert str(path) in (data_loss_reason(stopped, "n1") or corruption_reason(stopped, "n1") or "")
 
 
 def test_a_folder_is_known_by_its_id(tmp_path: Path) -> None:

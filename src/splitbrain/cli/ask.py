@@ -22,6 +22,7 @@ from splitbrain.cli.common import (
     print_text,
     quiet_option,
     stream_json,
+    warn_if_truncated,
     with_examples,
 )
 from splitbrain.report.table import table
@@ -96,6 +97,7 @@ def command(
         tables = tables_of(
             run, lambda: stack.enter_context(progress("reading", quiet=silent, what="read"))
         )
+    warn_if_truncated(run)
     for answer in ask(tables, question):
         if as_json:
             about = {"schema": SCHEMA, "run": str(run), "columns": list(answer.columns)}

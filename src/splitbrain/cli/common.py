@@ -212,13 +212,29 @@ def note(text: str) -> None:
     echo(text, err=True)
 
 
-def warn_if_truncated(run: StoredRun) -> None:
-    """Warn if a trace lacks its final summary line, which means that it was truncated.
+def warn_if_truncated(run: StoredRun | Path) -> None:
+    """Warn if a stored run's trace has no end line, or its ``result.json`` cannot be read.
 
-    A truncated trace could otherwise be mistaken for a short run.
+    A failing run could otherwise be mistaken for a short one without a violation. Every command
+    that reads a stored run calls this, with the run or with its folder or trace file.
     """
-    if run.trace.end_us is None:
-        note(f"{run.path} has no end line: the run was interrupted or the file is truncated")
+    from splitbrain.scenarios.runs.run_directory import RESULT, read_result, trace_file
+    from splitbrain.sim.trace.read import has_end_line
+    from splitbrain.sim.validation import FieldError
+
+    if isinstance(run, Path):
+        try:
+            file = trace_file(run)
+        except FieldError:  # a campaign, or a run without a trace
+            return
+        is_cut = file.is_file() and not has_end_line(file)  # a pipe can be read only once
+    else:
+        file, is_cut = run.path, run.trace.end_us is None
+    if is_cut:
+        note(f"{file} has no end line: the run was interrupted or the file is truncated")
+    result = file.with_name(RESULT)
+    if result.exists() and read_result(file.parent) is None:
+        note(f"{result} is damaged or unreadable, so the run's verdicts and metrics are missing")
 
 
 def announce_file(path: str) -> None:

@@ -7,7 +7,13 @@ from pathlib import Path
 
 import click
 
-from splitbrain.cli.common import json_option, print_result, quiet_option, with_examples
+from splitbrain.cli.common import (
+    json_option,
+    print_result,
+    quiet_option,
+    warn_if_truncated,
+    with_examples,
+)
 from splitbrain.cli.error_handling import CommandError
 from splitbrain.cli.options import out_option
 from splitbrain.cli.progress import progress
@@ -46,6 +52,7 @@ def command(run: Path, form: str, out: Path | None, as_json: bool, quiet: bool) 
         )
     with progress("convert", quiet=quiet or as_json, what="converted") as report:
         save(run, path, report)
+    warn_if_truncated(run)
     size = path.stat().st_size
     data = {"schema": SCHEMA, "file": str(path), "bytes": size}
     print_result(as_json, data, [f"{path}  {size / 1e6:.1f} MB"])

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from splitbrain.cli.common import json_option, print_result, with_examples
+from splitbrain.cli.common import json_option, print_result, warn_if_truncated, with_examples
 from splitbrain.report.table import coloured
 
 if TYPE_CHECKING:
@@ -43,6 +43,8 @@ def command(ctx: click.Context, run_a: Path, run_b: Path, context: int, as_json:
     from splitbrain.sim.trace.diff import diff, divergence_to_json
 
     a, b = read_run(run_a), read_run(run_b)
+    warn_if_truncated(a)
+    warn_if_truncated(b)
     found = diff(a.trace, b.trace, context=context)
     data = {
         "schema": SCHEMA,

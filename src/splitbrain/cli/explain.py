@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from splitbrain.cli.common import json_option, note, print_result, with_examples
+from splitbrain.cli.common import json_option, note, print_result, warn_if_truncated, with_examples
 from splitbrain.report.sanitize import one_line
 
 if TYPE_CHECKING:
@@ -48,6 +48,7 @@ def command(run: Path, mermaid: bool, as_json: bool) -> None:
         raise click.UsageError("--mermaid and --json are two output formats; give only one")
     if (kinds := load_failures(run)) is None:
         why = load_explanation(run)
+        warn_if_truncated(run)
     else:
         why = next((one.explanation for one in kinds if one.explanation), None)
     if why is None:

@@ -10,7 +10,9 @@ from splitbrain.cli.common import (
     json_option,
     override_options,
     print_result,
+    recorded_run,
     trust_option,
+    warn_if_truncated,
     with_examples,
 )
 from splitbrain.cli.error_handling import CommandError
@@ -101,5 +103,7 @@ def command(
         raise CommandError(f"{run} is one run; --metric needs the folder of a campaign or a sweep")
     choice = Choice.parse(window, pairs, only)
     job = plan_plot(run, kind, choice, metrics, seed, parse_overrides(changes))
+    if stored := recorded_run(run):
+        warn_if_truncated(stored)
     file = job.draw(out or job.default_path)
     print_result(as_json, {"schema": SCHEMA, "figure": str(file)}, [str(file)])

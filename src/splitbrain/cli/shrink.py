@@ -32,6 +32,7 @@ from splitbrain.cli.common import (
     scenario_argument,
     trust_option,
     verbose_option,
+    warn_if_truncated,
     with_examples,
 )
 from splitbrain.cli.error_handling import CommandError
@@ -225,6 +226,7 @@ def resolve_run_argument(
 
     inputs, path = run_inputs(run, seed, parse_overrides(changes)), recorded_run(run)
     if path is not None:
+        warn_if_truncated(path)
         return *inputs, (path if path.is_dir() else path.parent) / what
     number = "" if seed is None else f"-seed{seed}"
     return *inputs, ensure_runs_folder() / f"{inputs.scenario.name}{number}-{what}"

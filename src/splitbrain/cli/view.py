@@ -17,6 +17,7 @@ from splitbrain.cli.common import (
     recorded_run,
     show_page,
     trust_option,
+    warn_if_truncated,
     with_examples,
 )
 from splitbrain.cli.error_handling import CommandError, RunStopped
@@ -97,6 +98,9 @@ def command(
     if decided is not None and decided["event"] is not None and place is None and span is None:
         place = {"event": decided["event"]["id"]}
     data = write_view(source, page, at=place, window=span, compare=compare, decided=decided)
+    for stored in (recorded_run(run), compare):
+        if stored is not None:
+            warn_if_truncated(stored)
     size = page.stat().st_size
     found = {
         "schema": SCHEMA,

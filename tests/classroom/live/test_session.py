@@ -242,6 +242,7 @@ def test_operations_are_called_by_clients_and_at_nodes() -> None:
         ({"partition": [["n1"], ["n1"]]}, "each target in one group only"),
         ({"message": {"event": "x"}, "does": "drop"}, "a message in flight at 2s"),
         ({"fire": "n1", "type": "Nothing", "value": 3}, "a timer of RaftServer"),
+        ({"fire": ["n1"], "type": "ElectionTimeout", "value": {}}, "the name of one node"),
         ({"client": "c1", "put": ["k", {"deep": [1]}]}, "a string, a whole number or null"),
     ],
 )

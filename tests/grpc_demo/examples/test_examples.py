@@ -10,7 +10,13 @@ import pytest
 
 ROOT = Path(__file__).resolve().parents[3]
 SHOWN = {
-    "deadlines": ("calls waiting there: 1", "DEADLINE_EXCEEDED after 0.", "cancelled: True"),
+    "deadlines": (
+        "calls waiting there: 1",
+        "DEADLINE_EXCEEDED after 0.",
+        "cancelled: True",
+        "later x is 'timed out'",
+        "later y is 'cancelled'",
+    ),
     "retries": ("100 calls, 100 attempts, outcomes: ok", "100 calls, 110 attempts"),
     "hedging": ("is paused", "30 reads: 10 failed", "30 reads: 0 failed"),
     "balancing": ("PickFirst", "RoundRobin", "LeastRequest"),

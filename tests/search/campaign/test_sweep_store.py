@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.search.campaign.sweep import CampaignError, Sweep, plan_sweep, run_sweep
+from splitbrain.search.campaign.sweep import CampaignError, Sweep, plan_sweep, run_job, run_sweep
 from splitbrain.search.campaign.sweep_store import Store
 from splitbrain.sim.campaign.result_store import Row
 
@@ -40,6 +40,28 @@ def test_a_resumed_sweep_matches_an_uninterrupted_one(planned: Sweep, tmp_path: 
         assert [row["job"] for row in store.done] == [0, 1, 2, 3, 4]
         store.finish(run_sweep(planned, done=store.done, keep=store.append_row))
     assert (broken / "rows.jsonl").read_bytes() == (whole / "rows.jsonl").read_bytes()
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        (b'"verdict"', b'"verdics"'),
+        (b'"verdict":"', b'"verdict":"x'),
+        (b'"why":"', b'"why":"\xff'),
+        (b'"metrics"', b'"metric"'),
+        (b'"failures"', b'"failuzes"'),
+        (b'"job":0', b'"job":800'),
+        (b'"seed":', b'"seed":7'),
+        (b'"settings":{"', b'"settings":{"x'),
+    ],
+)
+def test_a_damaged_row_is_run_again(old, new, planned: Sweep, tmp_path: Path) -> None:
+    with Store(tmp_path / "out", planned, resume=False) as store:
+        store.finish([run_job(planned, 0), run_job(planned, 1)])
+    header, rows = store.path.read_bytes().split(b"\n", 1)
+    assert old in rows.splitlines()[0]
+    store.path.write_bytes(header + b"\n" + rows.replace(old, new, 1))
+    assert [row["job"] for row in Store(tmp_path / "out", planned, resume=True).done] == [1]
 
 
 def test_rows_are_written_immediately(planned: Sweep, tmp_path: Path) -> None:

@@ -444,7 +444,31 @@ def test_powershell_error_does_not_hide_the_rows_after_it(read):
 
 def test_too_many_probes_are_refused_with_the_days_that_fit(read):
     with pytest.raises(RecordingError, match=r"11\.57 days at 0\.2s"):
-        read("ts,rtt\n0,1\n0.2,1\n0.4,1\n2000000,1\n")
+        read("seq,ts,rtt\n1,0,1\n2,0.2,1\n3,0.4,1\n10000001,2000000,1\n")
+
+
+@pytest.mark.parametrize("wrong_date", ["2024-06-10", "2024-04-10", "2025-05-10"])
+@pytest.mark.parametrize("row", [10, 39])
+@pytest.mark.parametrize("form", ["replies", "replies and losses", "numbered"])
+def test_gap_that_dwarfs_the_recording_is_named_and_left_out(form, row, wrong_date, read):
+    lines = ["seq,time,rtt_ms" if form == "numbered" else "time,rtt_ms"]
+    for at in range(40):
+        date = wrong_date if at == row else "2024-05-10"
+        rtt = "timeout" if at == 5 and form == "replies and losses" else 30 + at % 3
+        number = f"{at + 1}," if form == "numbered" else ""
+        lines.append(f"{number}{date} 08:00:{at:02},{rtt}")
+    recording = read("\n".join(lines) + "\n")
+    assert recording.duration_us < 45_000_000
+    if wrong_date > "2024-05-10" or row < 39:  # a last step backwards may be read as a restart
+        assert any(f"at line {row + 2}," in note for note in recording.notes)
+
+
+def test_long_outage_between_many_rows_stays_an_outage(read):
+    seconds = [*range(300), *range(300 + 7200, 600 + 7200)]  # two hours, 12 times the rows
+    recording = read(
+        "ts,rtt_ms\n" + "".join(f"{1_700_000_000 + at},{30 + at % 3}\n" for at in seconds)
+    )
+    assert (len(recording.segments), recording.lost) == (1, 7200)
 
 
 @pytest.mark.slow

@@ -262,7 +262,8 @@ LESSON = Lesson(
     ),
     number=Number(
         """In a larger cluster: the time between false positives if 100 nodes exchange heartbeats
-        every second and one in a million times out""",
+        every second, 1 % of them are lost, and a node is suspected when one heartbeat arrives and
+        the next three do not""",
         "s",
         rows,
         "Calculated",

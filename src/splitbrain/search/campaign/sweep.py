@@ -42,7 +42,7 @@ Progress = Callable[[int, int], None]
 """A progress callback that receives the completed and the total number of runs."""
 
 MAX_SWEEP_RUNS = 100_000
-_ROW_FIELDS = (
+ROW_FIELDS = (
     *("seed", "verdict", "why", "metrics", "drawn"),
     *(
         "failures",
@@ -236,7 +236,7 @@ def _template(sweep: Sweep, raw: Mapping[str, Any]) -> SeedJob:
 
 
 def _row(job: Job, outcome: Row) -> Row:
-    fields = {key: outcome[key] for key in _ROW_FIELDS if key in outcome}
+    fields = {key: outcome[key] for key in ROW_FIELDS if key in outcome}
     return {"job": job.index, "settings": dict(job.settings), **fields}
 
 

@@ -17,7 +17,8 @@ from typing import TYPE_CHECKING
 from splitbrain._version import __version__
 from splitbrain.search.campaign.errors import CampaignError, check_empty, refuse_other_version
 from splitbrain.search.campaign.stored_inputs import StoredInputs
-from splitbrain.search.campaign.sweep import Sweep
+from splitbrain.search.campaign.sweep import ROW_FIELDS, Sweep
+from splitbrain.search.campaign.tally import Tally
 from splitbrain.sim.campaign.result_store import Row, Rows, decode_row, encode_row, try_decode_row
 from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
@@ -26,6 +27,14 @@ if TYPE_CHECKING:
 
 FORMAT = 1
 _METRICS = "metrics.json"
+_REQUIRED_FIELDS = {
+    "job": int,
+    "settings": dict,
+    "seed": int,
+    "verdict": str,
+    "why": str,
+    "metrics": dict,
+}
 
 
 def write_chosen_metrics(folder: Path, metrics: Sequence[str]) -> None:
@@ -37,6 +46,27 @@ def read_chosen_metrics(folder: Path) -> tuple[str, ...]:
     """Return what `write_chosen_metrics` stored, or () if the user chose no metrics."""
     path = folder / _METRICS
     return tuple(map(str, json.loads(path.read_bytes()))) if path.exists() else ()
+
+
+def has_required_fields(row: Row) -> bool:
+    """Return whether a stored row has the fields that the rows of every release have."""
+    return all(isinstance(row.get(name), kind) for name, kind in _REQUIRED_FIELDS.items())
+
+
+def _is_intact(row: Row, sweep: Sweep) -> bool:
+    """Return whether a stored row describes one of the sweep's jobs, and can be summarized."""
+    if not has_required_fields(row) or row.keys() - {"job", "settings", *ROW_FIELDS}:
+        return False
+    if not 0 <= row["job"] < len(sweep):
+        return False
+    job = sweep.job(row["job"])
+    if row["seed"] != job.seed or row["settings"] != decode_row(encode_row(dict(job.settings))):
+        return False
+    try:  # the tally alone knows the form of the nested fields
+        Tally([row]).to_json()
+    except (AttributeError, LookupError, TypeError, ValueError):
+        return False
+    return True
 
 
 class Store(Rows):
@@ -72,7 +102,8 @@ class Store(Rows):
             self.finish(())
             self.inputs.clear()
         rows = map(decode_row, self.read().values())
-        self.done = [row for row in rows if row["verdict"] != "error"]
+        intact = (row for row in rows if _is_intact(row, sweep))  # the others are run again
+        self.done = [row for row in intact if row["verdict"] != "error"]
 
     def __enter__(self) -> Self:
         """Rewrite the existing rows, dropping any truncated line, and open the file to append."""

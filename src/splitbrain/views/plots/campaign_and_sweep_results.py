@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain.search.campaign.campaign import digest_of
-from splitbrain.search.campaign.sweep_store import read_chosen_metrics
+from splitbrain.search.campaign.sweep_store import has_required_fields, read_chosen_metrics
 from splitbrain.views.plots.errors import PlotError
 
 CAMPAIGN, SEEDS, SWEEP = "campaign.json", "seeds.jsonl", "rows.jsonl"
@@ -68,6 +68,9 @@ def _campaign(folder: Path) -> ManyRuns:
 
 def _sweep(path: Path) -> ManyRuns:
     header, *rows = _rows(path)
+    for line, row in enumerate(rows, 2):
+        if not (isinstance(row, dict) and has_required_fields(row)):
+            raise ValueError(f"line {line} of {path.name} is damaged; --resume runs it again")
     return ManyRuns(
         "sweep",
         header["scenario"],
