@@ -2,8 +2,9 @@
 
 Give every call a ``timeout``; the server's default is 30 s. When a follower forwards a call to the
 leader, it passes on the remaining deadline and any cancellation. Neither a deadline nor a
-cancellation undoes a write: one put times out, another is cancelled, and both commit later. Clients
-must handle this indeterminate outcome (``Outcome.kind == "info"``).
+cancellation undoes a write: the example's put of x times out, and commits later. Its put of y is
+cancelled, and may or may not commit. Clients must handle this indeterminate outcome
+(``Outcome.kind == "info"``).
 """
 
 from __future__ import annotations
@@ -72,7 +73,7 @@ async def show(cluster: LocalCluster) -> None:
         waiting = await wait_for_calls(admin, 0)
         print(f"put y = 'cancelled': cancelled: {call.cancelled()}; waiting at {leader}: {waiting}")
 
-        # A deadline ends the waiting, not the work: both puts were in the log by then.
+        # A deadline ends the waiting, not the work: the put of x was in the log by then.
         await admin.SetDisk(SetDiskRequest(), timeout=5)
         await asyncio.sleep(1)
         for key in ("x", "y"):

@@ -15,7 +15,6 @@ SHOWN = {
         "DEADLINE_EXCEEDED after 0.",
         "cancelled: True",
         "later x is 'timed out'",
-        "later y is 'cancelled'",
     ),
     "retries": ("100 calls, 100 attempts, outcomes: ok", "100 calls, 110 attempts"),
     "hedging": ("is paused", "30 reads: 10 failed", "30 reads: 0 failed"),
