@@ -14,7 +14,7 @@ import click
 
 from docs.markup import table
 from splitbrain.cli import main
-from splitbrain.cli.command_group import ALIASES, COMMANDS, SECTIONS
+from splitbrain.cli.command_group import COMMANDS, SECTIONS, names_of
 
 SHARED_BY = 3
 """An option that this many commands have, with the same help, is described only once."""
@@ -90,8 +90,9 @@ def command_table() -> str:
     rows = []
     for task, commands in SECTIONS.items():
         for index, (name, summary) in enumerate(commands.items()):
-            aliases = "".join(f", `{alias}`" for alias in ALIASES if ALIASES[alias] == name)
-            rows.append(("" if index else task, f"[`{name}`](#{name}){aliases}", summary))
+            usual, *others = names_of(name)
+            aliases = "".join(f", `{other}`" for other in others)
+            rows.append(("" if index else task, f"[`{usual}`](#{name}){aliases}", summary))
     return table(("task", "command", "purpose"), rows)
 
 

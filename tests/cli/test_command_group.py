@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 import click
 import pytest
+from click.shell_completion import ShellComplete
 
 from splitbrain._version import __version__
 from splitbrain.cli import command_group as group
@@ -22,7 +23,8 @@ def test_the_help_fits_one_screen_and_names_every_command(splitbrain: Splitbrain
     text = splitbrain("--help").stdout
     assert len(text.splitlines()) <= 24
     assert max(map(len, text.splitlines())) <= 80
-    assert set(group.COMMANDS) <= set(re.findall(r"[a-z-]+", text))
+    usual_names = {*group.COMMANDS, "fuzz"} - {"campaign"}
+    assert usual_names <= set(re.findall(r"[a-z-]+", text))
 
 
 def test_the_full_help_lists_every_command_in_one_line(splitbrain: Splitbrain) -> None:
@@ -32,7 +34,9 @@ def test_the_full_help_lists_every_command_in_one_line(splitbrain: Splitbrain) -
     sections = {block.partition(":")[0]: block for block in done.stdout.split("\n\n")}
     for title, summaries in group.SECTIONS.items():
         for name, text in summaries.items():
-            assert re.search(rf"^  {name}(, \S+)? +{re.escape(text)}$", sections[title], re.M)
+            assert re.search(
+                rf"^  (\S+, )?{name}(, \S+)? +{re.escape(text)}$", sections[title], re.M
+            )
 
 
 def commands(found: click.Command, words: tuple[str, ...] = ()) -> Iterator[tuple[str, ...]]:
@@ -50,12 +54,52 @@ def commands(found: click.Command, words: tuple[str, ...] = ()) -> Iterator[tupl
 def test_every_command_has_help_with_examples_and_says_what_its_options_do(
     splitbrain: Splitbrain, words: tuple[str, ...]
 ) -> None:
-    done = splitbrain(*words, "-h")
+    done = splitbrain(*words, "-h", "--all")
     assert done.exit_code == 0
     assert done.stdout.startswith("Usage: ")
     assert "Examples:" in done.stdout
     options = done.stdout.partition("Options:")[2].partition("\n\n")[0]
     assert re.findall(r"^  (--?\w\S*(?: \S+)*)\n  --?\w", options, re.MULTILINE) == []
+
+
+def listed_options(text: str) -> set[str]:
+    rows = text.partition("Options:")[2].partition("\n\n")[0]
+    names = re.findall(r"^  (-\S*(?: \S+)*)", rows, re.MULTILINE)
+    return set(re.findall(r"--[\w-]+", " ".join(names))) - {"--help"}
+
+
+@pytest.mark.parametrize("words", [*commands(main)][1:], ids=" ".join)
+def test_the_short_help_has_the_common_options_and_the_full_help_all(
+    splitbrain: Splitbrain, words: tuple[str, ...]
+) -> None:
+    command = main
+    for word in words:
+        command = command.get_command(click.Context(command), word)
+    short, full = splitbrain("help", *words).stdout, splitbrain(*words, "--help", "--all").stdout
+    assert short == splitbrain(*words, "--help").stdout
+    options = [one for one in command.params if isinstance(one, click.Option) and not one.hidden]
+    assert listed_options(full) >= {name for one in options for name in one.opts if name[1] == "-"}
+    if common := getattr(command, "common_options", None):
+        assert set(common) <= listed_options(short) < listed_options(full)
+        assert "--help --all" in short and "  splitbrain " in short.partition("Examples:")[2]
+    else:
+        assert short == full
+
+
+def test_options_outside_the_short_help_are_completed() -> None:
+    completion = ShellComplete(main, {}, "splitbrain", "_SPLITBRAIN_COMPLETE")
+    assert [one.value for one in completion.get_completions(["fuzz"], "--res")] == ["--resume"]
+
+
+@pytest.mark.parametrize(
+    ("name", "kind"),
+    [("raft", "scenario"), ("2pc", "scenario"), ("etcd", "server"), ("rq", "queue")],
+)
+def test_new_suggests_the_kind_that_was_left_out(
+    splitbrain: Splitbrain, name: str, kind: str
+) -> None:
+    done = splitbrain("new", name)
+    assert done.exit_code == 2 and f"splitbrain new {kind} {name}" in done.stderr
 
 
 def test_an_unknown_command_gets_a_suggestion(splitbrain: Splitbrain) -> None:

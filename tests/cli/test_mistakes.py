@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -13,11 +14,26 @@ from tests.cli.conftest import Splitbrain
 pytestmark = pytest.mark.usefixtures("without_matplotlib")
 
 
-def test_all_seeded_bugs_are_listed(splitbrain: Splitbrain) -> None:
+def test_all_seeded_bugs_are_listed_on_request(splitbrain: Splitbrain) -> None:
+    listed = re.findall(r"^  (\S+): ", splitbrain("mistakes", "--all").stdout, re.MULTILINE)
+    assert sorted(listed) == sorted(SEEDED_BUGS)
+    as_json = json.loads(splitbrain("mistakes", "--json").stdout)["mistakes"]
+    assert [bug["name"] for bug in as_json] == list(SEEDED_BUGS)
+
+
+def test_by_default_a_screen_of_usable_bugs_is_listed(splitbrain: Splitbrain) -> None:
     done = splitbrain("mistakes")
-    assert done.exit_code == 0
-    listed = [line.split()[0] for line in done.stdout.splitlines()[1:]]
-    assert listed == list(SEEDED_BUGS)
+    listed = re.findall(r"^  (\S+) ", done.stdout, re.MULTILINE)
+    assert listed and all(SEEDED_BUGS[name].scenarios for name in listed)
+    assert len(done.output.splitlines()) <= 24 and "--all" in done.stderr
+
+
+@pytest.mark.parametrize("options", [(), ("--all",), ("--checks",)])
+def test_every_listing_fits_the_terminal(
+    splitbrain: Splitbrain, monkeypatch: pytest.MonkeyPatch, options: tuple[str, ...]
+) -> None:
+    monkeypatch.setenv("COLUMNS", "70")
+    assert 60 < max(map(len, splitbrain("mistakes", *options).stdout.splitlines())) <= 70
 
 
 def test_seeded_bugs_can_be_filtered_by_protocol(splitbrain: Splitbrain) -> None:

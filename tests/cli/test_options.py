@@ -37,7 +37,8 @@ def commands_with(flag: str) -> set[str]:
 )
 def test_an_alias_resolves_to_its_command(splitbrain: Splitbrain, alias: str, name: str) -> None:
     assert splitbrain(alias, "-h").stdout.replace(alias, name, 1) == splitbrain(name, "-h").stdout
-    assert f"  {name}, {alias} " in splitbrain("--help", "--all").stdout
+    listing = splitbrain("--help", "--all").stdout
+    assert f"  {name}, {alias} " in listing or f"  {alias}, {name} " in listing
     assert f"did you mean '{alias}'?" in splitbrain(alias[:-1]).stderr
 
 

@@ -22,7 +22,7 @@ class BatchResult(CheckedResult):
     Attributes:
         many: The per-run data in the form that `plot` reads.
         metrics: The paths of the metrics that tables and plots show.
-        summary: Aggregate statistics, as ``splitbrain campaign`` or ``splitbrain sweep`` prints
+        summary: Aggregate statistics, as ``splitbrain fuzz`` or ``splitbrain sweep`` prints
             them with ``--json``.
         complete: False if a limit on time or failures stopped the batch before all runs were done.
         folder: The folder that stores the results, or None.

@@ -1,4 +1,4 @@
-"""``splitbrain campaign``: fuzz a scenario with many seeds, on all cores or a Dask cluster."""
+"""``splitbrain fuzz``, or ``campaign``: run many seeds, on all cores or a Dask cluster."""
 
 from __future__ import annotations
 
@@ -28,14 +28,24 @@ _TRACED_SEEDS = 20  # a run of real servers takes seconds
 
 
 @with_examples(
-    "splitbrain campaign raft-split-brain --num-seeds 10000",
-    "splitbrain campaign my-scenario.yaml --until-failure",
-    "splitbrain campaign raft-split-brain --set parameters.pre_vote=false --time 10m",
-    "splitbrain campaign hunt-elections --mistake votes-twice --stop-after 3",
-    "splitbrain campaign my-scenario.yaml --num-seeds 100000 --on dask://scheduler:8786",
-    "splitbrain campaign raft-split-brain --num-seeds 20000 --resume",
-    "splitbrain campaign raft-split-brain --new 1000     # extend a stored campaign",
-    "splitbrain campaign my-scenario.yaml --seeds 7000000..7999999 --time 30m     # nightly job 7",
+    "splitbrain fuzz fuzz-2pc --num-seeds 20",
+    "splitbrain fuzz fuzz-raft --mistake votes-twice --until-failure",
+    "splitbrain fuzz my-scenario.yaml --set nemesis=auto --time 10m",
+    "splitbrain fuzz hunt-elections --mistake votes-twice --stop-after 3",
+    "splitbrain fuzz my-scenario.yaml --num-seeds 100000 --on dask://scheduler:8786",
+    "splitbrain fuzz my-scenario.yaml --num-seeds 20000 --resume",
+    "splitbrain fuzz my-scenario.yaml --new 1000     # extend a stored campaign",
+    "splitbrain fuzz my-scenario.yaml --seeds 7000000..7999999 --time 30m     # nightly job 7",
+    common_options=(
+        "--num-seeds",
+        "--time",
+        "--until-failure",
+        "--set",
+        "--mistake",
+        "--out",
+        "--json",
+        "--verbose",
+    ),
 )
 @scenario_argument()
 @seeds_option(
@@ -108,13 +118,12 @@ def command(
 ) -> None:
     """Fuzz a scenario with many seeds, and report failures, their rates and coverage.
 
-    The report explains the most frequent kind of failure. With --verbose, it explains up to three
-    kinds, and also shows the metrics, the coverage and the faults that the nemesis draws from. To
-    minimize the failures, pass the campaign's folder to splitbrain shrink.
+    With `nemesis: auto`, each seed gets faults of its own. By default, seeds 1 to 1,000 run, or 1
+    to 20 with real servers. The report explains the most frequent kind of failure; --verbose
+    explains up to three, and adds the metrics and the coverage.
 
-    In the campaign's folder, seeds.jsonl has one line per seed and summary.json the totals. The
-    files do not depend on the number of workers. Ctrl-C keeps the completed seeds; --resume
-    continues the campaign, with more seeds if you like.
+    In the campaign's folder, seeds.jsonl has one line per seed and summary.json the totals. Ctrl-C
+    keeps the completed seeds, and --resume continues.
 
     Exits with 0 if all checks hold for all seeds, 1 if one is violated, 4 if one is inconclusive
     or the nemesis never took effect, 3 if a run raised an error.

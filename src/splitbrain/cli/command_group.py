@@ -21,6 +21,7 @@ from splitbrain._runtime.fast_exit import skip_final_collection
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain._version import __version__
 from splitbrain.cli.error_handling import exit_code_of
+from splitbrain.cli.help_levels import read_help_request, wants_full_help
 
 SECTIONS = {
     "Write and run scenarios": {
@@ -92,6 +93,8 @@ FEATURED = (
 )
 """The commands that the short help describes. It only names the others."""
 ALIASES = {"fuzz": "campaign", "model-check": "explore", "root-cause": "decided", "query": "ask"}
+_USUAL_NAMES = {"campaign": "fuzz"}
+"""The commands that texts call by an alias."""
 _SIMULATING = (
     "run",
     "campaign",
@@ -104,11 +107,16 @@ _SIMULATING = (
     "serve",
 )
 _OWNS_PROCESS = "splitbrain.owns_process"
-_FULL_HELP = "splitbrain.full_help"
+
+
+def names_of(command: str) -> list[str]:
+    """Return a command's name and aliases, the usual one first."""
+    aliases = [alias for alias in ALIASES if ALIASES[alias] == command]
+    return [*dict.fromkeys((_USUAL_NAMES.get(command, command), command, *aliases))]
 
 
 def _label(command: str) -> str:
-    return ", ".join([command, *(alias for alias in ALIASES if ALIASES[alias] == command)])
+    return ", ".join(names_of(command))
 
 
 class SplitbrainGroup(click.Group):
@@ -132,22 +140,21 @@ class SplitbrainGroup(click.Group):
         if name not in names and not ctx.resilient_parsing and not name.startswith("-"):
             close = get_close_matches(name, names, n=1)
             hint = f"; did you mean '{close[0]}'?" if close else ""
-            ctx.fail(f"unknown command {name!r}; expected one of: {', '.join(COMMANDS)}{hint}")
+            expected = ", ".join(names_of(command)[0] for command in COMMANDS)
+            ctx.fail(f"unknown command {name!r}; expected one of: {expected}{hint}")
         return super().resolve_command(ctx, args)
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        if sorted(args) in (["--all", "--help"], ["--all", "-h"]):
-            ctx.meta[_FULL_HELP], args = True, ["--help"]
-        return super().parse_args(ctx, args)
+        return super().parse_args(ctx, read_help_request(ctx, args))
 
     def format_help(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        if ctx.meta.get(_FULL_HELP):
+        if wants_full_help(ctx):
             super().format_help(ctx, formatter)
             return
         self.format_usage(ctx, formatter)
         formatter.write_text(self.help or "")
         with formatter.section("Commands"):
-            formatter.write_dl([(_label(name), COMMANDS[name]) for name in FEATURED])
+            formatter.write_dl([(names_of(name)[0], COMMANDS[name]) for name in FEATURED])
         others = ", ".join(sorted(name for name in COMMANDS if name not in FEATURED))
         also = textwrap.fill(f"Also: {others}.", formatter.width, break_on_hyphens=False)
         formatter.write(f"\n{also}\n\n{_SHORT_EPILOG}")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import os
 import sys
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext, redirect_stdout
 from functools import wraps
 from pathlib import Path
@@ -17,6 +17,8 @@ import click
 from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain.cli.early_restart import pin_for_argument
+from splitbrain.cli.help_levels import TwoLevelCommand
+from splitbrain.cli.help_levels import examples as examples
 from splitbrain.report.sanitize import echo, printable_json
 
 if TYPE_CHECKING:
@@ -33,14 +35,16 @@ FOLDERS = ("library", "incidents", "hunts", "lessons")
 # -- commands and their options -----------------------------------------------------------------
 
 
-def examples(*lines: str) -> str:
-    """Format example command lines as a help epilog."""
-    return "\b\nExamples:\n" + "\n".join(f"  {line}" for line in lines)
+def with_examples(
+    *lines: str, common_options: Sequence[str] | None = None, **more: Any
+) -> Callable[[Callable[..., Any]], click.Command]:
+    """Create a ``click.command`` decorator whose help ends with these examples.
 
-
-def with_examples(*lines: str, **more: Any) -> Callable[[Callable[..., Any]], click.Command]:
-    """Create a ``click.command`` decorator whose help ends with these examples."""
-    return click.command(epilog=examples(*lines), **more)
+    If ``common_options`` is given, the other options appear only under ``--help --all``.
+    """
+    return click.command(
+        cls=TwoLevelCommand, example_lines=lines, common_options=common_options, **more
+    )
 
 
 def scenario_argument(

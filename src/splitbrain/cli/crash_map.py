@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     "splitbrain crash-map two-phase-participant-crash",
     "splitbrain crash-map two-phase-participant-crash --node n1 --plot map.png",
     "splitbrain crash-map two-phase-partition --set parameters.presume=abort --json",
+    common_options=("--node", "--set", "--recover-after", "--plot", "--json"),
 )
 @scenario_argument("name")
 @click.option(

@@ -45,6 +45,7 @@ _PROGRESS_INTERVAL = 25
     "splitbrain decided my-scenario.yaml --seed 7 --draws 2          # an independent repetition",
     "splitbrain decided hunt-bare-raft --mistake commits-past-verified --seed 10",
     "splitbrain decided two-phase-participant-crash --mistake vote-not-forced --other-faults",
+    common_options=("--seed", "--kind", "--set", "--mistake", "--time", "--json"),
 )
 @scenario_argument("run", "RUNDIR|TRACE|NAME|FILE")
 @click.option(

@@ -70,6 +70,18 @@ def _choice(flag: str, *choices: str, help: str) -> Callable[[Any], Any]:
     "splitbrain explore my-scenario.yaml --crashes 1 --timeouts 2 --messages 4",
     "splitbrain explore mypackage.mymodule:MyProcess --invariant mychecks:agreement",
     "splitbrain explore my-scenario.yaml --strategy pct --walks 10000 --time 1m",
+    common_options=(
+        "--nodes",
+        "--set",
+        "--mistake",
+        "--crashes",
+        "--drops",
+        "--timeouts",
+        "--messages",
+        "--limit",
+        "--invariant",
+        "--time",
+    ),
 )
 @scenario_argument("what", "NAME|FILE|module:Class")
 @click.option(

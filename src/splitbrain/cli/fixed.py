@@ -44,7 +44,7 @@ def _confidence(text: str) -> float:
 
 
 @with_examples(
-    "splitbrain campaign my-scenario.yaml --stop-after 5     # before the fix",
+    "splitbrain fuzz my-scenario.yaml --stop-after 5         # before the fix",
     "splitbrain fixed runs/my-scenario-campaign-1a2b3c4d     # after the fix",
     "splitbrain fixed runs/my-scenario-campaign-1a2b3c4d --confidence 99%",
 )
@@ -173,7 +173,7 @@ def _warn_of_few_failures(known: KnownFailure, needed: int, confidence: float) -
         note(
             f"the campaign saw this failure only {times}, so {needed:,} new seeds are needed. With "
             f"five failures, about {fewer:,} would do: "
-            "run campaign --resume --stop-after 5 on the old code"
+            "run fuzz --resume --stop-after 5 on the old code"
         )
 
 

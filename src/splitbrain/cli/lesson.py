@@ -47,6 +47,7 @@ EXIT = {"solved": 0, "not yet": 1, "unknown": INCONCLUSIVE}
     "splitbrain lesson raft-figure-8 --notes                 # answers, for the teacher",
     "splitbrain lesson raft-figure-8 --exercise > try.yaml   # start the exercise",
     "splitbrain lesson raft-figure-8 --exercise try.yaml     # check your attempt",
+    common_options=("--list", "--out", "--live", "--bind", "--text", "--notes", "--exercise"),
 )
 @click.argument(
     "name",

@@ -15,6 +15,7 @@ from click.core import ParameterSource
 from splitbrain._user_warnings import warn_user
 from splitbrain.cli.common import examples, json_option, quiet_option
 from splitbrain.cli.error_handling import CommandError
+from splitbrain.cli.help_levels import TwoLevelCommand
 from splitbrain.cli.options import out_option, parse_overrides
 from splitbrain.sim.programs.maelstrom.operations import WORKLOADS
 from splitbrain.sim.programs.maelstrom.topologies import Shape
@@ -24,7 +25,7 @@ EXIT_CODES = {"violated": 1, "unknown": 2, "ok": 0}
 USAGE = 254
 _MAX_NODES = 1_000
 _DEFAULT_NODES = ("n1", "n2", "n3", "n4", "n5")
-_EXAMPLES = examples(
+_EXAMPLES = (
     "splitbrain maelstrom test -w echo --bin ./echo --node-count 1 --time-limit 10",
     "splitbrain maelstrom test -w broadcast --bin ./node --time-limit 20 --nemesis partition",
     "splitbrain maelstrom test -w lin-kv --bin raft.py --concurrency 2n --test-count 20",
@@ -138,12 +139,17 @@ _DISTRIBUTIONS = click.Choice(["constant", "uniform", "exponential"])
 _RUNTIMES = click.Choice(["auto", "ptrace", "wasm", "real"])
 
 
-@click.group(cls=_Group, epilog=_EXAMPLES)
+@click.group(cls=_Group, epilog=examples(*_EXAMPLES))
 def command() -> None:
     """Test programs in any language that speak Maelstrom's protocol."""
 
 
-@command.command("test", epilog=_EXAMPLES)
+@command.command(
+    "test",
+    cls=TwoLevelCommand,
+    example_lines=_EXAMPLES,
+    common_options=("--bin", "--workload", "--node-count", "--time-limit", "--rate", "--nemesis"),
+)
 @click.argument("args", nargs=-1)
 @click.option("--bin", required=True, metavar="FILE", help="The executable, script or .wasm file.")
 @_option("-w --workload NAME", click.Choice(list(WORKLOADS)), "lin-kv", "The workload")
@@ -218,7 +224,7 @@ def test_command(
     """Run a Maelstrom workload on a program, with the options of `maelstrom test`.
 
     ARGS are passed to the program. The run's folder has history.edn, results.edn, node-logs/, a
-    viewer, and a scenario for splitbrain campaign, shrink, decided and fixed.
+    viewer, and a scenario for splitbrain fuzz, shrink, decided and fixed.
 
     Exits with 0 if the run is valid, 1 if it is invalid, 2 if that is unknown, and 254 on a usage
     error.

@@ -43,12 +43,54 @@ _QUEUE_EXAMPLES = ("splitbrain new queue celery", "splitbrain new queue rq --dir
 _CLIENT_LIBRARIES = {"etcd": "aiohttp", "redis": "redis"}
 _QUEUES = {"celery": "worker", "rq": "client"}
 """Each job queue, and the node kind whose settings make it reliable."""
+_KINDS = {
+    "scenario": ("PROTOCOL", "A scenario for heartbeat, phi-accrual, gossip, raft or 2pc."),
+    "protocol": ("NAME", "A protocol class of your own, with a scenario and tests."),
+    "program": ("NAME", "A Python program, with a scenario and tests."),
+    "server": ("|".join(_CLIENT_LIBRARIES), "A test of a real server."),
+    "queue": ("|".join(_QUEUES), "A test of a job queue."),
+}
+"""The argument and the summary of each subcommand, in the order of the help."""
+
+
+class _NewGroup(click.Group):
+    """Lists the kinds of starter with their arguments, and suggests a kind that was left out."""
+
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        rows = [(f"{kind} {argument}", summary) for kind, (argument, summary) in _KINDS.items()]
+        with formatter.section("Kinds"):
+            formatter.write_dl(rows)
+
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        name = args[0]
+        if name in self.commands or name.startswith("-") or ctx.resilient_parsing:
+            return super().resolve_command(ctx, args)
+        ctx.fail(f"unknown kind {name!r}; expected one of: {', '.join(_KINDS)}{_kind_hint(name)}")
+
+
+def _kind_hint(name: str) -> str:
+    """Suggest a command for a word that stands where the kind should."""
+    from splitbrain.scenarios.process.core_protocols import core_protocol
+    from splitbrain.sim.validation import did_you_mean
+
+    if core_protocol(name) is not None:
+        kind = "scenario"
+    elif name in _CLIENT_LIBRARIES:
+        kind = "server"
+    elif name in _QUEUES:
+        kind = "queue"
+    else:
+        misspelling = did_you_mean(name, _KINDS)
+        return f"; {misspelling}" if misspelling else ""
+    return f"; did you mean 'splitbrain new {kind} {name}'?"
 
 
 @click.group(
-    epilog=examples(
-        *_SCENARIO_EXAMPLES, *_EXAMPLES, *_PROGRAM_EXAMPLES, *_SERVER_EXAMPLES, *_QUEUE_EXAMPLES
-    )
+    cls=_NewGroup,
+    subcommand_metavar="KIND NAME",
+    epilog=examples(_SCENARIO_EXAMPLES[0], _EXAMPLES[0], _PROGRAM_EXAMPLES[0], _SERVER_EXAMPLES[0]),
 )
 def command() -> None:
     """Generate starter files."""

@@ -44,6 +44,7 @@ _TEXTS = {**{name: kind.text for name, kind in KINDS.items()}, **MULTI_RUN_KINDS
     "their folder or a trace file. To simulate a new run and plot it, give a scenario name or "
     "file; only then do --seed, --set and --mistake apply.\n\n\b\nKinds of plots:\n"
     + "\n".join(f"  {name:11}{text}" for name, text in _TEXTS.items()),
+    common_options=("--kind", "--out", "--window", "--metric", "--seed", "--set"),
 )
 @click.argument("run", metavar="RUN|NAME|FILE")
 @click.option(

@@ -84,6 +84,7 @@ class Settings:
     "splitbrain run raft-figure-8 --mistake commits-old-terms",
     "splitbrain run raft-split-brain --on grpc",
     "splitbrain run my-scenario.yaml --json | jq .verdict",
+    common_options=("--seed", "--num-seeds", "--set", "--mistake", "--out", "--json", "--verbose"),
 )
 @scenario_argument("name")
 @seed_option

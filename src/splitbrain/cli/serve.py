@@ -57,6 +57,7 @@ SCHEMA = "splitbrain.serve/1"
     "splitbrain serve raft-split-brain --set 'faults=[]'     # nothing fails unless you break it",
     "splitbrain serve my-scenario.yaml --seed 7 --out lecture-3",
     "splitbrain serve raft-figure-8 --bind 192.168.1.20      # students can watch",
+    common_options=("--open", "--bind", "--on", "--set", "--mistake", "--out"),
 )
 @scenario_argument(metavar="[PROTOCOL|NAME|FILE]", required=False)
 @seed_option

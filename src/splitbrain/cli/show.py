@@ -170,7 +170,7 @@ def _faults(scenario: Scenario) -> Iterator[str]:
         yield "faults"
         yield from (f"  {describe(fault)}" for fault in scenario.faults)
     if scenario.nemesis == "auto":
-        yield "  chosen for each seed (nemesis: auto); `splitbrain campaign` prints how"
+        yield "  chosen for each seed (nemesis: auto); `splitbrain fuzz` prints how"
     elif scenario.nemesis is not None:
         yield "  random faults (nemesis):"
         raw = scenario.raw.get("nemesis")

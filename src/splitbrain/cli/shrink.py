@@ -58,6 +58,7 @@ TRIES = "tries.jsonl"
     "splitbrain shrink my-scenario.yaml --seed 7",
     "splitbrain shrink my-scenario.yaml --seed 7 --time 5m --out smallest",
     "splitbrain shrink raft-figure-8 --mistake commits-old-terms",
+    common_options=("--seed", "--kind", "--set", "--mistake", "--time", "--out", "--verbose"),
 )
 @scenario_argument("run", "RUNDIR|CAMPAIGN|TRACE|NAME|FILE")
 @click.option(

@@ -31,6 +31,7 @@ from splitbrain.cli.seed_runner import seed_time_option
     "splitbrain sweep raft-split-brain --vary nodes=3,5,7 --metric operations.latency_us.p99",
     "splitbrain sweep my-scenario.yaml --vary link.latency=5ms,50ms -o sweep --plot sweep.svg",
     "splitbrain sweep my-scenario.yaml --vary link.latency=5ms,50ms --out sweep --resume",
+    common_options=("--vary", "--num-seeds", "--metric", "--set", "--out", "--plot", "--json"),
 )
 @scenario_argument("name")
 @click.option(

@@ -39,6 +39,15 @@ def _daily_rate(text: str) -> float:
     "splitbrain tune ping.txt --for etcd --current election-timeout=2500 --max-pause 2s",
     "splitbrain tune ping.txt --for consul --false-positives 1/week",
     "splitbrain tune ping.txt --detect-within 10s --plot tune.png",
+    common_options=(
+        "--for",
+        "--false-positives",
+        "--detect-within",
+        "--max-pause",
+        "--current",
+        "--plot",
+        "--json",
+    ),
 )
 @click.argument("file", type=click.Path(dir_okay=False, path_type=Path))
 @click.option(

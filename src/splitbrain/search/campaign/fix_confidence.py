@@ -199,7 +199,7 @@ def _read(path: Path) -> Mapping[str, Any]:
     if not isinstance(found, dict):
         raise CampaignError(
             f"{path.parent}: not the folder of a finished campaign; "
-            "create one with `splitbrain campaign NAME --stop-after 5`"
+            "create one with `splitbrain fuzz NAME --stop-after 5`"
         )
     return found
 

@@ -75,7 +75,7 @@ def model_of_scenario(
             str(scenario.kinds),
             "process classes: the model checker copies states, and a program cannot be copied",
             path=("protocol",),
-            hint="fuzz it with `splitbrain campaign`",
+            hint="fuzz it with `splitbrain fuzz`",
         )
     traffic, make = scenario.traffic, scenario.maker()
     nodes = {node: make(node) for node in scenario.nodes}

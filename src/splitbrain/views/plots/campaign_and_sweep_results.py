@@ -50,7 +50,7 @@ def read_multi_run_folder(path: Path) -> ManyRuns:
     except (OSError, ValueError, KeyError, TypeError) as error:
         raise PlotError(
             f"{path}: the results cannot be read ({error}); expected a folder written by "
-            "`splitbrain campaign` or `splitbrain sweep --out`"
+            "`splitbrain fuzz` or `splitbrain sweep --out`"
         ) from None
 
 
