@@ -30,7 +30,7 @@ from splitbrain.scenarios.runs.fault_entries import (
 )
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
 from splitbrain.sim.check.evidence import CHECKS_HOLD, Evidence, combine_results
-from splitbrain.sim.check.invariants import probe_findings
+from splitbrain.sim.check.impossible_comparisons import impossible_comparisons
 from splitbrain.sim.check.override_guesses import override_guesses
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.stream import StreamOrder
@@ -317,12 +317,12 @@ class RunResult:
     @property
     def notes(self) -> list[str]:
         """What limits the verdict without changing it, such as a comparison that cannot be true."""
-        properties = PropertyCoverage([{"properties": probe_findings(self.attached)}])
+        properties = PropertyCoverage([{"properties": impossible_comparisons(self.attached)}])
         details = self.cluster.get_or_create_shared_state(UntracedDetails)
         deaths = [*details.dead_threads.describe(), *details.failed_clients.describe()]
         unchecked = unchecked_log_notes(self.scenario) if self.passed else ()
         repeated = details.describe_repeated_clients()
-        return [*deaths, *repeated, *properties.mismatches(), *self.recovery_notes, *unchecked]
+        return [*deaths, *repeated, *properties.notes(), *self.recovery_notes, *unchecked]
 
     def to_json(self) -> dict[str, Any]:
         """Return the result as a JSON-serializable dict with schema ``splitbrain.run/1``."""

@@ -33,7 +33,7 @@ from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.half_updates import HalfUpdates, copy_containers
 from splitbrain.sim.check.predicates import Pairs, evaluate_predicate, nodes_of_kind
-from splitbrain.sim.check.probes.probed_predicate import ProbedPredicate
+from splitbrain.sim.check.probes.type_probe import TypeProbe
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.programs.lifecycle import AppUsage
@@ -163,7 +163,7 @@ Predicate = Callable[[ClusterState], Any]
 """A property of a `ClusterState`: returns True or None if it holds, else False or a message."""
 
 
-class _PredicateCheck:
+class PredicateCheck:
     """Base class of checks that evaluate a user's predicate on the cluster's state.
 
     It follows the steps and crashes of the nodes that existed when it was created, from the moment
@@ -173,8 +173,8 @@ class _PredicateCheck:
     def __init__(self, cluster: Cluster, predicate: Predicate) -> None:
         self.cluster = cluster
         self.predicate = predicate
-        self._probed = ProbedPredicate(predicate)
         nodes = cluster.non_byzantine_nodes
+        self._type_probe = TypeProbe(predicate, (type(node.process) for node in nodes.values()))
         self.present = ClusterState(tuple(nodes.values()), cluster.history, cluster.kinds)
         self._evaluations = array("q")  # the time of each evaluation that was not vacuous
         self._from_boot = not any(node.up for node in nodes.values())
@@ -197,11 +197,9 @@ class _PredicateCheck:
         """Ignore further steps, because the run continues for another purpose."""
         self._is_stopped = True
 
-    def probe_findings(self) -> dict[str, Any]:
-        """Return which of the predicate's comparisons and tests could have had an effect."""
-        if not self._has_read:
-            return {}
-        return self._probed.findings(type(node.process) for node in self.present._nodes.values())
+    def type_findings(self) -> dict[str, Any]:
+        """Return which of the predicate's comparisons the types of the fields rule out."""
+        return self._type_probe.findings(self.cluster.history) if self._has_read else {}
 
     def _on_step(self, node: Node) -> None:
         if self._is_stopped:
@@ -251,11 +249,12 @@ class _PredicateCheck:
         """Evaluate the predicate now; return a failure message, or None if it holds."""
         state = self.present
         state._missed = state._received = self._was_excused = False
+        if self._type_probe.has_fields:
+            self._type_probe.inspect(node.process for node in state._nodes.values() if node.up)
         apps = self._apps
         # Only nodes that run programs have threads, a patched clock or a slow start to allow for.
         if not (apps.booted or apps.commands or apps.preempted):
-            probed = self._probed.function
-            why = evaluate_predicate(self.predicate, state, warn=self.cluster.warn, probed=probed)
+            why = evaluate_predicate(self.predicate, state, warn=self.cluster.warn)
         elif not apps.preempted:
             why = self._call_predicate()
         else:
@@ -329,8 +328,7 @@ class _PredicateCheck:
         return self._last_answer
 
     def _call_on(self, state: ClusterState) -> str | None:
-        warn, probed = self.cluster.warn, self._probed.function
-        call = partial(evaluate_predicate, self.predicate, state, warn=warn, probed=probed)
+        call = partial(evaluate_predicate, self.predicate, state, warn=self.cluster.warn)
         if not (self._apps.booted or self._apps.commands):  # only programs have the clock patched
             return call()
         return self._real_clock.call(call)
@@ -433,7 +431,7 @@ class _ViolationPeriod:
         return self.complaint_start.at_us <= at_us and bool(self.complaint_start.nodes)
 
 
-class Always(_PredicateCheck):
+class Always(PredicateCheck):
     """Checks an invariant after every step and crash from ``from_us`` on.
 
     ``broken`` is the first violation.
@@ -481,7 +479,7 @@ class Always(_PredicateCheck):
         return evidence.verdict(summary, {"steps": self.steps})
 
 
-class EventuallyAlways(_PredicateCheck):
+class EventuallyAlways(PredicateCheck):
     """Checks that a predicate eventually becomes true and stays true (◇□ in temporal logic).
 
     The predicate is evaluated after every step and crash. Because a run is finite, `result` takes a
@@ -541,7 +539,7 @@ class EventuallyAlways(_PredicateCheck):
         return evidence.verdict(summary, {"since_us": since_us})
 
 
-class Finally(_PredicateCheck):
+class Finally(PredicateCheck):
     """Checks a predicate once, at the end of the run."""
 
     def result(self) -> Result:
@@ -552,10 +550,3 @@ class Finally(_PredicateCheck):
         if why is not None:
             evidence.violate(INVARIANT, why, (), self.cluster.now)
         return evidence.verdict("the property held at the end")
-
-
-def probe_findings(monitors: Mapping[str, object]) -> dict[str, Any]:
-    """Return the findings on each user's predicate among a run's monitors, by check."""
-    # A monitor may be listed under several names, of which the last is the check's own.
-    names = {one: name for name, one in monitors.items() if isinstance(one, _PredicateCheck)}
-    return {name: found for one, name in names.items() if (found := one.probe_findings())}

@@ -5,6 +5,7 @@ Python considers almost every object true, so only the documented answers are ac
 
 from __future__ import annotations
 
+import inspect
 import traceback
 from collections.abc import (
     AsyncIterator,
@@ -15,10 +16,12 @@ from collections.abc import (
     Mapping,
     Sequence,
 )
+from functools import partial
+from types import FunctionType, MethodType
 from typing import Any
 
 from splitbrain._runtime.error_attribution import definition
-from splitbrain._runtime.introspection.none_analysis import diagnose_none
+from splitbrain._runtime.introspection.none_analysis import diagnose_none, is_bundled
 from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.client import Outcome
@@ -32,18 +35,17 @@ def evaluate_predicate(
     predicate: Callable[..., Any],
     *arguments: Any,
     warn: Callable[[str], None] = warn_user,
-    probed: Callable[..., Any] | None = None,
 ) -> str | None:
     """Call a predicate; return a failure message, or None if it holds.
 
     A failed ``assert`` is a failure. Other exceptions propagate. A doubtful answer is passed to
-    ``warn``. If given, ``probed`` is an instrumented copy to call instead.
+    ``warn``.
 
     Raises:
         ProtocolError: If the answer says nothing about whether the predicate holds.
     """
     try:
-        answer = (probed or predicate)(*arguments)
+        answer = predicate(*arguments)
     except AssertionError as error:
         return describe_failed_assertion(error)
     if answer is True or (answer is None and diagnose_none(predicate) is None):
@@ -127,6 +129,17 @@ def _describe_bad_answer(answer: object, predicate: Callable[..., Any] | None) -
     place = "" if predicate is None else definition(predicate)
     where = f" ({place})" if place else ""
     return f"expected a predicate to return True, False, None or a message, got {given}{where}"
+
+
+def users_function(predicate: Callable[..., Any]) -> FunctionType | None:
+    """Return the function that defines a predicate, or None if it is bundled or not in Python."""
+    while isinstance(predicate, partial):
+        predicate = predicate.func
+    predicate = inspect.unwrap(predicate)
+    if isinstance(predicate, MethodType):
+        predicate = predicate.__func__
+    function = predicate if inspect.isroutine(predicate) else type(predicate).__call__
+    return function if isinstance(function, FunctionType) and not is_bundled(function) else None
 
 
 def nodes_of_kind(kinds: Mapping[str, Sequence[str]], kind: str) -> Sequence[str]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ast
 import json
+import os
 import shutil
 import sys
 from functools import partial
@@ -28,6 +29,7 @@ from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.protocols.dissemination.rumor import RumorMongering
 from splitbrain.scenarios.reading.yaml import read_yaml
+from splitbrain.search.campaign.invariant_trials import MIN_RUNS, InvariantTrials
 from tests.docs.shown_properties import (
     ROOT,
     SITE_STARTER,
@@ -224,6 +226,14 @@ def verdict_of(run, name):
     return verdict
 
 
+def invariant_notes(scenario):
+    """Return what a passing campaign would say about invariants that cannot fail."""
+    trials = InvariantTrials()
+    for seed in range(1, MIN_RUNS + 1):
+        trials.add(scenario, seed)
+    return trials.notes_in_this_process() if hasattr(os, "fork") else []
+
+
 def assert_fails_only_if(buggy, name, scenario, seeds=SEEDS):
     """Assert that a seed violates the property if there is a bug, and else that it holds."""
     if buggy:
@@ -232,6 +242,7 @@ def assert_fails_only_if(buggy, name, scenario, seeds=SEEDS):
     else:
         verdicts = {verdict_of(sb.run(scenario, seed, trace=False), name) for seed in seeds[:2]}
         assert verdicts - {"unknown"} == {"ok"}
+        assert invariant_notes(sb.load(scenario)) == []
 
 
 # docs/testing.md
@@ -298,6 +309,7 @@ def test_hypothesis_property_fails_within_the_default_examples(name, folder):
     limits = settings(NO_SHRINKING, max_examples=100)
     failing = find(strategy, is_violated, settings=limits, random=Random(0))
     assert not is_violated({**failing, "mistake": None})
+    assert invariant_notes(sb.load({**failing, "mistake": None})) == []
 
 
 @covers("docs/testing.md", "only_published_rumors_are_known")
@@ -523,6 +535,24 @@ def test_pre_vote_stage_fails_the_textbook_raft(folder):
     assert_fails_only_if(True, "stable_leader", scenario, seeds=scenario.seeds)
 
 
+def test_election_invariant_gets_no_note(folder):
+    save_files("docs/fuzzing.md", folder)
+    assert invariant_notes(sb.load("election.yaml")) == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "path",
+    [path for path in sorted(ROOT.glob("examples/**/*.yaml")) if b"that:" in path.read_bytes()],
+    ids=lambda path: path.stem,
+)
+def test_invariant_of_an_example_gets_no_note(path, folder, monkeypatch):
+    if path.parent.name == "aioraft_election":
+        pytest.importorskip("aioraft")
+    monkeypatch.syspath_prepend(path.parent)
+    assert invariant_notes(sb.load(path)) == []
+
+
 # The templates of `splitbrain new`
 
 
@@ -537,6 +567,7 @@ def test_protocol_template_finds_a_volatile_number(folder):
     new("protocol", "highest")
     edit(folder / "highest.py", "sb.durable(0)", "sb.volatile(0)")
     shown = import_module("test_highest")
+    assert invariant_notes(sb.load("highest.yaml")) == []
     with pytest.raises(AssertionError) as failure:
         shown.test_no_acknowledged_number_is_lost()
     (kind,) = failure.traceback[-1].locals["result"].failures

@@ -1,5 +1,10 @@
 """Each front end reports a property that cannot fail, under its verdict."""
 
+import json
+import os
+import threading
+from importlib import import_module
+
 import pytest
 
 import splitbrain as sb
@@ -8,6 +13,7 @@ from splitbrain.report.run_brief import brief_report
 from splitbrain.search.campaign.tally import Tally, evidence_fields
 
 pytest_plugins = ["pytester"]
+needs_fork = pytest.mark.skipif(not hasattr(os, "fork"), reason="trials need fork")
 
 
 def node_among_pairs(state):
@@ -36,7 +42,8 @@ def test_a_run_holds_and_names_the_comparison_under_its_verdict():
     for report in (brief_report(run), run_summary.report(run, "runs")):
         _, _, below = "\n".join(report).partition("HOLDS")
         words = " ".join(below.partition("\n")[2].split())
-        assert words.startswith("note: ") and "py:14: `node not in p.suspected`" in words
+        assert words.startswith("note: ") and "`node not in p.suspected`" in words
+        assert f"py:{node_among_pairs.__code__.co_firstlineno + 1}: " in words
         assert "str with tuple" in words
 
 
@@ -45,10 +52,41 @@ def test_several_runs_are_inconclusive():
     assert summary["verdict"] == "unknown" and "cannot fail" in summary["why"]
 
 
-def test_a_test_that_never_ran_is_one_note_of_several_runs_and_none_of_a_single_run():
-    summary = summary_of(dead_are_suspected)
-    assert summary["verdict"] == "ok" and len(summary["notes"]) == 1
+@pytest.fixture
+def only_thread(monkeypatch):
+    """Let a trial fork, although an earlier test may have left an idle thread."""
+    monkeypatch.setattr(threading, "active_count", lambda: 1)
+
+
+def campaign_with(predicate, seeds, **options):
+    scenario = run_with(predicate).scenario
+    return sb.campaign(scenario, seeds=range(1, seeds + 1), workers=1, **options)
+
+
+@needs_fork
+def test_a_campaign_passes_with_a_note_that_is_stored(only_thread, tmp_path):
+    result = campaign_with(dead_are_suspected, 10, out=tmp_path / "c")
+    (note,) = result.summary["notes"]
+    assert result.passed and "in dead_are_suspected: this invariant never failed" in note
+    assert json.loads((tmp_path / "c/summary.json").read_text())["notes"] == [note]
+
+
+def test_fewer_than_ten_runs_get_no_trial(only_thread):
+    assert "notes" not in campaign_with(dead_are_suspected, 9).summary
     assert run_with(dead_are_suspected).notes == []
+
+
+@needs_fork
+def test_a_corrupted_state_that_fails_clears_the_verdict(only_thread, tmp_path, monkeypatch):
+    """The types prove that the file cannot fail, but what runs was imported before an edit."""
+    path = tmp_path / "edited_invariant.py"
+    text = "def holds(state):\n    return all(p.generation != {} for p in state.processes)\n"
+    path.write_text(text.format(-1))
+    monkeypatch.syspath_prepend(tmp_path)
+    holds = import_module(path.stem).holds
+    path.write_text(text.format("'none'"))
+    assert "cannot_fail" in next(iter(run_with(holds).attached.values())).type_findings()
+    assert summary_of(holds)["verdict"] == "ok"
 
 
 TESTS = """
@@ -73,8 +111,14 @@ DETECTS = {"strong-completeness": {"bound": "6s"}}
 def test_vacuous(seed):
     check(scenario({"always": {"that": vacuous}}, DETECTS), seed)
 
-def test_unreached():
-    check(scenario({"always": {"that": unreached}}, DETECTS))
+@settings(max_examples=10, database=None, deadline=None)
+@given(st.integers(0, 1000))
+def test_unreached(seed):
+    check(scenario({"always": {"that": unreached}}, DETECTS), seed)
+
+@pytest.mark.splitbrain(seeds=10)
+def test_many_seeds(simulate):
+    simulate(scenario({"always": {"that": unreached}}))
 
 @pytest.mark.splitbrain(seeds=2)
 def test_marked(simulate):
@@ -82,16 +126,18 @@ def test_marked(simulate):
 """
 
 
+@needs_fork
 @pytest.mark.slow
 def test_pytest_fails_a_vacuous_test_and_notes_the_rest(pytester):
     pytester.makepyfile(test_mine=TESTS)
     result = pytester.runpytest_subprocess("-W", "error::UserWarning")
-    result.assert_outcomes(passed=2, failed=2)
+    result.assert_outcomes(passed=12, failed=2)
     result.stdout.fnmatch_lines_random(
         [
             "splitbrain: *test_vacuous: *cannot fail: test_mine.py:6: *str with tuple",
             "splitbrain: *test_marked: *cannot fail: *",
-            "splitbrain: *test_unreached: test_mine.py:9: `p.suspected` was never evaluated*",
+            "splitbrain: *test_unreached: test_mine.py:8, in unreached: *never failed*",
+            "splitbrain: *test_many_seeds: test_mine.py:8, in unreached: *never failed*",
             "splitbrain: *test_unreached passed with these deadlines: strong-completeness 6s",
         ]
     )

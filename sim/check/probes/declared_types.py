@@ -28,50 +28,82 @@ _CONSTRUCTORS: Mapping[Any, type] = {
 }
 
 
-class _Type(NamedTuple):
-    """A class, with the types of its items or parts, and its value if that is constant."""
+class Field(NamedTuple):
+    """An annotated attribute of a process or a dataclass."""
+
+    owner: type
+    name: str
+
+
+Origin = tuple[Field | int, ...]
+"""A part of an annotation: its field, and then the index of an argument at each level."""
+
+
+class Type(NamedTuple):
+    """A class, with the types of its items or parts, and its value if that is constant.
+
+    ``origin`` is empty unless the type comes from the annotation of a field.
+    """
 
     cls: type
     parts: tuple[Types, ...] = ()
     value: object = UNKNOWN
+    origin: Origin = ()
 
 
-Types = list[_Type]
+Types = list[Type]
 """The alternatives of a union."""
-_ANY = [_Type(object)]
+_ANY = [Type(object)]
 
 
 class _State:
     """Stands for the predicate's argument."""
 
 
-def _from_hint(hint: Any) -> Types:
-    origin, arguments = get_origin(hint), [one for one in get_args(hint) if one is not ...]
-    if origin in (Union, UnionType):
-        return [one for argument in arguments for one in _from_hint(argument)]
-    if origin is Literal:
-        return [one for value in arguments for one in _of_value(value)]
-    cls = origin or hint
+class Operands(NamedTuple):
+    """The types that a comparison compares, and the annotations from which they follow."""
+
+    left: Types
+    right: Types
+    fields: dict[Field, Types]
+
+    def cannot_be_equal(self) -> bool:
+        """Return whether no value on the left can equal one on the right."""
+        pairs = [((a.cls, a.value), (b.cls, b.value)) for a in self.left for b in self.right]
+        return bool(pairs) and all(cannot_equal(*pair) for pair in pairs)
+
+
+def _from_hint(hint: Any, origin: Origin = ()) -> Types:
+    generic, arguments = get_origin(hint), [one for one in get_args(hint) if one is not ...]
+    if generic is Literal:
+        return [one._replace(origin=origin) for value in arguments for one in _of_value(value)]
+    parts = tuple(
+        _from_hint(argument, (*origin, index) if origin else ())
+        for index, argument in enumerate(arguments)
+    )
+    if generic in (Union, UnionType):
+        return [one for part in parts for one in part]
+    cls = generic or hint
     is_concrete = cls in _CONCRETE or isinstance(cls, EnumType) or is_dataclass(cls)
-    return [_Type(cls, tuple(map(_from_hint, arguments)))] if is_concrete else _ANY
+    return [Type(cls, parts, origin=origin)] if is_concrete else _ANY
 
 
 def _of_value(value: object) -> Types:
     if type(value) in (tuple, frozenset):
         items: Any = value
-        return [_Type(type(value), ([one for item in items for one in _of_value(item)],))]
+        return [Type(type(value), ([one for item in items for one in _of_value(item)],))]
     is_constant = isinstance(value, str | bytes | int | float | Enum | EnumType | None)
-    return [_Type(type(value), value=value)] if is_constant else _ANY
+    return [Type(type(value), value=value)] if is_constant else _ANY
 
 
 def _collection(cls: type, items: Types) -> Types:
-    return [_Type(cls, (items,))]
+    return [Type(cls, (items,))]
 
 
 def _items(types: Types, position: int | None = None) -> Types:
     """Return what iteration yields, or with ``position``, what unpacking a tuple puts there."""
     found: Types = []
-    for cls, parts, _ in types:
+    for cls, parts, *_ in types:
         if cls is tuple and position is not None and len(parts) > 1:
             found += parts[position] if -len(parts) <= position < len(parts) else _ANY
         elif parts and cls in (*_SEQUENCES, dict, Map):
@@ -88,11 +120,12 @@ class DeclaredTypes:
         self, function: FunctionType, tree: ast.FunctionDef | ast.Lambda, classes: Iterable[type]
     ) -> None:
         self._names, self._state_parameter = LocalNames(tree), tree.args.args[:1]
-        self._processes = [_Type(cls) for cls in dict.fromkeys(classes)]
+        self._processes = [Type(cls) for cls in dict.fromkeys(classes)]
         self._outer = dict(function.__globals__)
         with suppress(ValueError):  # a variable of the enclosing function is not assigned yet
             self._outer |= getclosurevars(function).nonlocals
         self._resolving: set[str] = set()
+        self._fields_read: dict[Field, Types] = {}
 
     def uses_only_constants(self) -> bool:
         """Return whether each global or enclosing variable that the predicate reads is constant."""
@@ -100,13 +133,13 @@ class DeclaredTypes:
         values = (self._outer[n] for n in names if n in self._outer and not self._names.bindings(n))
         return all(_of_value(value) != _ANY for value in values)
 
-    def rule_out(self, comparison: ast.Compare) -> bool:
-        """Return whether the operands of ``==``, ``is`` or ``in`` can never be equal."""
+    def operands(self, comparison: ast.Compare) -> Operands:
+        """Return the types that ``==`` or ``is`` compares. For ``in``, the right are the items."""
+        self._fields_read = {}
         left, right = self._of(comparison.left), self._of(comparison.comparators[0])
         if isinstance(comparison.ops[0], ast.In | ast.NotIn):
             right = _items(right)
-        pairs = [((a.cls, a.value), (b.cls, b.value)) for a in left for b in right]
-        return bool(pairs) and all(cannot_equal(*pair) for pair in pairs)
+        return Operands(left, right, self._fields_read)
 
     def _of(self, node: ast.AST) -> Types:
         match node:
@@ -119,12 +152,12 @@ class DeclaredTypes:
             case ast.Subscript(owner, index) if not isinstance(index, ast.Slice):
                 return [found for one in self._of(owner) for found in self._entry(one, index)]
             case ast.Tuple(parts):
-                return [_Type(tuple, tuple(map(self._of, parts)))]
+                return [Type(tuple, tuple(map(self._of, parts)))]
             case ast.List(items) | ast.Set(items):
                 types = [one for item in items for one in self._of(item)]
                 return _collection(_CONSTRUCTORS[type(node)], types)
             case ast.Dict([]):
-                return [_Type(dict)]
+                return [Type(dict)]
             case ast.ListComp(item) | ast.SetComp(item):
                 return _collection(_CONSTRUCTORS[type(node)], self._of(item))
             case ast.Call(ast.Attribute(owner, method), arguments):
@@ -132,7 +165,7 @@ class DeclaredTypes:
             case ast.Call(ast.Name(name), [argument]) if self._is_built_in(name):
                 if name in _CONSTRUCTORS:
                     return _collection(_CONSTRUCTORS[name], _items(self._of(argument)))
-                return [_Type(int if name == "len" else str)]
+                return [Type(int if name == "len" else str)]
         return _ANY
 
     def _is_built_in(self, name: str) -> bool:
@@ -148,12 +181,12 @@ class DeclaredTypes:
         types = [one for target in bindings for one in self._of_target(target)]
         self._resolving.remove(name)
         if self._names.may_be_changed(name):  # then it may get items of any type
-            return [_Type(one.cls) if one.cls in (list, set, dict) else one for one in types]
+            return [Type(one.cls) if one.cls in (list, set, dict) else one for one in types]
         return types
 
     def _of_target(self, target: ast.AST) -> Types:
         if target in self._state_parameter:
-            return [_Type(_State)]
+            return [Type(_State)]
         match self._names.parents[target]:
             case ast.Assign([_], value) | ast.NamedExpr(_, value):
                 return self._of(value)
@@ -173,7 +206,9 @@ class DeclaredTypes:
             elif issubclass(owner.cls, Enum) and name == "value":
                 found += [one for member in owner.cls for one in _of_value(member.value)]
             elif name in (hints := _hints(owner.cls)):
-                found += _from_hint(hints[name])
+                field = Field(owner.cls, name)
+                self._fields_read[field] = _from_hint(hints[name], (field,))
+                found += self._fields_read[field]
             elif owner in self._processes and hints and not hasattr(owner.cls, name):
                 continue  # the field belongs to another kind of node
             elif owner.cls is not NoneType:
@@ -188,15 +223,15 @@ class DeclaredTypes:
         }
         return fields.get(name, _ANY)
 
-    def _entry(self, owner: _Type, index: ast.expr) -> Types:
+    def _entry(self, owner: Type, index: ast.expr) -> Types:
         if owner.cls is _State:
-            return [*self._processes, _Type(NoneType)]
+            return [*self._processes, Type(NoneType)]
         if owner.cls in (dict, Map):
             return owner.parts[1] if len(owner.parts) == 2 else _ANY
         position = index.value if isinstance(index, ast.Constant) else None
         return _items([owner], position if isinstance(position, int) else None)
 
-    def _result(self, owner: _Type, method: str, arguments: Sequence[ast.expr]) -> Types:
+    def _result(self, owner: Type, method: str, arguments: Sequence[ast.expr]) -> Types:
         if owner.cls is _State:
             keys, values = _from_hint(str), self._processes
         elif owner.cls in (dict, Map) and len(owner.parts) == 2:
@@ -205,7 +240,7 @@ class DeclaredTypes:
             return _ANY
         if method == "get":
             return [*values, *(self._of(arguments[1]) if arguments[1:] else _of_value(None))]
-        pairs = [_Type(tuple, (keys, values))]
+        pairs = [Type(tuple, (keys, values))]
         items = {"keys": keys, "values": values, "of_kind": values, "items": pairs}
         return _collection(list, items[method]) if method in items else _ANY
 

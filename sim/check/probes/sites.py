@@ -1,27 +1,26 @@
-"""Finds the places in a predicate's source that are worth a probe.
-
-In a correct protocol, a test for a violation is never true, so its outcome does not show whether
-the test works. The probes check instead that it is evaluated, and that it compares values that
-could be equal. Code that only reports a failure gets no probes, because a passing run skips it.
-"""
+"""Finds the places in a predicate's source that a note can name, and those that are silenced."""
 
 from __future__ import annotations
 
 import ast
-import builtins
+import linecache
+import os
 import re
-from typing import Any, Literal, NamedTuple
+import warnings
+from collections.abc import Iterator
+from types import FunctionType
+from typing import Self
+
+from splitbrain._runtime.introspection.none_analysis import definitions_in
+from splitbrain._runtime.text import truncate
 
 _SILENCER = re.compile(r"#\s*splitbrain:\s*ignore\b")
 _OPERATORS = (ast.Eq, ast.NotEq, ast.In, ast.NotIn, ast.Is, ast.IsNot)
+_MAX_QUOTED = 70
 COMPREHENSIONS = (ast.ListComp, ast.SetComp, ast.GeneratorExp, ast.DictComp)
 
-
-class Site(NamedTuple):
-    """A ``comparison``, a ``test`` that must be evaluated, or a ``call`` of a possible helper."""
-
-    kind: Literal["comparison", "test", "call"]
-    node: Any
+Exit = ast.Assert | ast.Return
+"""A statement by which a predicate can report a violation."""
 
 
 def parents_in(tree: ast.AST) -> dict[ast.AST, ast.AST]:
@@ -35,40 +34,101 @@ def called_name(node: ast.AST | None) -> str:
     return str(getattr(called, "id", getattr(called, "attr", "")))
 
 
-def find_sites(function: ast.FunctionDef | ast.Lambda, lines: list[str]) -> list[Site]:
-    """Return the sites of a function in source order. ``lines`` are those of its file."""
-    parents, wording = parents_in(function), _failure_wording(function)
-    body = function.body if isinstance(function.body, list) else [function.body]
-    sites: list[Site] = []
-    for node in (one for statement in body for one in ast.walk(statement)):
-        if node in wording or not isinstance(node, ast.expr | ast.Assert):
-            continue
-        if _calls_helper(node):
-            sites.append(Site("call", node))
-        if any(map(_SILENCER.search, _lines_around(node, parents, lines))):
-            continue
-        if _is_comparison(node):
-            sites.append(Site("comparison", node))
-        if _is_test(node, parents):
-            sites.append(Site("test", node))
-    return sorted(sites, key=lambda site: (site.node.lineno, site.node.col_offset))
+def lines_of(node: ast.stmt | ast.expr) -> range:
+    """Return the numbers of a node's lines."""
+    return range(node.lineno, (node.end_lineno or node.lineno) + 1)
 
 
-def _lines_around(node: Any, parents: dict[ast.AST, ast.AST], lines: list[str]) -> list[str]:
-    """Return a node's lines, and the first and last line of a statement that is wrapped."""
-    own = lines[node.lineno - 1 : node.end_lineno]
-    while node in parents and not isinstance(node, ast.stmt):
-        node = parents[node]
-    is_simple = isinstance(node, ast.Return | ast.Assert | ast.Assign | ast.Expr)
-    return [*own, lines[node.lineno - 1], lines[node.end_lineno - 1]] if is_simple else own
+class FunctionSource:
+    """The source of a function.
+
+    Attributes:
+        tree: The function's definition.
+        silenced_lines: The numbers of its lines that have the comment ``# splitbrain: ignore``.
+    """
+
+    def __init__(self, tree: ast.FunctionDef | ast.Lambda, path: str, text: str) -> None:
+        self.tree, self._file, self._text = tree, os.path.basename(path), text
+        self._parents = parents_in(tree)
+        lines = text.split("\n")
+        self.silenced_lines = {n for n in lines_of(tree) if _SILENCER.search(lines[n - 1])}
+
+    @classmethod
+    def of(cls, function: FunctionType) -> Self | None:
+        """Return None if the function has no source, or if several lambdas share its line."""
+        code = function.__code__
+        text = "".join(linecache.getlines(code.co_filename, function.__globals__))
+        with warnings.catch_warnings(action="ignore"):  # the import has shown the parser's warnings
+            found = definitions_in(text).get((code.co_name, code.co_firstlineno), ())
+        return cls(found[0], code.co_filename, text) if len(found) == 1 else None
+
+    def key_of(self, node: ast.expr) -> str:
+        """Identify an expression in the same way in every run, and on every machine."""
+        return f"{self._file}:{node.lineno}:{node.col_offset}"
+
+    def quote(self, node: ast.stmt | ast.expr) -> str:
+        """Return the place and the text of a node, for a message."""
+        source = " ".join((ast.get_source_segment(self._text, node) or "").split())
+        return f"{self._file}:{node.lineno}: `{truncate(source, _MAX_QUOTED)}`"
+
+    def comparisons(self) -> list[ast.Compare]:
+        """Return the tests of equality, identity and membership that are not silenced.
+
+        Those that only word a failure are left out, since they do not decide the answer.
+        """
+        if not self.silenced_lines.isdisjoint(self._signature_lines()):
+            return []
+        wording = _failure_wording(self.tree)
+        found = [
+            node
+            for node in ast.walk(self.tree)
+            if isinstance(node, ast.Compare)
+            and _tests_equality(node)
+            and node not in wording
+            and self.silenced_lines.isdisjoint(self._lines_around(node))
+        ]
+        return sorted(found, key=lambda node: (node.lineno, node.col_offset))
+
+    def exits(self) -> list[Exit]:
+        """Return each ``assert`` and failing ``return`` that is not silenced.
+
+        A comment on an exit, or on the condition of an ``if`` around it, silences that exit. A
+        comment anywhere else cannot be attributed to one, and so silences them all.
+        """
+        lines_by_exit = {one: self._deciding_lines(one) for one in _exits_in(self.tree)}
+        if self.silenced_lines.difference(*lines_by_exit.values()):
+            return []
+        return [
+            one for one, lines in lines_by_exit.items() if self.silenced_lines.isdisjoint(lines)
+        ]
+
+    def _signature_lines(self) -> range:
+        if isinstance(self.tree, ast.Lambda):
+            return range(0)
+        first_line = self.tree.lineno
+        return range(first_line, max(first_line + 1, self.tree.body[0].lineno))
+
+    def _lines_around(self, expression: ast.expr) -> list[int]:
+        """Return an expression's lines, and the first and last of a statement that is wrapped."""
+        lines = list(lines_of(expression))
+        node: ast.AST = expression
+        while node in self._parents and not isinstance(node, ast.stmt):
+            node = self._parents[node]
+        if isinstance(node, ast.Return | ast.Assert | ast.Assign | ast.Expr):
+            lines += (node.lineno, lines_of(node)[-1])
+        return lines
+
+    def _deciding_lines(self, statement: Exit) -> list[int]:
+        lines = list(lines_of(statement))
+        node: ast.AST = statement
+        while node in self._parents:
+            node = self._parents[node]
+            if isinstance(node, ast.If):
+                lines += range(node.lineno, lines_of(node.test).stop)
+        return lines
 
 
-def _calls_helper(node: ast.AST) -> bool:
-    is_plain_call = isinstance(node, ast.Call) and isinstance(node.func, ast.Name)
-    return is_plain_call and not hasattr(builtins, called_name(node))
-
-
-def _is_comparison(node: ast.AST) -> bool:
+def _tests_equality(node: ast.Compare) -> bool:
     match node:
         case ast.Compare(_, _, [ast.Constant(None)]):
             return False
@@ -77,28 +137,34 @@ def _is_comparison(node: ast.AST) -> bool:
     return False
 
 
-def _is_test(node: ast.AST, parents: dict[ast.AST, ast.AST]) -> bool:
-    parent = parents[node]
-    if isinstance(node, ast.Assert) or (isinstance(parent, ast.Expr) and _calls_helper(node)):
-        return True
-    if isinstance(node, ast.BoolOp | ast.UnaryOp | ast.Constant) or _is_in_assert(node, parents):
-        return False
-    if isinstance(node, ast.Compare) or called_name(node) in ("all", "any"):
-        return True
-    if isinstance(parent, ast.BoolOp):  # the last operand may be a message or a default
-        return node is not parent.values[-1]
-    if isinstance(parent, COMPREHENSIONS):
-        return called_name(parents[parent]) in ("all", "any")
-    is_negated = isinstance(parent, ast.UnaryOp) and isinstance(parent.op, ast.Not)
-    return is_negated or node in (getattr(parent, "test", None), *getattr(parent, "ifs", ()))
+def _exits_in(parent: ast.AST) -> Iterator[Exit]:
+    """Yield the exits that can be recognized by the last line that the function executes.
+
+    That excludes those in a ``try`` or ``with`` block, which may run more code on its way out.
+    """
+    for node in ast.iter_child_nodes(parent):
+        match node:
+            case ast.Assert(test) if not _narrows_type(test):
+                yield node
+            case ast.Return(value) if not _is_pass(value):
+                yield node
+            case ast.If() | ast.For() | ast.While() | ast.Match() | ast.match_case():
+                yield from _exits_in(node)
 
 
-def _is_in_assert(node: ast.AST, parents: dict[ast.AST, ast.AST]) -> bool:
-    """Return whether pytest shows an expression's value, and so would show a probe around it."""
-    while isinstance(node, ast.expr):
-        if isinstance(node := parents[node], (*COMPREHENSIONS, ast.Lambda)):
-            return False
-    return isinstance(node, ast.Assert)
+def _narrows_type(test: ast.expr) -> bool:
+    """Return whether an assertion may be meant for a type checker, and so is expected to hold."""
+    match test:
+        case ast.Compare(_, [ast.IsNot()], [ast.Constant(None)]):
+            return True
+    return called_name(test) == "isinstance"
+
+
+def _is_pass(answer: ast.expr | None) -> bool:
+    match answer:
+        case None | ast.Constant(True | None | "") | ast.Tuple([ast.Constant(True), _]):
+            return True
+    return called_name(answer) == "ok"
 
 
 def _failure_wording(function: ast.AST) -> set[ast.AST]:

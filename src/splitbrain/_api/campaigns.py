@@ -268,6 +268,7 @@ def _run_and_explain(
         )
     finally:
         summary = folder.finish()  # an interrupted campaign also stores its summary
+    folder.add_invariant_notes(summary)
     folder.add_explanations(summary, seed_s or 0)
     return summary, complete
 

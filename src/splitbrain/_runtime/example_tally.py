@@ -30,6 +30,7 @@ class Tally:
         simulated: Whether the test ran a simulation or a search, through any interface.
         rules: Which required rules the examples tested.
         properties: What the examples showed about the user's predicates.
+        invariant_trials: The `InvariantTrials` of the examples, once there is one.
         deadlines: The time bounds with which the checks of a failure detector held, in µs.
         held: The checks that held in some example.
         undecided: The checks that were inconclusive in some example, with the latest reason.
@@ -63,6 +64,7 @@ class Tally:
     has_foreign_examples: bool = False
     remarks: dict[str, None] = field(default_factory=dict[str, None])
     properties: PropertyCoverage = field(default_factory=PropertyCoverage)
+    invariant_trials: Any = None
     deadlines: dict[str, set[int]] = field(default_factory=dict[str, set[int]])
     call_sites: dict[str, Any] = field(default_factory=dict[str, Any])
 

@@ -159,6 +159,7 @@ def command(
     ended = run_seeds(campaign, chosen, folder, pool, stop=stop, quiet=quiet, **more)
     summary, notes = folder.finish(), client_links(campaign.scenario)
     if ended:
+        folder.add_invariant_notes(summary)
         folder.add_explanations(summary, more["seed_s"])
     brief = brief_report(summary, path, notes, metrics=not no_metrics)
     lines = report(summary, path, notes) if verbose else brief

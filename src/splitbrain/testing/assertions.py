@@ -27,6 +27,7 @@ from splitbrain.scenarios.releases import as_stored_by
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import SCENARIO
+from splitbrain.search.campaign.invariant_trials import InvariantTrials
 from splitbrain.search.campaign.tally import check_label, rule_fields
 from splitbrain.sim.check.evidence import untested_required_rules
 from splitbrain.sim.check.protocol_assertions import protocol_can_fail
@@ -149,6 +150,7 @@ def count_example(result: RunResult, tally: Tally) -> bool:
     """Add a run without a failure to the test's tally, and return whether it holds in full."""
     tally.rules.add(row := rule_fields(result))
     tally.properties.add(row)
+    _add_to_trials(result, tally)
     for spec in result.scenario.checks:
         if (bound_us := spec.parameters.get("bound_us")) and CHECKS[spec.id].contract is DETECTOR:
             tally.deadlines.setdefault(spec.id, set()).add(bound_us)
@@ -170,6 +172,12 @@ def count_example(result: RunResult, tally: Tally) -> bool:
     if not checks and not tally.ambiguous:
         tally.ambiguous = _has_assertions(result)
     return False
+
+
+def _add_to_trials(result: RunResult, tally: Tally) -> None:
+    if tally.invariant_trials is None:
+        tally.invariant_trials = InvariantTrials()
+    tally.invariant_trials.add_run(result)
 
 
 def _has_assertions(result: RunResult) -> bool:
@@ -241,6 +249,7 @@ def _run_and_assert(
             row = rule_fields(result)
             tally.rules.add({"evaluated": row["evaluated"]})
             tally.properties.add(row)
+            _add_to_trials(result, tally)
         if search is not None:
             search.note_violation(scenario, seed, error)
         raise

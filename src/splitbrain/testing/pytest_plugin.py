@@ -376,7 +376,10 @@ def _remarks(item: pytest.Item, tally: Tally, *, has_passed: bool) -> Iterator[s
     yield from tally.remarks
     if tally.has_foreign_examples:
         yield f"{item.nodeid} {_FOREIGN_EXAMPLES}"
-    for note in tally.properties.notes(have_passed=has_passed):
+    notes = tally.properties.notes()
+    if has_passed and tally.invariant_trials is not None:
+        notes += tally.invariant_trials.notes()
+    for note in notes:
         yield f"{item.nodeid}: {note}"
     if has_passed and tally.deadlines:
         from splitbrain.testing.messages import describe_deadlines

@@ -21,6 +21,7 @@ from splitbrain._runtime.rule_coverage import RuleCoverage
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.search.campaign.invariant_trials import InvariantTrials
     from splitbrain.sim.campaign.result_store import Row
 
 TOO_MANY = "more than a quarter of the test's seeds had too little activity"
@@ -40,12 +41,15 @@ class VacuousSeeds:
         self._cases: dict[object, list[str]] = defaultdict(list)  # by `_apart_from_seed`
         self._rows: dict[str, list[Row]] = defaultdict(list)  # by the id of a case
         self._reported: dict[str, list[list[Row]]] = defaultdict(list)  # by first case
+        self._trials: dict[str, InvariantTrials] = {}  # by first case
 
     def add(self, item: pytest.Item, run: RunResult) -> None:
-        """Record which rules a run tested."""
+        """Record which rules a run tested, and which invariants."""
+        from splitbrain.search.campaign.invariant_trials import InvariantTrials
         from splitbrain.search.campaign.tally import rule_fields
 
         self._rows[item.nodeid].append(rule_fields(run))
+        self._trials.setdefault(self._cases_of_test(item)[0], InvariantTrials()).add_run(run)
 
     def skip_if_tolerable(self, item: pytest.Item, run: RunResult) -> None:
         """Skip the case of a vacuous run, unless its test has too few seeds to tolerate one."""
@@ -91,6 +95,10 @@ class VacuousSeeds:
         if is_outcome and self._parameter in getattr(item, "fixturenames", ()):
             cases, rows = self._cases_of_test(item), self._rows.pop(item.nodeid, [])
             setattr(report, _ROWS, {"test": cases[0], "cases": len(cases), "rows": rows})
+            # Under pytest-xdist, these are only the runs of the worker that has the last case.
+            trials = self._trials.pop(cases[0], None) if item.nodeid == cases[-1] else None
+            if trials is not None and not report.failed:
+                _add_remarks(report, trials.notes())
         if (label := self._labels.pop(item.nodeid, None)) and report.skipped:
             setattr(report, _LABEL, label)
             report.longrepr = str(item.path), (item.location[1] or 0) + 1, label["why"]
@@ -123,6 +131,10 @@ def _require_coverage(report: pytest.TestReport, rows: list[Row]) -> None:
     if problem := properties.problem or rules.gap:
         report.outcome = "failed"
         report.longrepr = f"the test's seeds as a whole: unknown: {problem}"
+    _add_remarks(report, properties.notes())
+
+
+def _add_remarks(report: pytest.TestReport, notes: list[str]) -> None:
     test = report.nodeid.partition("[")[0]
-    for note in properties.notes(have_passed=not problem):
+    for note in notes:
         report.user_properties.append((REMARK, f"{test}: {note}"))

@@ -16,6 +16,7 @@ import os
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
+from heapq import nsmallest
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -24,6 +25,7 @@ from splitbrain.scenarios.runs.run_directory import runs_folder
 from splitbrain.search.campaign.definition import Campaign
 from splitbrain.search.campaign.errors import CampaignError, check_empty, refuse_other_version
 from splitbrain.search.campaign.explanations import explain_failures
+from splitbrain.search.campaign.invariant_trials import MIN_RUNS, InvariantTrials
 from splitbrain.search.campaign.seed_rows import WORKER_DIED
 from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.search.campaign.summary import summarise, summary_warning
@@ -172,6 +174,17 @@ class Folder:
         summary = {**self.summary(), "started_in": _relative_cwd(self.path)}
         self._write_summary(summary)
         return summary
+
+    def add_invariant_notes(self, summary: dict[str, Any]) -> None:
+        """Note the invariants that cannot fail in the result of `finish`, if it is a pass."""
+        if summary["verdict"] != "ok":
+            return
+        trials = InvariantTrials()
+        for seed in nsmallest(MIN_RUNS, self._lines):
+            trials.add(self._campaign.scenario, seed)
+        if notes := trials.notes():
+            summary["notes"] = [*summary.get("notes", ()), *notes]
+            self._write_summary(summary)
 
     def add_explanations(self, summary: dict[str, Any], limit_s: float) -> None:
         """Give each failure kind in the result of `finish` an ``explanation``, and store it.

@@ -10,7 +10,7 @@ A row is one line of ``seeds.jsonl``, with these keys::
     undecided                the check and rule of each inconclusive result, if any
     untested                 the check, rule and why of each required rule that a check which held
                              did not test, if any
-    properties               for each of the user's predicates, what its probes saw
+    properties               for each of the user's predicates, the comparisons that cannot be true
     deaths                   what the first thread and the first one-shot client died of, if any
     deferred                 true if a check is unfinished; counted in the summary's seeds.deferred
     nemesis                  if there is a nemesis, the number of its faults that took effect

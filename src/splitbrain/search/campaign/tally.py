@@ -35,7 +35,7 @@ from splitbrain.scenarios.ignored_settings import ignored_settings
 from splitbrain.scenarios.runs.failed_admin_operations import optional_successes
 from splitbrain.scenarios.runs.result import FAULTS_TAKE_EFFECT, SERVICE_RESUMES
 from splitbrain.sim.check.evidence import Evidence, untested_required_rules
-from splitbrain.sim.check.invariants import probe_findings
+from splitbrain.sim.check.impossible_comparisons import impossible_comparisons
 from splitbrain.sim.check.result import Obligation, Result, Unknown
 from splitbrain.sim.programs.output import UntracedDetails
 
@@ -78,7 +78,7 @@ def rule_fields(run: RunResult) -> Row:
             counts.setdefault(skipped.invariant, 0)
         untested |= {(label, rule.id): rule.if_none for rule in untested_required_rules(result)}
     listed = [{"check": check, "rule": rule, "why": why} for (check, rule), why in untested.items()]
-    optional = {"untested": listed, "properties": probe_findings(run.attached)}
+    optional = {"untested": listed, "properties": impossible_comparisons(run.attached)}
     return {"evaluated": evaluated, **{key: found for key, found in optional.items() if found}}
 
 
@@ -306,7 +306,7 @@ class Tally:
         """
         verdict = self.verdict(stopped_early=stopped_early)
         unknown = sorted(self._unknown.values(), key=lambda group: -group.count)
-        notes = self._properties.notes(have_passed=verdict.verdict == "ok")
+        notes = self._properties.notes()
         n_runs = sum(self.verdicts.values())
         for line, count in self._ignored.items():
             notes.append(line if count == n_runs else f"in {count:,} of {n_runs:,} runs, {line}")

@@ -1,4 +1,4 @@
-"""The probes compile Python code, which each version does differently."""
+"""The syntax trees, bytecode and line events that the probes read differ between versions."""
 
 import os
 import shutil
@@ -13,7 +13,8 @@ from tests.interpreters import extra_packages
 @pytest.mark.slow
 def test_the_probes_work_on_every_python(every_interpreter, tmp_path):
     packages = extra_packages(every_interpreter, "hypothesis", "pytest")
-    shutil.copy(Path(__file__).with_name("test_probed_predicate.py"), tmp_path)
+    shutil.copy(Path(__file__).with_name("test_type_probe.py"), tmp_path)
+    shutil.copy(Path(__file__).parents[1] / "test_corruption.py", tmp_path)
     command = [every_interpreter, "-m", "pytest", "-q"]
     environment = {**os.environ, "PYTHONPATH": str(packages)}
     done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True)

@@ -1,4 +1,4 @@
-"""The probed copy of a predicate answers as the original does, and finds what cannot be true."""
+"""A comparison is impossible if the annotations say so, and the real values agree with them."""
 
 import importlib.util
 import linecache
@@ -14,7 +14,7 @@ from splitbrain._runtime.property_coverage import PropertyCoverage
 from splitbrain.protocols.consensus.raft.state import Role
 from splitbrain.protocols.election.leading import Role as ElectionRole
 from splitbrain.sim.check.invariants import ClusterState
-from splitbrain.sim.check.probes.probed_predicate import ProbedPredicate
+from splitbrain.sim.check.probes.type_probe import TypeProbe
 
 
 @sb.process
@@ -37,11 +37,15 @@ def cluster(*fields):
     return ClusterState(tuple(nodes))
 
 
-def coverage_of(predicate):
-    probed = ProbedPredicate(predicate)
-    assert probed.function is not predicate
-    assert probed.function(cluster()) == predicate(cluster())
-    return PropertyCoverage([{"properties": {"always": probed.findings([Server])}}])
+def findings(predicate, state):
+    probe = TypeProbe(predicate, [Server])
+    probe.inspect(state.processes)
+    return probe.findings([])
+
+
+def coverage_of(predicate, *runs):
+    states = runs or [cluster()]
+    return PropertyCoverage({"properties": {"always": findings(predicate, one)}} for one in states)
 
 
 def upper_case_role(state):
@@ -88,7 +92,7 @@ def map_with_a_dict(state):
 )
 def test_a_property_that_the_declared_types_rule_out_cannot_fail(predicate, types):
     problem = coverage_of(predicate).problem
-    assert "cannot fail: test_probed_predicate.py:" in problem and types in problem
+    assert "cannot fail: test_type_probe.py:" in problem and types in problem
 
 
 def undeclared_type(state):
@@ -97,14 +101,6 @@ def undeclared_type(state):
 
 def with_another_test(state):
     return all(p.role != "LEADER" and p.term > 0 for p in state.processes)
-
-
-def is_leader(process):
-    return process.role == "Leader"
-
-
-def through_a_helper(state):
-    return sum(is_leader(p) for p in state.processes) <= 1
 
 
 def update(state):
@@ -123,19 +119,10 @@ def list_that_may_get_other_items(state):
     return state["n1"].vote not in banned
 
 
-@pytest.mark.parametrize(
-    "predicate",
-    [
-        undeclared_type,
-        with_another_test,
-        through_a_helper,
-        helper_with_the_name_of_a_method,
-        list_that_may_get_other_items,
-    ],
-)
+@pytest.mark.parametrize("predicate", [with_another_test, helper_with_the_name_of_a_method])
 def test_a_property_that_might_still_fail_gets_only_a_note(predicate):
     coverage = coverage_of(predicate)
-    (note,) = coverage.mismatches()
+    (note,) = coverage.notes()
     assert "only compared unrelated types" in note and not coverage.problem
 
 
@@ -168,6 +155,16 @@ def silenced(state):
     return state["n1"].term > 0 and state["n1"].role != "LEADER"  # splitbrain: ignore
 
 
+def silenced_as_a_whole(state):  # splitbrain: ignore
+    return state["n1"].role != "LEADER"
+
+
+def silenced_at_the_end_of_the_statement(state):
+    return all(
+        p.role != "LEADER" for p in state.processes if p.term > 0 or p.vote is None or p.suspected
+    )  # splitbrain: ignore
+
+
 def with_a_library(state):
     return mean(p.term for p in state.processes) < 9
 
@@ -185,57 +182,50 @@ def none_before_a_value(state):
         recursive,
         with_a_library,
         none_before_a_value,
+        undeclared_type,
+        list_that_may_get_other_items,
+        silenced,
+        silenced_as_a_whole,
+        silenced_at_the_end_of_the_statement,
     ],
 )
-def test_a_sound_property_has_no_notes(predicate):
-    assert coverage_of(predicate).notes(have_passed=True) == []
+def test_a_sound_or_silenced_property_has_no_notes(predicate):
+    assert coverage_of(predicate).notes() == []
 
 
-def test_a_silenced_line_has_no_probe():
-    assert ProbedPredicate(silenced).function is silenced
+@pytest.mark.parametrize(
+    ("predicate", "mistyped"),
+    [
+        (upper_case_role, {"role": "CANDIDATE"}),
+        (node_among_pairs, {"suspected": frozenset({"n9"})}),
+        (appended_behind_a_guard, {"outcomes": sb.Map({"t1": "abort"})}),
+    ],
+)
+def test_one_run_with_a_value_that_contradicts_the_annotation_clears_it(predicate, mistyped):
+    coverage = coverage_of(predicate, cluster(), cluster(mistyped))
+    assert not coverage.problem and not coverage.notes()
 
 
-def behind_a_dead_filter(state):
-    dead = [node for node, p in state.items() if p is None]
-    return all(("phi", node) in p.suspected for p in state.processes for node in dead)
+@pytest.mark.parametrize(
+    ("predicate", "empty"),
+    [(node_among_pairs, {"suspected": frozenset()}), (optional_vote_with_a_number, {"vote": None})],
+)
+def test_an_annotation_that_no_value_confirms_is_not_trusted(predicate, empty):
+    assert not coverage_of(predicate, cluster(empty)).notes()
+    assert coverage_of(predicate, cluster(empty), cluster()).problem
 
 
-def test_a_test_that_never_runs_is_named_only_after_a_pass():
-    coverage = coverage_of(behind_a_dead_filter)
-    (note,) = coverage.notes(have_passed=True)
-    assert '`("phi", node) in p.suspected` was never evaluated' in note
-    assert not coverage.problem and not coverage.notes(have_passed=False)
+WANTED_ROLE = "LEADER"
 
 
-def test_one_run_that_satisfies_a_site_clears_it():
-    rows = []
-    for result in (7, "fine"):
-        probed = ProbedPredicate(undeclared_type)
-        probed.function(cluster({"result": result}))
-        rows.append({"properties": {"always": probed.findings([Server])}})
-    assert PropertyCoverage(rows[:1]).mismatches() and not PropertyCoverage(rows).mismatches()
+def role_in_a_global(state):
+    return sum(p.role == WANTED_ROLE for p in state.processes) <= 1
 
 
-def test_the_probes_come_off_once_they_are_satisfied():
-    probed = ProbedPredicate(none_before_a_value)
-    probed.function(cluster())
-    assert probed.function is none_before_a_value
-
-
-def terms_are_popped(state):
-    terms = state.memory.setdefault("terms", [1, 5])
-    assert terms.pop() == abs(state["n1"].term) and is_leader(state["n1"])
-
-
-def test_a_failing_assert_is_evaluated_once_and_shows_the_values_as_pytest_does():
-    messages = []
-    for function in (terms_are_popped, ProbedPredicate(terms_are_popped).function):
-        with pytest.raises(AssertionError) as failure:
-            function(state := cluster())
-        assert state.memory == {"terms": [1]}
-        messages.append(str(failure.value).splitlines()[0])
-    assert messages == ["assert (5 == 1)"] * 2
-    assert ProbedPredicate(terms_are_popped).function is not terms_are_popped
+def test_a_global_variable_counts_with_its_present_value(monkeypatch):
+    assert coverage_of(role_in_a_global).problem
+    monkeypatch.setitem(globals(), "WANTED_ROLE", "leader")
+    assert not coverage_of(role_in_a_global).notes()
 
 
 def load(path, source):
@@ -243,13 +233,6 @@ def load(path, source):
     spec = importlib.util.spec_from_file_location(path.stem, path)
     spec.loader.exec_module(module := importlib.util.module_from_spec(spec))
     return module
-
-
-def test_a_file_that_was_edited_after_its_import_is_not_used(tmp_path):
-    module = load(tmp_path / "edited.py", "def holds(state):\n    return state == 1\n")
-    (tmp_path / "edited.py").write_text("def holds(state):\n    return state != 1\n")
-    linecache.checkcache()
-    assert ProbedPredicate(module.holds).function(1) is True
 
 
 SOUND = ["p.term > 1", "p.role == 'leader'", "p.vote == 'n1'", "p.result == 'bad'", "p.suspected"]
@@ -290,34 +273,24 @@ def answer(predicate, state):
         return False
 
 
-def test_generated_properties_answer_alike_and_never_fail_if_said_not_to(tmp_path):
+def test_generated_properties_never_fail_if_said_not_to(tmp_path):
     rng, unable = Random(1), 0
     states = [random_cluster(rng) for _ in range(60)]
     for number in range(150):
         body = rng.choice(SHAPES).format(random_test(rng), random_test(rng))
         holds = load(tmp_path / f"p{number}.py", f"def holds(state):\n    {body}\n").holds
-        probed, answers = ProbedPredicate(holds), [answer(holds, state) for state in states]
-        assert [answer(probed.function, state) for state in states] == answers, body
-        if "cannot_fail" in probed.findings([Server]):
+        if "cannot_fail" in findings(holds, cluster()):
+            answers = [answer(holds, state) for state in states]
             unable += 1
             assert all(one is True or one is None for one in answers), body
     assert unable > 20
 
 
-def test_a_notebook_cell_with_a_nested_helper_is_watched(monkeypatch):
+def test_a_notebook_cell_is_analyzed(monkeypatch):
     source = """
 def holds(state):
-    def leads(p):
-        return p.role == "LEADER"
-    return sum(leads(p) for p in state.processes) <= 1
+    return sum(p.role == "LEADER" for p in state.processes) <= 1
 """
     monkeypatch.setitem(linecache.cache, "cell", (0, None, source.splitlines(True), "cell"))
     exec(compile(source, "cell", "exec"), namespace := {})
-    assert coverage_of(namespace["holds"]).mismatches()
-
-
-def test_a_predicate_that_calls_locals_sees_only_its_own_variables():
-    def holds(state):
-        return sorted(locals()) == ["state"]
-
-    assert ProbedPredicate(holds).function(cluster()) is True
+    assert coverage_of(namespace["holds"]).problem
