@@ -537,7 +537,8 @@ def test_pre_vote_stage_fails_the_textbook_raft(folder):
 
 def test_election_invariant_gets_no_note(folder):
     save_files("docs/fuzzing.md", folder)
-    assert invariant_notes(sb.load("election.yaml")) == []
+    shown = read_yaml(block_with("docs/fuzzing.md", "election:one_winner").text.encode()).value
+    assert invariant_notes(sb.load(shown)) == []
 
 
 @pytest.mark.slow

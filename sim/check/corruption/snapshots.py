@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections import deque
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -9,7 +10,7 @@ from copy import copy
 from dataclasses import dataclass
 from enum import Enum
 from functools import lru_cache
-from types import FunctionType, MethodType, ModuleType, SimpleNamespace
+from types import FrameType, FunctionType, MethodType, ModuleType, SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.spec import spec_of
@@ -26,6 +27,8 @@ if TYPE_CHECKING:
 SCALARS = (int, float, str, bytes)
 _MAX_SNAPSHOTS = 128
 _MAX_DEPTH = 6  # of the objects that are copied from a program, which may refer to each other
+_HOST_MODULES = ("time", "posix", "io", "_io")
+_HOST_METHODS = ("datetime.now", "datetime.utcnow")
 
 
 @dataclass(slots=True)
@@ -92,7 +95,25 @@ class _ProgramView(SimpleNamespace):
         return getattr(self, name)
 
     def read(self, function: Callable[[Any], Any]) -> Any:
-        return None if self.app is None else function(self.app)
+        if self.app is None:
+            return None
+        sys.setprofile(_refuse_host_calls)
+        try:
+            return function(self.app)
+        finally:
+            sys.setprofile(None)
+
+
+class _HostNotCopied(BaseException):
+    """Raised if an invariant reads a program's clock or files, which a snapshot does not have."""
+
+
+def _refuse_host_calls(frame: FrameType, event: str, called: Any) -> None:
+    """Keep an invariant from answering by the real clock or disk, instead of the node's."""
+    if event != "c_call":
+        return
+    if called.__module__ in _HOST_MODULES or called.__qualname__ in _HOST_METHODS:
+        raise _HostNotCopied
 
 
 def state_attributes(value: object) -> list[str]:

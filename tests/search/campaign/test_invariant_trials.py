@@ -33,8 +33,10 @@ def test_no_bundled_predicate_gets_a_trial(monkeypatch):
 def no_suspicion_of_a_stranger(state):
     return all(("heartbeat", "n0") not in p.suspected for p in state.processes)
 
+
 def fails(state):
     return not state.processes
+
 
 def test_there_is_no_note_once_a_run_has_had_a_violation(monkeypatch):
     def scenario_with(predicate):
