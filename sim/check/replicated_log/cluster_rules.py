@@ -144,7 +144,8 @@ def _check_log_matching(s: Step) -> str | None:
             if before != other_before and before >= 0 and other_before >= 0:
                 s.cite_entry(index, other)
                 return (
-                    f"has term {before} before index {index}, where another log has {other_before}"
+                    f"shares entry {index} with another log, but not the one before it: its own "
+                    f"entry {index - 1} has term {before}, and the other's has term {other_before}"
                 )
         before = entry.term
     return None
@@ -166,9 +167,8 @@ def _check_leader_completeness(s: Step) -> str | None:
     entry = known.committed.get(index)
     if log.last_index < index:
         s.cite_entry(index, entry)
-        return (
-            f"leads term {s.now.term} with a log up to {log.last_index}, but {index} is committed"
-        )
+        extent = f"ends at entry {log.last_index}" if log.last_index else "is empty"
+        return f"leads term {s.now.term} without the committed entry {index}: its log {extent}"
     if entry is not None and index >= log.first and log[index].term != entry.term:
         s.cite_entry(index, entry)
         return f"leads term {s.now.term} with a different entry at the committed index {index}"
