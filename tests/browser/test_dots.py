@@ -211,7 +211,24 @@ def test_chart_keeps_the_curves_of_earlier_settings(browser):
         teacher.press("Remove a rule")
         teacher.page.get_by_role("menuitem").first.click()
         teacher.page.locator(".rules.removed").wait_for()
-        assert teacher.page.locator(".curves").count() == 0
+        assert "fanout" not in teacher.reads(".curves")
+
+
+def test_chart_counts_rounds_and_keeps_only_finished_curves(browser):
+    with playing(browser, "gossip") as teacher:
+        teacher.choose("n2", "Start a rumor")
+        assert teacher.reads(".curves") == "“A”: 10% so far"
+        teacher.slide("Nodes", 1)
+        assert teacher.reads(".curves") == "“A”: 5% so far"
+        teacher.slide("Time", 14000)
+        run = teacher.server.room.session.course.result(checked=False)
+        times = [us for us, _, seen, _ in run.observations if type(seen).__name__ == "Learned"]
+        finished = f"all in {round((max(times) - min(times)) / 2_000_000, 1):g} rounds"
+        assert teacher.reads(".curves") == f"“A”: {finished}"
+        assert "rounds of 2 s" in teacher.page.locator(".playground .chart").text_content()
+        teacher.slide("Mode", 1)
+        teacher.page.reload()  # as a change of tabs does
+        teacher.page.get_by_text(f"push, fanout 2, 20 nodes: {finished}").wait_for()
 
 
 def test_long_run_goes_back_to_its_rumor_instead_of_repeating_with_many_nodes(browser):

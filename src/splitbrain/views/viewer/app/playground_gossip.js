@@ -30,32 +30,81 @@ const curves = (from) => rumors().slice(-3).map(({ rumor, tone: color, t, count 
 
 // -- the S-curve --------------------------------------------------------------------------------
 
-let shown = null; // the latest rumor's curve, as far as it has been drawn
+let finished = null; // the latest curve that has reached every running node
 let kept = []; // such curves of earlier settings
 
 const settings = () => [setting('parameters.mode'), setting('parameters.fanout') && `fanout ${setting('parameters.fanout')}`, `${nodes().length.toLocaleString('en')} nodes`].filter(Boolean).join(', ');
 
+// A change of tabs loads the page again, and the server does not know the curves.
+const storageKey = () => `splitbrain curves ${sb.extra.live?.state.room}`;
+
+const keep = (curves) => {
+  kept = curves;
+  try {
+    if (sb.extra.live) sessionStorage.setItem(storageKey(), JSON.stringify(kept));
+  } catch {
+    // a page inside another one may keep nothing
+  }
+};
+
+sb.on('ready', () => {
+  try {
+    kept = JSON.parse(sessionStorage.getItem(storageKey())) ?? [];
+  } catch {
+    // as above
+  }
+});
+
 sb.on('load', () => {
-  if (sb.playground.scriptedRule()) [kept, shown] = [[], null]; // a rule's run has nothing to compare with
-  if (!shown || shown.settings === settings()) return;
-  const others = kept.filter((curve) => ![shown.settings, settings()].includes(curve.settings)).slice(1 - KEPT_LOOKS.length);
+  if (!finished && !kept.length) return;
+  if (sb.playground.scriptedRule()) { // a rule's run has nothing to compare with
+    finished = null;
+    keep([]);
+    return;
+  }
+  keep(kept.filter((curve) => curve.settings !== settings()));
+  if (!finished || finished.settings === settings()) return;
+  const others = kept.slice(1 - KEPT_LOOKS.length);
   const [color, dashes] = KEPT_LOOKS.find(([free]) => !others.some((curve) => curve.color === free));
-  [kept, shown] = [[...others, { ...shown, run: null, label: shown.settings, color, dashes }], null];
+  keep([...others, { ...finished, label: finished.settings, color, dashes }]);
+  finished = null;
 });
 
 /** Returns a rumor's curve so far. Its `times` count from the rumor's start. */
-const spread = ({ rumor, tone: color, t, count }) => ({
-  settings: settings(), label: kept.length ? settings() : `“${sb.short(rumor, 20)}”`, color,
-  times: t.slice(0, count).map((us) => us - t[0]), age: sb.now - t[0], total: sb.run.series.coverage.nodes,
-});
+const spread = ({ rumor, tone: color, t, nodes: reached, count }) => {
+  const [holders, total] = [new Set(reached.slice(0, count)), sb.run.series.coverage.nodes];
+  return {
+    settings: settings(), label: kept.length ? settings() : `“${sb.short(rumor, 20)}”`, color,
+    times: t.slice(0, count).map((us) => us - t[0]), age: sb.now - t[0], total,
+    isFinished: count === total || nodes().every((name) => holders.has(name) || !sb.life(name, sb.cursor).up),
+  };
+};
 
 const seconds = (us) => `${+(us / 1e6).toPrecision(3)} s`;
 
+/** Returns the length of a round in µs, or null if the scenario does not give it. */
+const roundUs = () => sb.readTime(String(setting('parameters.period'))) || null;
+
+/** Says how long a rumor took: in rounds if possible, as the papers do. */
+const span = (us) => {
+  if (!roundUs()) return seconds(us);
+  const rounds = +(us / roundUs()).toFixed(1);
+  return `${rounds} ${rounds === 1 ? 'round' : 'rounds'}`;
+};
+
+/** Returns the µs between two of the chart's six ticks, which are at whole rounds. */
+const tickUs = (longestUs) => {
+  const unit = roundUs() ?? 1;
+  const least = Math.max(1, longestUs / unit / 5);
+  const power = 10 ** Math.floor(Math.log10(least));
+  return [1, 2, 3, 4, 5, 6, 8, 10].find((digit) => digit * power >= least) * power * unit;
+};
+
 /** Draws the share of the nodes against a rumor's age, so that any two curves can be compared. The bands are the latest rumor's partitions. */
 const sCurves = (all) => {
-  const longest = Math.max(20 * sb.playground.beat(), ...all.map(({ times }) => 1.05 * times.at(-1)));
-  const power = 10 ** Math.floor(Math.log10(longest / 5));
-  const step = [1, 2, 3, 4, 5, 6, 8, 10].find((digit) => 5 * digit * power >= longest) * power;
+  // In a playground, the axis grows while a rumor is held up, because the teacher may yet heal the network.
+  const length = ({ times, age, isFinished }) => (isFinished || !sb.playground.preset() ? times.at(-1) : age);
+  const step = tickUs(Math.max(20 * sb.playground.beat(), ...all.map((curve) => 1.05 * length(curve))));
   const x = (us) => +(50 + 90 * Math.max(0, Math.min(5, us / step))).toFixed(1);
   const y = (share) => +(205 - 185 * share).toFixed(1);
   const start = rumors().at(-1)?.t[0] ?? sb.now;
@@ -69,18 +118,18 @@ const sCurves = (all) => {
     el('g', { class: 'bands' }, bands.map(([from, until]) => el('rect', { x: from, y: y(1), width: until - from, height: y(0) - y(1) }))),
     bands.slice(-1).map(([from]) => el('text', { class: 'band', x: Math.min(440, from), y: 14 }, 'partition')),
     [0, 0.5, 1].map((share) => [el('path', { class: 'grid', d: `M50,${y(share)}h450` }), el('text', { x: 46, y: y(share) + 5, 'text-anchor': 'end' }, `${100 * share}%`)]),
-    [0, 1, 2, 3, 4, 5].map((at) => el('text', { x: x(at * step), y: 224, 'text-anchor': 'middle' }, seconds(at * step))),
-    el('text', { x: 275, y: 244, 'text-anchor': 'middle' }, 'time since the rumor started'), all.map(line),
+    [0, 1, 2, 3, 4, 5].map((at) => el('text', { x: x(at * step), y: 224, 'text-anchor': 'middle' }, roundUs() ? String((at * step) / roundUs()) : seconds(at * step))),
+    el('text', { x: 275, y: 244, 'text-anchor': 'middle' }, `${roundUs() ? `rounds of ${seconds(roundUs())}` : 'time'} since the rumor started`), all.map(line),
   );
 };
 
-const curveKey = ({ label, color, dashes, times, total }) => el(
+const curveKey = ({ label, color, dashes, times, total, isFinished }) => el(
   'li', { style: { color: sb.color(color) } }, el('svg', { viewBox: '0 0 30 10', 'aria-hidden': 'true' }, el('path', { d: 'M0,5h30', 'stroke-dasharray': dashes })),
-  `${label}: ${times.length === total ? 'all' : `${Math.floor((1000 * times.length) / total) / 10}%`} in ${seconds(times.at(-1))}`,
+  `${label}: ${times.length === total ? 'all' : `${Math.floor((1000 * times.length) / total) / 10}%`} ${isFinished ? `in ${span(times.at(-1))}` : 'so far'}`,
 );
 
 const forget = () => {
-  kept = [];
+  keep([]);
   sb.draw();
 };
 
@@ -94,9 +143,8 @@ const pageLimit = () => {
 
 const state = () => {
   const current = rumors().slice(kept.length ? -1 : -3).map(spread);
-  const isRewound = shown?.run === sb.run && sb.now < shown.now;
-  if (current.length && !isRewound && !sb.playground.scriptedRule()) shown = { ...current.at(-1), run: sb.run, now: sb.now };
-  if (!sb.playground.isDots() && !kept.length) return chart({ maxSpan: 40e6, ticks: [0, Math.round(nodes().length / 2), nodes().length], curves });
+  if (current.at(-1)?.isFinished && !sb.playground.scriptedRule()) finished = { ...current.at(-1), age: Number.MAX_SAFE_INTEGER }; // a kept curve runs on to the chart's edge
+  if (!sb.playground.isDots() && !sb.playground.preset()) return chart({ maxSpan: 40e6, ticks: [0, Math.round(nodes().length / 2), nodes().length], curves });
   const [all, rewound] = [[...kept, ...current], sb.playground.rewindNotice()];
   return [sCurves(all), el('ul', { class: 'curves' }, all.map(curveKey), kept.length > 0 && el('li', {}, el('button', { type: 'button', onclick: forget }, 'Clear'))), rewound && el('p', { role: 'status' }, rewound), pageLimit()];
 };
