@@ -102,6 +102,7 @@ def explanation(browser: Any, folder: Path) -> Path:
 @contextmanager
 def live_server(scenario: str, changes: Sequence[str]) -> Iterator[str]:
     """Start a classroom server and yield its teacher URL."""
+    from splitbrain.classroom.live.lecture import Lecture
     from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
     from splitbrain.classroom.live.server import Server
     from splitbrain.classroom.live.session import Session
@@ -113,6 +114,8 @@ def live_server(scenario: str, changes: Sequence[str]) -> Iterator[str]:
     room = Room(Session(loaded), playground=played)
     server = Server(room)
     server.student_url = STUDENT_URL
+    if played:
+        server.lecture = Lecture(scenario, lambda name: room)  # shows the tabs, as `serve` does
     Thread(target=server.serve_forever, daemon=True).start()
     yield server.url(server.teacher)
     room.close()
