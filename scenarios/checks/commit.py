@@ -18,6 +18,7 @@ from splitbrain.protocols.values import Map
 from splitbrain.scenarios.checks.checker_inputs import crashed_nodes, is_bundled, stable_from
 from splitbrain.scenarios.checks.run_facts import facts_of
 from splitbrain.scenarios.checks.search_budget import search_budget
+from splitbrain.scenarios.checks.transaction_names import TransactionNames
 from splitbrain.scenarios.runs.one_shot import is_one_shot_client
 from splitbrain.sim.check.commit import (
     AC1,
@@ -34,6 +35,7 @@ from splitbrain.sim.check.commit import (
 from splitbrain.sim.check.commit_evidence import NO_COUNTED, ONE_DECIDER, find_inconclusive_reasons
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import Call, Model, analyse_history
+from splitbrain.sim.check.node_stops import collect_stops
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.history.from_simulation import history_from_records
 from splitbrain.sim.validation import unknown_name_error
@@ -69,6 +71,9 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     # A program emits no observations of its own, so `watch` reads the decisions from its state.
     is_watched = "decisions" in run.scenario.kinds.watched
     found = collect_transactions(run.stream, run.cluster.byzantine, needs_began=not is_watched)
+    names = TransactionNames(found, run.history, collect_stops(run.cluster.lifecycle))
+    for tx, name in names.by_id.items():
+        found[tx].name = name
     is_disturbed = any(record.disturbed for record in run.fault_records)
     failure_free = not is_disturbed and not run.cluster.network.drop_counts_by_reason()
     evidence = Evidence(*OBLIGATIONS)

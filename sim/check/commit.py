@@ -115,6 +115,7 @@ class Transaction:
     counted_in: list[int] = field(default_factory=list)  # trace events, before the first decision
     began_event: int = -1
     steps: list[TransactionStep] = field(default_factory=list)
+    name: str = ""  # what a verdict calls it, instead of its id
 
     def status_at(self, at_us: int) -> Status:
         """Return what the nodes had decided by some time.
@@ -291,7 +292,7 @@ def check_commit_properties(
 
 
 def _with_tx(why: str, one: Transaction) -> str:
-    return f"{why} (transaction {format_tx_id(one.tx)})"
+    return f"{why} (transaction {one.name or format_tx_id(one.tx)})"
 
 
 def _without_yes(one: Transaction) -> list[str]:

@@ -10,6 +10,7 @@ from tests.browser.test_playground import playing
 
 pytestmark = pytest.mark.slow
 
+FILL = "shape => getComputedStyle(shape).color"
 MARKED = "[...document.querySelectorAll('.node:has(.violator)')].map((node) => node.dataset.key)"
 
 
@@ -26,6 +27,12 @@ def test_violation_is_shown_from_its_moment_on_and_can_be_rewound_to(browser):
 
         teacher.slide("Time", 1400)
         assert "Violated: all commit or all abort" in teacher.reads(".violation[role=alert]")
+        assert "(transaction T1)" in teacher.reads(".violation[role=alert]")
+        assert page.locator(".guarantees").count() == 0
+        fills = [teacher.node(name).locator(".body").evaluate(FILL) for name in ("n1", "n4")]
+        cells = [page.locator(f".state [data-key={name}] .cell").first for name in ("n1", "n4")]
+        assert fills == [cell.evaluate("cell => getComputedStyle(cell).color") for cell in cells]
+        assert fills[0] != fills[1]
         assert page.evaluate(MARKED) == ["n1", "n4"]
         assert not accessibility_violations(page, ".checks")
         teacher.press(f"Rewind to {us / 1e6:.3f} s")

@@ -15,10 +15,11 @@ def test_each_crash_is_tried_with_and_without_recovery(splitbrain: Splitbrain) -
     done = splitbrain("crash-map", NAME, "--node", "n3")
     assert done.exit_code == 0
     about, header, *rows = done.stdout.splitlines()
-    assert about.startswith("transaction ") and header.split()[:2] == ["node", "crash"]
+    assert about.startswith("transaction T4,") and header.split()[:2] == ["node", "crash"]
     assert [row.split()[:2] for row in rows] == [["n3", "permanent"], ["n3", "recovers"]]
     found = json.loads(splitbrain("crash-map", NAME, "--node", "n3", "--json").stdout)
     assert found["schema"] == "splitbrain.crash-map/1"
+    assert (found["transaction"], found["transaction_name"]) == ("n1.1.4", "T4")
     assert rows[0].split()[2] == str(found["rows"][0]["fates"].count("committed"))
 
 

@@ -114,7 +114,7 @@ def command(
 def _lines(found: CrashMap) -> Iterator[str]:
     from splitbrain.search.crash_map import FATES
 
-    yield f"transaction {found.transaction}, {len(found.instants)} instants"
+    yield f"transaction {found.transaction_name}, {len(found.instants)} instants"
     if found.crashes > 1:
         yield "each first crash counts once, with the worst outcome of any second crash"
     rows = [

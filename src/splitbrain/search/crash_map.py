@@ -30,6 +30,7 @@ from hashlib import blake2b
 from typing import Any, Literal, NamedTuple
 
 from splitbrain.scenarios.checks.run_facts import facts_of
+from splitbrain.scenarios.checks.transaction_names import name_transactions
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
@@ -86,7 +87,8 @@ class CrashMap:
 
     ``instants[k]`` describes crash point k, and ``times_us[k]`` is its time. If each run has two
     crashes, ``examples`` describes one run in which the transaction blocks and one in which nodes
-    decide differently, if such runs exist.
+    decide differently, if such runs exist. ``transaction`` is the transaction's id, and
+    ``transaction_name`` is what the run's timeline calls it.
     """
 
     scenario: str
@@ -97,11 +99,14 @@ class CrashMap:
     rows: tuple[Row, ...]
     crashes: int = 1
     examples: tuple[tuple[Fate, str], ...] = ()
+    transaction_name: str = ""
 
     @property
     def digest(self) -> str:
         """A hex digest of the map's contents."""
-        text = json.dumps(self.to_json(), ensure_ascii=False)
+        contents = self.to_json()
+        del contents["transaction_name"]  # wording, which must not change a stored digest
+        text = json.dumps(contents, ensure_ascii=False)
         return blake2b(text.encode(), digest_size=16).hexdigest()
 
     def to_json(self) -> dict[str, Any]:
@@ -112,6 +117,7 @@ class CrashMap:
             "scenario": self.scenario,
             "seed": self.seed,
             "transaction": self.transaction,
+            "transaction_name": self.transaction_name,
             "instants": [
                 {"k": k, "at_us": at, "what": what}
                 for k, (at, what) in enumerate(zip(self.times_us, self.instants, strict=True))
@@ -242,6 +248,7 @@ def crash_map(
         tuple(rows),
         crashes,
         examples,
+        name_transactions(base).by_id[last.tx],
     )
 
 

@@ -22,8 +22,10 @@ from splitbrain.report.diagnosis.waits import Wait, explain_wait
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.scenarios.checks.checker_inputs import rumor_arrivals
 from splitbrain.scenarios.checks.leadership import ONE_LEADER
+from splitbrain.scenarios.checks.transaction_names import name_transactions
 from splitbrain.scenarios.runs.initial_states import initial_states
 from splitbrain.sim.check import commit, detector_timing, detectors, gossip
+from splitbrain.sim.check.commit import format_tx_id
 from splitbrain.sim.check.evidence import to_trace_form
 from splitbrain.sim.check.liveness import PROGRESS
 from splitbrain.sim.cluster.outbox import DiskWaits
@@ -51,6 +53,12 @@ def find_causes(run: RunResult, found: Violated, events: LazyEvents) -> tuple[Ca
 def explain_refusals(run: RunResult, events: LazyEvents, steps: list[int]) -> list[Cause]:
     """Explain the refusals among some steps, each as a full sentence."""
     found = find_refusals((events[n] for n in steps), events.lines, lambda: initial_states(run))
+    locked = {number: one for number, one in found.items() if one.holder}
+    if locked:
+        names = {format_tx_id(tx): name for tx, name in name_transactions(run).by_id.items()}
+        for number, one in locked.items():
+            holder = names.get(one.holder, one.holder)
+            found[number] = replace(one, text=f"{holder} holds the lock on {one.key}")
     return [
         replace(one, text=f"{one.node} {_REFUSES[one.kind].format(one.peer)} at {at}: {one.text}")
         for number, one in found.items()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
@@ -23,7 +23,9 @@ from splitbrain.report.explanation.operations import (
 from splitbrain.report.explanation.properties import describe_property, fields_read
 from splitbrain.report.explanation.stored_violations import StoredCheck, recover_violation
 from splitbrain.report.trace_index import LazyEvents
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.histories import operations_of
+from splitbrain.scenarios.checks.transaction_names import TransactionNames, name_transactions
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failure_kind
 from splitbrain.sim.check.evidence import format_trace_value, to_trace_form
 from splitbrain.sim.cluster.outbox import DiskWait, DiskWaits
@@ -98,9 +100,11 @@ def witness_of(run: RunResult, kind: str, found: Violated, events: LazyEvents) -
     failure = getattr(monitor, "failure", None)
     if failure is not None and failure.operation in shown.operations:
         found = replace(found, counterexample=narrow(shown, failure, history))
+    is_transactional = CheckName.parse(check).id in ("atomic-commit", "atomic-transactions")
+    names = name_transactions(run) if is_transactional else None
     is_slowed = any(isinstance(fault, Slow) and not fault.threads for fault in run.plan)
     witness = replace(
-        _describe(check, kind, found, history, events, monitor),
+        _describe(check, kind, found, history, events, monitor, names),
         queueing=tuple(name for name, one in run.cluster.nodes.items() if one.service or is_slowed),
         details=run.cluster.get_or_create_shared_state(UntracedDetails),
         disk_waits=run.cluster.get_or_create_shared_state(DiskWaits).by_step,
@@ -142,13 +146,14 @@ def _describe(
     history: Iterable[Operation],
     events: LazyEvents,
     monitor: Any = None,
+    names: TransactionNames | None = None,
 ) -> Witness:
     shown, rule = add_sources(found.counterexample, history), found.obligation
     operations = witness_operations(shown, events)
     happened, notes = shown.summary or found.happened, []
     wrong = next((one for one in operations if one.offending), None)
     if wrong is not None and not shown.summary:
-        call = f"{wrong.client}'s {wrong.request}"
+        call = f"{wrong.client}'s {_transaction_of(wrong, names) or wrong.request}"
         if wrong.note:
             returned = f" returned {wrong.result};" if wrong.outcome == "ok" else ""
             happened = f"{call}{returned} {wrong.note}"
@@ -157,6 +162,9 @@ def _describe(
     elif wrong is None and not is_repetition(more := shown.explanation, found.why):
         is_name = more.partition(" ")[0] in shown.nodes
         notes.append(more if is_name else f"{more[0].upper()}{more[1:]}")
+    keys = _distinct(shown.keys or map(to_trace_form, shared_keys(shown.operations)))
+    if names is not None:
+        notes += _notes_on_ids(keys, names)
     return Witness(
         check=check,
         kind=kind,
@@ -166,11 +174,28 @@ def _describe(
         nodes=shown.nodes,
         events=_distinct(shown.event_ids[::-1])[::-1],
         operations=operations,
-        keys=_distinct(shown.keys or map(to_trace_form, shared_keys(shown.operations))),
+        keys=keys,
         values=_distinct(value for value in shown.values if value is not None),
         liveness=rule is not None and rule.liveness,
         notes=tuple(notes),
     )
+
+
+def _transaction_of(operation: WitnessOperation, names: TransactionNames | None) -> str:
+    """Name the transaction that an operation began, or return "" if it began none."""
+    if names is None:
+        return ""
+    begun = (tx for tx, call in names.invocations.items() if call.id == operation.id)
+    return next((f"transaction {names.by_id[tx]}" for tx in begun), "")
+
+
+def _notes_on_ids(keys: Sequence[Any], names: TransactionNames) -> list[str]:
+    """Link the names of the transactions among ``keys`` to the ids that their steps show."""
+    return [
+        f"In messages and state, {name} has the id {format_trace_value(tx)}"
+        for tx, name in names.by_id.items()
+        if name != str(tx) and to_trace_form(tx) in keys
+    ]
 
 
 def _quoted_values(message: str, cluster: Cluster) -> tuple[Any, ...]:

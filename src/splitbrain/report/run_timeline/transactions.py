@@ -24,15 +24,15 @@ from splitbrain.report.run_timeline.facts import (
     nodes_of,
     with_verb,
 )
-from splitbrain.report.run_timeline.faults import find_stops, stop_at
+from splitbrain.report.run_timeline.faults import find_stops
 from splitbrain.report.run_timeline.model import MAX_LINES
 from splitbrain.report.run_timeline.operations import format_call
+from splitbrain.scenarios.checks.transaction_names import TransactionNames
 from splitbrain.sim.check.commit import (
     Doubt,
     Transaction,
     format_tx_id,
 )
-from splitbrain.sim.cluster import OperationRecord
 
 if TYPE_CHECKING:
     from splitbrain.report.diagnosis.model import Cause
@@ -47,63 +47,18 @@ class Transactions:
 
     Attributes:
         found: The transactions by id, in the order in which they began.
-        names: Each transaction's name: its id if that is a string or an integer, and otherwise T1,
-            T2, … in the order of invocation. An invocation that never began also uses up a number.
+        names: Each transaction's name as the subject of a sentence; see `TransactionNames`.
     """
 
     def __init__(self, record: RunRecord) -> None:
         self._record = record
-        self._stops = group_by(
-            (stop for stop in find_stops(record) if stop.kind != "pause"), lambda stop: stop.node
-        )
         self.found = record.facts.transactions
-        invocations = self._match_invocations()
-        calls = {type(one.call) for one in invocations.values()}
-        others = [one.id for one in record.history if type(one.call) not in calls]
-        self.names: dict[Any, str] = {}
-        for place, tx in enumerate(self.found):
-            if len(invocations) == len(self.found):
-                place = invocations[tx].id - bisect_left(others, invocations[tx].id)
-            name = str(tx) if type(tx) in (str, int) and tx != "" else f"T{place + 1}"
-            self.names[tx] = f"transaction {name}" if name.isdecimal() else name
+        self._named = TransactionNames(self.found, record.history, record.facts.stops)
+        self.names = {
+            tx: f"transaction {name}" if name.isdecimal() else name
+            for tx, name in self._named.by_id.items()
+        }
         self._names_by_id = {format_tx_id(tx): name for tx, name in self.names.items()}
-        is_numbered = len(invocations) == len(self.found) and not any(
-            type(tx) in (str, int) for tx in self.found
-        )
-        begun = {one.id for one in invocations.values()}
-        self._refused = [
-            (one, f"T{one.id - bisect_left(others, one.id) + 1}" if is_numbered else "")
-            for one in record.history
-            if type(one.call) in calls and one.id not in begun and self._was_refused(one)
-        ]
-
-    def _match_invocations(self) -> dict[Any, OperationRecord]:
-        """Find the operation that began each transaction, if it was invoked at the coordinator."""
-        matched = {}
-        accepted = (one for one in self._record.history if not self._was_refused(one))
-        waiting = group_by(accepted, lambda one: one.node) if self.found else {}
-        for tx, one in self.found.items():
-            queue = waiting.get(one.coordinator, [])
-            place = bisect_left(queue, one.began_us, key=lambda call: call.invoked_us)
-            if place == len(queue) or queue[place].invoked_us > one.began_us:
-                # No call came at that instant. A paused node begins its calls late, in order.
-                waited = (n for n in range(place) if self._waited(queue[n], one.began_us))
-                place = next(waited, -1)
-            if place >= 0:
-                matched[tx] = queue.pop(place)
-        return matched
-
-    def _was_refused(self, call: OperationRecord) -> bool:
-        is_immediate = call.completed_us == call.invoked_us
-        return is_immediate and bool(stop_at(self._stops.get(call.node, ()), call.invoked_us))
-
-    def _waited(self, call: OperationRecord, until_us: int) -> bool:
-        is_pending = call.completed_us is None or call.completed_us >= until_us
-        return is_pending and not self._crashed(call.node, call.invoked_us, until_us)
-
-    def _crashed(self, node: str, from_us: int, to_us: int) -> bool:
-        stops = self._stops.get(node, ())
-        return any(from_us <= one.at_us < to_us and one.until_us != from_us for one in stops)
 
     def facts(self, until_us: int, is_detailed: bool) -> Iterator[Fact]:
         """Yield all facts about transactions.
@@ -112,7 +67,7 @@ class Transactions:
             until_us: The end of the timeline: the first violation, or else the end of the run.
             is_detailed: Whether to include routine facts, such as a short period in doubt.
         """
-        for call, name in self._refused:
+        for call, name in self._named.refused:
             text = f"{name or format_call(call.call)[1]} does not begin: {call.node} is down"
             fact = Fact(
                 call.invoked_us, "transaction", _describe_outcomes, (call.node,), text, call.id
@@ -293,7 +248,8 @@ class Transactions:
         at, node, _, event = one.decided[0]
         step = steps.get(event, {})
         src = step.get("src")
-        if one.coordinator in (node, src) and self._crashed(one.coordinator, one.began_us, at):
+        is_involved = one.coordinator in (node, src)
+        if is_involved and self._named.has_crashed(one.coordinator, one.began_us, at):
             return f"{one.coordinator} crashed before it decided"
         if silent:
             # Only a timer that was set at the beginning is the vote timeout; others may poll.

@@ -73,9 +73,10 @@ def crash_map_figure(found: CrashMap) -> Figure:
     ]
     legend_above(axes, ncols=5, handles=handles)
     note = f"scenario {found.scenario} · seed {found.seed} · map {found.digest}"
-    title = f"Outcome of transaction {found.transaction} by crash point"
+    name = found.transaction_name or found.transaction
+    title = f"Outcome of transaction {name} by crash point"
     if found.crashes > 1:
-        title = f"Worst outcome of transaction {found.transaction} by the first of two crashes"
+        title = f"Worst outcome of transaction {name} by the first of two crashes"
         note = f"blank: not tried · {note}"
     add_title_and_note(figure, note, title)
     return figure

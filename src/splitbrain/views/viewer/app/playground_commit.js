@@ -83,6 +83,12 @@ const node = (name) => {
   return { lines: [role(name), color && outcome], tone: color, badge, badgeTone: 'ink' };
 };
 
+/** A decision says yes or no, although it is no reply. */
+const message = (value) => {
+  const name = txName(value?.tx);
+  return { answers: true, fields: name && { tx: name } };
+};
+
 const transact = (at, refusing) => {
   const add = Object.fromEntries(shards().map((shard, place) => [`${shard}/${'xyz'[place % 3]}`, shard === refusing ? OVERDRAFT : 1]));
   return { invoke: 'Transact', node: at, with: { add } };
@@ -123,7 +129,7 @@ sb.views.commit = () => (transactions().length || isQuietRunOf('atomic-commit') 
   role,
   node,
   actions,
-  message: () => ({ answers: true }), // a decision is no reply
+  message,
   refusal,
   state,
 } : undefined);

@@ -181,7 +181,7 @@ const packet = (message, { at, r, hasText }, box, text) => {
   const { name, tone, hollow, answer } = look;
   const degrees = (180 * Math.atan2(heading[1], heading[0])) / Math.PI;
   const title = `${name} from ${from} to ${to}`;
-  const menu = { title: look.why ? `${title}: ${look.why}` : title, fields: Object.entries(unwrap(value) ?? {}).filter(([field]) => field !== '$'), actions: [drop && ['Drop', drop]] };
+  const menu = { title: look.why ? `${title}: ${look.why}` : title, fields: Object.entries({ ...unwrap(value), ...look.fields }).filter(([field]) => field !== '$'), actions: [drop && ['Drop', drop]] };
   return el(
     'g', {
       class: `packet ${hollow ? 'hollow' : ''} ${look.isRoutine ? 'routine' : ''} ${answer ?? ''}`, transform: `translate(${at})`, style: { color: sb.color(tone) },
