@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import re
 import shutil
 import sys
@@ -137,10 +138,16 @@ def test_the_wheel_holds_every_source_and_data_file(members: list[str]) -> None:
     assert inside - set(members) == set()
 
 
+@slow
+def test_the_wheel_has_the_pages_of_the_manual_and_nothing_else_of_it(members: list[str]) -> None:
+    pages = {f"splitbrain/docs/{page.name}" for page in (ROOT / "docs").glob("*.md")}
+    assert {name for name in members if name.startswith("splitbrain/docs/")} == pages
+
+
 def fresh_checkout(folder: Path) -> Path:
     """Copy what a build reads, without the generated files."""
     copy, ignore = folder / "checkout", shutil.ignore_patterns("_old_names", "__pycache__")
-    for name in ("src", *PACKAGES):
+    for name in ("src", "docs", *PACKAGES):
         shutil.copytree(ROOT / name, copy / name, symlinks=True, ignore=ignore)
     for name in ("pyproject.toml", "hatch_build.py", "README.md", "LICENSE", ".gitignore"):
         shutil.copy(ROOT / name, copy)
@@ -216,6 +223,34 @@ def test_the_help_of_every_command_works(clean: Path, tmp_path: Path) -> None:
     for command in commands:
         said = must(clean / "splitbrain", *command, "--help", cwd=tmp_path)
         assert said.startswith(" ".join(["Usage: splitbrain", *command]))
+
+
+def messages_that_name_a_page() -> list[str]:
+    """Return the source's strings with a page, apart from docstrings."""
+    found = []
+    for path in (one for name in ("src", *PACKAGES) for one in (ROOT / name).rglob("*.py")):
+        text = path.read_text(encoding="utf-8")
+        nodes = list(ast.walk(ast.parse(text))) if "docs/" in text else []
+        docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}
+        constants = [node for node in nodes if isinstance(node, ast.Constant)]
+        found += [str(node.value) for node in constants if node not in docstrings]
+    with_page = [text for text in found if re.search(r"docs/[\w-]+\.md", text)]
+    # A constant that is only a page is inserted into several messages.
+    return [f"({text})" if text.startswith("docs/") else text for text in with_page]
+
+
+@slow
+def test_every_page_that_a_message_names_can_be_opened(clean: Path, tmp_path: Path) -> None:
+    messages = messages_that_name_a_page()
+    program = "import sys; from splitbrain.cli.common import print_report as p; p(sys.argv[1:])"
+    shown = must(clean / "python", "-c", program, *messages, cwd=tmp_path)
+    shown += must(clean / "splitbrain", "plugins", cwd=tmp_path)
+    shown += must(clean / "splitbrain", "--help", cwd=tmp_path)
+    pages = [Path(name) for name in re.findall(r"[^\s(]*docs/[\w-]+\.md", shown)]
+    assert len(pages) >= len(messages) + 2 > 2
+    for page in pages:
+        assert page.is_relative_to(clean.parent)
+        assert page.read_text(encoding="utf-8").startswith("# ")
 
 
 NEEDING_AN_EXTRA = [

@@ -172,7 +172,7 @@ def atomic_commit_property(
         result = check_commit_history(entries)
         return isinstance(result, Violated) or (isinstance(result, Unknown) and not result.vacuous)
 
-    missing = "no transaction was decided with the observations that docs/contracts.md requires"
+    missing = "no transaction was decided with the required observations (docs/contracts.md)"
     gaps = None if bundled else partial(_required_observation_statuses, failure_free=failure_free)
     memory = HistoryVariable(read_observations, order_matters, has_enough_evidence, missing, gaps)
     return _history_property(

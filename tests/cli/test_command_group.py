@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from pathlib import Path
 
 import click
 import pytest
@@ -22,9 +23,15 @@ def test_version_prints_the_package_version(splitbrain: Splitbrain) -> None:
 def test_the_help_fits_one_screen_and_names_every_command(splitbrain: Splitbrain) -> None:
     text = splitbrain("--help").stdout
     assert len(text.splitlines()) <= 24
-    assert max(map(len, text.splitlines())) <= 80
+    assert max(map(len, text.splitlines()[:-1])) <= 80  # the last line has a path
     usual_names = {*group.COMMANDS, "fuzz"} - {"campaign"}
     assert usual_names <= set(re.findall(r"[a-z-]+", text))
+
+
+@pytest.mark.parametrize("options", [(), ("--all",)])
+def test_the_help_ends_with_the_index_of_the_manual(splitbrain: Splitbrain, options) -> None:
+    last_line = splitbrain("--help", *options).stdout.splitlines()[-1]
+    assert last_line == f"Manual: {Path(__file__).parents[2] / 'docs' / 'index.md'}"
 
 
 def test_the_full_help_lists_every_command_in_one_line(splitbrain: Splitbrain) -> None:

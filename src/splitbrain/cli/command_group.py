@@ -19,6 +19,7 @@ import click
 from splitbrain._runtime import limits
 from splitbrain._runtime.fast_exit import skip_final_collection
 from splitbrain._runtime.gc_tuning import rare_gc
+from splitbrain._runtime.manual import manual_folder
 from splitbrain._version import __version__
 from splitbrain.cli.error_handling import exit_code_of
 from splitbrain.cli.help_levels import read_help_request, wants_full_help
@@ -150,7 +151,11 @@ class SplitbrainGroup(click.Group):
     def format_help(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         if wants_full_help(ctx):
             super().format_help(ctx, formatter)
-            return
+        else:
+            self._format_short_help(ctx, formatter)
+        formatter.write(f"Manual: {manual_folder() / 'index.md'}\n")
+
+    def _format_short_help(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         self.format_usage(ctx, formatter)
         formatter.write_text(self.help or "")
         with formatter.section("Commands"):

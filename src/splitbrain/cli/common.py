@@ -14,6 +14,7 @@ from typing import IO, TYPE_CHECKING, Any, TypeVar
 
 import click
 
+from splitbrain._runtime.manual import with_manual_paths
 from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain.cli.early_restart import pin_for_argument
@@ -251,7 +252,12 @@ def print_result(as_json: bool, data: Any, lines: Iterable[str]) -> None:
     if as_json:
         print_json(data)
     else:
-        print_text("\n".join(lines))
+        print_report(lines)
+
+
+def print_report(lines: Iterable[str]) -> None:
+    """Print text for a reader on stdout, with the path of each page of the manual that it names."""
+    print_text(with_manual_paths("\n".join(lines)))
 
 
 def stream_json(data: Mapping[str, Any], key: str, rows: Iterable[Any]) -> None:

@@ -19,8 +19,8 @@ from splitbrain.cli.common import (
     note,
     override_options,
     print_json,
+    print_report,
     print_result,
-    print_text,
     quiet_option,
     scenario_argument,
     trust_option,
@@ -268,7 +268,7 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         folder = settings.out or new_run_folder(run, overridden=settings.overridden)
         try:
             if not settings.as_json:
-                print_text("\n".join(report(run, folder) if verbose else brief_report(run)))
+                print_report(report(run, folder) if verbose else brief_report(run))
         finally:  # store the run even if stdout is closed
             if default_plots:
                 plotting = plot_in_background(run, remarks=not settings.quiet, painter=painter)
@@ -311,7 +311,7 @@ def _print_footer(lines: Iterable[str]) -> None:
     A broken pipe is ignored, because a reader such as ``grep -q`` may already have exited.
     """
     try:
-        print_text("\n".join(lines))
+        print_report(lines)
     except BrokenPipeError:
         close_quietly()
 

@@ -80,7 +80,9 @@ def caveats(run: RunResult, result: Mapping[str, Any]) -> Iterator[str]:
 def _warnings(run: RunResult) -> Iterator[str]:
     """Yield the warnings that belong beside the verdict, because they limit what was tested."""
     for text in (*run.override_guesses, *run.setup_warnings):
-        yield from textwrap.wrap(f"warning: {text}", 98, subsequent_indent="  ")
+        yield from textwrap.wrap(
+            f"warning: {text}", 98, subsequent_indent="  ", break_on_hyphens=False
+        )
 
 
 def _rerun(run: RunResult, result: Mapping[str, Any]) -> Iterator[str]:

@@ -11,6 +11,8 @@ from typing import IO, Any
 
 import click
 
+from splitbrain._runtime.manual import with_manual_paths
+
 _CONTROL_RANGES = (
     "\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff\ufff9-\ufffb"
     "\ud800-\udfff"  # lone surrogates, which UTF-8 cannot encode
@@ -45,7 +47,12 @@ def styled(text: str, *codes: int) -> str:
 
 
 def echo(text: str, *, err: bool = False, file: IO[Any] | None = None, nl: bool = True) -> None:
-    """Print ``text``, escaping all control sequences except the colours added by `styled`."""
+    """Print ``text``, escaping all control sequences except the colours added by `styled`.
+
+    Stderr never carries data, so there a page of the manual is named by its path.
+    """
+    if err:
+        text = with_manual_paths(text)
     click.echo(safe(text), file=file, err=err, nl=nl)
 
 

@@ -16,6 +16,7 @@ from splitbrain._api.loading import load_with
 from splitbrain._api.model_checking import with_invariants
 from splitbrain._runtime import shell
 from splitbrain._runtime.example_tally import record_not_tried
+from splitbrain._runtime.manual import with_manual_paths
 from splitbrain.report.sanitize import printable
 from splitbrain.scenarios.auto.generator import lacks_permanent_crash
 from splitbrain.scenarios.checks.client_queues import warn_of_client_queues
@@ -133,7 +134,7 @@ class ScenarioRunner:
                 lines[0] = f"seed {run.seed}: {explained_violation(run)}\n\nverdict: {lines[0]}"
                 lines += _root_cause_lines(run) if self.decides else ()
             lines += [*_rerun_lines(run), self._store(run)]
-        pytest.fail(printable("\n".join(lines)), pytrace=False)
+        pytest.fail(printable(with_manual_paths("\n".join(lines))), pytrace=False)
 
     def _store(self, run: RunResult) -> str:
         name = self.item.nodeid
@@ -220,4 +221,5 @@ def assert_holds(item: pytest.Item, search: Exploration) -> Exploration:
         f"counterexample: {name}\n{search.paths[name]}" for name in broken if name in search.paths
     ]
     headline = f"{search.verdict.verdict}: {search.verdict.why}"
-    pytest.fail(printable("\n\n".join([headline, *paths])), pytrace=False)
+    text = with_manual_paths("\n\n".join([headline, *paths]))
+    pytest.fail(printable(text), pytrace=False)

@@ -31,6 +31,7 @@ import pytest
 from splitbrain._compat import finder
 from splitbrain._compat.keywords import translate_keywords
 from splitbrain._runtime.example_tally import OPEN, Tally, current_tally
+from splitbrain._runtime.manual import with_manual_paths
 from splitbrain.testing.session import SESSIONS, Session
 from splitbrain.testing.vacuous_seeds import REMARK, VacuousSeeds
 
@@ -334,7 +335,7 @@ def pytest_runtest_call(item: pytest.Item) -> None:
     if problem and ambiguous:
         item.warn(UserWarning(problem))
     elif problem:
-        pytest.fail(problem, pytrace=False)
+        pytest.fail(with_manual_paths(problem), pytrace=False)
 
 
 def pytest_terminal_summary(terminalreporter: Any) -> None:
@@ -353,7 +354,7 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
         if name == REMARK
     )
     for line in dict.fromkeys(lines):
-        terminalreporter.write_line(line)
+        terminalreporter.write_line(with_manual_paths(line))
 
 
 def _reads_the_seed(item: pytest.Item) -> bool:
