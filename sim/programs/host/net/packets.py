@@ -6,6 +6,7 @@ import re
 from typing import Any
 
 from splitbrain.protocols.api import message
+from splitbrain.sim.programs.json_messages import find_type_field
 
 _HTTP = re.compile(rb"(?:[A-Z]{3,9} [!-~]+ HTTP/1\.[01]|HTTP/1\.[01] \d{3}[ -~]*)(?=\r\n)")
 _TEXT = bytes(range(32, 127)) + b"\t\r\n"
@@ -72,13 +73,26 @@ def printable_part(packet: Tcp | Udp) -> str | None:
 
     Return None if the trace already describes the packet in another way.
     """
-    data = packet.body[6 if isinstance(packet, Tcp) else 2]  # the payload
+    data = _payload_of(packet)
     size = _SIZE_ONLY.match(packet.text)
     if size is None or data.startswith(size[0].encode()):  # a text may begin with such words
         return None
     if _TLS_RECORD.match(data):
         return ""
     return b" ".join(_PRINTABLE.findall(data, 0, _SCANNED_BYTES)).decode().strip()[:_PREVIEW]
+
+
+def omitted_type_field(packet: Tcp | Udp) -> str | None:
+    """Return the field that tells a JSON message's type, if the trace has cut it off."""
+    if not packet.text.endswith("…"):
+        return None
+    field = find_type_field(_payload_of(packet).decode(errors="replace"))
+    return field if field not in packet.text else None
+
+
+def _payload_of(packet: Tcp | Udp) -> bytes:
+    data: bytes = packet.body[6 if isinstance(packet, Tcp) else 2]
+    return data
 
 
 def _text_prefix_or_size(data: bytes) -> str:

@@ -11,6 +11,7 @@ from typing import Any, Literal, NamedTuple, get_args
 from splitbrain._runtime.text import truncate
 from splitbrain.report.explanation.facts import PACKET, Fact, facts_in, own_type, payload, type_name
 from splitbrain.report.sanitize import one_line
+from splitbrain.sim.programs.json_messages import find_type_field, with_leading_field
 from splitbrain.sim.programs.output import strip_ansi_colours
 from splitbrain.sim.trace.format_events import format_value
 
@@ -58,7 +59,7 @@ def format_payload(value: Any, width: int, subject: Subject, detail: Detail = "f
     """Format a value in about ``width`` characters, keeping what concerns ``subject``."""
     value, fit = payload(value) or value, partial(_fit, subject=subject, detail=detail)
     if type_name(value) == PACKET:
-        return _quote(fit(value["text"], width))
+        return _quote(_fit_typed_message(value["text"], width) or fit(value["text"], width))
     match own_type(value), value:
         case "Request", {"session": session, "sequence": number, "command": command}:
             numbered = number if session == 1 else f"{session}.{number}"
@@ -77,6 +78,16 @@ def format_payload(value: Any, width: int, subject: Subject, detail: Detail = "f
         case name, _ if name in FILE_OPERATIONS:
             return one_line(FILE_OPERATIONS[name].format_map(value))
     return "absent" if value is ABSENT else truncate(fit(value, width), 3 * width)
+
+
+def _fit_typed_message(text: str, width: int) -> str:
+    """Shorten a JSON message, but keep its type. Return "" if it fits, or has no type."""
+    field = find_type_field(text) if len(text) > width else ""
+    if not field:
+        return ""
+    reordered = one_line(with_leading_field(text, field))
+    through_field = reordered.find(field) + len(field)
+    return truncate(reordered, max(width, through_field + len(", …")))
 
 
 def _without_time(line: str) -> str:
