@@ -13,6 +13,7 @@ from typing import Any
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain.protocols.contract import kind_of
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
 from splitbrain.scenarios.checks.metrics import further_seeds, measure
 from splitbrain.scenarios.checks.registry import attach, evaluate_checks
 from splitbrain.scenarios.checks.sometimes_assertions import (
@@ -374,6 +375,7 @@ def run_scenario(
         relapsed = probes[1].conclude_on_copy(execute)
         if relapsed.verdict.verdict == "violated" or (probes[1].is_cut_short and result.passed):
             result = relapsed
+    withdraw_if_log_was_dropped(result)  # the extension may have failed
     if raises and result.error is not None:
         raise result.error
     return result
@@ -476,10 +478,11 @@ def _complete(
             result = run.result()
             result.checks = evaluate_checks(result)
             return result
-        if raises or isinstance(error, CannotRun):
+        if (raises and not details.dropped_log_read) or isinstance(error, CannotRun):
             raise
         result = run.result(error)
         result.checks = [error_as_violation(error, result.end_us)]
+        withdraw_if_log_was_dropped(result)
         return result
     wall_s = time.perf_counter() - began
     result = run.result()
@@ -489,6 +492,7 @@ def _complete(
     report_untested_python(result)
     run.cluster.warnings += timing_warnings(result)
     result.checks = evaluate_checks(result)
+    withdraw_if_log_was_dropped(result)
     result.situations = coverage_results(result)
     result.metrics = measure(result, _additional_runs(template, further, progress, work_us))
     result.wall_s = wall_s

@@ -32,7 +32,12 @@ from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.runner import begin, note_app_readers
 from splitbrain.scenarios.runs.code_digest import program_references
 from splitbrain.sim.programs.command.keys import CommandKeys, is_in_process_by_default
-from splitbrain.sim.programs.lifecycle import CannotRun, why_no_tracer
+from splitbrain.sim.programs.lifecycle import (
+    POLLING_STDIN,
+    WATCH_NEEDS_PROCESS,
+    CannotRun,
+    why_no_tracer,
+)
 
 T = TypeVar("T")
 _TRIAL_S = 600.0
@@ -41,7 +46,7 @@ _choices: dict[tuple[str, ...], dict[str, str]] = {}
 
 
 class _Refusal(NamedTuple):
-    """What a node's command needs that only the tracer has."""
+    """What a node's command needs the tracer for. ``message`` does not advise tracing."""
 
     node: str
     what: str
@@ -70,25 +75,37 @@ def _choose(scenario: Scenario, first: _Refusal | None, limit_s: float = 0) -> d
         first = None
         if (path := _runtime_path(scenario, refusal.node)) in chosen:  # a fault overrides it
             break
-        if refusal.is_app_read:
-            raise _untraceable(
-                refusal,
-                "the checks read its `app`, which a traced command lacks. Check what its clients "
-                "have recorded, or take its `role` from its log with `roles`",
-            )
+        why = _why_state_is_needed(scenario, refusal)
+        if why and refusal.what != POLLING_STDIN:
+            raise _untraceable(refusal, why)
+        runtime = "python" if why else "ptrace"
         try:
-            scenario = scenario_of(scenario, {path: "ptrace"})
+            scenario = scenario_of(scenario, {path: runtime})
         except ScenarioError as error:  # for example, only the form in process is trusted
             problem = error.problems[0]
             why = f"with `runtime: ptrace` it needs {problem.allowed}; {problem.hint}"
             raise _untraceable(refusal, why) from None
-        chosen[path] = "ptrace"
-        reasons.append(f"in {refusal.node}, {refusal.what}")
+        chosen[path] = runtime
+        if runtime == "ptrace":
+            reasons.append(f"in {refusal.node}, {refusal.what}")
     if chosen:
         _choices[_identity(written)] = chosen
+    if reasons:
         why = f"not simulated in process: {'; '.join(reasons)}"
         print(f"runtime: auto chose {format_settings(chosen)} ({why})", file=sys.stderr)
     return chosen
+
+
+def _why_state_is_needed(scenario: Scenario, refusal: _Refusal) -> str:
+    """Say why the checks need the variables of a refused node, or return ""."""
+    if _processes(scenario)[refusal.node]._watched:
+        return WATCH_NEEDS_PROCESS
+    if refusal.is_app_read:
+        return (
+            "the checks read its `app`, which a traced command lacks. Check what its clients "
+            "have recorded, or take its `role` from its log with `roles`"
+        )
+    return ""
 
 
 def _earlier_choice(scenario: Scenario) -> dict[str, str]:
@@ -123,7 +140,10 @@ def run_with_chosen_runtimes(scenario: Scenario, seed: int, run: Callable[[Scena
 
 def _refusal_of(error: CannotRun) -> _Refusal | None:
     what = getattr(error.__cause__, "traceable_feature", "")
-    return _Refusal(error.node, what, str(error), error.place, error.is_app_read) if what else None
+    if not what:
+        return None
+    message = str(error).replace(getattr(error.__cause__, "tracing_advice", ""), "")
+    return _Refusal(error.node, what, message, error.place, error.is_app_read)
 
 
 def _untraceable(refusal: _Refusal, why: str) -> CannotRun:

@@ -39,6 +39,7 @@ from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.faults.inject import Usage
 from splitbrain.sim.faults.plan import Plan, describe, serialize_plan
 from splitbrain.sim.faults.records import FaultRecord, fault_records, idle_faults
+from splitbrain.sim.programs.lifecycle import DROPPED_LOG
 from splitbrain.sim.programs.output import UntracedDetails
 from splitbrain.sim.trace.read import Trace
 
@@ -322,7 +323,10 @@ class RunResult:
         deaths = [*details.dead_threads.describe(), *details.failed_clients.describe()]
         unchecked = unchecked_log_notes(self.scenario) if self.passed else ()
         repeated = details.describe_repeated_clients()
-        return [*deaths, *repeated, *properties.notes(), *self.recovery_notes, *unchecked]
+        notes = [*deaths, *repeated, *properties.notes(), *self.recovery_notes, *unchecked]
+        if details.dropped_log_read and DROPPED_LOG not in self.cluster.inconclusive:
+            notes.append(details.dropped_log_read)
+        return notes
 
     def to_json(self) -> dict[str, Any]:
         """Return the result as a JSON-serializable dict with schema ``splitbrain.run/1``."""

@@ -27,6 +27,8 @@ NOT_REPLAYABLE = "not_replayable"
 
 ADMIN_FAILED = "admin-failed"
 """The rule that a run leaves undecided if a command of ``bootstrap`` or ``run_at`` fails."""
+DROPPED_LOG = "dropped-log"
+"""The rule that a failed run leaves undecided if it has read a log whose records were dropped."""
 
 
 class CannotRun(RunError):
@@ -50,10 +52,18 @@ class RestartRun(CannotRun):
     prepare: Callable[[Cluster], None]
 
 
+POLLING_STDIN = "polling stdin with neither `watch` nor `runtime: python`"
+"""A feature that ``runtime: auto`` prefers to trace, although it also works in process."""
+TRACING_ADVICE = ". On Linux, the program can also run as a command with `runtime: ptrace`"
+WATCH_NEEDS_PROCESS = (
+    "`watch` cannot read a traced command. To run the program unchanged on Linux, remove `watch` "
+    "and its checks, and check what clients see (docs/test-your-raft.md#what-watch-cannot-run)"
+)
+
+
 def describe_refusal(what: str, instead: str, *, is_traceable: bool = True) -> str:
     """Say that the host does not simulate something, and whether tracing the program would."""
-    tracing = ". On Linux, the program can also run as a command with `runtime: ptrace`"
-    return f"{what} is not simulated; {instead}{tracing if is_traceable else ''}"
+    return f"{what} is not simulated; {instead}{TRACING_ADVICE if is_traceable else ''}"
 
 
 def why_no_tracer() -> str:

@@ -118,8 +118,9 @@ class UntracedDetails:
     They are kept out of the trace, because a stored run replays only if its trace stays the same.
 
     Attributes:
-        payloads: The printable part of each binary packet, if the run has a trace. The key
-            identifies the packet there: (time sent, sender, receiver, sequence number, text).
+        payloads: The printable part of each binary packet, and the type field of each JSON message
+            that the trace cuts off before it, if the run has a trace. The key identifies the packet
+            there: (time sent, sender, receiver, sequence number, text).
         reads: ``reads[node][path]`` is when the node last read that file. Only reads after a crash
             that lost some of the node's writes are recorded. A traced command's reads are not
             timed, so they get the time at which the reading incarnation booted.
@@ -130,6 +131,8 @@ class UntracedDetails:
         dead_threads: The threads that died of anything but a network error.
         failed_clients: The one-shot clients that died of a network error.
         repeated_clients: The times at which each one-shot client began again after a fault.
+        dropped_log_read: Describes the first read of a file that lacks the records which a program
+            logged to it, or is "". A failure of such a run may be the simulator's doing.
     """
 
     def __init__(self, _cluster: object = None) -> None:
@@ -140,6 +143,7 @@ class UntracedDetails:
         self.exits: dict[tuple[int, str], int] = {}
         self.dead_threads, self.failed_clients = Deaths(), Deaths()
         self.repeated_clients: dict[str, list[int]] = {}
+        self.dropped_log_read = ""
 
     def describe_repeated_clients(self) -> list[str]:
         """Say which one-shot clients a fault has made run more than once."""

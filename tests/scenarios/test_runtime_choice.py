@@ -141,8 +141,23 @@ def test_fallback_grants_no_trust(app, monkeypatch):
 @pytest.mark.parametrize("check", ["always", "finally"])
 def test_command_whose_app_is_checked_is_not_traced(app, check):
     app.write({"checks.py": "def has_os(state): return all(p.app.os for p in state.processes)"})
-    with pytest.raises(CannotRun, match="cannot trace n1: the checks read its `app`"):
+    with pytest.raises(CannotRun, match="cannot trace n1: the checks read its `app`") as caught:
         app.run(checks=[{check: {"that": "checks:has_os"}}])
+    assert "runtime: ptrace" not in str(caught.value)
+
+
+def test_command_that_polls_stdin_is_traced_unless_its_state_is_read(app):
+    app.write(
+        {
+            "server.py": "import select, socket\nalive = []\n"
+            "sock = socket.create_server(('', 1))\nwhile True: select.select([0], [], [], 1)",
+            "checks.py": "def is_alone(state): return not state.processes[0].app.alive",
+        }
+    )
+    assert choose_runtimes(sb.load(app.scenario())) == TRACED
+    assert choose_runtimes(sb.load(app.scenario(parameters={"watch": {"alive": "alive"}}))) == {}
+    run = app.run(checks=[{"finally": {"that": "checks:is_alone"}}])
+    assert run.passed and run.scenario.raw["parameters"]["runtime"] == "python"
 
 
 def test_platform_without_a_tracer_says_so(app, monkeypatch):

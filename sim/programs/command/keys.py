@@ -80,7 +80,7 @@ class CommandKeys:
             fixed one for a traced command.
         stdin: The input, as a text or as a mapping from times after each start to texts, such as
             ``{2s: "set x 5"}``. Once it is used up, ``input()`` blocks as at a terminal where
-            nobody types. ``select`` on stdin is refused.
+            nobody types, and ``select`` or ``poll`` does not find it ready.
         port: The value of ``{port}``: a number, or a placeholder such as ``"{index+5001}"``.
         command_ip: The node's IPv4 address in the simulated network, such as
             ``"192.168.1.{number+10}"``.

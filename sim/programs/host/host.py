@@ -37,7 +37,13 @@ from splitbrain.sim.programs.host.running import (
 from splitbrain.sim.programs.host.running import running as _running
 from splitbrain.sim.programs.host.threads.deadlock import note_possible_deadlock
 from splitbrain.sim.programs.host.threads.scheduler import Scheduler
-from splitbrain.sim.programs.lifecycle import CannotRun, Checkpoint, describe_refusal
+from splitbrain.sim.programs.lifecycle import (
+    TRACING_ADVICE,
+    WATCH_NEEDS_PROCESS,
+    CannotRun,
+    Checkpoint,
+    describe_refusal,
+)
 from splitbrain.sim.programs.output import Output
 
 T = TypeVar("T")
@@ -376,18 +382,26 @@ class Host:
         If an installed library has made the call, the message names it and its line.
         ``is_traceable`` is false if running the program under ptrace would not help.
         """
-        text, stack = describe_refusal(what, instead, is_traceable=is_traceable), _program_stack()
-        if is_traceable and not self.process._has_own_streams:  # a command cannot call node.record
-            text += ", or with `protocol: client` if it records operations"
+        tracing_advice = self._advise_tracing() if is_traceable else ""
+        text = describe_refusal(what, instead, is_traceable=False) + tracing_advice
+        stack = _program_stack()
         if lines := library_lines(stack):
             called, (file, line, _) = lines[0].package, lines[-1]
             text += f". The call is in the library {lines[-1].package}, at {file}:{line}"
             text += f", which {called} uses" if called != lines[-1].package else ""
         refusal = NotSimulatedError(text)
         refusal.traceable_feature = what.removesuffix(",") if is_traceable else ""
+        refusal.tracing_advice = tracing_advice
         # `self` may be a dead host, one of whose objects an installed package has kept.
         (running.host or self).fail_run(refusal.with_traceback(stack))
         raise NotSimulatedError(text)
+
+    def _advise_tracing(self) -> str:
+        if getattr(self.process, "command_watch", None):
+            return f". {WATCH_NEEDS_PROCESS}"
+        if self.process._has_own_streams:  # a command cannot call node.record
+            return TRACING_ADVICE
+        return f"{TRACING_ADVICE}, or with `protocol: client` if it records operations"
 
     def refuse_use_by_other_host(self, what: str) -> None:
         """End the run if another host is using an object of this one.

@@ -11,11 +11,12 @@ from splitbrain.protocols.step import Fire
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.programs.host.kernel import Kernel
 from splitbrain.sim.programs.host.machine_host import MachineHost, Wake, run_cleanup_in_dead_host
-from splitbrain.sim.programs.host.net.packets import Tcp, Udp, printable_part
+from splitbrain.sim.programs.host.net.packets import Tcp, Udp, omitted_type_field, printable_part
 from splitbrain.sim.programs.host.unsynced_sends import UnsyncedSends
 from splitbrain.sim.programs.host.world import World
 from splitbrain.sim.programs.lifecycle import AppUsage, CannotRun, HostModel
 from splitbrain.sim.programs.output import Output, UntracedDetails
+from splitbrain.sim.units import format_duration
 
 T = TypeVar("T")
 _WITH_PAYLOAD = Tcp, Udp  # `Tcp | Udp` would build a union for each packet
@@ -49,6 +50,7 @@ class Machine:
         self.model = node.cluster.get_or_create_shared_state(HostModel)
         self.unsynced_sends = UnsyncedSends(node)
         self.initial_folders: tuple[str, ...] = ()
+        self.incomplete_logs: set[str] = set()  # the files that lack what `logging` was to write
         self.host: MachineHost | None = None
         self.kernel = node.kernel = Kernel(self)
         self.on_crash: list[Callable[[bool], None]] = []  # called with `power_loss`
@@ -90,17 +92,27 @@ class Machine:
         """Remember that the program tried to read a file, if a crash may have damaged it."""
         if (reads := self.details.reads.get(self.node.id)) is not None:
             reads[path] = time_us
+        self.record_log_read(path)
+
+    def record_log_read(self, path: str) -> None:
+        """Remember the run's first read of a file whose log records were dropped."""
+        if path in self.incomplete_logs and not self.details.dropped_log_read:
+            self.details.dropped_log_read = (
+                f"at {format_duration(self.node.cluster.now)}, {self.node.id} read {path}, which "
+                "lacks its log records: splitbrain sends them to the trace instead of the file. "
+                "Write what must be read back with open() and write(), and not with a logger"
+            )
 
     def record_delayed_start(self) -> None:
         """Remember that the coming crash is no fault: it keeps the node down for `start_delay`."""
         self.details.delayed_starts.add((self.node.cluster.now, self.node.id))
 
     def record_payload(self, dst: str, packet: object) -> None:
-        """Remember the printable part of a binary packet, if the run has a trace."""
+        """Remember what reports show of a packet although its trace does not, if there is one."""
         cluster = self.node.cluster
         if cluster.recorder is None or not isinstance(packet, _WITH_PAYLOAD):
             return
-        if (text := printable_part(packet)) is not None:
+        if (text := omitted_type_field(packet) or printable_part(packet)) is not None:
             key = cluster.now, self.node.id, dst, getattr(packet, "seq", None), packet.text
             if self.details.payloads.setdefault(key, text) != text:
                 self.details.payloads[key] = ""  # the trace cannot tell the two packets apart

@@ -64,6 +64,7 @@ class NotSimulatedError(RuntimeError):
     """A program used something that is not simulated, such as a thread or a subprocess."""
 
     traceable_feature = ""  # what the program used, if `runtime: ptrace` would simulate that
+    tracing_advice = ""  # the part of the message that says so
 
 
 class Halt(SystemExit):

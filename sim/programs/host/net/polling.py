@@ -1,4 +1,4 @@
-"""Reports which simulated sockets are ready.
+"""Reports which simulated sockets are ready, and whether a command's stdin is.
 
 `Selector` serves the host's own event loop. The rest replaces ``select.select``, ``select.poll``,
 ``select.epoll`` and the classes of ``selectors``, for programs that use them directly.
@@ -14,12 +14,13 @@ from functools import partial, wraps
 from selectors import EVENT_READ, EVENT_WRITE
 from typing import Any, Self, TypeVar
 
-from splitbrain.sim.programs.host.net.sockets import SocketHost, SocketStack
+from splitbrain.sim.programs.host.net.sockets import Pollable, SocketHost, SocketStack
 from splitbrain.sim.programs.host.patching import Patch
 from splitbrain.sim.programs.host.running import os_error, running
 from splitbrain.sim.programs.host.threads.scheduler import Waiters, wake_all
 
 T = TypeVar("T")
+STDIN_FD = 0
 SOCKET_FDS = range(1 << 24, 1 << 30)  # above real descriptors, and below simulated files
 _BaseSelector = selectors._BaseSelectorImpl
 _SELECTORS = "SelectSelector PollSelector EpollSelector DevpollSelector KqueueSelector"
@@ -39,7 +40,9 @@ class Selector(_BaseSelector):
 
     def register(self, fileobj: Any, events: int, data: Any = None) -> selectors.SelectorKey:
         key = super().register(fileobj, events, data)
-        self._net.active[key.fd] = self._net.sockets[_require_open_fd(self._net.host, key.fd)]
+        pollable = _find_pollable(self._net, _require_open_fd(self._net.host, key.fd))
+        assert pollable is not None
+        self._net.active[key.fd] = pollable
         return key
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
@@ -60,15 +63,19 @@ def _file_descriptor_of(file: Any) -> int:
     return fd
 
 
+def _find_pollable(net: SocketStack, fd: int) -> Pollable | None:
+    return net.stdin if fd == STDIN_FD else net.sockets.get(fd)
+
+
 def _require_simulated_fd(host: SocketHost, file: Any) -> int:
-    if (fd := _file_descriptor_of(file)) == 0:
-        host.raise_not_simulated(
-            "waiting for stdin with add_reader, select or poll",
-            "read it in a thread, or disable the program's console in a launcher "
-            "(docs/test-your-raft.md)",
-            is_traceable=not getattr(host.process, "command_watch", None),
-        )
-    if fd not in SOCKET_FDS:
+    if (fd := _file_descriptor_of(file)) == STDIN_FD:
+        if host.net.stdin is None:
+            host.raise_not_simulated(
+                "waiting for stdin in a node that is a function",
+                "pass the value as a parameter, or use `protocol: command` with `stdin`",
+            )
+        host.net.stdin.start_polling()
+    elif fd not in SOCKET_FDS:
         host.raise_not_simulated(
             "waiting for a pipe, a terminal or a real socket",
             "use a socket that the node creates, such as one of socket.socketpair()",
@@ -77,14 +84,15 @@ def _require_simulated_fd(host: SocketHost, file: Any) -> int:
 
 
 def _require_open_fd(host: SocketHost, file: Any) -> int:
-    if (fd := _require_simulated_fd(host, file)) not in host.net.sockets:
+    fd = _require_simulated_fd(host, file)
+    if _find_pollable(host.net, fd) is None:
         raise os_error(errno.EBADF)
     return fd
 
 
 def _poll_flags(host: SocketHost, fd: int, mask: int) -> int:
     """Return what Linux's ``poll`` reports: the events in ``mask``, and any error or hang-up."""
-    sock = host.net.sockets.get(fd)
+    sock = _find_pollable(host.net, fd)
     if sock is None:
         return _NVAL
     events = sock.ready_events()
@@ -121,7 +129,7 @@ def _wait_for_events(
             host.threads.busy_loops.count_iteration()  # time must pass if it polls in a loop
             break
         watched = list(fds)
-        queues = [sock.waiters for fd in watched if (sock := host.net.sockets.get(fd))]
+        queues = [sock.waiters for fd in watched if (sock := _find_pollable(host.net, fd))]
         if not host.threads.wait_until(
             partial(has_events_or_other_fds, watched),
             (*queues, *woken_by_register),
@@ -236,14 +244,15 @@ class Epoll:
         )
         ready = ready[:maxevents] if maxevents > 0 else ready
         for fd, _ in ready:
-            self._reported[fd] = self._host.net.sockets[fd].changes
+            if sock := _find_pollable(self._host.net, fd):
+                self._reported[fd] = sock.changes
             self._masks[fd] = self._masks.pop(fd)  # to the back, so that maxevents starves none
         return ready
 
     def _events(self) -> list[tuple[int, int]]:
         ready = []
         for fd, mask in list(self._masks.items()):
-            sock, reported = self._host.net.sockets.get(fd), self._reported.get(fd)
+            sock, reported = _find_pollable(self._host.net, fd), self._reported.get(fd)
             if sock is None:
                 del self._masks[fd]
                 self._reported.pop(fd, None)
@@ -311,13 +320,13 @@ def _register_with_selector(
 def _select_with_selector(
     host: SocketHost, selector: Any, timeout: float | None = None
 ) -> list[tuple[selectors.SelectorKey, int]]:
-    keys, sockets = selector._fd_to_key, host.net.sockets
+    keys, net = selector._fd_to_key, host.net
 
     def events() -> list[tuple[selectors.SelectorKey, int]]:
         return [
             (key, got)
             for fd, key in keys.items()
-            if (sock := sockets.get(fd)) and (got := key.events & sock.ready_events())
+            if (sock := _find_pollable(net, fd)) and (got := key.events & sock.ready_events())
         ]
 
     timeout = None if timeout is None else max(timeout, 0)

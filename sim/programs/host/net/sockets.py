@@ -52,9 +52,18 @@ class PortTable(Protocol):
 
 
 class Pollable(Protocol):
-    """A socket, as the loop's selector sees it."""
+    """A socket or a command's stdin, as the selectors see it."""
+
+    waiters: Waiters
+    changes: int
 
     def ready_events(self) -> int: ...
+
+
+class Terminal(Pollable, Protocol):
+    """A command's stdin."""
+
+    def start_polling(self) -> None: ...
 
 
 class SocketStack(TcpStack, Protocol):
@@ -64,6 +73,7 @@ class SocketStack(TcpStack, Protocol):
     detached: dict[int, Socket]
     active: dict[int, Pollable]
     default_timeout: float | None
+    stdin: Terminal | None
 
     @property
     def clock(self) -> Clock: ...

@@ -16,7 +16,13 @@ from splitbrain.sim.programs.host.net.ports import Network, Ports, select_receiv
 from splitbrain.sim.programs.host.net.resolver import getaddrinfo, resolve_hostname
 from splitbrain.sim.programs.host.net.socket_pairs import create_socket_pair
 from splitbrain.sim.programs.host.net.socket_subclasses import new_subclass_instance
-from splitbrain.sim.programs.host.net.sockets import Pollable, Socket, SocketHost, parse_timeout
+from splitbrain.sim.programs.host.net.sockets import (
+    Pollable,
+    Socket,
+    SocketHost,
+    Terminal,
+    parse_timeout,
+)
 from splitbrain.sim.programs.host.net.tcp import UNNUMBERED, Connection
 from splitbrain.sim.programs.host.net.tcp_sockets import TcpSocket
 from splitbrain.sim.programs.host.net.udp_sockets import UdpSocket
@@ -97,6 +103,7 @@ class Net:
         self.sockets: WeakValueDictionary[int, Socket] = WeakValueDictionary()
         self.detached: dict[int, Socket] = {}  # keeps descriptors without an owner open
         self.active: dict[int, Pollable] = {}  # the sockets that may be ready
+        self.stdin: Terminal | None = None  # only a command has one
         self.bound = Ports(self)
         self.connections: dict[int, Connection] = {}
         self.accepted: dict[int, Connection] = {}  # by the peer's id, to ignore a duplicate SYN

@@ -191,10 +191,17 @@ class FileSystem:
     def stat(
         self, path: Any, *, dir_fd: DirFd = None, follow_symlinks: bool = True
     ) -> os.stat_result:
+        self._record_inspection(path, dir_fd)
         return self._lookup_inode(path, dir_fd=dir_fd, follow_symlinks=follow_symlinks).stat()
 
     def lstat(self, path: Any, *, dir_fd: DirFd = None) -> os.stat_result:
-        return self.stat(path, dir_fd=dir_fd, follow_symlinks=False)
+        return self._lookup_inode(path, dir_fd=dir_fd, follow_symlinks=False).stat()
+
+    def _record_inspection(self, path: Any, dir_fd: DirFd) -> None:
+        """Count a test of a log's existence or size as a read, since recovery begins with one."""
+        machine = self._host.machine
+        if machine.incomplete_logs and not isinstance(path, int):
+            machine.record_log_read(self._format_path_for_trace(self._resolve_path(path, dir_fd)))
 
     def _lookup_inode(
         self, path: Any, *, dir_fd: DirFd = None, follow_symlinks: bool = True
@@ -204,6 +211,7 @@ class FileSystem:
     def access(self, path: Any, mode: int, *, effective_ids: bool = False, **lookup: Any) -> bool:
         """Allow reading and writing any file that exists. Only the execute bits are checked."""
         try:
+            self._record_inspection(path, lookup.get("dir_fd"))
             return bool(self._lookup_inode(path, **lookup).mode & 0o111 or not mode & os.X_OK)
         except OSError:
             return False
@@ -342,6 +350,12 @@ class FileSystem:
     def umask(self, mask: int) -> int:
         previous, self._umask = self._umask, mask & 0o777
         return previous
+
+
+def format_path_for_trace(host: Host, path: str) -> str:
+    """Return the name by which traces and `Machine.record_read` know a file, or raise OSError."""
+    files = host.get_or_create_component(FileSystem)
+    return files._format_path_for_trace(files._resolve_path(path))
 
 
 def _is_absolute(text: str) -> bool:

@@ -12,7 +12,6 @@ import sys
 from asyncio import sslproto
 from collections.abc import Iterator
 from functools import partial
-from importlib import import_module
 from pathlib import PurePath
 from typing import Any
 
@@ -24,6 +23,7 @@ from splitbrain.sim.programs.host.net.packets import summarize_payload
 from splitbrain.sim.programs.host.net.tcp_sockets import TcpSocket
 from splitbrain.sim.programs.host.patching import Patch
 from splitbrain.sim.programs.output import strip_ansi_colours
+from splitbrain.sim.programs.python.patches import log_files
 
 _LEVELS = {"debug": 10, "info": 20, "warning": 30, "error": 40, "none": 1000}
 
@@ -35,13 +35,11 @@ def patches() -> Iterator[Patch]:
     # them, and let the node's parameter `log` alone decide which records reach the trace.
     yield Patch(logging.Logger, "isEnabledFor", lambda h, _, level: level >= _LEVELS[h.process.log])
     yield Patch(logging.Logger, "handle", _capture_log)
-    for name in ("addHandler", "removeHandler", "setLevel"):
+    for name in ("removeHandler", "setLevel"):
         yield Patch(logging.Logger, name, _do_nothing)
     yield Patch(logging.FileHandler, "handle", _do_nothing)  # it may hold a real file
-    for name in ("basicConfig", "disable"):
-        yield Patch(logging, name, _do_nothing)
-    for name in ("dictConfig", "fileConfig"):
-        yield Patch(import_module("logging.config"), name, _do_nothing)
+    yield Patch(logging, "disable", _do_nothing)
+    yield from log_files.patches()
     yield from (_TLS_START, _TLS_WRITE)
 
 
@@ -65,9 +63,14 @@ def loguru_patches() -> Iterator[Patch]:
     """Treat loguru like ``logging``: its records go to the trace, and its sinks are ignored."""
     yield Patch(sys.modules["loguru._handler"].Handler, "emit", _capture_loguru_record)
     logger = sys.modules["loguru._logger"].Logger
-    yield Patch(logger, "add", lambda host, /, *args, **kwargs: 0)
+    yield Patch(logger, "add", _add_loguru_sink)
     for name in ("remove", "configure"):
         yield Patch(logger, name, _do_nothing)
+
+
+def _add_loguru_sink(host: Host, logger: object, sink: object, **options: object) -> int:
+    log_files.note_log_file(host, sink)
+    return 0
 
 
 def _do_nothing(*args: object, **kwargs: object) -> None:
@@ -114,6 +117,9 @@ def _write_lines(stream: str, host: Host, text: str = "", flush: object = False)
 
 
 def _capture_log(host: Host, logger: logging.Logger, record: logging.LogRecord) -> None:
+    for handler in (*logger.handlers, *logging.root.handlers):  # added on import, outside the host
+        if isinstance(handler, logging.FileHandler):
+            log_files.note_log_file(host, handler)
     try:
         text = record.getMessage()
     except Exception as error:  # logging never raises for a bad format

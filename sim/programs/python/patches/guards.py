@@ -23,6 +23,11 @@ _FORK = "forking", "use a thread, or make each process a node"
 _SIGNAL = "a signal", "use a crash or pause fault"
 _SOCKET = "a real socket", "create the socket in the node's function, and not at import"
 _FILE = "this way of changing a file", "use open(), os or pathlib"
+_DATABASE = (
+    "an sqlite3 database file",
+    'store the state in ordinary files, or share one connection to ":memory:". The latter loses '
+    "all data in a crash, so it needs `assumptions: {crashes: none}` and tests no recovery",
+)
 _SOCKET_CALLS = "bind connect sendmsg sendto getaddrinfo gethostbyaddr gethostbyname getnameinfo"
 _FILE_CALLS = (
     "chmod chown link mkdir remove removexattr rename rmdir setxattr symlink truncate utime"
@@ -36,7 +41,7 @@ _EVENTS = {  # the refusals, by the name of the event that Python passes to audi
     **dict.fromkeys(("os.fork", "os.forkpty"), _FORK),
     "open": _FILE,
     "os.chdir": ("changing the directory", "use absolute paths"),
-    "sqlite3.connect": ("an sqlite3 database file", 'use ":memory:", or ordinary files'),
+    "sqlite3.connect": _DATABASE,
 }
 
 

@@ -20,8 +20,8 @@ from splitbrain.sim.programs.python.patches import capture
 from splitbrain.sim.programs.python.patches.guards import make_refusal_patch
 
 _SCHEDULER = "it has its own scheduler, so use asyncio or threads"
-_POSTGRES = "its I/O is in C, so replace the database with a fake"
-_STORAGE = "its I/O is in C, so use ordinary files or a fake"
+_POSTGRES = "its I/O is in C, so replace the database with a fake, whose data a crash erases"
+_STORAGE = "its I/O is in C, so use ordinary files, or a fake, whose data a crash erases"
 _CLIENT = "its I/O is in C, so use a client that is written in Python"
 _POOL = "use concurrent.futures.ThreadPoolExecutor"
 _MEMORY = "use threads and ordinary objects, or make each process a node"

@@ -6,13 +6,17 @@ import io
 import sys
 from collections import deque
 from collections.abc import Iterable
+from selectors import EVENT_READ
 from typing import Any
 from weakref import proxy, ref
 
 from splitbrain.sim.programs.command.console import Console
+from splitbrain.sim.programs.command.keys import is_in_process_by_default
 from splitbrain.sim.programs.command.supervisor import Supervisor
 from splitbrain.sim.programs.host.host import MAX_LINE, Host, running
+from splitbrain.sim.programs.host.net.polling import STDIN_FD
 from splitbrain.sim.programs.host.threads.scheduler import Waiters, wake_all
+from splitbrain.sim.programs.lifecycle import POLLING_STDIN, why_no_tracer
 
 
 class OutputSink(io.BufferedIOBase):
@@ -68,6 +72,10 @@ class InputSource(io.BufferedIOBase):
     """Supplies the text of the parameter ``stdin``, and then blocks like an idle terminal.
 
     Unlike a BufferedReader it has no real lock, which a second reading thread would block on.
+
+    Attributes:
+        waiters: The threads that wait for input.
+        changes: How often input has arrived, for an edge-triggered ``epoll``.
     """
 
     mode, name = "rb", "<stdin>"
@@ -85,27 +93,74 @@ class InputSource(io.BufferedIOBase):
             for delay_us, text in parts
             if text
         )
-        self._waiters: Waiters = {}
+        self.waiters: Waiters = {}
+        self.changes = 0
+        self._is_polled = False
         self._has_typist = False  # whether any input has come through the `Console`
         host.get_or_create_component(Console).attach(self._type)
+        host.net.stdin = self
 
     def _type(self, line: str) -> None:
         self._parts.append((0, f"{line}\n".encode()))
         self._has_typist = True
-        wake_all(self._waiters)
+        self._announce_input()
+
+    def _announce_input(self) -> None:
+        self.changes += 1
+        if self._is_polled:
+            self._host.net.active[STDIN_FD] = self
+        wake_all(self.waiters)
+
+    def start_polling(self) -> None:
+        """Wake the pollers whenever a part is due. A command that only reads needs no timers."""
+        if self._is_polled:
+            return
+        host = self._host
+        # Such a command has always been traced, and its seeds must keep their events.
+        is_automatic = is_in_process_by_default(host.process) and not host.process.command_watch
+        if is_automatic and not why_no_tracer():
+            host.raise_not_simulated(POLLING_STDIN, "set `runtime: python`")
+        self._is_polled = True
+        for at_us, _ in self._parts:
+            if at_us > host.cluster.now:
+                self._announce_at(at_us)
+
+    def _announce_at(self, at_us: int) -> None:
+        wait_us = at_us - self._host.cluster.now
+        if wait_us > 0:  # also after the timer, which is early if the node's clock is fast
+            self._host.loop.call_later((wait_us + 1) / 1e6, self._announce_at, at_us)
+        else:
+            self._announce_input()
+
+    def ready_events(self) -> int:
+        """Return ``EVENT_READ`` if a read would not block."""
+        has_rest = self._data.tell() < len(self._data.getvalue())
+        is_ready = has_rest or bool(self._parts and self._parts[0][0] <= self._host.cluster.now)
+        self._supervisor.is_idle = not is_ready and self._has_only_stdin
+        return EVENT_READ if is_ready else 0
+
+    @property
+    def _has_only_stdin(self) -> bool:
+        """Whether only input could give the command work, so that reports suggest `stdin`."""
+        return not (self._host.net.bound or self._has_typist)
 
     def readable(self) -> bool:
         return True
 
     def fileno(self) -> int:
-        return 0
+        return STDIN_FD
 
     def read1(self, size: int | None = -1) -> bytes:
         if running.host is None:
             return str(self._real.readline()).encode()
-        while not (data := self._data.read(size)) and size != 0:
+        while not (data := self._read_available(size)) and size != 0:
             self._wait_for_next_part()
         return data
+
+    def _read_available(self, size: int | None) -> bytes:
+        # A terminal gives one line at a time. Further lines would hide from the next poll in the
+        # buffer of sys.stdin.
+        return self._data.readline(size) if self._is_polled else self._data.read(size)
 
     def _wait_for_next_part(self) -> None:
         host = self._host
@@ -115,11 +170,10 @@ class InputSource(io.BufferedIOBase):
             if wait_s <= 0:
                 self._data = io.BytesIO(self._parts.popleft()[1])
                 return
-        # If the command does nothing but wait here, the supervisor will suggest setting `stdin`.
-        self._supervisor.is_idle = not (host.net.bound or self._has_typist)
+        self._supervisor.is_idle = self._has_only_stdin
         count = len(self._parts)
         host.threads.wait_until(
-            lambda: len(self._parts) > count, (self._waiters,), wait_s, "reading stdin"
+            lambda: len(self._parts) > count, (self.waiters,), wait_s, "reading stdin"
         )
         self._supervisor.is_idle = False
 
