@@ -5,6 +5,8 @@ parameters:
   coordinator: {command: "python commit.py {participant| }"}
   watch: {decisions: transactions}
 link: {latency: 10ms..50ms}
-nemesis: auto
-checks: [atomic-commit]
-duration: 10s
+assumptions: {crashes: none}
+faults:
+  - {at: 0s, after: {observes: Voted}, for: 5s, partition: {from: all, to: trigger}}
+checks: [{atomic-commit: {bound: 5s}}]
+duration: 15s

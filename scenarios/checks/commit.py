@@ -77,12 +77,11 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     is_disturbed = any(record.disturbed for record in run.fault_records)
     failure_free = not is_disturbed and not run.cluster.network.drop_counts_by_reason()
     evidence = Evidence(*OBLIGATIONS)
+    untested = None
     if is_watched:
         failure_free = False
-        may_block = _limit_to_watched(run, found, may_block, evidence, has_bound=bool(bound_us))
-        if bound_us and found and not any(one.yes for one in found.values()):
-            why = "no node's `decisions` showed 'prepared', so none is known to await a decision"
-            evidence.undecided(AC5, f"{why}; translate the state after a yes vote, or drop `bound`")
+        untested = _record_watched_gaps(found, evidence, has_bound=bool(bound_us))
+        may_block = _limit_to_watched(run, found, may_block, evidence)
     if given_may_block and given_may_block != "any-crash" and not bound_us:
         why = "add one, such as bound: 3s, to say how long a node may take to decide"
         evidence.undecided(AC5, f"may_block: {may_block} needs a deadline; {why}")
@@ -92,7 +91,6 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     # A user's protocol may omit observations that the check needs, such as the votes. A bundled
     # protocol lacks them only if a fault kept it from emitting them.
     may_omit_observations = not (is_watched or is_bundled(run.scenario))
-    untested = None
     if may_omit_observations and any(one.decided for one in found.values()):
         untested = _record_missing_observations(run, found, failure_free, evidence)
     if not failure_free:
@@ -135,13 +133,32 @@ def _record_missing_observations(
     return None if has_votes else (AC3, "no participant voted")
 
 
+def _record_watched_gaps(
+    found: Mapping[Any, Transaction], evidence: Evidence, *, has_bound: bool
+) -> tuple[Obligation, str] | None:
+    """Record in ``evidence``, or return for `Evidence.lacks`, what `watch` left untested.
+
+    Under a bound, no node can stay in doubt unnoticed. A gap then only means that too little
+    happened, as when the faults stop every request for a vote, and a campaign tolerates a few.
+    """
+    deciders = [{node for _, node, _, _ in one.decided} for one in found.values()]
+    if any(deciders) and all(len(nodes) < 2 for nodes in deciders):
+        why = _describe_lone_decisions(found, has_bound=has_bound)
+        if not has_bound:
+            evidence.undecided(AC1, why)
+        elif any(one.yes for one in found.values()):
+            return AC1, why
+    if has_bound and found and not any(one.yes for one in found.values()):
+        why = "no node's `decisions` showed 'prepared', so none is known to await a decision"
+        return (
+            AC5,
+            f"{why}; if one did vote yes, translate its state after the vote, or drop `bound`",
+        )
+    return None
+
+
 def _limit_to_watched(
-    run: RunResult,
-    found: Mapping[Any, Transaction],
-    may_block: MayBlock,
-    evidence: Evidence,
-    *,
-    has_bound: bool,
+    run: RunResult, found: Mapping[Any, Transaction], may_block: MayBlock, evidence: Evidence
 ) -> MayBlock:
     """Record in ``evidence`` the rules that ``watch: {decisions: …}`` shows too little to check.
 
@@ -150,9 +167,6 @@ def _limit_to_watched(
     """
     for rule in (AC3, AC4):
         evidence.skip(rule, "each transaction's participants, which `watch` does not show")
-    deciders = [{node for _, node, _, _ in one.decided} for one in found.values()]
-    if any(deciders) and all(len(nodes) < 2 for nodes in deciders):
-        evidence.undecided(AC1, _describe_lone_decisions(found, has_bound=has_bound))
     coordinators = run.scenario.kinds.named.get("coordinator", ())
     if may_block == "coordinator-down" and len(coordinators) == 1:
         for one in found.values():

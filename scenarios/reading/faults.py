@@ -28,6 +28,7 @@ from splitbrain.sim.topology.topology import Topology
 from splitbrain.sim.validation import FieldError, FieldErrors, thaw_data, unknown_name_error
 
 _WITHOUT_CONNECTIONS = "a fault that needs no connection"
+_WATCHED_DECISIONS = ("Began", "Voted", "InDoubt", "Decided")
 _NO_SOCKETS = "no node runs a program with sockets; to lose messages, use `message` or `link`"
 
 
@@ -141,6 +142,8 @@ class FaultContext:
         known, what = self._known(self.kinds, messages=True)
         if trigger.event == "observes":
             if "role" in self.kinds.watched and trigger.type in (BECAME, STEPPED):
+                return
+            if "decisions" in self.kinds.watched and trigger.type in _WATCHED_DECISIONS:
                 return
             if trigger.type in value_class_names(classes):  # usually ends the search early
                 return

@@ -9,6 +9,7 @@ from __future__ import annotations
 import ast
 import json
 import os
+import re
 import shutil
 import sys
 from functools import partial
@@ -552,6 +553,75 @@ def test_invariant_of_an_example_gets_no_note(path, folder, monkeypatch):
         pytest.importorskip("aioraft")
     monkeypatch.syspath_prepend(path.parent)
     assert invariant_notes(sb.load(path)) == []
+
+
+# The guide to a program's own variables
+
+GUIDE = "docs/test-your-raft.md"
+RESENDS_ON_REQUEST = """
+sock = socket.socket(type=socket.SOCK_DGRAM)
+sock.bind(("", 7000))
+if hosts := sys.argv[1:]:
+    time.sleep(0.5)
+    for host in hosts:
+        sock.sendto(b"prepared", (host, 7000))
+    voters = set()
+    while len(voters) < len(hosts):
+        voters.add(sock.recvfrom(99)[1])
+    announce(1, "commit")
+    for voter in voters:
+        sock.sendto(b"commit", voter)
+    while True:
+        sock.sendto(b"commit", sock.recvfrom(99)[1])
+state, coordinator = sock.recvfrom(99)
+announce(1, state.decode())
+sock.settimeout(RETRY_S)
+while state == b"prepared":
+    sock.sendto(b"yes", coordinator)
+    with contextlib.suppress(TimeoutError):
+        state = sock.recv(99)
+announce(1, state.decode())
+time.sleep(99)
+"""
+
+
+def with_added_lines(containing):
+    """Return the code of one of the guide's diffs, after the change."""
+    diffs = re.findall(r"```diff\n(.*?)```", (ROOT / GUIDE).read_text(encoding="utf-8"), re.DOTALL)
+    (diff,) = [diff for diff in diffs if containing in diff]
+    return "".join(line[1:] for line in diff.splitlines(keepends=True))
+
+
+def test_commit_recipe_finds_a_participant_that_stays_in_doubt(buggy, folder):
+    start = f"import contextlib, socket, sys, time\nRETRY_S = {None if buggy else 1}\n"
+    (folder / "commit.py").write_text(start + with_added_lines("decisions") + RESENDS_ON_REQUEST)
+    (folder / "commit.yaml").write_text(block_with(GUIDE, "commit.py").text)
+    verdict = sb.run(sb.load("commit.yaml", parameters__watch__decisions="decisions")).verdict
+    assert verdict.verdict == ("violated" if buggy else "ok"), verdict.why
+    assert not buggy or verdict.rule == "AC5"
+
+
+def test_lines_for_a_local_role_show_two_leaders_of_a_term(buggy, folder):
+    term = "1" if buggy else "int(socket.gethostname()[1:])"
+    start = "import socket, time\nreceive = lambda: time.sleep(1)\n"
+    start += f"handle = lambda *_: ('leader', {term})\n"
+    (folder / "server.py").write_text(start + with_added_lines("status") + "serve()")
+    watch = {"role": "status['role']", "term": "status['term']"}
+    parameters = {"command": "python server.py", "watch": watch}
+    scenario = {"protocol": "command", "nodes": 2, "parameters": parameters, "duration": "2s"}
+    run = sb.run({**scenario, "checks": ["one-leader-per-term"]})
+    assert run.verdict.verdict == ("violated" if buggy else "ok"), run.verdict.why
+
+
+def test_lines_for_a_printed_opinion_show_a_missed_crash(buggy, folder):
+    start = "import sys, time\npeers = sys.argv[1:]\n"
+    end = f"time.sleep(1.5)\nreport('n3', {buggy})\ntime.sleep(9)"
+    (folder / "server.py").write_text(start + with_added_lines("is_up") + end)
+    parameters = {"command": "python server.py {peers| }", "watch": {"alive": "up"}}
+    scenario = {"protocol": "command", "nodes": 3, "parameters": parameters, "duration": "4s"}
+    faults, checks = [{"at": "1200ms", "crash": "n3"}], [{"eventually-perfect": {"bound": "1s"}}]
+    run = sb.run({**scenario, "faults": faults, "checks": checks})
+    assert run.verdict.verdict == ("violated" if buggy else "ok"), run.verdict.why
 
 
 # The templates of `splitbrain new`

@@ -7,7 +7,6 @@ from splitbrain.report.explanation import explain
 from splitbrain.report.run_brief import _not_tested
 from splitbrain.report.run_summary import _skipped
 from splitbrain.scenarios.checks.recovers import healed_at
-from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.programs.lifecycle import CannotRun
 from tests.sim.programs.command.test_watch import (
     ELECTION,
@@ -130,6 +129,13 @@ def test_lone_decision_is_blamed_on_ids_only_if_none_is_shared(
     assert unexpected not in result.verdict.why
 
 
+@pytest.mark.parametrize("table", ["{} if me else {'a': 'abort'}", "{'a': 'abort'}"])
+def test_run_in_which_no_participant_voted_is_vacuous_under_a_bound(project, table):
+    result = run(project, f"tx = {table}", {"decisions": "tx"}, TERMINATION)
+    assert_unknown(result, "showed 'prepared'")
+    assert result.verdict.vacuous
+
+
 def test_finished_client_is_no_crash_for_detectors_or_recovery(project):
     faults = [{"at": "200ms", "crash": "n2"}, {"at": "400ms", "recover": "n2"}]
     script = "alive = ['n1', 'n2', 'n3']"
@@ -155,11 +161,13 @@ def test_pkg_resources_finds_a_distribution_on_pythonpath(project):
     assert project.output(result) == ["2.5"]
 
 
-def test_polling_stdin_is_refused_by_name_without_advice_to_trace(project):
-    script = "alive = []\nimport select\nselect.select([sys.stdin], [], [])"
-    with pytest.raises(CannotRun, match=r"waiting for stdin.*in a thread") as caught:
-        run_scenario(sb.load(scenario(project, script, {"alive": "alive"})), 1)
-    assert "ptrace" not in str(caught.value)
+@pytest.mark.parametrize("runtime", ["auto", "python"])
+def test_refusal_under_watch_offers_only_what_works(project, runtime):
+    script = "alive = []\nimport sqlite3\nsqlite3.connect('state.db')"
+    with pytest.raises(CannotRun, match="loses all data in a crash") as caught:
+        sb.run(scenario(project, script, {"alive": "alive"}, PERFECT, {"runtime": runtime}))
+    assert "can also run" not in str(caught.value)
+    assert str(caught.value).count("remove `watch`") == 1
 
 
 def test_syntax_error_in_a_module_is_no_bug_in_the_protocol(project):

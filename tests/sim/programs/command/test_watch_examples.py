@@ -95,7 +95,9 @@ def test_suspicions_are_those_of_the_log(seeds):
 @pytest.mark.parametrize("seeds", SEEDS)
 def test_decisions_are_those_of_the_log(seeds):
     verdicts = set()
-    for run in random_runs("commit", seeds, duration="4s"):
+    for run in random_runs(
+        "commit", seeds, checks=["atomic-commit"], assumptions=None, duration="4s"
+    ):
         lines = logged(run, r"(\d+) (COMMITTED|ABORTED)")
         expected = {(node, tx, state == "COMMITTED") for node, tx, state in lines}
         assert {(node, o.tx, o.commit) for _, node, o in emitted(run, "Decided")} == expected
