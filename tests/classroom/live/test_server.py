@@ -29,6 +29,7 @@ from splitbrain.protocols.api import SECOND
 from splitbrain.scenarios.loader import from_bytes, from_value, load
 from splitbrain.scenarios.runner import run_scenario
 from tests.classroom.live.test_session import RAFT
+from tests.grpc_runner.served_cluster import OPENER, WITH_DEFAULT_ACTION
 
 
 @pytest.fixture
@@ -385,6 +386,28 @@ def test_ctrl_c_stops_the_server_and_lists_saved_files(tmp_path: Path) -> None:
     assert "splitbrain run done/01-transact" in out
     (file,) = (tmp_path / "done").glob("*.yaml")
     assert "Transact" in str(load(str(file)).workload[-1])
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "win32", reason="needs a pseudo-terminal")
+def test_closing_the_terminal_is_a_clean_exit(tmp_path: Path) -> None:
+    terminal, device = os.openpty()
+    command = [sys.executable, "-m", "splitbrain", "serve", "two-phase-commit"]
+    command = [sys.executable, "-c", WITH_DEFAULT_ACTION, str(int(signal.SIGHUP)), *command]
+    environment = {**os.environ, "XDG_CONFIG_HOME": str(tmp_path / "home")}
+    streams = {"stdout": device, "stderr": device}
+    with subprocess.Popen(command, cwd=tmp_path, env=environment, **streams) as process:
+        os.close(device)
+        try:
+            with open(terminal, "rb") as screen:
+                url = next(line for line in screen if line.startswith(b"yours:")).split()[1]
+                with OPENER.open(url.decode()) as page:  # it now handles signals
+                    page.read()
+            process.send_signal(signal.SIGHUP)
+            assert process.wait(60) == 0
+        finally:
+            process.kill()
+    assert not [*tmp_path.glob("runs/*-live")]  # an unchanged session leaves no folder
 
 
 @pytest.mark.slow
