@@ -113,10 +113,10 @@ def test_a_kill_from_outside_appears_like_a_click(browser, tmp_path):
         opened(browser, served.to_look) as student,
     ):
         (leader,) = presenter.leaders()
-        offered = presenter.menu(leader).all_inner_texts()[:-1]  # the last item shows fields
+        offered = presenter.menu(leader).all_inner_texts()[:-2]  # the last two only change the view
         assert offered == ["Write x=1", "Read x", "Kill (SIGKILL)", "Freeze (SIGSTOP)", "Isolate"]
         presenter.page.keyboard.press("Escape")
-        assert student.menu(leader).count() == 1
+        assert student.menu(leader).count() == 2
         student.page.keyboard.press("Escape")
 
         pid = presenter.pid(leader)
@@ -131,7 +131,7 @@ def test_a_kill_from_outside_appears_like_a_click(browser, tmp_path):
         presenter.press("Rewind")
         for watcher in (presenter, student):
             watcher.awaits(".advice", "This is a replay")
-        assert presenter.menu(leader).count() == 1
+        assert presenter.menu(leader).count() == 2
         presenter.page.keyboard.press("Escape")
         presenter.press("Go live")
         student.page.get_by_role("button", name="● Live").wait_for()
