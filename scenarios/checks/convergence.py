@@ -8,6 +8,8 @@ For CRDTs, the value must also include every update that a live replica acknowle
 not include an update whose outcome is unknown, or whose replica has crashed. In the model checker
 and with Byzantine nodes, the history is ignored, so an update that all replicas have lost goes
 unnoticed.
+
+Empty replicas are inconclusive, unless `is_emptied_by_deletes` shows that they must be empty.
 """
 
 from __future__ import annotations
@@ -105,7 +107,8 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
     for problem in problems or ():
         why = f"all live nodes agree, but {problem}"
         return evidence.violate(ACKNOWLEDGED_UPDATES, why, up, run.end_us, fields=[field])
-    if why := _describe_inactivity(run, values, field, differ=found is not None):
+    why = _describe_inactivity(run, values, field, differ=found is not None)
+    if why and not (problems is not None and _is_emptied_by_deletes(run, up, field)):
         return evidence.lacks(EQUAL_REPLICAS, f"nothing to compare: {why} ({', '.join(up)})")
     stable_us = stable_from(run)
     spreading = time_to_spread(run) if found is not None or run.end_us < stable_us else None
@@ -182,6 +185,13 @@ def _value_problems(run: RunResult, up: list[NodeId], field: str) -> Iterator[st
     if len(run.cluster.non_byzantine_nodes) < len(run.cluster.nodes):
         return None  # a Byzantine replica can forge updates
     return value_problems(run.cluster.nodes[up[0]].process, field, run.history, up)
+
+
+def _is_emptied_by_deletes(run: RunResult, up: list[NodeId], field: str) -> bool:
+    from splitbrain.scenarios.checks.final_values import is_emptied_by_deletes  # as above
+
+    process = run.cluster.nodes[up[0]].process
+    return is_emptied_by_deletes(process, field, run.history, run.settled, up)
 
 
 def initial_values(scenario: Scenario, nodes: Iterable[NodeId], field: str) -> dict[NodeId, object]:

@@ -7,10 +7,10 @@ another replica, so a final value is accepted if some propagation delays could h
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.protocols.dissemination.anti_entropy import AntiEntropy, Delete, Get, Put
+from splitbrain.protocols.dissemination.anti_entropy import AntiEntropy, Delete, Get, Put, Updated
 from splitbrain.protocols.replication import crdts
 from splitbrain.protocols.replication.acknowledged import (
     ClientCall,
@@ -23,6 +23,7 @@ from splitbrain.protocols.replication.text import Text
 from splitbrain.protocols.values import NodeId
 
 if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import Observation
     from splitbrain.sim.cluster import OperationRecord
 
 READS = (Read, Get)
@@ -58,6 +59,43 @@ def value_problems(
         case Convergent(kind="last-write", data=crdts.LastWrite() as data), "data":
             return _register("the register", data.value, calls(Add), _item)
     return None
+
+
+def is_emptied_by_deletes(
+    process: object,
+    field: str,
+    history: Sequence[OperationRecord],
+    observations: Iterable[Observation],
+    live: Collection[NodeId],
+) -> bool:
+    """Return whether a store must end empty, and held a value that reached another replica.
+
+    Replicas that lose everything, or never exchange anything, end empty too. So each write must
+    have been followed by an acknowledged delete, and some write must have spread before that.
+    """
+    if not (isinstance(process, AntiEntropy) and field == "store"):
+        return False
+    puts = _grouped(select_non_failed_calls(history, live, Put), "key")
+    deletes = _grouped(select_non_failed_calls(history, live, Delete), "key")
+    if not all(_are_deleted(writes, deletes.get(key, [])) for key, writes in puts.items()):
+        return False
+    # Until the first delete of a key, an update of it is a value and not a death certificate.
+    first_delete_us = {key: deletes[key][0].invoked_us for key in puts}
+    return any(
+        isinstance(seen, Updated)
+        and seen.writer != node
+        and time_us < first_delete_us.get(seen.key, 0)
+        for time_us, node, seen, _ in observations
+    )
+
+
+def _are_deleted(puts: list[ClientCall], deletes: list[ClientCall]) -> bool:
+    """Return whether acknowledged deletes override all writes of a key, whatever the delays."""
+    # A replica acknowledges a delete only if it has a value, so it has seen the key's only write.
+    if len(puts) == 1:
+        return any(delete.required and puts[0].precedes(delete) for delete in deletes)
+    # Of several writes, it is certain to have seen only its own.
+    return all(put.is_superseded(deletes) for put in puts)
 
 
 def _item(call: ClientCall) -> Any:

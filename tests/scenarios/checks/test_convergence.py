@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from splitbrain.protocols.dissemination.anti_entropy import AntiEntropy
 from splitbrain.protocols.replication.commutative import Commutative
 from splitbrain.protocols.replication.convergent import Convergent
 from splitbrain.scenarios.checks.final_values import value_problems
@@ -62,6 +63,66 @@ def test_tombstones_are_ignored() -> None:
     """Death certificates are dropped after 2 s, and kept dormant at one site."""
     keep = {"retention": "2s", "retention_sites": 1, "dormant": "1h"}
     assert verdict_of(workload=[PUT, DELETE], parameters=keep)[0] == "ok"
+
+
+EXPIRING = {"parameters": {"retention": "8s"}, "duration": "20s"}
+
+
+@pytest.mark.parametrize(
+    "workload",
+    [
+        [PUT, DELETE],
+        [PUT, DELETE | {"node": "n2"}],
+        [PUT, PUT | {"at": "2s"}, DELETE],
+    ],
+    ids=["one write", "deleted at another replica", "two writes"],
+)
+def test_a_store_that_acknowledged_deletes_have_emptied_converges(workload) -> None:
+    assert verdict_of(workload=workload, **EXPIRING) == (
+        "ok",
+        "3 nodes hold the same store, which matches the acknowledged updates",
+    )
+
+
+@pytest.mark.parametrize(
+    "more",
+    [
+        {"workload": [PUT, DELETE | {"at": "1001ms"}]},
+        {
+            "workload": [PUT, DELETE],
+            "faults": [{"at": "0s", "until": "6s", "partition": [["n1"]]}],
+        },
+        {"workload": [PUT, DELETE], "faults": [{"at": "9s", "crash": "n1"}]},
+        {"workload": [PUT, PUT | {"node": "n2"}, DELETE]},
+        {
+            "workload": [PUT, DELETE, PUT | {"at": "9s", "with": {"key": "other", "value": 2}}],
+            "faults": [{"at": "9000001us", "crash": "n1"}],
+        },
+    ],
+    ids=[
+        "deleted before it spread",
+        "only the certificate spread",
+        "the deleting replica is down",
+        "a concurrent write might have survived",
+        "a write died with its replica",
+    ],
+)
+def test_an_empty_store_is_inconclusive_unless_a_replicated_value_was_deleted(more) -> None:
+    verdict, why = verdict_of(**more, **EXPIRING)
+    assert verdict == "unknown" and "the field store is empty" in why
+
+
+class Forgetful(AntiEntropy):
+    def on_start(self, ctx):
+        super().on_start(ctx)
+        self.store = self.copy_store_without_keys(list(self.store))
+
+
+def test_a_store_that_loses_a_write_is_not_excused_by_another_keys_delete() -> None:
+    kept = PUT | {"with": {"key": "kept", "value": 2}}
+    faults = [{"at": "15s", "for": "1ms", "crash": "all"}]
+    more = {"protocol": f"{__name__}:Forgetful", "workload": [PUT, kept, DELETE], "faults": faults}
+    assert verdict_of(**more, **EXPIRING)[0] == "violated"
 
 
 def test_a_value_that_one_node_lacks_is_a_difference() -> None:
