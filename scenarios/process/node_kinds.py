@@ -108,6 +108,11 @@ class Kinds:
         return tuple(dict.fromkeys((*self.enum_roles, *(w for w in words if w not in kinds))))
 
     @property
+    def has_open_roles(self) -> bool:
+        """Whether some ``role`` is a plain string, which may have values that `roles` lacks."""
+        return any(_declared_string_roles(cls) == () for cls in self.classes)
+
+    @property
     def enum_roles(self) -> tuple[str, ...]:
         """The roles of enums, patterns and ``watch``. A nemesis targets these unasked."""
         declared = [role for cls in self.classes for role in _roles(cls)]
@@ -166,14 +171,20 @@ class Kinds:
 
 def _string_roles(cls: type) -> tuple[str, ...]:
     """Return the roles of a class whose ``role`` is not annotated with an enum."""
+    declared = _declared_string_roles(cls)
+    return () if declared is None else declared or _USUAL_ROLES
+
+
+def _declared_string_roles(cls: type) -> tuple[str, ...] | None:
+    """Return the values that a class declares for such a ``role``, or None if it has none."""
     spec = spec_of(cls)
     if _roles(cls) or not ("role" in spec.declared or hasattr(cls, "role")):
-        return ()
+        return None
     hint, default = hints_of(cls).get("role"), spec.defaults.get("role")
     if isinstance(default, Enum):
         return tuple(member.name.lower() for member in type(default))
     literals = (word for option in (hint, *get_args(hint)) for word in get_args(option))
-    return tuple(word.lower() for word in literals if isinstance(word, str)) or _USUAL_ROLES
+    return tuple(word.lower() for word in literals if isinstance(word, str))
 
 
 def _roles(cls: type) -> tuple[str, ...]:

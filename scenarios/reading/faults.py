@@ -103,6 +103,7 @@ class FaultContext:
             kinds={} if self.kinds is None else self.kinds.named,
             clients=() if self.traffic is None else self.traffic.names,
             check=self._check,
+            has_open_roles=bool(self.roles and self.kinds and self.kinds.has_open_roles),
             **({} if self.topology is None else failure_domains(self.topology)),
         )
 

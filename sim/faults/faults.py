@@ -41,11 +41,15 @@ class Target:
     and ``region`` by topology. ``random`` draws ``count`` nodes from the nemesis RNG stream, among
     those with the role or node kind ``name`` if that is set. ``all`` selects every node.
     ``trigger`` is the node whose event started a triggered fault.
+
+    A role that the protocol does not declare has ``is_undeclared``. That selects the same nodes,
+    but must be written as ``{role: NAME}``, because the bare word would be taken for a typo.
     """
 
     kind: TargetKind
     name: str = ""
     count: int = 1
+    is_undeclared: bool = field(default=False, repr=False, compare=False)
 
 
 Targets = tuple[Target, ...]

@@ -228,14 +228,15 @@ def parse_plan(
     clients: Iterable[str] = (),
     kinds: Mapping[str, tuple[str, ...]] | None = None,
     check: Callable[[Fault], None] = lambda fault: None,
+    has_open_roles: bool = False,
 ) -> Plan:
     """Parse a fault plan from a list with one mapping per fault. None gives an empty plan.
 
     ``nodes``, ``racks``, ``zones`` and ``regions`` are the valid target names, in the order that
     error messages list them. ``clients`` are valid only in network faults and
     pauses. ``kinds`` maps the name of a node group to its nodes. If ``roles`` is None, any word
-    that does not look like a node id is accepted as a role. ``check`` may reject a fault by raising
-    FieldError.
+    that does not look like a node id is accepted as a role. With ``has_open_roles``, such a word is
+    accepted only as ``{role: NAME}``. ``check`` may reject a fault by raising FieldError.
 
     An entry with ``every`` stands for several faults. The plan lists the first fault of each entry,
     and then all the repetitions, so that entry i is always fault i.
@@ -252,6 +253,7 @@ def parse_plan(
         duration_us,
         tuple(clients),
         kinds or {},
+        has_open_roles=has_open_roles,
     )
     if not isinstance(values, (list, tuple, type(None))):
         hint = "put - before each fault" if isinstance(values, Mapping) else ""

@@ -50,6 +50,7 @@ class PlanScope:
     If ``roles`` is None, any word that does not look like a node id is a role. If ``duration_us``
     is None, faults may start at any time. ``clients`` are valid only in network faults and pauses.
     ``kinds`` maps the name of a node group to its nodes. ``triggered`` allows ``trigger``.
+    ``has_open_roles`` allows ``{role: NAME}`` with a name that ``roles`` lacks.
     """
 
     nodes: tuple[str, ...]
@@ -61,6 +62,7 @@ class PlanScope:
     clients: tuple[str, ...] = ()
     kinds: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     triggered: bool = False
+    has_open_roles: bool = False
 
     def with_clients_allowed(self) -> PlanScope:
         """Return a copy of this scope that accepts client names as well as node names.
@@ -227,6 +229,8 @@ def _parse_mapping_target(key: str, name: object, setting: PlanScope) -> Target:
 def _parse_role(name: str, setting: PlanScope) -> Target:
     if setting.is_valid_role_name(name):
         return Target("role", name)
+    if setting.has_open_roles and replace(setting, roles=None).is_valid_role_name(name):
+        return Target("role", name.lower(), is_undeclared=True)
     if setting.roles is None or name in setting.roles:
         raise FieldError(name, "a role name: a single word that is not a node id")
     raise unknown_name_error(name, setting.roles, "a role")
@@ -241,7 +245,7 @@ def serialize_targets(targets: Targets) -> object:
 def _serialize_target(target: Target) -> object:
     if target.kind == "random":
         return {**({"role": target.name} if target.name else {}), "random": target.count}
-    if target.kind in _DOMAINS:
+    if target.kind in _DOMAINS or target.is_undeclared:
         return {target.kind: target.name}
     return "all" if target.kind == "all" else target.name
 

@@ -82,8 +82,17 @@ class UnsyncedSend:
     """
 
 
+@observation
+class FileRename:
+    """A program renamed a file or a directory.
+
+    Only triggered faults see this. The trace has a `DirectoryChange`, as for a new or removed file.
+    """
+
+
 FILE_OPERATIONS = (FileWrite, FileTruncate, FileSync, DirectoryChange)
 FILE_OPERATION_NAMES = tuple(cls.__name__ for cls in FILE_OPERATIONS)
+FILE_TRIGGER_NAMES = (*FILE_OPERATION_NAMES, FileRename.__name__, UnsyncedSend.__name__)
 
 TRACE_ONLY = frozenset({Output, *FILE_OPERATIONS})
 """Observations that an untraced run does not keep: they would fill the memory of long runs."""

@@ -18,11 +18,11 @@ from splitbrain.sim.cluster.disk import Disk
 from splitbrain.sim.programs.command.keys import Launch
 from splitbrain.sim.programs.host.disk.free_space import FreeSpace
 from splitbrain.sim.programs.host.disk.storage import (
-    change_to_observation,
     crash_volume,
     draw_sync_latency_us,
     escape_surrogates,
     maybe_crash_before_change,
+    observe_change,
     track_unsynced,
 )
 from splitbrain.sim.programs.host.disk.volume import Change, Volume
@@ -107,7 +107,7 @@ class NodeStorage(Storage):
             self._mark_changes_complete()
         if mount not in IN_MEMORY:
             track_unsynced(self._machine, change, self.disk.changes)
-        self._host.observe(change_to_observation(change))
+        observe_change(self._host, change)
 
     def _mark_changes_complete(self) -> None:
         """Complete the volume's changes, except those that a `lose-unsynced` fault holds back."""

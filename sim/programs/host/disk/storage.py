@@ -23,7 +23,14 @@ from splitbrain.sim.programs.host.disk.inodes import Inode, Write
 from splitbrain.sim.programs.host.disk.volume import Change, Loss, Relink, Sync, Volume
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.machine import Machine
-from splitbrain.sim.programs.output import DirectoryChange, FileSync, FileTruncate, FileWrite
+from splitbrain.sim.programs.host.running import outside_simulation
+from splitbrain.sim.programs.output import (
+    DirectoryChange,
+    FileRename,
+    FileSync,
+    FileTruncate,
+    FileWrite,
+)
 
 HALT_PROBABILITY = 1 / 3
 """In a step that a crash will end, the chance that it strikes just before a given file change."""
@@ -121,7 +128,7 @@ class Storage:
         self.volume.apply_change(change)
         track_unsynced(self._machine, change, self.volume.changes)
         self._defer_if_needed(is_due=isinstance(change, Sync) and not has_waited)
-        host.observe(change_to_observation(change))
+        observe_change(host, change)
         if host.is_crash_pending and not was_pending:  # this change triggered the crash
             host.crash_mid_step()
 
@@ -198,6 +205,17 @@ def crash_volume(
         damage = node.cluster.get_or_create_shared_state(CrashDamage)
         damage.record(is_lost=bool(kinds), is_torn="torn" in kinds)
     return losses
+
+
+def observe_change(host: Host, change: Change) -> None:
+    """Report a change to the trace, and to the faults that wait for it."""
+    host.observe(change_to_observation(change))
+    if host.ctx is None or not (isinstance(change, Relink) and change.is_rename):
+        return
+    stepping = host.machine.node.stepping
+    if stepping is not None and stepping.listener is not None:
+        with outside_simulation():
+            stepping.notify_fault_triggers("observes", FileRename())
 
 
 def change_to_observation(change: Change) -> object:

@@ -36,6 +36,11 @@ class Relink(NamedTuple):
     description: str
     number: int = 0  # its position among the volume's changes
 
+    @property
+    def is_rename(self) -> bool:
+        """Whether this is a rename, which alone changes two entries."""
+        return len(self.entries) > 1
+
     def changed_directories(self) -> list[Directory]:
         """List the directories that change."""
         return [entry.directory for entry in self.entries]

@@ -27,7 +27,7 @@ from splitbrain.protocols.clients.session_client import SessionClient
 from splitbrain.protocols.spec import Spec, spec_of
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.programs.lifecycle import ProgramNode
-from splitbrain.sim.programs.output import FILE_OPERATION_NAMES, UnsyncedSend
+from splitbrain.sim.programs.output import FILE_TRIGGER_NAMES
 
 if TYPE_CHECKING:
     from splitbrain.protocols.values import NodeId
@@ -305,7 +305,7 @@ def fault_kind(fault: f.Fault) -> str:
     name = f.NAMES[type(fault)]
     if fault.after is not None:
         # Few programs use every file operation, so one that never occurs is no gap in coverage.
-        is_aimed_at_files = fault.after.type in (*FILE_OPERATION_NAMES, UnsyncedSend.__name__)
+        is_aimed_at_files = fault.after.type in FILE_TRIGGER_NAMES
         if name == "crash" and fault.optional and is_aimed_at_files:
             return "crash:in-write"
         return fault.after.coverage_label(name)
