@@ -224,6 +224,14 @@ class Release(NamedTuple):
         """Whether a nemesis never restarts a command that has ``one_shot``."""
         return self >= (0, 8)
 
+    @property
+    def finds_leaders_and_bursts_writes(self) -> bool:
+        """Whether ``nemesis: auto`` finds the leader by behaviour, and draws write bursts.
+
+        Otherwise the leader is the only declared role that one node holds, even if it never moves.
+        """
+        return self >= (0, 8)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

@@ -60,8 +60,9 @@ def possible_kinds(model: FaultModel, has_clients: bool) -> list[str]:
 
 
 def can_depose_successors(model: FaultModel, pilot: Pilot) -> bool:
-    """Return whether the system has a leader, and may have it cut off from a majority."""
-    return bool(pilot.leader_role) and "split" in possible_kinds(model, has_clients=False)
+    """Return whether the system replaces its leader, and may have it cut off from a majority."""
+    has_successors = bool(pilot.leader_role) and not pilot.is_leader_fixed
+    return has_successors and "split" in possible_kinds(model, has_clients=False)
 
 
 @dataclass(slots=True)
@@ -229,7 +230,8 @@ class FaultPlanner:
 
     @property
     def _leader(self) -> Targets:
-        return (Target("role", self.pilot.leader_role),)
+        pilot = self.pilot
+        return (Target("role", pilot.leader_role, is_undeclared=pilot.is_leader_undeclared),)
 
     @property
     def _can_crash_leader(self) -> bool:

@@ -17,6 +17,7 @@ from splitbrain.scenarios.auto.needs import Needs
 from splitbrain.scenarios.auto.pilot import SCALES_PER_RUN, Pilot, run_pilot
 from splitbrain.scenarios.auto.sampling import Sampler
 from splitbrain.scenarios.auto.timeline import draw_timeline, may_shorten_load, shorten_load
+from splitbrain.scenarios.auto.write_bursts import draw_write_burst, is_burst_seed, may_burst
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.reading.drawn_configurations import keep_replaced, read_with_draw
@@ -55,14 +56,18 @@ class AutoSettings:
     ) -> dict[str, Any]:
         """Draw an ordinary scenario, as plain data, that lists its faults and needs no pilot.
 
-        ``seed`` selects the `easy_cases`; without it there are none.
+        ``seed`` selects the `easy_cases` and the `write_bursts`; without it there are none.
         """
         scenario, pilot, model, scale_us = self.scenario, self.pilot, self.model, self.time_scale_us
         finest_us = max(1, min(scale_us // 100, (pilot.latency_us or scale_us) // 10))
         draw, needs = Sampler(rng, 10 ** (len(str(finest_us)) - 1)), Needs.of(scenario.checks)
         load = Load(scenario, needs, draw)
-        line = draw_timeline(load, pilot, scale_us, vary_load=vary_load)
         seed = seed if scenario.release.draws_easy_cases else None
+        is_burst = vary_load and seed is not None and is_burst_seed(seed) and may_burst(load)
+        if is_burst:
+            line = draw_write_burst(load, pilot, scale_us)
+        else:
+            line = draw_timeline(load, pilot, scale_us, vary_load=vary_load)
         if seed is not None and vary_load:
             own_draw = replace(draw, rng=Random(f"quiet stretch {seed}"))
             line = with_quiet_stretch(seed, line, load, scale_us, own_draw)
@@ -89,9 +94,12 @@ class AutoSettings:
         if scenario.release.draws_late_duplicates:
             faults += planner.plan_late_duplicates(draw.fork("late duplicates"))
         short_load = draw.fork("short load")
-        clocks, faults = HostFaults(scenario, model, pilot).plan(line, draw, faults)
+        host = HostFaults(scenario, model, pilot)
+        clocks, faults = host.plan(line, draw, faults)
         if seed is not None and is_fault_free(seed):
             faults, clocks = [], {}
+        elif is_burst:
+            faults = host.plan_rewrite_crashes(line, draw, faults)
         elif vary_load and may_shorten_load(load):
             shorten_load(load, line, pilot, scale_us, short_load)
         raw = {key: value for key, value in scenario.raw.items() if key not in ("nemesis", "draw")}
@@ -121,6 +129,7 @@ class AutoSettings:
             "assumptions": model.to_value(),
             "faults": [*possible_kinds(model, self._has_fallible_clients), *host.kinds()],
             "variations": self._variations(),
+            "leader_role": pilot.leader_role or None,
             "not_tried": host.not_tried(),
             **({"no_permanent_crash": True} if lacks_permanent_crash(self.scenario, model) else {}),
         }
@@ -135,6 +144,7 @@ class AutoSettings:
             "leader successions": release.deposes_successors
             and can_depose_successors(model, self.pilot),
             "short load": may_shorten_load(load),
+            "write bursts": may_burst(load),
         }
         return [name for name, is_drawn in applies.items() if is_drawn]
 
@@ -154,6 +164,8 @@ class AutoSettings:
         ]
         if variations := self._variations():
             lines.append(f"  variations:  {', '.join(variations)}")
+        if pilot.leader_role:
+            lines.append(f"  leader:      {self._describe_leader()}")
         return lines + [f"  note: {note}" for note in self._notes()]
 
     def brief_lines(self) -> list[str]:
@@ -161,6 +173,12 @@ class AutoSettings:
         scale = format_duration(self.time_scale_us)
         heading = f"nemesis: auto, with time_scale {scale} and assumptions: {self.model}"
         return [heading, *(f"  note: {note}" for note in self._notes())]
+
+    def _describe_leader(self) -> str:
+        role = f"the node whose role is {self.pilot.leader_role}"
+        if self.pilot.is_leader_fixed:
+            return f"{role}; no successions, because the pilot saw no other node take it over"
+        return role
 
     def _notes(self) -> Iterator[str]:
         pilot, scenario = self.pilot, self.scenario

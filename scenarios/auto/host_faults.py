@@ -26,7 +26,13 @@ from splitbrain.sim.faults.nemesis_kinds import AUTO_KINDS, Condition
 from splitbrain.sim.faults.targets import ALL, TRIGGER
 from splitbrain.sim.programs.host.net.packets import Tcp
 from splitbrain.sim.programs.lifecycle import AsyncioNode
-from splitbrain.sim.programs.output import FILE_OPERATION_NAMES, UnsyncedSend
+from splitbrain.sim.programs.output import (
+    FILE_OPERATION_NAMES,
+    DirectoryChange,
+    FileRename,
+    FileTruncate,
+    UnsyncedSend,
+)
 from splitbrain.sim.units import format_duration
 
 _SHARE_CLOCKS, _SHARE_SLOW_THREADS, _SHARE_RESETS = 0.6, 0.5, 0.6
@@ -34,10 +40,15 @@ _DISK_SHARES = 0.4, 0.5  # of the seeds with a slow disk, and with aimed crashes
 _LONE_WRITER_SHARES = 0.7, 0.9  # without replicas, network faults can lose no data
 # Of the aimed crashes. The others stay kills, which leave unsynced data for a later power loss.
 _SHARE_POWER_LOSS = 0.8
-_SHARE_TORN = 0.5  # of those power losses
+# A power loss may undo a truncation, and so hide the harm that a kill at the same point shows.
+_SHARE_POWER_LOSS_IN_REWRITES = 0.5
+_SHARE_TORN = 0.5  # of the power losses
 # Of the seeds with aimed crashes. A restart also frees a node that the faults have left stuck.
 _SHARE_LAST_RESTART = 0.5
 _SHARE_DISK_ONLY = 0.5  # of the seeds with a last restart, if there is only one writer
+_SHARE_DISTURBED_BURSTS = 0.5
+# The last is for a rotation that only creates and removes files. Lock files trigger it too.
+_REWRITE_CRASHES = {FileTruncate: 4, FileRename: 4, DirectoryChange: 2}
 
 
 @dataclass(frozen=True, slots=True)
@@ -155,7 +166,7 @@ class HostFaults:
             power, last, only = _split(crash, 3)
             if "power-loss" in kinds:
                 aimed += self._early_crashes_at_writes(line, power)
-                aimed = [*self._with_power_losses(aimed, power)]
+                aimed = [*self._with_power_losses(aimed, power, _SHARE_POWER_LOSS)]
             faults += aimed
             if "last-restart" in kinds and last.chance(_SHARE_LAST_RESTART):
                 # Other faults stall a lone writer's clients, so that few aimed crashes see a write.
@@ -167,6 +178,28 @@ class HostFaults:
         if "reset" in kinds and resets.chance(_SHARE_RESETS):
             faults += self._resets(line, resets)
         return clocks, [*others, *(replace(fault, optional=True) for fault in faults)]
+
+    def plan_rewrite_crashes(
+        self, line: Timeline, draw: Sampler, others: Sequence[f.Fault]
+    ) -> list[f.Fault]:
+        """Draw the faults of a write burst: crashes that wait for a file to be replaced or cut.
+
+        ``others`` are the seed's usual faults. The temporary ones among them stall the clients, so
+        a single server gets none. Replicas keep them in some seeds, because a replica that has
+        fallen behind is what makes its peers send a snapshot.
+        """
+        kinds = self.kinds()
+        if len(self._servers) == 1 or not draw.chance(_SHARE_DISTURBED_BURSTS):
+            others = [fault for fault in others if fault.until_us is None]
+        crashes: list[f.Crash] = []
+        if "crash-in-write" in kinds:
+            for event, count in _REWRITE_CRASHES.items():
+                crashes += self._crashes(line, draw, count, (event.__name__,))
+        if "power-loss" in kinds:
+            crashes = [*self._with_power_losses(crashes, draw, _SHARE_POWER_LOSS_IN_REWRITES)]
+        if "last-restart" in kinds:  # a damaged snapshot shows only when it is read
+            crashes += self._last_restart(line, draw, others)
+        return [*others, *(replace(crash, optional=True) for crash in crashes)]
 
     def _resets(self, line: Timeline, draw: Sampler) -> Iterator[f.Reset]:
         """Reset connections, mostly while data is in flight: an idle one loses nothing."""
@@ -279,11 +312,13 @@ class HostFaults:
         for crash in self._crashes(quarter, draw, 2, ("FileWrite",)):
             yield replace(crash, until_us=line.heal_us)
 
-    def _with_power_losses(self, crashes: Sequence[f.Crash], draw: Sampler) -> Iterator[f.Crash]:
-        """Make most crashes cut the power, because a kill loses nothing that was written."""
+    def _with_power_losses(
+        self, crashes: Sequence[f.Crash], draw: Sampler, share: float
+    ) -> Iterator[f.Crash]:
+        """Make some crashes cut the power, because a kill loses nothing that was written."""
         may_tear = bool(self._crash_modes() & {"any", "power"})
         for crash in crashes:
-            power_loss, torn = draw.chance(_SHARE_POWER_LOSS), draw.chance(_SHARE_TORN)
+            power_loss, torn = draw.chance(share), draw.chance(_SHARE_TORN)
             yield replace(crash, power_loss=power_loss, torn=power_loss and torn and may_tear)
 
     def _last_restart(

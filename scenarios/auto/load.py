@@ -89,7 +89,12 @@ class Load:
 
     @property
     def is_movable(self) -> bool:
-        """Whether nothing but the load depends on the scenario's times."""
+        """Whether the operations can be moved, and nothing else depends on their times."""
+        return not (self.must_keep_times or self.has_own_pace)
+
+    @property
+    def must_keep_times(self) -> bool:
+        """Whether something other than the load depends on the scenario's times."""
         scenario, traffic = self.scenario, self.scenario.traffic
         is_scripted = traffic is not None and bool(traffic.calls or traffic.also)
         # A denser load could overload nodes of limited capacity, which would not be their fault.
@@ -98,7 +103,7 @@ class Load:
         calls = (item for item in scenario.workload if not is_administrative_entry(scenario, item))
         must_succeed = self.needs.late_operations and any(calls)
         is_timed = bool(scenario.faults) or self.needs.same_times or must_succeed
-        return not (is_scripted or is_limited or is_timed or self.has_own_pace)
+        return is_scripted or is_limited or is_timed
 
     @property
     def has_own_pace(self) -> bool:

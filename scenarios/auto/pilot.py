@@ -4,8 +4,11 @@ There is one run without faults, and one in which the busiest node crashes, or i
 assumptions do not let it crash. Both use the scenario's base settings, not drawn ones. The timers
 that a Python program sets only rarely, such as once at start-up, are ignored.
 
-A real server is slow to run, so it gets a single run. If its ``roles`` include ``leader``, the
-pilot isolates the leader and measures how long it takes until another node claims that role. If
+A role other than ``leader`` that one node holds costs one more run, in which that node fails. If
+another node then takes the role, it is a leader's.
+
+A real server is slow to run, so one run gives all its times. If its ``roles`` include ``leader``,
+the pilot isolates the leader and measures how long it takes until another node claims that role. If
 there is no such role, or no node takes over, the time scale is 1 s, but at most an eighth of the
 duration.
 """
@@ -27,9 +30,10 @@ from splitbrain.scenarios.process.command_executables import has_traced_commands
 from splitbrain.scenarios.runner import build, run_scenario
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.node import RunError
-from splitbrain.sim.cluster.roles import role_of
+from splitbrain.sim.cluster.roles import nodes_with_role, role_of
 from splitbrain.sim.faults.faults import Crash, Fault, Partition, Target
 from splitbrain.sim.faults.plan import Plan
+from splitbrain.sim.faults.targets import PlanScope
 from splitbrain.sim.programs.host.net.packets import Tcp
 from splitbrain.sim.programs.lifecycle import AppUsage
 from splitbrain.sim.programs.output import FILE_OPERATION_NAMES
@@ -40,6 +44,7 @@ SCALES_PER_RUN = 8
 """A timeout that fits into a run fewer times than this is too slow to set the pace of faults."""
 _SEED = 0
 _MAX_EVENTS = 2_500
+_MAX_SOLE_ROLES = 4  # each costs a run, and more of them are rather the nodes' names
 _ROUND_TRIPS = 5  # the least time scale: a fault must outlast a short exchange of messages
 _SERVER_TIMEOUT_US = 1 * SECOND  # etcd's election timeout, and typical of other servers
 _WARM_UP_US = 3 * SECOND
@@ -70,6 +75,8 @@ class Pilot:
         file_kinds: The kinds of program that changed a file.
         preempted: The nodes on which a thread was preempted.
         has_connections: Whether a program sent data over TCP.
+        is_leader_fixed: Whether no other node took ``leader_role`` when its holder failed.
+        is_leader_undeclared: Whether that role is a string that the protocol does not declare.
     """
 
     time_scale_us: int
@@ -88,10 +95,12 @@ class Pilot:
     file_kinds: frozenset[str] = frozenset()
     preempted: frozenset[NodeId] = frozenset()
     has_connections: bool = False
+    is_leader_fixed: bool = False
+    is_leader_undeclared: bool = False
 
 
 def run_pilot(scenario: Scenario) -> Pilot:
-    """Measure a scenario without faults and, unless it sets ``time_scale``, with one failure."""
+    """Measure a scenario's times, and find its leader."""
     bare = replace(scenario, draw=None, nemesis=None, checks=(), metrics=(), sometimes={})
     is_traced = has_traced_commands(scenario.raw)
     electing = [kind.nodes for kind in scenario.kinds if "leader" in kind.protocol.logged_roles]
@@ -115,6 +124,7 @@ def run_pilot(scenario: Scenario) -> Pilot:
     waits_us = min(limit_us, max(timeout_us, recovery_us))
     calls = [max(0, operation.invoked_us - startup_us) for operation in cluster.history] or [0]
     took = sorted(op.completed_us - op.invoked_us for op in cluster.history if op.completed_us)
+    leader_role, is_leader_fixed = _find_leader(bare, cluster, end_us)
     return Pilot(
         time_scale_us=_rounded(max(waits_us, 2 * _ROUND_TRIPS * latency_us, MS)),
         latency_us=_rounded(latency_us),
@@ -125,13 +135,15 @@ def run_pilot(scenario: Scenario) -> Pilot:
         operation_gap_us=_rounded((calls[-1] - calls[0]) // len(calls)),
         first_operation_us=_rounded(calls[0]),
         last_operation_us=_rounded(calls[-1]) if end_us >= scenario.duration_us else 0,
-        leader_role=_leader_role(scenario, cluster),
+        leader_role=leader_role,
         client_kinds=client_kinds,
         leader_candidates=frozenset().union(*electing),
         is_assumed=is_assumed,
         file_kinds=_file_kinds(scenario, events),
         preempted=frozenset(cluster.get_or_create_shared_state(AppUsage).preempted),
         has_connections=scenario.kinds.has_asyncio and _has_tcp_data(events),
+        is_leader_fixed=is_leader_fixed,
+        is_leader_undeclared=leader_role not in ("", *scenario.kinds.roles),
     )
 
 
@@ -245,15 +257,8 @@ def _recovery(
     at_us, programs = end_us // 3, scenario.kinds.has_programs
     sent = Counter(e["src"] for e in fault_free if e["kind"] == "message" and e["t"] < at_us)
     busiest = max(servers, key=lambda node: sent[node])
-    model, target = fault_model(scenario), (Target("node", busiest),)
-    if model.crashes[busiest] != "none":
-        fault: Fault = Crash(at_us=at_us, targets=target)
-    elif model.allows_loss:
-        fault = Partition(at_us=at_us, shape="isolate", groups=(target,))
-    else:
-        return 0
-    others = set(servers) - {busiest}
-    if not others:
+    fault, others = _failure(scenario, busiest, at_us), set(servers) - {busiest}
+    if fault is None or not others:
         return 0
 
     def first_times(events: Iterable[Event]) -> dict[object, int]:
@@ -272,7 +277,71 @@ def _recovery(
     return min((time - at_us for what, time in now.items() if what not in usual), default=0)
 
 
+def _failure(scenario: Scenario, node: NodeId, at_us: int) -> Fault | None:
+    """Return a crash of a node, or else its isolation, if the assumptions allow either."""
+    model, target = fault_model(scenario), (Target("node", node),)
+    if model.crashes[node] != "none":
+        return Crash(at_us=at_us, targets=target)
+    if model.allows_loss:
+        return Partition(at_us=at_us, shape="isolate", groups=(target,))
+    return None
+
+
+def _find_leader(scenario: Scenario, fault_free: Cluster, end_us: int) -> tuple[str, bool]:
+    """Return the role at which to aim faults, or "", and whether it stays with its holder."""
+    declared = _leader_role(scenario, fault_free)
+    if declared == "leader" or not scenario.release.finds_leaders_and_bursts_writes:
+        return declared, False
+    holders = _sole_holders(scenario, fault_free)
+    at_us = min(end_us, scenario.duration_us // 3)
+    successors = {role: _successor(scenario, role, node, at_us) for role, node in holders.items()}
+    moving = [role for role, successor in successors.items() if successor is not None]
+    # A backup's role moves too. But its holder succeeds the primary, and not the other way round.
+    highest = [role for role in moving if holders[role] not in successors.values()]
+    if moving:
+        return (highest or moving)[0], False
+    fixed = declared or (next(iter(holders)) if len(holders) == 1 else "")
+    return fixed, bool(fixed)
+
+
+def _sole_holders(scenario: Scenario, cluster: Cluster) -> dict[str, NodeId]:
+    """Return the holder of each role that only one node has, and that a fault can name."""
+    nodes, kinds = cluster.nodes, scenario.kinds
+    roles = {node: role_of(nodes[node].process) for node in scenario.nodes if node in nodes}
+    held = Counter(roles.values())
+    scope = PlanScope(scenario.nodes, None if kinds.has_open_roles else kinds.roles)
+    sole = {
+        role: node
+        for node, role in roles.items()
+        if role and held[role] == 1 and scope.is_valid_role_name(role) and role not in kinds.named
+    }
+    return sole if len(roles) > 2 and len(sole) <= _MAX_SOLE_ROLES else {}
+
+
+def _successor(scenario: Scenario, role: str, holder: NodeId, at_us: int) -> NodeId | None:
+    """Fail the holder of a role, and return the node that takes the role over, if one does."""
+    fault = _failure(scenario, holder, at_us)
+    if fault is None:
+        return None
+    before: list[NodeId] = []
+    successors: list[NodeId] = []
+
+    def is_done(cluster: Cluster) -> bool:
+        claims = nodes_with_role(cluster, scenario.nodes, role)
+        if cluster.now - cluster.startup.offset_us < at_us:
+            before[:] = claims
+            return False
+        if before != [holder]:  # a role that moves without a failure, such as a token's
+            return True
+        successors.extend(node for node in claims if node != holder)
+        return bool(successors)
+
+    _record(scenario, (fault,), is_done)
+    return successors[0] if successors else None
+
+
 def _leader_role(scenario: Scenario, cluster: Cluster) -> str:
+    """Return the only declared role that one node has, or ""."""
     if "leader" in scenario.kinds.logged_roles:  # the pilot may have ended before the election
         return "leader"
     if "role" in scenario.kinds.watched and "leader" in scenario.kinds.roles:

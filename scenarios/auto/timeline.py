@@ -6,7 +6,7 @@ seed that moves its load to the start of the run ends soon after it, which makes
 seeds run for the whole duration.
 
 The healed phase lasts for the checks' longest deadline plus four time scales. A check of the final
-state, such as ``converged``, has no deadline; see `_quiet_period` for the time that it gets.
+state, such as ``converged``, has no deadline; see `quiet_period_us` for the time that it gets.
 Crashed nodes recover before the healed phase, except under the crash-stop model, and except for a
 node whose permanent crash a failure detector's check needs.
 """
@@ -50,10 +50,10 @@ class Timeline:
 def draw_timeline(load: Load, pilot: Pilot, scale_us: int, *, vary_load: bool) -> Timeline:
     """Draw the phases of a run and, in most seeds with ``vary_load``, fit ``load`` to them."""
     scenario, needs, draw = load.scenario, load.needs, load.draw
-    quiet_us = _quiet_period(load, pilot, scale_us)
+    quiet_us = quiet_period_us(load, pilot, scale_us)
     pace_us = _draw_pace(draw, pilot, scale_us, scenario.duration_us)
     length_us = min(scenario.duration_us, draw.time(pace_us * draw.log_uniform(8, 40)))
-    tail_us = _tail(load, pilot, scale_us)
+    tail_us = load_after_faults_us(load, pilot, scale_us)
     varies = vary_load and not draw.chance(_SHARE_UNCHANGED)
     if varies:
         load.vary_clients(pace_us, pilot.operation_us)
@@ -105,12 +105,12 @@ def shorten_load(load: Load, line: Timeline, pilot: Pilot, scale_us: int, draw: 
     traffic = load.scenario.traffic
     assert isinstance(traffic, NodeTraffic)
     usual_us, _ = traffic.phases(Plan(), line.duration_us)
-    until_us = max(line.heal_us, load.first_us) + _tail(load, pilot, scale_us)
+    until_us = max(line.heal_us, load.first_us) + load_after_faults_us(load, pilot, scale_us)
     if until_us < usual_us and draw.chance(_SHARE_SHORT_LOAD):
         load.stop_traffic(until_us)
 
 
-def _quiet_period(load: Load, pilot: Pilot, scale_us: int) -> int:
+def quiet_period_us(load: Load, pilot: Pilot, scale_us: int) -> int:
     """Return how long a run must go on after its last fault and after its load."""
     needs, duration_us = load.needs, load.scenario.duration_us
     quiet_us = needs.bound_us + 4 * scale_us
@@ -154,7 +154,7 @@ def _least(pilot: Pilot, scale_us: int) -> float:
     return min(1, 4 * pilot.latency_us / scale_us)
 
 
-def _tail(load: Load, pilot: Pilot, scale_us: int) -> int:
+def load_after_faults_us(load: Load, pilot: Pilot, scale_us: int) -> int:
     """Return how long the load should go on after the faults."""
     traffic, tail_us = load.scenario.traffic, 2 * scale_us
     if load.has_own_pace:
