@@ -123,6 +123,8 @@ def _head(summary: Mapping[str, Any]) -> Iterator[str]:
         scale, kinds = format_duration(auto["time_scale_us"]), ", ".join(auto["faults"])
         if variations := auto.get("variations"):
             kinds += f"; also {', '.join(variations)}"
+        if (role := auto.get("leader_role")) and role != "leader":
+            kinds += f"; the leader's role is {role}"
         yield f"nemesis: auto, time_scale {scale}: {kinds or 'no fault fits the assumptions'}"
 
 
