@@ -106,7 +106,10 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
         evidence.count(ACKNOWLEDGED_UPDATES)
     for problem in problems or ():
         why = f"all live nodes agree, but {problem}"
-        return evidence.violate(ACKNOWLEDGED_UPDATES, why, up, run.end_us, fields=[field])
+        keys = _wrong_keys(run, up)[:1]
+        return evidence.violate(
+            ACKNOWLEDGED_UPDATES, why, up, run.end_us, fields=[field], keys=keys
+        )
     why = _describe_inactivity(run, values, field, differ=found is not None)
     if why and not (problems is not None and _is_emptied_by_deletes(run, up, field)):
         return evidence.lacks(EQUAL_REPLICAS, f"nothing to compare: {why} ({', '.join(up)})")
@@ -185,6 +188,12 @@ def _value_problems(run: RunResult, up: list[NodeId], field: str) -> Iterator[st
     if len(run.cluster.non_byzantine_nodes) < len(run.cluster.nodes):
         return None  # a Byzantine replica can forge updates
     return value_problems(run.cluster.nodes[up[0]].process, field, run.history, up)
+
+
+def _wrong_keys(run: RunResult, up: list[NodeId]) -> list[str]:
+    from splitbrain.scenarios.checks.final_values import wrong_keys  # as above
+
+    return wrong_keys(run.cluster.nodes[up[0]].process, run.history, up)
 
 
 def _is_emptied_by_deletes(run: RunResult, up: list[NodeId], field: str) -> bool:

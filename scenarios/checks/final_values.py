@@ -45,7 +45,7 @@ def value_problems(
         return None
     match process, field:
         case AntiEntropy(store=store), "store":
-            return _store(store, calls(Put, Delete))
+            return (problem for _, problem in _store(store, calls(Put, Delete)))
         case Commutative(kind="counter", data=int() as data), "data":
             return _counter(data, calls(Add))
         case Commutative(kind="text", data=Text() as data), "data":
@@ -59,6 +59,16 @@ def value_problems(
         case Convergent(kind="last-write", data=crdts.LastWrite() as data), "data":
             return _register("the register", data.value, calls(Add), _item)
     return None
+
+
+def wrong_keys(
+    process: object, history: Sequence[OperationRecord], live: Collection[NodeId]
+) -> list[str]:
+    """Return the key of each of the `value_problems`, if the replicas hold a store."""
+    if not isinstance(process, AntiEntropy):
+        return []
+    writes = select_non_failed_calls(history, live, Put, Delete)
+    return [key for key, _ in _store(process.store, writes)]
 
 
 def is_emptied_by_deletes(
@@ -152,10 +162,16 @@ def _siblings(values: frozenset[str], writes: list[ClientCall]) -> Iterator[str]
             yield f"the register lacks {_item(last)!r}, the last acknowledged write"
 
 
-def _store(store: Any, writes: list[ClientCall]) -> Iterator[str]:
+def _store(store: Any, writes: list[ClientCall]) -> Iterator[tuple[str, str]]:
+    """Yield each key whose value contradicts the history, and a description."""
     for key, calls in _grouped(writes, "key").items():
         value = store[key].value if key in store else None
-        yield from _register(key, value, calls, lambda one: getattr(one.operation, "value", None))
+        for problem in _register(key, value, calls, _written_value):
+            yield key, problem
+
+
+def _written_value(call: ClientCall) -> object:
+    return getattr(call.operation, "value", None)  # a delete writes None
 
 
 def _text(text: Text, inserts: list[ClientCall], erases: list[ClientCall]) -> Iterator[str]:

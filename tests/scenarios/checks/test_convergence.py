@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.protocols.dissemination.anti_entropy import AntiEntropy
 from splitbrain.protocols.replication.commutative import Commutative
 from splitbrain.protocols.replication.convergent import Convergent
@@ -123,6 +125,15 @@ def test_a_store_that_loses_a_write_is_not_excused_by_another_keys_delete() -> N
     faults = [{"at": "15s", "for": "1ms", "crash": "all"}]
     more = {"protocol": f"{__name__}:Forgetful", "workload": [PUT, kept, DELETE], "faults": faults}
     assert verdict_of(**more, **EXPIRING)[0] == "violated"
+
+
+def test_a_key_that_comes_back_is_explained_by_the_expiry_of_its_certificate() -> None:
+    raw = {"protocol": "anti-entropy", "nodes": 3, "checks": [{"converged": {"field": "store"}}]}
+    faults = [{"at": "4s", "until": "15s", "crash": "n2"}]
+    run = sb.run(raw | EXPIRING | {"workload": [PUT, DELETE], "faults": faults})
+    assert run.verdict == "violated"
+    # The certificate is written at 5 s, and dropped by the first exchange after 13 s.
+    assert re.search(r"13\.\d+s +n\d +timer ExchangeDue: .*store\[k\]", str(sb.explain(run)))
 
 
 def test_a_value_that_one_node_lacks_is_a_difference() -> None:
