@@ -52,5 +52,6 @@ def test_violation_is_shown_from_its_moment_on_and_can_be_rewound_to(browser):
     ],
 )
 def test_stored_run_ticks_only_a_guarantee_that_it_tested(open_page, duration, line):
-    page = show(open_page, sb.run(PLAYGROUNDS["heartbeat"].scenario({"duration": duration})))
+    changes = {"duration": duration, "checks": [{"eventually-perfect": {"bound": "10s"}}]}
+    page = show(open_page, sb.run(PLAYGROUNDS["heartbeat"].scenario(changes)))
     assert page.locator(".guarantees").text_content() == line

@@ -116,14 +116,21 @@ def suspect_paused_node(teacher):
     assert "suspected by all" in teacher.sees("n3")
 
 
+def first_suspicion_us(teacher):
+    return teacher.page.evaluate(
+        "splitbrain.run.narration.find((line) => line.kind === 'suspicion').from_us"
+    )
+
+
 def phi_accrual(teacher):
     suspect_paused_node(teacher)
     teacher.choose("n3", "Resume")
     teacher.slide("Time", 12000)
     assert "wrongly suspect n3" in teacher.reads()
+    before_us = first_suspicion_us(teacher)
     teacher.slide("Threshold", 7)
     assert "n3 resumes" in teacher.reads()
-    assert "suspect" not in teacher.reads()
+    assert first_suspicion_us(teacher) > before_us
 
 
 def gossip(teacher):

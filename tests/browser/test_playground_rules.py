@@ -12,18 +12,28 @@ from tests.browser.test_site import file, page  # noqa: F401
 
 pytestmark = pytest.mark.slow
 
+HAS_STARTED = "splitbrain.playing() || splitbrain.now > 0"
+
 
 def remove(teacher, label):
     teacher.press("Remove a rule")
     teacher.page.get_by_role("menuitem", name=label).click()
     teacher.page.get_by_text(f"Rule removed: {label}").wait_for()
-    until(teacher.page, "splitbrain.playing()")
+    until(teacher.page, HAS_STARTED)
 
 
 def restore(teacher):
     teacher.press("Restore the rule")
     teacher.page.locator(".rules.restored").wait_for()
-    until(teacher.page, "splitbrain.playing()")
+    until(teacher.page, HAS_STARTED)
+
+
+def next_stop(teacher):
+    """Let playback run at full speed until it stops by itself, and return that time."""
+    teacher.page.evaluate("splitbrain.setSpeed(10)")
+    until(teacher.page, "!splitbrain.playing()")
+    teacher.settle()
+    return teacher.page.evaluate("splitbrain.now")
 
 
 def skip_to(teacher, us):
@@ -33,19 +43,34 @@ def skip_to(teacher, us):
 
 
 @pytest.mark.parametrize("name", PLAYGROUNDS)
-def test_picture_shows_a_violation_without_each_rule_and_none_with_it(browser, name):
+def test_each_removed_rule_stops_at_its_forbidden_step_and_then_at_the_violation(browser, name):
     us = round(40 * PLAYGROUNDS[name].speed * 1e6)
     with playing(browser, name) as teacher:
         for rule in rules_of(name):
             remove(teacher, rule.label)
-            skip_to(teacher, us)
+            step = teacher.server.room.state()["forbidden_step"]
+            assert next_stop(teacher) == step["us"]
+            assert teacher.page.locator(".forbidden > *").all_inner_texts() == [
+                step["does"],
+                step["would"],
+            ]
+            if teacher.page.locator(".violation").count() == 0:  # the step itself may violate
+                teacher.page.keyboard.press("Space")
+                assert next_stop(teacher) > step["us"]
+            assert teacher.page.evaluate(
+                "splitbrain.now === splitbrain.run.guarantees.violation.us"
+            )
+            assert step["does"] in teacher.reads()
             assert rule.removed in teacher.reads(".rules")
             assert "Violated" in teacher.reads(".violation[role=alert]")
-            restore(teacher)
-            skip_to(teacher, us)
-            assert rule.restored in teacher.reads(".rules")
-            assert teacher.page.locator(".violation").count() == 0
-            assert "✗" not in teacher.reads(".guarantees")
+        # tests/classroom runs each rule restored, so the picture shows only the last one.
+        restore(teacher)
+        assert next_stop(teacher) == step["us"]
+        assert "Without the rule" in teacher.reads(".forbidden.restored")
+        skip_to(teacher, us)
+        assert rule.restored in teacher.reads(".rules")
+        assert teacher.page.locator(".violation").count() == 0
+        assert "✗" not in teacher.reads(".guarantees")
 
 
 def test_student_sees_the_removed_rule_but_cannot_act(browser):
@@ -55,6 +80,9 @@ def test_student_sees_the_removed_rule_but_cannot_act(browser):
         remove(teacher, "Vote only once per term")
         student.get_by_text("Rule removed: Vote only once per term").wait_for()
         assert student.locator(".rules button").count() == 0
+        next_stop(teacher)
+        student.get_by_text("With the rule, it would answer no.").wait_for()
+        assert not accessibility_violations(teacher.page)
         student.close()
         skip_to(teacher, 300_000)
         assert not accessibility_violations(teacher.page)
@@ -90,8 +118,12 @@ def test_lab_removes_and_restores_a_rule(page):  # noqa: F811
     frame = page.frame_locator("#view")
     frame.get_by_role("button", name="Remove a rule").click()
     frame.get_by_role("menuitem", name="Vote only once per term").click()
+    frame.get_by_text("With the rule, it would answer no.").wait_for()
+    frame.get_by_role("button", name="Play").click()
     frame.get_by_text("Violated: one leader per term").wait_for()
     frame.get_by_role("button", name="Restore the rule").click()
     frame.get_by_text("Rule restored: Vote only once per term").wait_for()
+    frame.get_by_text("Without the rule, it would answer yes.").wait_for()
+    frame.get_by_role("button", name="Play").click()
     until(page, "lab.viewer().now > 400000")
     assert frame.locator(".violation").count() == 0

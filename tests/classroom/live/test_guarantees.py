@@ -24,6 +24,7 @@ from tests.classroom.live.test_page_updates import OPERATIONS, run_until
 from tests.classroom.live.test_playgrounds import act
 
 BOUND = "checks.0.delivered-to-all.bound"
+EVENTUALLY_PERFECT = {"checks": [{"eventually-perfect": {"bound": "10s"}}]}
 
 
 def room_of(name, changes=None):
@@ -89,7 +90,7 @@ def test_playground_names_its_guarantees_and_agrees_with_saved_runs(name):
     [
         ("raft", {"mistake": "term-not-durable"}, 3),
         ("raft", {"mistake": "votes-twice"}, 1),
-        ("heartbeat", {"link.loss": "30%"}, 2),
+        ("heartbeat", {"link.loss": "30%", **EVENTUALLY_PERFECT}, 2),
         ("gossip", {"parameters.k": 1, "parameters.fanout": 1, BOUND: "30s"}, 1),
     ],
 )
@@ -110,7 +111,7 @@ def test_abort_in_doubt_is_named_with_its_nodes():
 
 
 def test_liveness_is_violated_only_once_its_deadline_has_passed():
-    room = room_of("heartbeat", {"parameters.detectors.fixed.timeout": "60s"})
+    room = room_of("heartbeat", {"parameters.detectors.fixed.timeout": "60s", **EVENTUALLY_PERFECT})
     act(room, {"crash": "n2"}, 5_000_000)
     run_until(room, 14_999_000)
     assert guarantees(room)["violation"] is None
@@ -132,7 +133,7 @@ def test_own_property_has_its_name_and_one_about_the_end_waits_for_it(check, vio
 
 
 def test_stored_run_holds_only_the_guarantees_that_it_tested():
-    run = sb.run(PLAYGROUNDS["heartbeat"].scenario({"duration": "20s"}))
+    run = sb.run(PLAYGROUNDS["heartbeat"].scenario({"duration": "20s", **EVENTUALLY_PERFECT}))
     listed = page_data(run).about["guarantees"]["listed"]
     held = {one["text"]: one["held"] for one in listed}
     assert held == {"crashed nodes get suspected": False, "false suspicions end": True}

@@ -1,4 +1,4 @@
-"""Tests that a playground's checks pass a correct protocol, wherever its sliders stand."""
+"""Tests for the playgrounds' checks, and for folders that have an earlier release's settings."""
 
 from __future__ import annotations
 
@@ -18,11 +18,32 @@ CHECKS_OF_0_6 = {
     "gossip-heartbeat": [{"eventually-perfect": {"bound": "30s"}}],
     "phi-accrual": [{"eventually-perfect": {"bound": "10s"}}],
 }
+SETTINGS_OF_0_7 = {
+    "heartbeat": {"checks": [{"eventually-perfect": {"bound": "10s"}}]},
+    "phi-accrual": {
+        "checks": [{"eventually-perfect": {"bound": "30s"}}],
+        "parameters.detectors.phi": {
+            "form": "logistic",
+            "threshold": 8,
+            "window": 20,
+            "min_std": "500ms",
+            "acceptable_pause": "0s",
+            "suspected_gap": "skip",
+        },
+    },
+    "gossip-heartbeat": {
+        "checks": [{"timely-detection": {"bound": "60s", "trust": "10s", "max_mistake": "30s"}}]
+    },
+}
+FORMER_SETTINGS = [
+    *((name, {"checks": checks}) for name, checks in CHECKS_OF_0_6.items()),
+    *SETTINGS_OF_0_7.items(),
+]
 SLOWEST_PHI = {"parameters.detectors.phi.threshold": 32, "link.latency": "300ms..4300ms"}
 
 
 def verdict_of(name, changes, seed):
-    scenario = PLAYGROUNDS[name].scenario({"duration": "85s", **changes})
+    scenario = PLAYGROUNDS[name].scenario({"duration": "100s", **changes})
     return run_scenario(scenario, seed, trace=False).verdict.verdict
 
 
@@ -41,22 +62,40 @@ def test_correct_protocol_passes_where_the_former_checks_failed_it(name, changes
     assert verdict_of(name, changes, seed) == "ok"
 
 
+@pytest.mark.parametrize(("name", "loss"), [("heartbeat", "10%"), ("phi-accrual", "20%")])
+def test_correct_detector_passes_under_the_loss_that_failed_it_in_0_7(name, loss):
+    assert verdict_of(name, {"link.loss": loss, **SETTINGS_OF_0_7[name]}, 1) == "violated"
+    assert verdict_of(name, {"link.loss": loss}, 1) == "ok"
+
+
+def test_phi_detects_a_crash_on_a_calm_network_before_the_fixed_timeout():
+    def detection_us(name, detector):
+        run = run_scenario(PLAYGROUNDS[name].scenario({**CRASH, "duration": "30s"}), 1, trace=False)
+        return run.metrics["qos"][detector]["t_d"]["value"]
+
+    assert detection_us("phi-accrual", "phi") < detection_us("heartbeat", "fixed") - 1_000_000
+
+
 @pytest.mark.parametrize(
-    ("mistake", "fault"),
+    ("name", "mistake", "fault"),
     [
-        ("equal-counter-refreshes", {"at": "2s", "crash": "n3"}),
-        ("shuns-failed-members", {"at": "1s", "until": "20s", "partition": [["n3"]]}),
+        ("gossip-heartbeat", "equal-counter-refreshes", {"crash": "n3"}),
+        ("gossip-heartbeat", "shuns-failed-members", {"until": "20s", "partition": [["n3"]]}),
+        ("heartbeat", "never-trusts-again", {"until": "9s", "pause": "n2"}),
+        ("phi-accrual", "never-trusts-again", {"until": "9s", "pause": "n2"}),
+        ("detectors", "never-trusts-again", {"until": "9s", "pause": "n2"}),
     ],
 )
-def test_gossip_heartbeat_still_fails_a_lasting_wrong_output(mistake, fault):
-    assert verdict_of("gossip-heartbeat", {"faults": [fault]}, 1) == "ok"
-    assert verdict_of("gossip-heartbeat", {"faults": [fault], "mistake": mistake}, 1) == "violated"
+def test_playground_still_fails_a_lasting_wrong_output(name, mistake, fault):
+    faults = [{"at": "2s", **fault}]
+    assert verdict_of(name, {"faults": faults}, 1) == "ok"
+    assert verdict_of(name, {"faults": faults, "mistake": mistake}, 1) == "violated"
 
 
-@pytest.mark.parametrize("name", CHECKS_OF_0_6)
-def test_folder_keeps_its_former_checks_until_a_slider_moves(name, tmp_path):
+@pytest.mark.parametrize(("name", "settings"), FORMER_SETTINGS)
+def test_folder_keeps_its_former_checks_until_a_slider_moves(name, settings, tmp_path):
     playground = PLAYGROUNDS[name]
-    old = Session(playground.scenario({"checks": CHECKS_OF_0_6[name]}))
+    old = Session(playground.scenario(settings))
     old.act({"crash": "n2"}, at_us=1000)
     SessionStore(tmp_path).write(old)
     resumed = Session(playground.scenario())
@@ -73,3 +112,11 @@ def test_folder_with_checks_of_the_users_own_needs_them_again(tmp_path):
     SessionStore(tmp_path).write(Session(gossip.scenario(own)))
     with pytest.raises(SessionMismatchError):
         SessionStore(tmp_path).take_up(Session(gossip.scenario()))
+
+
+def test_folder_with_former_settings_does_not_override_the_users(tmp_path):
+    phi = PLAYGROUNDS["phi-accrual"]
+    SessionStore(tmp_path).write(Session(phi.scenario(SETTINGS_OF_0_7["phi-accrual"])))
+    own = phi.scenario({"parameters.detectors.phi.min_std": "200ms"})
+    with pytest.raises(SessionMismatchError):
+        SessionStore(tmp_path).take_up(Session(own))

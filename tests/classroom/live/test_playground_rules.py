@@ -40,8 +40,10 @@ def test_playground_offers_one_to_six_rules(name):
 @pytest.mark.parametrize(("name", "rule"), EVERY_RULE)
 def test_removed_rule_is_violated_and_the_same_faults_hold_with_it(name, rule):
     room, us = room_of(name), round(PLAYBACK_S * PLAYGROUNDS[name].speed * 1e6)
-    room.do({"do": "start", "label": rule.label})
+    step = room.do({"do": "start", "label": rule.label})["forbidden_step"]
     removed = saved_run(room, us)
+    counterexample = removed.verdict.counterexample
+    assert step["us"] <= counterexample.time_us
     room.do({"do": "restore"})
     restored = saved_run(room, us)
     assert (removed.verdict.verdict, restored.verdict.verdict) == ("violated", "ok")
@@ -69,6 +71,60 @@ def test_rule_ignores_the_served_settings_and_survives_a_restart(served, tmp_pat
     resumed = Session(raft.scenario(served))
     assert SessionStore(tmp_path).take_up(resumed)
     assert resumed.text() == room.session.text()
+
+
+@pytest.mark.parametrize(
+    ("name", "label", "sentences"),
+    [
+        (
+            "raft",
+            "Vote only once per term",
+            "n3 gets RequestVote from n2 and answers yes. With the rule, it would answer no.",
+        ),
+        (
+            "raft",
+            "Count replicas only for current-term entries",
+            "n1 gets AppendReply from n3 and commits entry 2. With the rule, it would not.",
+        ),
+        (
+            "two-phase-commit",
+            "Force the vote to disk",  # n2 breaks the rule first, but does not crash
+            "n3 gets Prepare from n1 and leaves its prepared record in memory. "
+            "With the rule, it would force its prepared record to disk.",
+        ),
+        (
+            "gossip-heartbeat",
+            "Restart with a new generation",
+            "n3 restarts, but does not begin generation 2. With the rule, it would.",
+        ),
+        (
+            "detectors",
+            "Reset phi's window after a restart",
+            "n1 gets Heartbeat from n2 and sets its phi timeout for n2 to 10.1 s. "
+            "With the rule, it would set its phi timeout for n2 to 2.4 s.",
+        ),
+    ],
+    ids=["answer", "commit", "watched-node", "omission", "timer"],
+)
+def test_forbidden_step_says_what_the_node_does_in_both_runs(name, label, sentences):
+    step = room_of(name).do({"do": "start", "label": label})["forbidden_step"]
+    assert f"{step['does']} {step['would']}" == sentences
+
+
+def test_repeated_counter_is_shown_only_once_its_node_has_crashed():
+    room = room_of("gossip-heartbeat")
+    state = room.do({"do": "start", "label": "Only a higher counter is a heartbeat"})
+    (crash,) = room.session.branch.scenario.faults
+    assert state["forbidden_step"]["us"] > crash.at_us
+    assert "timeout for n3" in state["forbidden_step"]["does"]
+
+
+def test_forbidden_step_follows_the_users_actions():
+    room = room_of("raft")
+    assert room.state()["forbidden_step"] is None
+    assert room.do(VOTE_ONCE)["forbidden_step"]["us"] == 220_000
+    act(room, {"crash": "n2"}, 1000)  # so n3 is asked only once
+    assert room.state()["forbidden_step"] is None
 
 
 def test_figure_8_reports_the_lost_entry_when_n5_is_elected():

@@ -166,8 +166,8 @@ LESSON = Lesson(
     holds=holds,
     picture="charts",
     playground=(
-        "phi-accrual",
-        "Pause a node until the others suspect it. Then raise the threshold until they do not.",
+        "detectors",
+        "Crash n2: which detector notices first? Restart it and add jitter: which errs more?",
     ),
     steps=(
         Step(

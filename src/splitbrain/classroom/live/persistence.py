@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from splitbrain.classroom.live.playgrounds import has_former_checks
+from splitbrain.classroom.live.playgrounds.former_settings import with_stored_settings
 from splitbrain.classroom.live.session import Act, Branch, Session
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import Scenario, without_description
@@ -53,7 +53,7 @@ def to_data(session: Session) -> dict[str, Any]:
 def matching_origin(session: Session, data: Any, release: Release) -> Scenario | None:
     """Return the session's first scenario under ``release``, or None if the saved one differs."""
     origin, saved = session.origin_under(release), data["scenario"]
-    raw = {**origin.raw, "checks": saved["checks"]} if has_former_checks(saved) else origin.raw
+    raw = with_stored_settings(origin.raw, saved)
     # These keys affect which faults are drawn, and both scenarios already list the drawn faults.
     ignored = dict.fromkeys((KEY, "assumptions"))
     if without_description(saved) | ignored != without_description(raw) | ignored:

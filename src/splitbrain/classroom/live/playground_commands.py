@@ -7,10 +7,13 @@ from __future__ import annotations
 
 from typing import Any
 
-from splitbrain.classroom.live.playgrounds import Playground, has_former_checks
+from splitbrain.classroom.live.forbidden_step import ForbiddenStep, find_forbidden_step
+from splitbrain.classroom.live.playgrounds import Playground
+from splitbrain.classroom.live.playgrounds.former_settings import has_former_checks
 from splitbrain.classroom.live.playgrounds.rules import Rule, rules_of
 from splitbrain.classroom.live.session import Session, setting_text
 from splitbrain.scenarios.loader import from_value
+from splitbrain.scenarios.model import Scenario
 from splitbrain.sim.validation import FieldError, unknown_name_error
 from splitbrain.views.viewer.trace_window import MAX_PAGE_EVENTS
 
@@ -24,6 +27,25 @@ class PlaygroundCommands:
     def __init__(self, session: Session, playground: Playground | None) -> None:
         self._session, self.playground = session, playground
         self.rules = rules_of(playground.name) if playground else ()
+        self._compared: Scenario | None = None  # the scenario that `_forbidden_step` belongs to
+        self._forbidden_step: ForbiddenStep | None = None
+
+    def _scripted_rule(self) -> Rule | None:
+        """Return the rule whose own run is the current branch, if any."""
+        name = self._session.branch.scenario.name
+        return next((rule for rule in self.rules if rule.changes["name"] == name), None)
+
+    def forbidden_step(self) -> ForbiddenStep | None:
+        """Return the step that the rule forbids, if a rule's run is shown and has such a step."""
+        rule, scenario = self._scripted_rule(), self._session.branch.scenario
+        if rule is None or self.playground is None:
+            return None
+        if self._compared is not scenario:
+            self._forbidden_step = find_forbidden_step(
+                scenario, rule, self._session.seed, self.playground.lookahead_us
+            )
+            self._compared = scenario
+        return self._forbidden_step
 
     def set(self, path: Any, value: Any) -> str:
         """Repeat the run with a slider's new value. Return a notice if actions are dropped."""
@@ -35,7 +57,7 @@ class PlaygroundCommands:
             raise FieldError(value, f"one of {', '.join(map(str, offered[path]))}", path=("value",))
         scenario, text = self._session.branch.scenario, setting_text(path, value)
         # A rule's scripted run and its descriptions are valid only with the rule's own parameters.
-        if any(rule.changes["name"] == scenario.name for rule in self.rules):
+        if self._scripted_rule():
             allowed = "no change of parameters in a rule's run; start over to change them"
             raise FieldError(text, allowed, path=("path",))
         changes = {path: value}

@@ -213,6 +213,7 @@ class Room:
         """
         with self._lock:
             course, scenario = self.session.course, self.session.branch.scenario
+            step = self._commands.forbidden_step()
             return {
                 "room": self._name,
                 "serial": self._serial["state"],
@@ -225,6 +226,7 @@ class Room:
                 "duration_us": scenario.duration_us,
                 "over": self._is_over(),
                 "next_end_us": self._commands.next_end_us(),
+                "forbidden_step": step and step._asdict(),
                 "error": course.error,
                 "working": self._working > 0,
             }

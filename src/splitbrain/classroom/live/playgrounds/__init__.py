@@ -141,17 +141,3 @@ PLAYGROUNDS = {
         Playground("gossip-heartbeat", "Gossip heartbeat", 0.5, (_GOSSIP_TIMEOUT, _FANOUT)),
     )
 }
-
-_FORMER_CHECKS = {
-    "gossip-playground": [{"delivered-to-all": {"bound": "30s"}}],
-    "gossip-heartbeat-playground": [{"eventually-perfect": {"bound": "30s"}}],
-    "phi-accrual-playground": [{"eventually-perfect": {"bound": "10s"}}],
-}
-
-
-def has_former_checks(raw: Mapping[str, Any]) -> bool:
-    """Return whether a scenario is a playground with the checks that it had until release 0.6.
-
-    A correct protocol can fail those. A folder that has them resumes with them all the same.
-    """
-    return raw.get("name") in _FORMER_CHECKS and raw.get("checks") == _FORMER_CHECKS[raw["name"]]

@@ -27,11 +27,13 @@ class Rule(Start):
         mistake: The seeded bug that lacks the rule.
         removed: What to watch for without the rule.
         restored: What happens instead with the rule.
+        watch: The node whose forbidden step leads to the violation, if another one errs first.
     """
 
     mistake: str
     removed: str
     restored: str
+    watch: str | None = None
 
 
 @cache

@@ -29,6 +29,9 @@ sb.underWork = () => {
   return loaded < sb.live.state.version ? 'Loading the new run.' : '';
 };
 
+/** Whether the run that is shown is the one that the room's state describes. */
+sb.isCurrentRun = () => run === sb.live.state.run;
+
 /** Says that the server is away; until it is back, the page is a viewer of what it has. */
 sb.away = () => `The ${sb.live.acts ? '' : 'teacher’s '}server is not responding; retrying.`;
 

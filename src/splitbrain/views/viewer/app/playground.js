@@ -247,7 +247,7 @@ const advice = () => {
 };
 
 const narration = () => {
-  const lines = sb.narrationAt(sb.now);
+  const lines = sb.playground.withForbiddenStep(sb.narrationAt(sb.now));
   // A stored run is read like a report, whereas a class should not see what comes next.
   const later = sb.live ? [] : sb.narrationAt(sb.run.end_us).filter((line) => line.from_us > sb.now).slice(0, MAX_LINES);
   if (!lines.length && !later.length) return given() && el('li', { class: 'hint' }, sb.playground.view().suggestion);

@@ -37,7 +37,7 @@ const banner = ({ text, check, us, happened }) => el(
   'div', { class: 'violation', role: 'alert' },
   el('b', { title: `The check ${check}` }, `✗ Violated: ${text}`),
   el('p', { title: happened }, happened),
-  el('button', { type: 'button', onclick: () => playground.seek(us) }, `Rewind to ${sb.time(us)}`),
+  sb.now > us && el('button', { type: 'button', onclick: () => playground.seek(us) }, `Rewind to ${sb.time(us)}`),
 );
 
 /** Adds a halo and a sign to the violators. Drawing the picture again removes them. */
@@ -54,13 +54,20 @@ const markNodes = (picture) => {
   }
 };
 
+const markActor = (picture, name) => {
+  const node = [...picture.querySelectorAll('.node')].find(({ dataset }) => dataset.key === name);
+  node?.prepend(el('circle', { class: 'halo actor', r: playground.network.radius() + HALO, data: { key: 'halo' } }));
+};
+
 let seen = ''; // the violation that was last shown, and its branch
 
 playground.guarantees = {
   /** Draws the line of guarantees, or else their violation, into `element`, and marks the nodes in `picture`. */
   draw: (element, picture) => {
-    sb.renew(element, shown() ? banner(shown()) : line());
+    const step = playground.standingStep(); // the same step may be the violation
+    sb.renew(element, step && playground.stepCard(step), shown() ? banner(shown()) : !step && line());
     markNodes(picture);
+    if (step && !shown()) markActor(picture, step.node);
   },
   /** Returns the time to mark on the slider, or null. A class must have seen the violation first. */
   moment: () => {

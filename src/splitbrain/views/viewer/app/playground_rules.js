@@ -3,9 +3,39 @@
 const { el, playground } = sb;
 
 const offered = () => sb.extra?.live?.offers.rules ?? [];
+const look = () => (playground.setting('mistake') ? 'removed' : 'restored');
 
 /** Returns the rule whose own run is shown, if any. Its sentences are true only with its parameters. */
 playground.scriptedRule = () => offered().find(({ changes }) => changes.name === playground.setting('name'));
+
+// The room's state can be ahead of the run that is shown, so the step is taken over when its run is.
+let forbidden = null;
+
+/** Returns the step that the rule forbids (forbidden_step.py), as {us, node, does, would}, or null. */
+playground.forbiddenStep = () => {
+  if (!sb.live || !playground.scriptedRule()) return null;
+  if (sb.isCurrentRun()) forbidden = sb.live.state.forbidden_step;
+  return forbidden;
+};
+
+/** Returns the forbidden step while the page stands at it. */
+playground.standingStep = () => (playground.forbiddenStep()?.us === sb.now ? playground.forbiddenStep() : null);
+
+playground.stepCard = ({ does, would }) => el('div', { class: `forbidden ${look()}`, role: 'status' }, el('b', {}, does), el('p', {}, would));
+
+/** Adds the forbidden step to the lines of "What happened", once it has happened. */
+playground.withForbiddenStep = (lines) => {
+  const step = playground.forbiddenStep();
+  if (!step || step.us > sb.now) return lines;
+  const line = { from_us: step.us, to_us: step.us, kind: `step ${look()}`, text: step.does };
+  return lines.toSpliced(lines.findLastIndex(({ from_us: us }) => us < step.us) + 1, 0, line);
+};
+
+/** Returns when a rule's run next pauses by itself: at the forbidden step, and then at the violation. Students follow the teacher. */
+sb.nextStop = () => {
+  if (!playground.isShown() || !playground.scriptedRule() || !sb.live?.acts) return Infinity;
+  return Math.min(...[playground.forbiddenStep()?.us, sb.run.guarantees.violation?.us].filter((us) => us > sb.now));
+};
 
 /** Changes the run, and plays it from the start. */
 const replay = async (command) => {
@@ -13,6 +43,7 @@ const replay = async (command) => {
   await playground.change(() => command);
   if (sb.refused) return;
   playground.toStart();
+  document.querySelector('.playground [data-key=play]')?.focus({ preventScroll: true }); // Space continues at each stop
   sb.setSpeed(playground.speed());
   sb.play(true);
 };
@@ -28,16 +59,15 @@ playground.rules = () => {
   const mistake = playground.setting('mistake');
   const scripted = playground.scriptedRule();
   const rule = scripted ?? offered().find((one) => one.mistake === mistake);
-  const look = mistake ? 'removed' : 'restored';
   const buttons = sb.mayAct() && [
     rule && mistake && el('button', { type: 'button', onclick: () => replay({ do: 'restore' }), data: { key: 'restore' } }, 'Restore the rule'),
     el('button', { type: 'button', 'aria-haspopup': 'menu', onclick: openMenu, data: { key: 'remove' } }, 'Remove a rule'),
   ];
   if (!rule && !buttons) return null;
   return el(
-    'div', { class: rule ? `rules ${look}` : 'rules', data: { key: 'rules' } },
-    rule && el('b', { role: 'status' }, `Rule ${look}: ${rule.label}`),
-    scripted && el('p', {}, scripted[look]),
+    'div', { class: rule ? `rules ${look()}` : 'rules', data: { key: 'rules' } },
+    rule && el('b', { role: 'status' }, `Rule ${look()}: ${rule.label}`),
+    scripted && el('p', {}, scripted[look()]),
     buttons,
   );
 };

@@ -72,6 +72,11 @@ const tick = (at) => {
   }
   const now = sb.advance(Math.max(0, at - last) * 1000 * sb.speed);
   last = at;
+  const stop = sb.nextStop();
+  if (stop <= Math.min(now, end())) {
+    sb.goTime(stop);
+    return sb.play(false);
+  }
   if (now < end()) sb.goTime(now);
   else if (sb.loop) sb.goTime(sb.loop.from_us);
   else {

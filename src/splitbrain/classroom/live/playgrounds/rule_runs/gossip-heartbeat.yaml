@@ -8,11 +8,12 @@ common:
 rules:
   - label: Only a higher counter is a heartbeat
     mistake: equal-counter-refreshes
+    watch: n1
     removed: n3 crashes. n1 and n2 keep telling each other its last counter, so neither suspects it.
     restored: n3's counter no longer rises, so n1 and n2 suspect it after the timeout.
     changes:
       faults:
-        - {at: 2s, crash: n3}
+        - {at: 1200ms, crash: n3}  # before any counter is relayed, so the first repeated one does harm
   - label: Remember a failed member
     mistake: cleans-up-early
     removed: n3 crashes. n1 forgets it at once, so n3's last counter in n2's table looks new, and revives it.
@@ -38,6 +39,7 @@ rules:
         - {at: 7s, until: 8s, crash: n3}
   - label: Date counters by your own clock
     mistake: copies-timestamps
+    watch: n1
     removed: n3's clock is a minute ahead. After it crashes, its last counter still looks recent.
     restored: The others note when a counter rises, so n3's clock does not matter.
     changes:

@@ -21,6 +21,7 @@ rules:
         - {at: 6400ms, crash: n3}
   - label: Time heartbeats by your own clock
     mistake: sender-clock-trusted
+    watch: n1
     removed: n3's clock is a minute ahead. After it crashes, its last heartbeat still looks recent.
     restored: The others note when a heartbeat arrives, so n3's clock does not matter.
     changes:

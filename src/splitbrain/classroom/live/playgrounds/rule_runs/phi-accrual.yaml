@@ -5,6 +5,7 @@ common:
 rules:
   - label: Trust a node again when phi falls
     mistake: never-trusts-again
+    watch: n1
     removed: n3 only pauses. Its heartbeats bring φ down again, but the others suspect it for ever.
     restored: n3's first heartbeat after the pause brings φ down, and ends the suspicion.
     changes:
@@ -12,6 +13,7 @@ rules:
         - {at: 2s, until: 7s, pause: n3}
   - label: Reset the window after a restart
     mistake: keeps-history-across-restarts
+    watch: n1
     removed: n3's downtime counts as an interval between heartbeats. At its next crash, φ rises too slowly.
     restored: The others measure n3 afresh after its restart, and detect its next crash in time.
     changes:

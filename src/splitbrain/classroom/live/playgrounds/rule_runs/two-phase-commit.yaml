@@ -11,6 +11,7 @@ rules:
         - {at: 100ms, until: 300ms, pause: n4}
   - label: Force the vote to disk
     mistake: vote-not-forced
+    watch: n3
     removed: n3 votes yes, crashes and forgets its write. T1 commits, but T2 reads only part of it.
     restored: n3 restarts and finds its vote and its write on disk, so T2 reads all of T1.
     changes:

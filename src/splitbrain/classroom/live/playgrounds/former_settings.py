@@ -1,0 +1,63 @@
+"""The playgrounds' settings in earlier releases, with which their stored folders resume."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from splitbrain.scenarios.loader import read_raw
+from splitbrain.scenarios.reading.setting_paths import values_at, with_values
+
+_SUFFIX = "-playground"  # of a playground's scenario name
+_PHI = "parameters.detectors.phi"
+
+# By playground and dotted path, the values that a setting has had. None means that it was absent.
+_FORMER_VALUES: Mapping[str, Mapping[str, tuple[Any, ...]]] = {
+    "gossip": {"checks": ([{"delivered-to-all": {"bound": "30s"}}],)},
+    "gossip-heartbeat": {
+        "checks": (
+            [{"eventually-perfect": {"bound": "30s"}}],
+            [{"timely-detection": {"bound": "60s", "trust": "10s", "max_mistake": "30s"}}],
+        )
+    },
+    "heartbeat": {"checks": ([{"eventually-perfect": {"bound": "10s"}}],)},
+    "phi-accrual": {
+        "checks": (
+            [{"eventually-perfect": {"bound": "10s"}}],
+            [{"eventually-perfect": {"bound": "30s"}}],
+        ),
+        f"{_PHI}.min_std": ("500ms",),
+        f"{_PHI}.suspected_gap": ("skip",),
+        f"{_PHI}.max_interval": (None,),
+    },
+}
+
+
+def has_former_checks(raw: Mapping[str, Any]) -> bool:
+    """Return whether a playground has an earlier release's checks, which can blame correct code."""
+    return raw.get("checks") in _former_values(raw).get("checks", ())
+
+
+def with_stored_settings(raw: Mapping[str, Any], stored: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return a playground's scenario with the former defaults that the ``stored`` one has.
+
+    A setting that the user has changed in ``raw`` is left alone.
+    """
+    former = _former_values(raw)
+    if not former:
+        return raw
+    defaults = read_raw(Path(__file__).with_name(f"{raw['name'].removesuffix(_SUFFIX)}.yaml"))
+    default, given, kept = (values_at(one, former) for one in (defaults, raw, stored))
+    paths = [
+        path
+        for path, values in former.items()
+        if given.get(path) == default[path] and kept.get(path) in values
+    ]
+    restored = {path: kept[path] for path in paths if path in kept}
+    return with_values(raw, restored, without=[path for path in paths if path not in kept])
+
+
+def _former_values(raw: Mapping[str, Any]) -> Mapping[str, tuple[Any, ...]]:
+    by_scenario = {name + _SUFFIX: values for name, values in _FORMER_VALUES.items()}
+    return by_scenario.get(raw.get("name", ""), {})
