@@ -1,7 +1,8 @@
 """Runs one process on an asyncio event loop with the same semantics as the simulator.
 
 Events are handled one at a time, to completion, and timers start when the handler ends. Changes to
-durable fields are fsynced before the step's messages and replies are sent, in order.
+durable fields are fsynced before the step's messages and replies are sent, in order. A message that
+declares ``depends_on`` waits only for the changes to those fields.
 
 Only output waits for the disk. Events handled during an fsync are batched into the next one (group
 commit; Gray, Reuter, "Transaction Processing", 1993, §9.4).
@@ -22,10 +23,12 @@ from typing import Any, Protocol
 
 from splitbrain._runtime.watchdog import Overrun, one_step, start_watchdog
 from splitbrain.grpc_demo.clock import NodeClock
+from splitbrain.grpc_demo.disk.deltas import is_changed
 from splitbrain.grpc_demo.recording import Cut, Recorder
 from splitbrain.grpc_demo.timers import PendingTimer, TimerSet
 from splitbrain.protocols.api import NodeId
 from splitbrain.protocols.client import Outcome
+from splitbrain.protocols.message_dependencies import dependencies_of
 from splitbrain.protocols.routing import can_handle_message
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.step import (
@@ -111,6 +114,11 @@ class Host:
         self._outbox: list[Outgoing] = []
         # Batches of output, each with the sequence number up to which the store must be synced.
         self._waiting: deque[tuple[int, list[Outgoing]]] = deque()
+        # For the messages that declare `depends_on`:
+        self._early: list[tuple[int, Send]] = []  # each with the sequence number that it waits for
+        self._last_records: dict[str, int] = {}  # by field, the last record that changed it
+        self._synced = store.sequence  # the last record that is durable
+        self._examined = 0  # the number of outputs in `_outbox` that have to stay there for now
         self.syncing = False  # the disk is busy
         self._pool = ThreadPoolExecutor(1, "disk")
         self._calls: dict[int, asyncio.Future[Outcome]] = {}
@@ -254,20 +262,57 @@ class Host:
             # New changes stay in the process meanwhile, and their output stays in the outbox.
             if not self.syncing:
                 self._in_thread(self.store.sequence, self.store.compact)
+            self._separate_early_messages()
             return
         values = self._durable_values()  # they are immutable, so a change replaces the object
         if any(new is not old for new, old in zip(values, self._durable)):  # noqa: B905 (same fields)
             self._durable = values
-            self.store.stage(durable_state(self.process))
+            self._stage_changes()
+        if self.syncing or self.store.dirty:
+            self._separate_early_messages()
         if self._outbox:
             self._waiting.append((self.store.sequence, self._outbox))
-            self._outbox = []
+            self._outbox, self._examined = [], 0
         if self.syncing:
             return
         if self.store.dirty:
             self._in_thread(self.store.sequence, self.store.sync, self.store.take())
         else:
             self._release(self.store.sequence)
+
+    def _stage_changes(self) -> None:
+        self._examined = 0  # a message may have been waiting for these changes to be staged
+        before = self.store.state
+        self.store.stage(durable_state(self.process))
+        for name, value in self.store.state.items():
+            if is_changed(before.get(name), value):
+                self._last_records[name] = self.store.sequence
+
+    def _separate_early_messages(self) -> None:
+        """Let the new messages that declare ``depends_on`` wait only for those fields."""
+        outputs = self._outbox[self._examined :]
+        del self._outbox[self._examined :]
+        for output in outputs:
+            if not isinstance(output, Send) or (needed := self._last_needed_record(output)) is None:
+                self._outbox.append(output)
+            elif needed > self._synced:
+                self._early.append((needed, output))
+            else:
+                self._transmit(output.dst, output.message)
+        self._examined = len(self._outbox)
+
+    def _last_needed_record(self, send: Send) -> int | None:
+        """Return the last record that changed a message's fields.
+
+        Return None if the message declares none, or if a change is not staged yet.
+        """
+        fields = dependencies_of(self.process, send.message)
+        if fields is None:
+            return None
+        current, staged = durable_state(self.process), self.store.state
+        if any(is_changed(staged.get(name), current[name]) for name in fields):
+            return None
+        return max((self._last_records.get(name, 0) for name in fields), default=0)
 
     def _in_thread(self, upto: int, work: Callable[..., None], *args: Any) -> None:
         """Run ``work`` on the disk's thread. Once it ends, the records to ``upto`` are durable."""
@@ -294,6 +339,12 @@ class Host:
 
     def _release(self, upto: int) -> None:
         """Send the output that waits for no record after the sequence number ``upto``."""
+        self._synced = upto
+        if self._early:
+            ready = [send for needed, send in self._early if needed <= upto]
+            self._early = [(needed, send) for needed, send in self._early if needed > upto]
+            for send in ready:
+                self._transmit(send.dst, send.message)
         waiting = self._waiting
         while waiting and waiting[0][0] <= upto:
             for effect in waiting.popleft()[1]:
@@ -320,6 +371,7 @@ class Host:
         self._timers.clear()
         self._inbox.clear()
         self._waiting.clear()
+        self._early.clear()
         self._outbox.clear()
         for future in self._calls.values():
             future.cancel()

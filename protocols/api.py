@@ -56,6 +56,8 @@ F = TypeVar("F", bound=Callable[..., None])
 
 Delay = int | tuple[int, int]
 """A delay in microseconds, or an inclusive range ``(low, high)`` to draw the delay from."""
+DEPENDS_ON = "__depends_on__"
+"""The class attribute in which :func:`message` keeps its argument ``depends_on``."""
 
 
 class Context(ABC):
@@ -162,8 +164,12 @@ class Context(ABC):
         """
 
 
+@overload
+def message(cls: C) -> C: ...
+@overload
+def message(*, depends_on: Sequence[str] | None = None) -> Callable[[C], C]: ...
 @dataclass_transform(frozen_default=True)
-def message(cls: C) -> C:
+def message(cls: Any = None, *, depends_on: Sequence[str] | None = None) -> Any:
     """Declare a message class, to send with ``ctx.send`` and handle with :func:`on`.
 
     The class becomes a frozen, hashable dataclass with slots. Its fields must hold immutable values
@@ -173,8 +179,40 @@ def message(cls: C) -> C:
         class Replicate:
             key: str
             version: int = 0
+
+    A message normally leaves once all of its sender's earlier writes are durable. With
+    ``depends_on`` it waits only for some of them, like a heartbeat from a thread of its own::
+
+        @message(depends_on=("term",))
+        class Alive:
+            term: int
+
+    Such a message may overtake earlier ones, and may arrive although a crash has undone the step
+    that sent it. It is safe only if it reveals nothing about the other durable fields.
+
+    Args:
+        cls: The class, when the decorator is used without arguments.
+        depends_on: The names of the sender's :func:`durable` fields whose pending writes the
+            message waits for. With ``()`` it never waits. A subclass does not inherit them.
+
+    Raises:
+        TypeError: If ``depends_on`` is not a tuple or list of names.
     """
-    return value_class(cls)
+    if depends_on is not None and not (
+        isinstance(depends_on, tuple | list) and all(isinstance(one, str) for one in depends_on)
+    ):
+        raise TypeError(
+            f"depends_on {depends_on!r} is invalid, expected: a tuple of the names of durable "
+            'fields, such as ("term",)'
+        )
+
+    def declare(decorated: C) -> C:
+        made = value_class(decorated)
+        if depends_on is not None:
+            setattr(made, DEPENDS_ON, tuple(depends_on))
+        return made
+
+    return declare if cls is None else declare(cls)
 
 
 @dataclass_transform(frozen_default=True)
@@ -214,7 +252,7 @@ def durable(default: T, *, init: Literal[False] = False) -> T:
     """Declare a state field that survives crashes.
 
     When a handler assigns it, the value reaches stable storage (fsync) before any of that handler's
-    messages is sent::
+    messages is sent, unless a :func:`message` declares that it does not depend on the field::
 
         term: int = durable(0)
 

@@ -15,14 +15,18 @@ Change = tuple[Any, ...]
 _WHOLE, _LOG, _MAP = "whole", "log", "map"
 
 
+def is_changed(previous: Any, value: Any) -> bool:
+    """Return whether a durable field's new value has to be written."""
+    return value is not previous and (type(value) is not type(previous) or value != previous)
+
+
 def changes_between(old: Mapping[str, Any], new: Mapping[str, Any]) -> tuple[Change, ...]:
     """Compare two versions of a node's durable state, and return one delta per changed field."""
     changes = []
     for name, value in new.items():
         previous = old.get(name)
-        if value is previous or (type(value) is type(previous) and value == previous):
-            continue
-        changes.append(_change(name, previous, value))
+        if is_changed(previous, value):
+            changes.append(_change(name, previous, value))
     return tuple(changes)
 
 

@@ -7,8 +7,11 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from splitbrain.protocols.api import DEPENDS_ON, Inner
+from splitbrain.protocols.message_dependencies import is_declared
 from splitbrain.protocols.step import Reply
 from splitbrain.sim.cluster.disk import Disk
+from splitbrain.sim.cluster.early_messages import EarlyMessages
 from splitbrain.sim.cluster.network_rules import Envelope
 from splitbrain.sim.cluster.node import Node
 
@@ -45,7 +48,7 @@ class Outbox:
     """A node's messages and replies that are waiting for an fsync, in step order."""
 
     __slots__ = (
-        *("_aborted", "_ends_us", "_extra_us", "_job"),
+        *("_aborted", "_began_us", "_early", "_ends_us", "_extra_us", "_job"),
         *("_node", "_synced", "_syncing", "_waiting", "_written"),
     )
 
@@ -53,11 +56,13 @@ class Outbox:
         self._node = node
         # Per step: the sequence number of the write it waits for, its output and its callbacks.
         self._waiting: deque[tuple[int, StepOutput, DurabilityCallbacks]] = deque()
+        self._early: EarlyMessages | None = None  # created for the first declared message
         self._aborted: StepOutput = ()  # what the step that is crashing the node does not send
         self._written = 0  # writes begun so far
         self._synced = 0  # writes synced so far
         self._syncing = 0  # last write covered by the fsync in progress, or 0
         self._job: SyncJob | None = None  # the fsync in progress
+        self._began_us = 0  # when it began
         self._ends_us = 0  # when it ends
         self._extra_us = 0  # and how much longer it takes than on a healthy disk
 
@@ -69,12 +74,13 @@ class Outbox:
                 self._send_outputs((), callbacks)
         self._waiting.clear()
         self._written = self._synced = self._syncing = 0
-        self._job, self._aborted = None, ()
+        self._job, self._aborted, self._early = None, (), None
 
     def unsent_messages(self) -> list[Envelope]:
         """Return the messages that wait for an fsync, or that a crash in their step holds back."""
         steps = (*(leaving for _, leaving, _ in self._waiting), self._aborted)
-        return [one for leaving in steps for one in leaving if isinstance(one, Envelope)]
+        ordinary = [one for leaving in steps for one in leaving if isinstance(one, Envelope)]
+        return ordinary if self._early is None else [one for _, one in self._early.held] + ordinary
 
     def persist_then_send(
         self,
@@ -94,8 +100,27 @@ class Outbox:
         self._waiting.append((self._written, leaving, hearers))
         if not self._syncing:
             self._start_fsync(disk)
-        if self._waiting and leaving and self._node.cluster.recorder is not None:
+        if not (self._waiting and leaving):
+            return
+        for output in leaving:  # inline, because most protocols declare nothing
+            if type(output) is Envelope and (
+                hasattr(output.message, DEPENDS_ON) or type(output.message) is Inner
+            ):
+                self._separate_early_messages(disk)
+                break
+        if self._node.cluster.recorder is not None:
             self._record_last_wait(step)
+
+    def _separate_early_messages(self, disk: Disk) -> None:
+        """Let the last step's messages that declare ``depends_on`` wait only for those fields."""
+        upto, leaving, hearers = self._waiting[-1]
+        if all(isinstance(one, Reply) or not is_declared(one.message) for one in leaving):
+            return
+        if self._early is None:
+            self._early = EarlyMessages(self._node)
+        stalled_since_us = self._began_us if self._extra_us else None
+        others = self._early.take_from(leaving, disk.unsynced, upto, stalled_since_us)
+        self._waiting[-1] = upto, others, hearers
 
     def _record_last_wait(self, step: int) -> None:
         cluster = self._node.cluster
@@ -145,9 +170,7 @@ class Outbox:
         else:
             if disk is not None:
                 disk.sync(len(disk.unsynced))
-            for _, earlier, callbacks in self._waiting:
-                self._send_outputs(earlier, callbacks)
-            self._waiting.clear()
+            self._release_outputs_up_to(self._written)
             self._send_outputs(leaving[:escape], hearers)
         self._aborted = () if escape is None else leaving[escape:]
         node.cluster.crash(node.id, why=f"inside a step, {escape} messages out", cause=step)
@@ -173,6 +196,7 @@ class Outbox:
         takes = disk.draw_fsync_latency_us() if writes else 0
         if takes:
             self._syncing, self._extra_us = self._written, disk.extra_us
+            self._began_us = self._node.cluster.engine.now
             self._schedule_sync_end(takes, (disk, writes, self._written))
             return
         if writes:
@@ -202,6 +226,8 @@ class Outbox:
             self.release_synced_messages()
 
     def _release_outputs_up_to(self, upto: int) -> None:
+        if self._early is not None:
+            self._early.release_up_to(upto)
         while self._waiting and self._waiting[0][0] <= upto:
             self._send_outputs(*self._waiting.popleft()[1:])
 

@@ -13,6 +13,7 @@ from splitbrain._runtime.error_attribution import is_external_stop
 from splitbrain._runtime.watchdog import Overrun, one_step, start_watchdog
 from splitbrain.protocols import canonical
 from splitbrain.protocols.api import ProtocolError
+from splitbrain.protocols.message_dependencies import content_of, dependencies_of
 from splitbrain.protocols.spec import STRICT_PARAMETERS, initial_parameters, spec_of
 from splitbrain.protocols.step import (
     CancelTimer,
@@ -33,6 +34,7 @@ from splitbrain.protocols.values import NodeId
 from splitbrain.sim.explore.hashing import hash_to_16_bytes, hash_to_int128
 from splitbrain.sim.explore.limits import Budget
 from splitbrain.sim.explore.model import Model
+from splitbrain.sim.validation import FieldError
 
 Image = tuple[tuple[str, Any], ...]
 one_step(step)
@@ -200,6 +202,7 @@ class LocalStateTable:
                 raise _protocol_error(error, self.names[before.slot], event) from error
             finally:
                 STRICT_PARAMETERS.reset(strict)
+            self._refuse_early_messages(process, effects)
             if self._is_within_field_limits(process):
                 done = self._build_transition(before, process, effects, tuple(taken.chosen))
                 yield done._replace(chosen=tuple(index for index, _ in taken.taken))
@@ -207,6 +210,23 @@ class LocalStateTable:
             if not script:
                 return
             self.budget.check_time()
+
+    def _refuse_early_messages(self, process: Any, effects: tuple[Effect, ...]) -> None:
+        """Raise FieldError if a message's ``depends_on`` would allow executions that are left out.
+
+        A step of the model is durable at once. That hides nothing unless a crash can undo a step
+        whose message has left, or links keep the order that such a message breaks.
+        """
+        for effect in effects:
+            if type(effect) is not Send or dependencies_of(process, effect.message) is None:
+                continue
+            name = type(content_of(effect.message)).__name__
+            why = f"{name} declares depends_on, and the model checker has no pending writes"
+            hint = f"{why}; use `splitbrain fuzz` with a slow disk"
+            if self.model.crashes:
+                raise FieldError(self.model.crashes, "0", path=("crashes",), hint=hint)
+            if self.model.network == "fifo":
+                raise FieldError("fifo", "multiset or set", path=("network",), hint=hint)
 
     def _is_within_field_limits(self, process: Any) -> bool:
         return all(getattr(process, n, 0) <= limit for n, limit in self.model.limits.items())

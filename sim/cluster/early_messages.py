@@ -1,0 +1,115 @@
+"""Messages that declare ``depends_on``, and so may leave before their step is durable."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from splitbrain.protocols.api import ProtocolError
+from splitbrain.protocols.message_dependencies import content_of, dependencies_of
+from splitbrain.protocols.step import Reply
+from splitbrain.sim.cluster.disk import Changes
+from splitbrain.sim.cluster.network_rules import Envelope
+from splitbrain.sim.cluster.node import Node
+
+
+@dataclass(slots=True)
+class Stall:
+    """An fsync that a fault has slowed down, and the messages that left the node meanwhile.
+
+    Attributes:
+        began_us: When the fsync began.
+        first_sent_us: When the first of the messages left.
+        last_sent_us: When the last one left.
+        classes: The classes of the messages, as the keys of a dict.
+    """
+
+    node: str
+    began_us: int
+    first_sent_us: int
+    last_sent_us: int
+    classes: dict[type, None] = field(default_factory=dict)
+
+
+class EarlySends:
+    """What a run's nodes sent ahead of their writes. Its trace does not show when a message left.
+
+    Attributes:
+        senders: The nodes that have sent such a message.
+        stalls: The slow fsyncs during which they did, by node and starting time.
+    """
+
+    def __init__(self, _cluster: object = None) -> None:
+        self.senders: set[str] = set()
+        self.stalls: dict[tuple[str, int], Stall] = {}
+
+
+class EarlyMessages:
+    """Holds each declared message of a node until the last write to its fields is durable.
+
+    Writes are numbered from 1 in each incarnation, as in the node's `Outbox`.
+    """
+
+    def __init__(self, node: Node) -> None:
+        self._node = node
+        self._sends = node.cluster.get_or_create_shared_state(EarlySends)
+        self._last_writes: dict[str, int] = {}  # by field
+        self._indexed = 0  # the last write that `_last_writes` covers
+        self.held: list[tuple[int, Envelope]] = []  # each with the write that it waits for
+
+    def take_from(
+        self,
+        outputs: Sequence[Envelope | Reply],
+        unsynced: Sequence[Changes],
+        written: int,
+        stalled_since_us: int | None,
+    ) -> list[Envelope | Reply]:
+        """Send or hold the declared messages among a step's outputs, and return the other outputs.
+
+        Args:
+            outputs: The step's messages and replies.
+            unsynced: The pending writes, including the step's own.
+            written: The number of the last of them.
+            stalled_since_us: When the fsync in progress began, if a fault has slowed it down.
+        """
+        synced = written - len(unsynced)
+        for number in range(max(self._indexed, synced) + 1, written + 1):
+            self._last_writes.update(dict.fromkeys(unsynced[number - synced - 1], number))
+        self._indexed = written
+        others: list[Envelope | Reply] = []
+        for output in outputs:
+            if isinstance(output, Reply) or (needed := self._last_needed_write(output)) is None:
+                others.append(output)
+                continue
+            if needed < written:
+                self._sends.senders.add(self._node.id)
+            if needed > synced:
+                self.held.append((needed, output))
+                continue
+            if stalled_since_us is not None:
+                self._record_stall(stalled_since_us, output)
+            self._node.cluster.network.transmit(self._node, output)
+        return others
+
+    def release_up_to(self, synced: int) -> None:
+        """Send the messages that wait for no write after the one numbered ``synced``."""
+        ready = [envelope for needed, envelope in self.held if needed <= synced]
+        self.held = [(needed, envelope) for needed, envelope in self.held if needed > synced]
+        for envelope in ready:
+            self._node.cluster.network.transmit(self._node, envelope)
+
+    def _last_needed_write(self, envelope: Envelope) -> int | None:
+        """Return the last write to a message's fields, or None if it declares nothing."""
+        try:
+            fields = dependencies_of(self._node.process, envelope.message)
+        except ProtocolError as error:
+            self._node.raise_run_error(error, None)
+        if fields is None:
+            return None
+        return max((self._last_writes.get(name, 0) for name in fields), default=0)
+
+    def _record_stall(self, began_us: int, envelope: Envelope) -> None:
+        node, now = self._node.id, self._node.cluster.engine.now
+        stall = self._sends.stalls.setdefault((node, began_us), Stall(node, began_us, now, now))
+        stall.last_sent_us = now
+        stall.classes[type(content_of(envelope.message))] = None
