@@ -16,6 +16,7 @@ from typing import Any
 from splitbrain.sim.check.replicated_log import premises as on
 from splitbrain.sim.check.replicated_log.machines import EQUAL_STATES, Applied, MachineRecord
 from splitbrain.sim.check.replicated_log.state import RuleTable, Step
+from splitbrain.sim.cluster.early_messages import EarlySends
 
 CLUSTER_RULES = RuleTable()
 """The Raft invariants that relate the states of several servers."""
@@ -102,10 +103,24 @@ def _check_follows_elected_leader(s: Step) -> str | None:
     now, leaders = s.now, s.known.leaders
     if now.leader is None or now.is_leader or now.leader not in s.known.latest_states:
         return None
+    if now.term not in leaders:
+        _count_unsynced_election(s, now.leader)
     elected = leaders.get(now.term)
     if elected != now.leader:
         return f"follows {now.leader} in term {now.term}, which {elected or 'nobody'} leads"
     return None
+
+
+def _count_unsynced_election(s: Step, leader: str) -> None:
+    """Count an election that is not durable yet, if a message with ``depends_on`` has revealed it.
+
+    A crash can then no longer undo it, so election safety must hold against it too.
+    """
+    event = s.known.unsynced_elections.get((s.now.term, leader))
+    senders = s.node.cluster.get_or_create_shared_state(EarlySends).senders
+    if event is not None and leader in senders:
+        s.known.leaders[s.now.term] = leader
+        s.known.elected_in[s.now.term] = event
 
 
 @_rule(

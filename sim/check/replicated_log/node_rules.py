@@ -5,6 +5,10 @@ Some of them compare the server's state before and after a step.
 
 from __future__ import annotations
 
+from typing import Any
+
+from splitbrain.protocols.message_dependencies import declared_fields
+from splitbrain.protocols.spec import spec_of
 from splitbrain.sim.check.replicated_log import premises as on
 from splitbrain.sim.check.replicated_log.machines import SAMPLE_INTERVAL
 from splitbrain.sim.check.replicated_log.state import RuleTable, Step
@@ -214,12 +218,22 @@ def _check_match_monotone(s: Step) -> str | None:
 )
 def _check_leader_own_match_index(s: Step) -> str | None:
     now, me = s.now, s.node.id
-    if now.is_leader and now.match.get(me) != now.log.last_index:
-        return (
-            f"has match index {now.match.get(me)} for itself, but its log ends at "
-            f"{now.log.last_index}"
-        )
-    return None
+    if not now.is_leader or (own := now.match.get(me)) == now.log.last_index:
+        return None
+    # A leader that replicates entries while it writes them must count itself only afterwards
+    # (dissertation §10.2.1).
+    if own is not None and own < now.log.last_index and _replicates_while_writing(now.process):
+        return None
+    return f"has match index {own} for itself, but its log ends at {now.log.last_index}"
+
+
+def _replicates_while_writing(process: Any) -> bool:
+    """Return whether a server handles a message with ``entries`` that does not wait for the log."""
+    for cls in spec_of(type(process)).handlers:
+        fields = declared_fields(cls)
+        if fields is not None and "log" not in fields and hasattr(cls, "entries"):
+            return True
+    return False
 
 
 @_rule(

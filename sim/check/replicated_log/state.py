@@ -72,6 +72,7 @@ class ClusterRecord:
     Attributes:
         leaders: The leader of each term.
         elected_in: The event that made each term's leader.
+        unsynced_elections: The event of each (term, leader), even if it is not durable yet.
         votes: Term → voter → candidate.
         votes_cast: Every (term, voter, candidate), including votes that were later changed.
         committed: Committed entries by index.
@@ -89,6 +90,7 @@ class ClusterRecord:
         self.nodes = nodes
         self.leaders: dict[int, str] = {}
         self.elected_in: dict[int, int] = {}
+        self.unsynced_elections: dict[tuple[int, str], int] = {}
         self.votes: dict[int, dict[str, str]] = {}
         self.votes_cast: set[tuple[int, str, str]] = set()
         self.committed: dict[int, Any] = {}
