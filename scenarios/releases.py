@@ -232,6 +232,11 @@ class Release(NamedTuple):
         """
         return self >= (0, 8)
 
+    @property
+    def draws_keep_alive(self) -> bool:
+        """Whether ``fuzz-raft`` draws Raft's option ``keep_alive``."""
+        return self >= (0, 8)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

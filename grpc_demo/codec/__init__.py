@@ -25,8 +25,8 @@ from typing import Any
 import msgspec
 
 from splitbrain.grpc_demo.codec.class_discovery import (
-    FORMER_FIELD_COUNTS,
     classes_in,
+    former_layouts,
     full_name,
     known_classes,
     signature,
@@ -104,9 +104,9 @@ class Codec:
         names = [f.name for f in dataclasses.fields(cls) if f.init]  # type: ignore[arg-type]
         self._plain[cls] = self._plain_instance(number, names)
         self._build[number] = self._build_instance(cls, names)
-        for count in FORMER_FIELD_COUNTS.get(full_name(cls), ()):
-            former = self._number_of(signature(cls, count))
-            self._build[former] = self._build_instance(cls, names[:count])
+        for former in former_layouts(cls):
+            number = self._number_of(f"{full_name(cls)}({','.join(former)})")
+            self._build[number] = self._build_instance(cls, former)
 
     def _number_of(self, named: str) -> int:
         number = int.from_bytes(hashlib.blake2b(named.encode(), digest_size=4).digest(), "big")
@@ -131,7 +131,8 @@ class Codec:
         checks: list[Callable[[Any], bool] | None] | None = None
         count, build = len(names) + 1, self._from_plain
         new = make_signed if cls is Signed else cls
-        by_position = not any(f.kw_only for f in dataclasses.fields(cls))
+        fields = [f for f in dataclasses.fields(cls) if f.init]
+        by_position = names == [f.name for f in fields if not f.kw_only]
 
         def make(x: list[Any]) -> Any:
             nonlocal checks

@@ -42,6 +42,7 @@ The codec hashes the old name, so that encoded data stays compatible.
 """
 FORMER_FIELD_COUNTS = {
     "protocols.assumptions.Assumptions": (6, 10),
+    "protocols.consensus.raft.options.RaftOptions": (24,),
     "sim.programs.command.keys.Launch": (7, 8),
 }
 """How many fields each class had before fields with defaults were appended to it.
@@ -150,12 +151,24 @@ def full_name(cls: type) -> str:
     return MOVED.get(name, name)
 
 
-def signature(cls: type, count: int | None = None) -> str:
-    """Return the class name with its first ``count`` fields; encoder and decoder must agree."""
+def signature(cls: type) -> str:
+    """Return the class name with its fields; encoder and decoder must agree."""
     if issubclass(cls, Enum):
         return f"{full_name(cls)}[{','.join(cls.__members__)}]"
-    names = [f.name for f in dataclasses.fields(cls) if f.init]  # type: ignore[arg-type]
-    return f"{full_name(cls)}({','.join(names[:count])})"
+    return f"{full_name(cls)}({','.join(_field_names(cls))})"
+
+
+def former_layouts(cls: type) -> Iterator[list[str]]:
+    """Yield the fields that a class had before some were appended to it or to a base class."""
+    names = _field_names(cls)
+    for base in cls.__mro__:
+        for count in FORMER_FIELD_COUNTS.get(full_name(base), ()):
+            appended = _field_names(base)[count:]
+            yield [name for name in names if name not in appended]
+
+
+def _field_names(cls: type) -> list[str]:
+    return [f.name for f in dataclasses.fields(cls) if f.init]
 
 
 def class_named(name: str) -> type:

@@ -96,6 +96,8 @@ draw:
   parameters.chunk: [1000, 1]
   parameters.catch_up_rounds: [10, 0, 1]
   parameters.observe_commits: [false, true]
+  bundled_raft_keep_alive:  # this name tells the loader to skip it for your own subclass
+    one_of: [{}, {}, {}, {parameters.keep_alive: 300ms}, {parameters.keep_alive: 1h}]
   sessions:
     one_of:
       - {}

@@ -14,6 +14,7 @@ from msgspec import msgpack
 from splitbrain.grpc_demo.codec import VERSION, Codec
 from splitbrain.grpc_demo.protos.splitbrain.v1.transport_pb2 import Frame
 from splitbrain.protocols.assumptions import Assumptions
+from splitbrain.protocols.consensus.raft.options import RaftOptions
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.process.registry import resolve
 from tests.compat.support import (
@@ -30,7 +31,7 @@ ADDED_DURABLE = {"ChainServer": ("set_back_us",)}
 def test_value_classes_keep_their_numbers(release: str) -> None:
     for path, (number, signature) in recorded(release, "classes")["values"].items():
         assert Codec([resolve_name(path)]).names.get(number) == signature, path
-        layouts = 3 if resolve_name(path) is Assumptions else 1
+        layouts = {Assumptions: 3, RaftOptions: 2}.get(resolve_name(path), 1)
         assert len(Codec([resolve_name(path)]).names) == layouts
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal
 
+from splitbrain.protocols.added_options import added_options_in_effect
 from splitbrain.protocols.values import MINUTE, MS
 
 __all__ = ["RaftOptions"]
@@ -63,7 +64,13 @@ class RaftOptions:
             (§4.2.1); 0 skips this. The change is rejected if the last round takes longer than the
             shortest election timeout.
         observe_commits: Whether a server emits Committed whenever its commit index advances.
+        keep_alive_us: How long the leader's heartbeats outlive a stall of its disk. With 0, they
+            wait for its writes, so a stall of an election timeout replaces the leader. Enable it
+            only once every server runs release 0.8 or later.
     """
+
+    # These came after release 0.7, so a subclass may use their names for something else.
+    __added_options__ = ("keep_alive_us",)
 
     election_timeout_us: tuple[int, int] = (150 * MS, 300 * MS)
     heartbeat_us: int = 50 * MS
@@ -89,6 +96,7 @@ class RaftOptions:
     chunk: int = 1000
     catch_up_rounds: int = 10
     observe_commits: bool = False
+    keep_alive_us: int = 0
 
     def __post_init__(self) -> None:
         low, high = self.election_timeout_us
@@ -99,7 +107,8 @@ class RaftOptions:
             )
         positive = ("heartbeat_us", "window", "max_batch", "chunk", "session_sweep")
         zero_disables = ("batch_us", "max_uncommitted", "session_lifetime_us", "snapshot_every")
-        for name in (*positive, *zero_disables, "trailing", "catch_up_rounds"):
+        added = added_options_in_effect(type(self))
+        for name in (*positive, *zero_disables, "trailing", "catch_up_rounds", *added):
             value = getattr(self, name)
             minimum = 1 if name in positive else 0
             if value < minimum:
@@ -123,6 +132,11 @@ class RaftOptions:
                 "sticky_leader False is invalid, expected: true for lease reads, so that no "
                 "leader is elected during a lease (Ongaro's dissertation, §6.4.1)"
             )
+
+    @property
+    def sends_keep_alives(self) -> bool:
+        """Whether ``keep_alive_us`` is set, and is not a subclass's own option of that name."""
+        return bool(self.keep_alive_us) and "keep_alive_us" in added_options_in_effect(type(self))
 
     @property
     def lease_us(self) -> int:

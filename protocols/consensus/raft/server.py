@@ -16,7 +16,8 @@ Reading order
   Figure 2 is in three files: ``state``, ``election`` and ``replication``. Every other class of
   `RaftServer` is an extension, in a file of its own; ``options`` switches them on and off.
 Left out
-  Separate storage writes (a step is durable before its messages leave), witnesses, quiescing.
+  Writing the leader's log in parallel with replication (dissertation §10.2.1): a step is durable
+  before its messages leave, except for keep-alives. Also witnesses and quiescing.
 Invariants
   On every server snapshot index ≤ last_applied ≤ commit_index ≤ last index and log.first ≤
   snapshot index + 1; on a leader, match_index < next_index for every follower.
@@ -42,6 +43,7 @@ from splitbrain.protocols.consensus.raft.configuration import Configuration
 from splitbrain.protocols.consensus.raft.election import Election
 from splitbrain.protocols.consensus.raft.entries import Entry
 from splitbrain.protocols.consensus.raft.follower_reads import FollowerReads
+from splitbrain.protocols.consensus.raft.keep_alive import KeepAlives
 from splitbrain.protocols.consensus.raft.membership import ChangeMembership, Membership
 from splitbrain.protocols.consensus.raft.messages import InstallSnapshot
 from splitbrain.protocols.consensus.raft.pre_vote import PreVote
@@ -70,6 +72,7 @@ class RaftServer(
     LeaderReads,  # ReadIndex and leases, §6.4
     Serving,  # client sessions, §6.2 and §6.3
     Batching,  # §10.2
+    KeepAlives,  # from hashicorp/raft
     CheckQuorum,  # §6.2
     PreVote,  # §9.6
     LeaderStickiness,  # §4.2.3
@@ -93,9 +96,11 @@ class RaftServer(
     # -- events that concern several extensions -------------------------------------------
 
     def on_follower_reply(self, ctx: Context, peer: NodeId, number: int) -> None:
-        """Count the reply for CheckQuorum, and for the reads and the lease."""
+        """Count the reply for CheckQuorum, the keep-alives, the reads and the lease."""
         if peer not in self.active:
             self.active = self.active | {peer}
+        if self.options.keep_alive_us and self.options.sends_keep_alives:  # the first is faster
+            self.restart_keep_alives(ctx, peer)
         if self.reads or self.options.reads == "lease":
             self.record_heartbeat_ack(ctx, peer, number)
 

@@ -21,6 +21,7 @@ from functools import partial
 from types import NoneType, UnionType
 from typing import Any, Literal, Union, get_args, get_origin
 
+from splitbrain.protocols.added_options import hidden_options
 from splitbrain.protocols.canonical import is_value_class
 from splitbrain.protocols.durations import NUMBER, parse_fractional_us
 from splitbrain.protocols.machines import MACHINES, Machine
@@ -64,8 +65,12 @@ def hook_of(cls: type, name: str) -> Callable[..., Any] | None:
 
 def option_annotations(cls: type, hints_of: TypeHints) -> dict[str, Any]:
     """Return the field annotations of a process's ``options``, if that is a frozen dataclass."""
-    kind: type = type(spec_of(cls).params.get("options"))
-    return hints_of(kind) if is_value_class(kind) else {}
+    params = spec_of(cls).params
+    kind: type = type(params.get("options"))
+    if not is_value_class(kind):
+        return {}
+    hidden = hidden_options(kind, params)
+    return {name: hint for name, hint in hints_of(kind).items() if name not in hidden}
 
 
 def parameter_annotations(cls: type, hints_of: TypeHints) -> dict[str, Any]:
