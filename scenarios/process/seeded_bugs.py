@@ -103,6 +103,7 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
     ("raft", "raft.storage"): {
         "AcksBeforeSync": ("hunt-write-behind",),
         "LeaderCountsUnsynced": ("hunt-write-behind",),
+        "EntriesOvertakeDisk": ("hunt-hung-disk",),
     },
     ("raft", "raft.reads"): {
         "ReadsAtOnce": ("hunt-stale-reads",),

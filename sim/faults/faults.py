@@ -340,6 +340,10 @@ class Slow(Fault):
     during one round waits for the next, so no sender starves. An ``inbox`` with ``shed: oldest``
     drops the message that is next in that order.
 
+    A slow node's timers wait in the same backlog as its messages, so it rarely blames a healthy
+    peer. For a member whose timers run on time while its messages wait, use ``hold``, as the
+    scenario ``swim-slow-observer`` does.
+
     With ``threads: true``, steps keep their speed. Instead, as on a busy machine, the threads of an
     untraced Python program are preempted for ``factor`` times as long, and that many times as
     often, up to a probability of 0.1.

@@ -20,6 +20,7 @@ BREAKING = [
     for name in library()
     if name.startswith(("mistake-", "beyond-"))
     or name in ("gossip-ghost-member", "retry-storm", "swim-slow-observer", "three-phase-split")
+    or name in ("cockroachdb-disk-stall", "robustirc-2022-04-19")
 ]
 # Faults drawn by the nemesis may miss; faults listed in a file must take effect.
 SET = re.compile(r"splitbrain run ([a-z-]+) --set (\S+)")

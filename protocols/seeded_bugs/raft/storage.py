@@ -11,15 +11,24 @@ from splitbrain.protocols.api import (
     Map,
     NodeId,
     durable,
+    message,
+    on,
     on_timer,
     timer,
     volatile,
 )
 from splitbrain.protocols.consensus.raft import server
 from splitbrain.protocols.consensus.raft.entries import Entry
+from splitbrain.protocols.consensus.raft.messages import AppendEntries
 from splitbrain.protocols.consensus.raft.server import RaftServer
 
-__all__ = ["AcksBeforeSync", "LeaderCountsUnsynced", "SyncDue"]
+__all__ = [
+    "AcksBeforeSync",
+    "EarlyAppendEntries",
+    "EntriesOvertakeDisk",
+    "LeaderCountsUnsynced",
+    "SyncDue",
+]
 
 _NONE: Map[NodeId, Any] = Map()
 
@@ -74,3 +83,32 @@ class LeaderCountsUnsynced(AcksBeforeSync):
     def truncate_and_append(self, index: int, entries: tuple[Entry, ...]) -> None:
         super().truncate_and_append(index, entries)
         self.synced = self.log
+
+
+@message(depends_on=("current_term",))
+class EarlyAppendEntries(AppendEntries):
+    """An AppendEntries that leaves before its entries are on the leader's disk."""
+
+
+class EntriesOvertakeDisk(RaftServer):
+    """Lets AppendEntries pass the leader's pending writes, as if it were a mere heartbeat.
+
+    The leader still counts itself as holding the entries. With one follower's acknowledgement it
+    commits an entry that only that follower has on disk, and the next message announces the commit.
+    If the leader then loses power, a majority lacks a committed entry (dissertation §10.2.1).
+    """
+
+    def build_append_entries(
+        self, index: int, max_entries: int | None = None
+    ) -> AppendEntries | None:
+        m = super().build_append_entries(index, max_entries)
+        if m is None:
+            return None
+        return EarlyAppendEntries(
+            m.term, m.prev_log_index, m.prev_log_term, m.entries, m.leader_commit, m.round
+        )
+
+    @on(EarlyAppendEntries)
+    def receive_early_append_entries(self, ctx: Context, src: NodeId, m: AppendEntries) -> None:
+        """Handle it like any AppendEntries."""
+        self.receive_append_entries(ctx, src, m)

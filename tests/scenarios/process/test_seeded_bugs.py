@@ -13,6 +13,7 @@ import pytest
 
 import splitbrain.protocols.seeded_bugs
 from benchmarks.mistakes import caught, scenario_with_bug, search
+from splitbrain.protocols.message_dependencies import declared_fields
 from splitbrain.scenarios.loader import from_value, groups, load, read_raw
 from splitbrain.scenarios.process import registry
 from splitbrain.scenarios.process.seeded_bugs import (
@@ -38,6 +39,7 @@ SEEDS = {  # of Raft: where seed 1 does not catch it, the first that does
     ("snapshot-overwrites-newer", "hunt-snapshots"): 15,
     ("ignores-later-views", "hunt-pbft"): 50,
     ("snapshot-without-sessions", "hunt-late-follower"): 2,
+    ("entries-overtake-disk", "hunt-hung-disk"): 2,
     ("never-trusts-again", "hunt-detectors"): 3,
 }
 HUNTS = groups()["hunts"]
@@ -103,7 +105,7 @@ def test_fuzzing_scenario_is_registered_for_a_seeded_bug(name: str) -> None:
 def variants() -> Iterator[str]:
     """Yield the paths of all processes and estimators in splitbrain.protocols.seeded_bugs.
 
-    Clients are excluded, because they belong to their server's seeded bug.
+    Clients and early messages are excluded, because they belong to their server's seeded bug.
     """
     package = splitbrain.protocols.seeded_bugs
     for found in pkgutil.walk_packages(package.__path__, f"{package.__name__}."):
@@ -112,7 +114,7 @@ def variants() -> Iterator[str]:
         specs = [getattr(cls, "__splitbrain__", None) for _, cls in classes]
         clients = [spec.client for spec in specs if spec is not None]
         for name, cls in classes:
-            if cls in clients:
+            if cls in clients or declared_fields(cls) is not None:
                 continue
             right = any(is_right(base) for base in cls.__mro__[1:])
             if cls.__module__ == found.name and not name.startswith("_") and right:

@@ -36,6 +36,7 @@ from splitbrain.report.run_timeline.model import MAX_LINES, Entry, Timeline
 from splitbrain.report.run_timeline.observations import observation_facts
 from splitbrain.report.run_timeline.record import RunRecord, read_part, record_run
 from splitbrain.report.run_timeline.repetitions import fold_repetitions
+from splitbrain.report.run_timeline.stalls import stall_facts
 from splitbrain.report.run_timeline.transactions import Transactions
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.violation_kinds import failures
@@ -130,7 +131,8 @@ def read_facts(
     until_us = record.end_us if until_us is None else until_us
     stops, groups = find_stops(record), leaders.tenures_by_group(record)
     transactions = Transactions(record)
-    faults = [*fault_facts(record, stops, _find_roles(record, groups, transactions), is_detailed)]
+    role_at = _find_roles(record, groups, transactions)
+    faults = [*fault_facts(record, stops, role_at, is_detailed)]
     starts = sorted(fact.at_us for fact in faults if fact.kind == "fault")
     edges = sorted(fact.at_us for fact in faults if fact.kind in _RANKS)
     spread = [*progress.spread_facts(record), *progress.extinction_facts(record)]
@@ -142,6 +144,7 @@ def read_facts(
         *faults,
         *leaders.election_facts(record, groups, is_detailed),
         *leaders.tenure_facts(record),
+        *stall_facts(record.untraced.stalls, role_at),
         *logs.overwrite_facts(record),
         *suspected,
         *spread,

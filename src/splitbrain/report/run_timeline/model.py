@@ -27,7 +27,7 @@ class Entry(Struct, frozen=True, omit_defaults=True):
     Attributes:
         from_us: The time of the first event that the line describes.
         to_us: The time of the last one.
-        kind: ``fault``, ``repair``, ``violation``, ``leader``, ``election``,
+        kind: ``fault``, ``repair``, ``violation``, ``leader``, ``election``, ``stall``,
             ``overwrite``, ``lag``, ``suspicion``, ``detector``, ``spread``, ``transaction``,
             ``doubt``, ``operation``, ``membership``, ``outage``, ``exit`` or ``observation``.
         text: What happened, in words.

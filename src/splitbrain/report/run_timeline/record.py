@@ -19,6 +19,7 @@ import msgspec
 from splitbrain.protocols.client import Outcome
 from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.diagnosis.refusals import find_refusals
+from splitbrain.report.run_timeline.stalls import WriteStall, find_stalls
 from splitbrain.report.run_timeline.states import States, read_states
 from splitbrain.report.run_timeline.values import as_data, revive
 from splitbrain.scenarios.checks.checker_inputs import boot_times, is_bundled
@@ -69,6 +70,7 @@ class Untraced(msgspec.Struct, omit_defaults=True):
         failed_writes: The indexes of the full disks that gave a program the error ``ENOSPC``.
         early_removals: The removals from watched logs that may have preceded a change of the
             node's term, as (time of the reading in µs, node, lowest possible term).
+        stalls: The slow fsyncs during which a node kept sending messages with ``depends_on``.
     """
 
     startup_us: int = 0
@@ -81,6 +83,7 @@ class Untraced(msgspec.Struct, omit_defaults=True):
     operations: list[tuple[int, str, Any, int, int | None, Any, Any]] = []
     failed_writes: list[int] = []
     early_removals: list[tuple[int, str, int]] = []
+    stalls: list[WriteStall] = []
 
 
 @dataclass
@@ -265,6 +268,7 @@ def _collect_untraced(run: RunResult) -> Untraced:
     if monitor := run.attached.get(ROLE_MONITOR):
         found.leaders = list(monitor.events)
     found.failed_writes = [usage.index for usage in run.usage if usage.has_failed_write]
+    found.stalls = find_stalls(cluster)
     if cluster.recorder is None:
         return found
     if "log" in run.scenario.kinds.watched:

@@ -277,6 +277,7 @@ BUGS_WITH_SHIFTED_FAULTS = (
     "not-sticky",
     "stale-leader-heard",
     "leader-counts-unsynced",
+    "entries-overtake-disk",
     "reads-at-any-server",
     "reads-before-own-term",
     "lease-from-reply",

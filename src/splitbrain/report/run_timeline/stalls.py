@@ -1,0 +1,75 @@
+"""Nodes that keep sending heartbeats while their writes are stuck, as facts."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from msgspec import Struct
+
+from splitbrain.report.run_timeline.facts import Fact, format_lengths, format_repeats, nodes_of
+from splitbrain.sim.cluster.early_messages import EarlySends
+from splitbrain.sim.node_lists import format_nodes
+
+if TYPE_CHECKING:
+    from splitbrain.sim.cluster import Cluster
+
+
+class WriteStall(Struct, frozen=True):
+    """An fsync that a fault has slowed down, and during which its node kept sending.
+
+    Attributes:
+        from_us: When the fsync began.
+        last_sent_us: When the last message left ahead of it.
+        messages: What the node sent, in words.
+    """
+
+    node: str
+    from_us: int
+    last_sent_us: int
+    messages: str
+
+
+def find_stalls(cluster: Cluster) -> list[WriteStall]:
+    """Return the slow fsyncs that a node's messages have overtaken repeatedly."""
+    return [
+        WriteStall(one.node, one.began_us, one.last_sent_us, _name_messages(one.classes))
+        for one in cluster.get_or_create_shared_state(EarlySends).stalls.values()
+        if one.last_sent_us > one.first_sent_us
+    ]
+
+
+def _name_messages(classes: Collection[type]) -> str:
+    # Few runs get here, so the others need not import these protocols.
+    from splitbrain.protocols.consensus.raft.keep_alive import KeepAlive
+    from splitbrain.protocols.detectors.heartbeat import Heartbeat
+
+    if all(issubclass(cls, KeepAlive | Heartbeat) for cls in classes):
+        return "heartbeats"
+    return f"{' and '.join(cls.__name__ for cls in classes)} messages"
+
+
+def stall_facts(stalls: Sequence[WriteStall], role_at: Callable[[str, int], str]) -> Iterator[Fact]:
+    """Yield each stall, as a period that ends with its last message."""
+    for one in stalls:
+        role = role_at(one.node, one.from_us)
+        yield Fact(
+            one.from_us,
+            "stall",
+            _describe_stalls,
+            (one.node,),
+            text=f"{one.node} ({role})" if role else one.node,
+            key=one.node,
+            until_us=one.last_sent_us,
+            label=one.messages,
+            is_period=True,
+        )
+
+
+def _describe_stalls(facts: Sequence[Fact]) -> str:
+    nodes = nodes_of(facts)
+    who = facts[0].text if len({fact.text for fact in facts}) == 1 else format_nodes(nodes)
+    whose = "its" if len(nodes) == 1 else "their"
+    messages = facts[0].label if len({fact.label for fact in facts}) == 1 else "messages"
+    how_long = format_lengths(facts) + format_repeats(facts)
+    return f"the writes of {who} are stuck, but {whose} {messages} go on{how_long}"
