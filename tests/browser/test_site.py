@@ -477,7 +477,7 @@ def test_playgrounds_are_tabs_that_keep_their_state(page: Any) -> None:
     assert tabs.all_inner_texts() == [*list(tab_titles().values())[:4], "Gossip heartbeat ▾"]
     frame.get_by_role("menuitem", name="Crash").click()
     frame.get_by_role("button", name="n3: crashed").wait_for()
-    frame.get_by_role("slider", name="Time").fill("1500")
+    frame.get_by_role("slider", name="Time", exact=True).fill("1500")
     tabs.get_by_text("Gossip", exact=True).click()
     frame.get_by_role("button", name="n10:").wait_for()
     page.go_back()
