@@ -119,11 +119,11 @@ def test_lab_removes_and_restores_a_rule(page):  # noqa: F811
     frame.get_by_role("button", name="Remove a rule").click()
     frame.get_by_role("menuitem", name="Vote only once per term").click()
     frame.get_by_text("With the rule, it would answer no.").wait_for()
-    frame.get_by_role("button", name="Play").click()
+    frame.get_by_role("button", name="▶ Play").click()
     frame.get_by_text("Violated: one leader per term").wait_for()
     frame.get_by_role("button", name="Restore the rule").click()
     frame.get_by_text("Rule restored: Vote only once per term").wait_for()
     frame.get_by_text("Without the rule, it would answer yes.").wait_for()
-    frame.get_by_role("button", name="Play").click()
+    frame.get_by_role("button", name="▶ Play").click()
     until(page, "lab.viewer().now > 400000")
     assert frame.locator(".violation").count() == 0

@@ -4,6 +4,7 @@
 const { el, playground } = sb;
 const { perRun, kindOf, nextTimer, sendingTimers } = sb.viewParts;
 const SPAN_INTERVALS = 40;
+const RULE_SPAN_INTERVALS = 20; // a rule's run is short
 const TONES = ['text/1', 'accent', 'ok', 'muted'];
 const [LEFT, TOP, BOTTOM, NAMES_WIDTH] = [52, 32, 330, 78];
 const NAME_HEIGHT = 24;
@@ -11,6 +12,7 @@ const BAND_FONT = 18; // must agree with the style sheet
 
 const compared = () => sb.run.comparison_of_detectors;
 const colorOf = (place) => ({ color: sb.color(TONES[place % TONES.length]) });
+const intervalUs = () => sb.readTime(String(playground.setting('parameters.interval'))) || 1e6;
 const seconds = (us) => (us == null ? '–' : sb.time(us, 1));
 
 /**
@@ -55,7 +57,7 @@ const disturbances = () => {
 /** Returns the chart's extent, and the functions `x` and `y` that place a time and a silence in it. */
 const scales = (from, span, shown) => {
   const right = !sb.narrow.matches && innerWidth > 1.55 * innerHeight ? 760 : 480;
-  const step = span / 10; // the height changes rarely, so that a timeout is seen to move
+  const step = 4 * intervalUs(); // the height changes rarely, so that a timeout is seen to move
   const longest = Math.max(...shown.flatMap(({ timeouts }) => Object.values(timeouts).filter(Boolean)));
   const top = step * Math.max(1, Math.ceil(longest / step));
   const place = (us) => LEFT + ((right - LEFT) * (us - from)) / span;
@@ -130,7 +132,8 @@ const suspicionMarks = ({ from, x, y }) => compared().detectors.flatMap(({ mista
 });
 
 const chart = () => {
-  const span = SPAN_INTERVALS * (sb.readTime(String(playground.setting('parameters.interval'))) || 1e6);
+  const intervals = playground.scriptedRule() ? RULE_SPAN_INTERVALS : SPAN_INTERVALS;
+  const span = intervals * intervalUs();
   const from = Math.max(0, sb.now - span);
   const shown = statesSince(from);
   const scale = scales(from, span, shown);

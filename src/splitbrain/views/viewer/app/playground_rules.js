@@ -44,6 +44,7 @@ const replay = async (command) => {
   if (sb.refused) return;
   playground.toStart();
   document.querySelector('.playground [data-key=play]')?.focus({ preventScroll: true }); // Space continues at each stop
+  if (sb.narrow.matches) document.querySelector('.playground').scrollIntoView(); // the menu is far below the picture
   sb.setSpeed(playground.speed());
   sb.play(true);
 };
