@@ -48,6 +48,8 @@ class FreeSpace:
 
     def count_free_pages(self) -> int:
         """Count the pages that the program has freed on a full disk, and not used again."""
+        if not self.counts_pages:
+            return 0
         self._reset_if_filled_again()
         deleted = {file for file in self._unlinked if not file.links}
         self._unlinked = deleted.intersection(self.find_open_files()) if deleted else set()
