@@ -38,7 +38,7 @@ def spared_nodes(scenario: Scenario) -> list[NodeId]:
 def without_one_shot_restarts(
     scenario: Scenario, faults: Iterable[f.Fault], rng: Random
 ) -> list[f.Fault]:
-    """Remove the `spared_nodes` from the targets of generated crashes and restarts.
+    """Remove the `spared_nodes` from the targets of generated crashes, restarts and twins.
 
     The faults themselves are changed, so that they mean the same once a shrinker has listed them
     in a scenario. Call this after all other draws from ``rng``, so that they do not depend on it.
@@ -62,7 +62,7 @@ def without_one_shot_restarts(
 
     kept: list[f.Fault] = []
     for fault in faults:
-        if isinstance(fault, f.Crash | f.CrashLoop | f.Restart | f.Recover):
+        if isinstance(fault, f.Crash | f.CrashLoop | f.Restart | f.Recover | f.Twin):
             after = fault.after
             if after is not None and any(target.kind == "trigger" for target in fault.targets):
                 after = replace(after, nodes=narrow(after.nodes or (f.Target("all"),)))

@@ -124,6 +124,16 @@ def test_generated_crash_of_several_nodes_leaves_out_the_one_shot_client(project
     assert sorted(one.name for one in crash.targets) == ["n1", "n2"]
 
 
+def test_generated_twin_of_a_one_shot_client_is_left_out(project):
+    faults = [
+        {"at": "1s", "twin": "n3", "talks_to": "n2"},
+        {"at": "1s", "twin": "n1", "talks_to": "n2"},
+    ]
+    scenario = with_endless_client(project, faults=faults)
+    (twin,) = without_one_shot_restarts(scenario, scenario.faults, Random(1))
+    assert [one.name for one in twin.targets] == ["n1"]
+
+
 def restarted_nodes(project, nemesis, **fields):
     scenario = with_endless_client(project, nemesis=nemesis, **fields)
     runs = (run_scenario(scenario, seed, trace=False) for seed in range(1, 13))
