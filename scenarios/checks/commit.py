@@ -138,22 +138,30 @@ def _record_watched_gaps(
 ) -> tuple[Obligation, str] | None:
     """Record in ``evidence``, or return for `Evidence.lacks`, what `watch` left untested.
 
-    Under a bound, no node can stay in doubt unnoticed. A gap then only means that too little
-    happened, as when the faults stop every request for a vote, and a campaign tolerates a few.
+    Under a bound, no node can stay in doubt unnoticed. A gap then usually means that too little
+    happened, as when the faults stop every request for a vote, and a campaign tolerates a few. A
+    commit without any vote is no such gap: the coordinator may have taken silence for consent.
     """
     deciders = [{node for _, node, _, _ in one.decided} for one in found.values()]
-    if any(deciders) and all(len(nodes) < 2 for nodes in deciders):
-        why = _describe_lone_decisions(found, has_bound=has_bound)
-        if not has_bound:
-            evidence.undecided(AC1, why)
-        elif any(one.yes for one in found.values()):
-            return AC1, why
-    if has_bound and found and not any(one.yes for one in found.values()):
-        why = "no node's `decisions` showed 'prepared', so none is known to await a decision"
-        return (
-            AC5,
-            f"{why}; if one did vote yes, translate its state after the vote, or drop `bound`",
+    has_only_lone_decisions = any(deciders) and all(len(nodes) < 2 for nodes in deciders)
+    has_yes_vote = any(one.yes for one in found.values())
+    if has_bound and found and not has_yes_vote:
+        advice = "if one did vote yes, translate its state after the vote, or drop `bound`"
+        commit = next((one for one in found.values() if one.outcome), None)
+        if commit is None:
+            why = "no node's `decisions` showed 'prepared', so none is known to await a decision"
+            return AC5, f"{why}; {advice}"
+        _, node, _, _ = commit.decided[0]
+        why = (
+            f"{node} committed transaction {format_tx_id(commit.tx)}, although no node's "
+            "`decisions` showed 'prepared'"
         )
+        evidence.undecided(AC5, f"{why}; {advice}")
+    elif has_only_lone_decisions:
+        why = _describe_lone_decisions(found, has_bound=has_bound)
+        if has_bound:
+            return AC1, why
+        evidence.undecided(AC1, why)
     return None
 
 

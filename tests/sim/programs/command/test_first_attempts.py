@@ -136,6 +136,12 @@ def test_run_in_which_no_participant_voted_is_vacuous_under_a_bound(project, tab
     assert result.verdict.vacuous
 
 
+def test_commit_without_any_vote_is_not_excused_as_vacuous(project):
+    result = run(project, "tx = {} if me else {'a': 'commit'}", {"decisions": "tx"}, TERMINATION)
+    assert_unknown(result, "n1 committed", "showed 'prepared'")
+    assert not result.verdict.vacuous
+
+
 def test_finished_client_is_no_crash_for_detectors_or_recovery(project):
     faults = [{"at": "200ms", "crash": "n2"}, {"at": "400ms", "recover": "n2"}]
     script = "alive = ['n1', 'n2', 'n3']"
