@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
 from splitbrain.scenarios.checks.registry import evaluate_checks
 from splitbrain.scenarios.checks.violation_kinds import NO_EXCEPTION
 
@@ -95,4 +96,7 @@ def check_so_far(run: RunResult) -> RunResult:
     # Checking clears the cache, and the page of the run still needs what its narration put there.
     partial = replace(run, scenario=replace(run.scenario, checks=specs), known=dict(run.known))
     # Only an extension of the run can confirm what the implicit `recovers` suspects.
-    return replace(run, checks=[one for one in evaluate_checks(partial) if one[0] != recovers.NAME])
+    checks = [one for one in evaluate_checks(partial) if one[0] != recovers.NAME]
+    checked = replace(run, checks=checks)
+    withdraw_if_log_was_dropped(checked)
+    return checked

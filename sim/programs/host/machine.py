@@ -94,12 +94,13 @@ class Machine:
             reads[path] = time_us
         self.record_log_read(path)
 
-    def record_log_read(self, path: str) -> None:
+    def record_log_read(self, path: str, verb: str = "read") -> None:
         """Remember the run's first read of a file whose log records were dropped."""
         if path in self.incomplete_logs and not self.details.dropped_log_read:
+            time = format_duration(self.node.cluster.now)
             self.details.dropped_log_read = (
-                f"at {format_duration(self.node.cluster.now)}, {self.node.id} read {path}, which "
-                "lacks its log records: splitbrain sends them to the trace instead of the file. "
+                f"at {time}, {self.node.id} {verb} {path}, a file that lacks its log records: "
+                "splitbrain sends them to the trace instead. "
                 "Write what must be read back with open() and write(), and not with a logger"
             )
 

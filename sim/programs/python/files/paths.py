@@ -5,8 +5,11 @@ from __future__ import annotations
 import errno
 import os
 import stat
+import sys
+import traceback
 from typing import Any, NamedTuple, TypeVar
 
+from splitbrain._runtime.error_attribution import is_user_code
 from splitbrain.sim.programs.host.disk.inodes import (
     DEVICES,
     Directory,
@@ -22,6 +25,7 @@ from splitbrain.sim.programs.python.files.descriptors import Descriptors, OpenFi
 
 _MAX_SYMLINKS = 40
 _MAX_NAME_BYTES = 255
+_LISTING_PACKAGES = ("splitbrain", "glob", "os", "pathlib")  # they list folders for their callers
 _O_DIRECTORY, _O_NOFOLLOW = getattr(os, "O_DIRECTORY", 0), getattr(os, "O_NOFOLLOW", 0)
 
 _Kind = TypeVar("_Kind", bound=Inode)
@@ -218,8 +222,19 @@ class FileSystem:
 
     def listdir(self, path: Any = None) -> list[Any]:
         path = "." if path is None else path
-        names = self._resolve_path(path).directory_chain()[-1][1].entry_names()
+        trail = self._resolve_path(path).directory_chain()
+        names = trail[-1][1].entry_names()
+        self._record_search_for_logs(trail, names)
         return list(map(os.fsencode, names)) if isinstance(path, bytes) else names
+
+    def _record_search_for_logs(self, folder: Trail, names: list[str]) -> None:
+        """Count a listing as a read of each log that it lacks, which the program may be seeking."""
+        machine = self._host.machine
+        for log in sorted(machine.incomplete_logs):
+            name = os.path.basename(log)
+            is_in_folder = self._format_path_for_trace(Location(folder, name, None)) == log
+            if is_in_folder and name not in names and _is_listed_by_program():
+                machine.record_log_read(log, verb="listed the folder of")
 
     def mkdir(self, path: Any, mode: int = 0o777, *, dir_fd: DirFd = None) -> None:
         self._create_entry("mkdir", path, dir_fd, self._new_inode(Directory, stat.S_IFDIR | mode))
@@ -356,6 +371,16 @@ def format_path_for_trace(host: Host, path: str) -> str:
     """Return the name by which traces and `Machine.record_read` know a file, or raise OSError."""
     files = host.get_or_create_component(FileSystem)
     return files._format_path_for_trace(files._resolve_path(path))
+
+
+def _is_listed_by_program() -> bool:
+    """Return False if a library lists a folder, as ``importlib.metadata`` does for ``sys.path``."""
+    for frame, _ in traceback.walk_stack(sys._getframe()):
+        package = str(frame.f_globals.get("__name__")).partition(".")[0]
+        if package not in _LISTING_PACKAGES:
+            file = frame.f_code.co_filename
+            return is_user_code(file) or file == "<watch>"
+    return False
 
 
 def _is_absolute(text: str) -> bool:

@@ -12,6 +12,7 @@ from itertools import takewhile
 
 import msgspec
 
+from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
 from splitbrain.scenarios.checks.metrics import measure
 from splitbrain.scenarios.checks.registry import evaluate_checks
 from splitbrain.scenarios.model import Scenario
@@ -124,6 +125,7 @@ class BranchRun:
         found = self._run.result()
         if checked:
             found.checks = evaluate_checks(found)
+            withdraw_if_log_was_dropped(found)
             found.metrics = measure(found)
         return found
 

@@ -15,6 +15,7 @@ from splitbrain._runtime.error_attribution import error_location
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain.protocols.api import MS, SECOND
 from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
 from splitbrain.scenarios.checks.registry import evaluate_checks
 from splitbrain.scenarios.checks.violation_kinds import error_kind, failures
 from splitbrain.scenarios.model import Scenario
@@ -129,6 +130,7 @@ def kinds_of(run: ActiveRun) -> dict[str, int]:
     """
     result = run.result()
     result.checks = evaluate_checks(result)
+    withdraw_if_log_was_dropped(result)
     return {
         kind: violation.counterexample.time_us for kind, violation in reversed(failures(result))
     }

@@ -1,13 +1,16 @@
 """A run that reads a file whose log records were dropped convicts nobody."""
 
+from contextlib import closing
+
 import pytest
 
 import splitbrain as sb
-from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.runner import begin, run_scenario
+from splitbrain.search.root_cause.branched_runs import kinds_of
 from tests.sim.programs.command.conftest import project  # noqa: F401
 
 START = """
-import logging, logging.config, logging.handlers, os, socket, time
+import glob, logging, logging.config, logging.handlers, os, socket, time
 from pathlib import Path
 role, term = "follower", 1
 """
@@ -64,6 +67,21 @@ def test_test_for_the_log_counts_as_a_read(run, read):
     assert_withdrawn(run(BASIC, read))
 
 
+@pytest.mark.parametrize(
+    ("search", "role"),
+    [
+        ("os.listdir()", "role"),
+        ("glob.glob('*.log')", "role"),
+        ("list(Path().rglob('*.log'))", "role"),
+        ("", "os.listdir('.') and role"),
+    ],
+)
+def test_listing_that_lacks_the_log_counts_as_a_read(run, search, role):
+    result = run(BASIC, search, role=role)
+    assert result.verdict.verdict == "unknown"
+    assert "listed the folder of wal.log" in result.verdict.why
+
+
 def test_exception_from_the_missing_log_is_inconclusive(run):
     result = run(BASIC, "open('wal.log')")
     assert_withdrawn(result)
@@ -88,10 +106,21 @@ def test_read_after_a_restart_counts_although_it_precedes_the_configuration(run)
         (BASIC, "os.mkdir('data')", "open('data/wal.log', 'a+').read()"),
         ("logging.handlers.TimedRotatingFileHandler('wal.log')",),
         ("open('wal.log', 'w').close()", READ),
+        (BASIC, "os.mkdir('data')", "os.listdir('data')"),
+        ("logging.FileHandler('wal.log')", "os.listdir()"),
+        (BASIC, "import importlib.metadata", "list(importlib.metadata.distributions(path=['.']))"),
     ],
 )
 def test_violation_stands_if_no_dropped_log_is_read(run, statements):
     assert run(*statements).verdict.verdict == "violated"
+
+
+def test_branch_of_a_root_cause_search_is_not_convicted(run):
+    scenario = run(BASIC, READ).scenario
+    branch = begin(scenario, 1, recorder=None)
+    with closing(branch.cluster):
+        branch.cluster.run_until(branch.end_us)
+        assert kinds_of(branch) == {}
 
 
 def test_run_that_holds_mentions_the_read(run):
