@@ -199,6 +199,10 @@ def _outcome_metrics(operations: Sequence[ClientOperation]) -> dict[str, Any]:
     return {**counts, "latency_us": latency_percentiles(operations), "reasons": reasons}
 
 
+PERCENTILE_SAMPLES = {"p50": 1, "p90": 10, "p99": 100, "p999": 1000}
+"""The samples that a percentile needs: 1 / (1 - p), so that one is expected beyond it."""
+
+
 def latency_percentiles(operations: Iterable[ClientOperation]) -> dict[str, float | None]:
     """Return p50, p90, p99, p99.9 (``p999``) and maximum latency of successful operations, in µs.
 
@@ -207,10 +211,10 @@ def latency_percentiles(operations: Iterable[ClientOperation]) -> dict[str, floa
     answered = (one for one in operations if one.kind == "ok")
     values = [one.latency_us for one in answered if one.latency_us is not None]
     figures = percentiles(values, (50, 90, 99, 99.9))
-    needed = (1, 10, 100, 1000)  # 1 / (1 - p) values, so that one of them is expected beyond it
+    needed = PERCENTILE_SAMPLES.values()
     kept = [p if len(values) >= least else None for p, least in zip(figures, needed, strict=True)]
     return {
-        **dict(zip(("p50", "p90", "p99", "p999"), kept, strict=True)),
+        **dict(zip(PERCENTILE_SAMPLES, kept, strict=True)),
         "max": max(values, default=None),
     }
 

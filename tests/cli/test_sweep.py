@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import shlex
 import signal
 import subprocess
 import sys
@@ -15,6 +16,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from splitbrain.cli import main
+from tests.cli.conftest import Splitbrain
 from tests.search.campaign.conftest import scenario
 
 __all__ = ["scenario"]  # a fixture
@@ -67,6 +69,8 @@ def test_violated_checks_give_code_1(scenario: Path) -> None:
         (["--resume"], "--resume needs --out"),
         (["--metric", "qos.nothing"], "no run has the metric"),
         (["--vary", "nodes=3,x"], "nodes"),
+        (["--vary", "link.los=1%,2%"], "--vary: link.los: given 'los'"),
+        (["--vary", "seed=1,2"], "give them with --seeds"),
         (["--plot", "x.svg"], "nothing to plot"),
     ],
 )
@@ -181,3 +185,21 @@ def test_a_path_that_only_the_first_run_lacks_gets_a_note(scenario: Path) -> Non
 def test_a_sweep_without_metrics_says_how_to_get_some(scenario: Path) -> None:
     done = invoke(scenario, "--set", "metrics=[]", "--num-seeds", 1, "--workers", 1)
     assert "--set 'metrics=[NAME]'" in done.stderr
+
+
+@pytest.mark.parametrize(
+    ("verdict", "vary", "code"),
+    [
+        ("violated", "parameters.detectors.timeout.timeout=2500ms,9s", 1),
+        ("unknown", "faults=[{at: 20s, crash: n3}],[{at: 29s, crash: n3}]", 4),
+    ],
+)
+def test_a_run_that_did_not_pass_comes_with_a_command_that_repeats_it(
+    splitbrain: Splitbrain, scenario: Path, verdict: str, vary: str, code: int
+) -> None:
+    options = ("--vary", vary, "--set", "link.loss=0%", "--seeds", 2, "--workers", 1)
+    done = splitbrain("sweep", scenario, *options)
+    assert f"first {verdict} run: " in done.stderr
+    command = shlex.split(done.stderr.partition("repeat it: splitbrain ")[2].splitlines()[0])
+    assert command[2:6] == ["--seed", "2", "--set", "link.loss=0%"]
+    assert splitbrain(*command, "--no-trace").exit_code == code

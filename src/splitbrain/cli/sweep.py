@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
+from typing import Any
 
 import click
 
+from splitbrain._runtime import shell
 from splitbrain.cli.common import (
     json_option,
     note,
@@ -112,6 +114,8 @@ def command(
     if figure is not None:
         check_plot_path(figure)
     settings = [parse_vary(text) for text in vary]
+    if any(path == "seed" for path, _ in settings):
+        ctx.fail("--vary seed: every combination runs with the same seeds; give them with --seeds")
     planned = sweep_of(load_with(name, parse_overrides(changes)), settings, seeds)
     runner, interrupted = SweepRunner(planned, out), False
     try:
@@ -141,6 +145,9 @@ def command(
         result.summary,
         [sweep_table.table(points, chosen), *evidence_lines(result.summary, "run")],
     )
+    if not as_json:
+        for line in _example_lines(rows, name, changes):
+            note(line)
     if (remark := sweep_table.few_seeds_warning(points)) and not (as_json or quiet):
         note(remark)
     if not (metrics or as_json or quiet) and (hint := sweep_table.other_metrics_hint(rows, chosen)):
@@ -153,6 +160,24 @@ def command(
         values = " ".join(f"{path}={value}" for path, value in row["settings"].items())
         note(f"seed {row['seed']} {values}: {row['why']}")
     ctx.exit(INTERRUPTED if interrupted else worst_exit_code([result.summary["verdict"]]))
+
+
+def _example_lines(
+    rows: Sequence[Mapping[str, Any]], name: str, changes: Sequence[str]
+) -> Iterator[str]:
+    """Yield the reason of the first violated and the first unknown run, and how to repeat each."""
+    from splitbrain.scenarios.reading.overrides import format_assignment
+
+    for verdict in ("violated", "unknown"):
+        row = next((row for row in rows if row["verdict"] == verdict), None)
+        if row is None:
+            continue
+        words = ["splitbrain", "run", name, "--seed", str(row["seed"])]
+        varied = [format_assignment(path, value) for path, value in row["settings"].items()]
+        for change in (*changes, *varied):
+            words += ["--set", change]
+        yield f"first {verdict} run: {row['why']}"
+        yield f"  repeat it: {shell.with_trust(shell.join(words))}"
 
 
 def _advise(text: str) -> None:

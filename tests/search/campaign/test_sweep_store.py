@@ -99,7 +99,7 @@ def test_results_are_neither_overwritten_nor_mixed(planned: Sweep, tmp_path: Pat
     with pytest.raises(CampaignError, match="already contains results"):
         Store(tmp_path / "out", planned, resume=False)
     other = Sweep(planned.name, planned.raw, planned.vary, (1, 2), planned.source)
-    with pytest.raises(CampaignError, match="results of another sweep"):
+    with pytest.raises(CampaignError, match=r"results of another sweep.*cannot add values"):
         Store(tmp_path / "out", other, resume=True)
     with pytest.raises(CampaignError, match="holds other files and no sweep"):
         Store(tmp_path, planned, resume=False)

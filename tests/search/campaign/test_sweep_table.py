@@ -113,3 +113,12 @@ def test_seeds_without_a_mistake_count_for_the_recurrence_time() -> None:
     summary = points(SMALL, rows, paths)
     assert summary[0].cells["qos.d.t_mr"].mean == 150e6
     assert "n=1, without 2 undetected" in table(summary, paths)
+
+
+def test_a_percentile_with_too_few_samples_is_not_called_a_misspelling() -> None:
+    operations = {"ok": 12, "latency_us": {"p90": 5.0, "p99": None, "max": 6}}
+    rows = [{**rows_of(1.0)[0], "metrics": {"operations": operations}}]
+    with pytest.raises(CampaignError, match="p99 needs at least 100 successful operations"):
+        choose_metrics(rows, ["operations.latency_us.p99"])
+    with pytest.raises(CampaignError, match="did you mean"):
+        choose_metrics(rows, ["operations.latency_us.p95"])

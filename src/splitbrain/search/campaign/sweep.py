@@ -21,6 +21,7 @@ from typing import TYPE_CHECKING, Any
 from splitbrain._version import __version__
 from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.reading.data_files import inline_data_files
+from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.graphs import names_graph
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
@@ -194,7 +195,11 @@ def _check(sweep: Sweep) -> None:
 def _scenario(sweep: Sweep, job: Job) -> Any:
     from splitbrain.scenarios.loader import from_value
 
-    return from_value(with_overrides(sweep.raw, job.settings), sweep.source)
+    try:
+        raw = with_overrides(sweep.raw, job.settings)
+    except ScenarioError as error:
+        raise ScenarioError(replace(one, file="--vary") for one in error.problems) from None
+    return from_value(raw, sweep.source)
 
 
 # -- running ----------------------------------------------------------------------------------

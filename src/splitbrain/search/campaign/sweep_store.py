@@ -127,5 +127,6 @@ class Store(Rows):
         if header != decode_row(self._header):
             raise CampaignError(
                 f"{self.path}: contains results of another sweep (the settings, seeds, "
-                "scenario or code differ); choose another folder with --out"
+                "scenario or code differ); --resume needs the same ones, and cannot add values or "
+                "seeds; repeat the original command, or choose another folder with --out"
             )

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from difflib import get_close_matches
 from typing import Any, Protocol
 
-from splitbrain._runtime.text import join_first
+from splitbrain._runtime.text import join_first, pluralize
 from splitbrain.report.number_format import label_with_unit, unit_of
 from splitbrain.report.table import columns
 from splitbrain.scenarios.checks.metrics import METRICS
@@ -16,6 +16,7 @@ from splitbrain.search.campaign.seed_rows import flatten_metrics as flatten_metr
 from splitbrain.search.campaign.sweep import Sweep
 from splitbrain.search.campaign.tally import VERDICTS as VERDICTS
 from splitbrain.sim.campaign.result_store import Row
+from splitbrain.sim.check.availability import PERCENTILE_SAMPLES
 from splitbrain.sim.check.stats import Interval, mean, ratio_interval, student_interval
 
 MIN_RELIABLE_SEEDS = 10
@@ -110,6 +111,13 @@ def missing_metric_notes(first: Row, wanted: Iterable[str]) -> Iterator[str]:
 
 def _alternatives(path: str, available: Sequence[str]) -> str:
     """End a sentence about a missing metric, and list the others, those of its family first."""
+    parent, _, name = path.rpartition(".latency_us.")
+    if name in PERCENTILE_SAMPLES and f"{parent}.ok" in available:
+        needed = pluralize(PERCENTILE_SAMPLES[name], "successful operation")
+        return (
+            f": {name} needs at least {needed} in a run; add traffic, or use "
+            f"{parent}.latency_us.max"
+        )
     near = get_close_matches(path, available, n=1)
     hint = f"; did you mean {near[0]}?" if near else "."
     family = path.partition(".")[0]
