@@ -16,6 +16,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from math import isfinite
+from os.path import isdir
 from pathlib import Path
 from typing import Any, cast
 
@@ -111,6 +112,11 @@ def find(name_or_path: str | Path) -> Path:
     if path.suffix in _SUFFIXES:
         allowed = "an existing file; `splitbrain list` shows the bundled scenarios"
     hint = did_you_mean(text, (*known, *demos, *(core.fuzz for core in CORE_PROTOCOLS)))
+    if text and isdir(text):
+        hint = (
+            "this is a folder; name a scenario file in it, or, to continue a campaign, sweep or "
+            "session, repeat its command with this folder as --out"
+        )
     if text in PROTOCOLS:
         hint = f"{text} is a protocol; `splitbrain list {text}` shows its scenarios"
     raise ScenarioError([Problem(text, 0, 0, "", text, allowed, hint)])

@@ -7,6 +7,7 @@ scenario file can be set. Both names of a protocol parameter address the same se
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from copy import deepcopy
@@ -127,6 +128,10 @@ def _resolve_segment(raw: Raw, container: Any, path: Path, step: str) -> str | i
     known = _valid_keys(raw, path)
     if known is None or step in known:
         return step
+    # Error messages write a list index in brackets, so users copy that form.
+    if indexed := re.fullmatch(r"(.+)\[([0-9]+)\]", step):
+        hint = f"write {indexed[1]}.{indexed[2]}"
+        raise FieldError(step, "a list index after a dot", path=(*path, step), hint=hint)
     names = dict.fromkeys((*container, *known))
     if not path and (nested := _nested_setting(raw, step, names)):
         raise FieldError(

@@ -324,3 +324,8 @@ def test_loader_handles_values_of_the_wrong_type(name: str, data: Any) -> None:
     except ScenarioError as error:
         assert error.problems
         str(error).encode()
+
+
+def test_a_folder_given_as_the_scenario_is_called_a_folder(tmp_path: Path) -> None:
+    with pytest.raises(ScenarioError, match=r"this is a folder; .* as --out"):
+        find(tmp_path)

@@ -84,6 +84,7 @@ def test_an_unknown_key_lists_the_keys() -> None:
         ("link.losss", "the keys of link: loss, latency, burst, "),
         ("nemesis.modus", "the keys of nemesis: intensity, budget, mode, "),
         ("faults.9.loss", "faults.9: given '9', allowed: an index from 0 to 4"),
+        ("faults[1].loss", "allowed: a list index after a dot; write faults.1"),
         ("faults.x.loss", "faults.x: given 'x', allowed: an index from 0 to 4"),
         ("checks.converged.field", "or one of strong-completeness, eventual-strong-accuracy"),
         (
