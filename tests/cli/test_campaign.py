@@ -199,3 +199,8 @@ def test_one_worker_is_a_process_too(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "sched_getaffinity", lambda _: {0}, raising=False)
     assert isinstance(pool_of(None, workers("auto")), ProcessPool)
     assert isinstance(pool_of(None, workers("1")), ProcessPool)
+
+
+def test_resuming_says_when_it_starts_a_new_campaign(alone: Splitbrain, tiny: Path) -> None:
+    assert "nothing to resume" in alone(tiny.name, "--num-seeds", 1, "--resume").stderr
+    assert "nothing to resume" not in alone(tiny.name, "--num-seeds", 2, "--resume").stderr

@@ -135,7 +135,7 @@ def command(
     from splitbrain.scenarios.process.command_executables import has_traced_commands
     from splitbrain.scenarios.runs.run_directory import ensure_runs_folder
     from splitbrain.search.campaign.campaign import Stop, plan_campaign
-    from splitbrain.search.campaign.campaign_directory import choose_default_folder
+    from splitbrain.search.campaign.campaign_directory import IDENTITY, choose_default_folder
 
     if until_failure and stop_after is not None:
         ctx.fail("--until-failure means --stop-after 1; give only one of them")
@@ -148,7 +148,13 @@ def command(
         if not (quiet or as_json):
             note(f"Running {_TRACED_SEEDS} seeds; for more, pass --num-seeds N or --time 10m")
     path = out or choose_default_folder(campaign, resume=resume or new is not None)
+    is_stored = (path / IDENTITY).is_file()
     folder, chosen = open_campaign(campaign, path, seeds, resume=resume, new=new)
+    if resume and not (is_stored or quiet or as_json):
+        note(
+            f"nothing to resume, so a new campaign starts in {path}; --resume needs the same "
+            "scenario, --set and --out as before"
+        )
     stop = Stop(1 if until_failure else stop_after, time_s)
     more: dict[str, Any] = {"chunk": chunk, "seed_s": seed_us / 1e6, "explains": True}
     pool, quiet = pool_of(on, workers), quiet or as_json

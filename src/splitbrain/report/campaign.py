@@ -86,7 +86,7 @@ def not_tried_lines(summary: Mapping[str, Any]) -> Iterator[str]:
             names = ["clock", *(name for name in names if name in ("disk", "reset"))]
         keys = dict.fromkeys(key for some in lacking.values() for key in some)
         what = join_with_and([*dict.fromkeys(names)])
-        yield f"not tried: {what} faults; add assumptions {', '.join(keys)}"
+        yield f"not tried: {what} faults; add assumptions {', '.join(keys)} (see docs/fuzzing.md)"
     if summary.get("auto_nemesis", {}).get("no_permanent_crash") and not summary["failures"]:
         yield f"not tried: {NO_PERMANENT_CRASH}"
 
