@@ -356,10 +356,12 @@ class Host:
             self.fail_run(error)
         elif self.alive:
             self.write_trace_line("log", f"ERROR {thread}: unhandled {describe_exception(error)}")
-            if not is_network_error(error):
-                self._record_dead_thread(thread, error)
+            self.record_dead_thread(thread, error)
 
-    def _record_dead_thread(self, thread: str, error: BaseException) -> None:
+    def record_dead_thread(self, thread: str, error: BaseException) -> None:
+        """Note an exception for the report, but not in the trace. Network errors are routine."""
+        if not self.alive or is_network_error(error):
+            return
         text = ADDRESS.sub("", describe_exception(error))[:MAX_LINE]
         if is_unknown_address(error):
             text += f". {self.world.port_history.describe_foreign_attempt(self.name)}"

@@ -16,6 +16,7 @@ from typing import Any
 from splitbrain.sim.programs import monkey_patching
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.patching import Patch
+from splitbrain.sim.programs.host.running import outside_simulation
 from splitbrain.sim.programs.python.patches import capture
 from splitbrain.sim.programs.python.patches.guards import make_refusal_patch
 
@@ -171,6 +172,19 @@ def _prometheus_patches() -> Iterator[Patch]:
     return iter(())
 
 
+def _socketserver_patches() -> Iterator[Patch]:
+    """Name a request handler's exception in the report. The server still prints it and goes on."""
+
+    def handle_error(host: Host, /, *args: Any, **kwargs: Any) -> None:
+        if (error := sys.exception()) is not None:
+            with outside_simulation():  # the exception's own `__str__` must not be preempted
+                host.record_dead_thread("a request handler", error)
+        patch.original_function(*args, **kwargs)
+
+    patch = Patch(_find("socketserver", "BaseServer"), "handle_error", handle_error)
+    yield patch
+
+
 LIBRARY_PATCHES: list[tuple[str, Callable[[], Iterator[Patch]]]] = [
     *((module, partial(_refusal_patches, module, *row)) for module, row in _REFUSALS.items()),
     *((module, partial(_monkey_patch_refusals, module)) for module in monkey_patching.PATCHERS),
@@ -180,6 +194,7 @@ LIBRARY_PATCHES: list[tuple[str, Callable[[], Iterator[Patch]]]] = [
     ("duckdb", partial(_database_file_patches, "duckdb", "connect", "database")),
     ("psutil", _psutil_patches),
     ("prometheus_client", _prometheus_patches),
+    ("socketserver", _socketserver_patches),
     ("uvloop", _uvloop_patches),
     ("loguru._handler", capture.loguru_patches),
 ]

@@ -228,3 +228,25 @@ def test_thread_that_died_is_printed_with_a_later_exception(project):
     project.write({"server.py": script + "thread.start()\nthread.join()\nassert False"})
     error = run_scenario(sb.load(project.scenario()), 1, raises=False).error
     assert "died of FileNotFoundError" in " ".join(error.__notes__)
+
+
+@pytest.mark.parametrize("server", ["TCPServer", "ThreadingTCPServer"])
+@pytest.mark.parametrize(("error", "is_named"), [("KeyError", True), ("TimeoutError", False)])
+def test_request_handler_that_raises_is_named_unless_by_a_network_error(
+    project, server, error, is_named
+):
+    script = f"""
+    import socket, socketserver, threading
+    class Handler(socketserver.BaseRequestHandler):
+        def handle(self):
+            raise {error}(7)
+    server = socketserver.{server}(("", 8000), Handler)
+    threading.Thread(target=server.serve_forever).start()
+    socket.create_connection(("localhost", 8000)).recv(1)
+    """
+    project.write({"server.py": script})
+    result = project.run(nodes=1)
+    assert result.error is None
+    assert f"{error}: 7" in project.output(result, "stderr")
+    deaths = [note for note in result.notes if f"a request handler died of {error}: 7" in note]
+    assert len(deaths) == is_named
