@@ -47,9 +47,19 @@ class Sent(NamedTuple):
 
     @property
     def name(self) -> str:
-        """The message's class."""
+        """The message's class, or the kind of a TCP segment without data."""
+        if self.is_tcp_control:
+            return f"TCP {self.value['kind']}"
         fields = self.value if isinstance(self.value, dict) else {}
         return str(fields.get("$", "a message"))
+
+    @property
+    def is_tcp_control(self) -> bool:
+        """Whether this is a TCP segment without data, such as an ack."""
+        match self.value:
+            case {"$": "TcpControl", "kind": _}:
+                return True
+        return False
 
     @property
     def has_arrived(self) -> bool:

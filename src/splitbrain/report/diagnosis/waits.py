@@ -70,7 +70,9 @@ def _find_silence(past: Past, wait: Wait, messages: Sequence[Sent]) -> Finding |
         at = format_timestamp(restart["t"])
         text = f"{wait.node} restarted at {at}, and neither has sent the other anything since"
         return Finding("not-sent", text, restart["id"])
-    arrivals = [one for one in messages if one.dst == wait.peer and one.has_arrived]
+    # A TCP segment without data, such as an ack, asks nothing of the peer's program.
+    requests = [one for one in messages if one.dst == wait.peer and not one.is_tcp_control]
+    arrivals = [one for one in requests if one.has_arrived]
     if not arrivals:
         return None
     request = max(arrivals, key=lambda one: one.last_event["id"])
