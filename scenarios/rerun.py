@@ -9,6 +9,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.error_attribution import RunHung, SourceLine
+from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runner import repeat_run
 from splitbrain.scenarios.runs.result import RunResult
@@ -125,7 +126,11 @@ def _rerun(run: RunResult, prepare: Callable[[Cluster], None]) -> Cluster | None
 
 def _repeat(run: RunResult, prepare: Callable[[Cluster], None], *, trace: bool) -> RunResult | None:
     if not isinstance(run.error, RunHung):
-        with warnings.catch_warnings(action="ignore"), suppress(CannotRun):
+        with (
+            warnings.catch_warnings(action="ignore"),
+            suppress(CannotRun),
+            slow_run_notice.rerunning(),
+        ):
             return repeat_run(run, trace=trace, prepare=prepare)
     return None
 

@@ -17,9 +17,12 @@ def announce_if_slow(cluster: Cluster, scenario: Scenario, seed: int) -> None:
     if slow_run_notice.interval_s is None or not scenario.kinds.has_programs:
         return
     began_s = slow_run_notice.clock()
+    label = f"{scenario.name} seed {seed}"
+    if slow_run_notice.is_rerunning:
+        label += " failed; rerunning it to explain why"
 
     def describe(is_stepping: bool) -> str:
-        line = f"{scenario.name} seed {seed}, after {slow_run_notice.clock() - began_s:.0f} s: "
+        line = f"{label}, after {slow_run_notice.clock() - began_s:.0f} s: "
         line += _phase(cluster, scenario.duration_us)
         if is_stepping and (node := slow_run_notice.node):
             command = _busy_command(cluster, node)

@@ -27,6 +27,7 @@ class SlowRunNotice:
         node: The node that began a step last.
         setup: The ``setup`` command that this node is running, if any.
         traced_command: During a traced step, returns the command line of the running process.
+        is_rerunning: Whether the runs that begin now repeat a failure.
     """
 
     interval_s: float | None = None
@@ -36,6 +37,7 @@ class SlowRunNotice:
     setup: str = ""
     traced_command: Callable[[], str] | None = None
     clock: Callable[[], float] = monotonic
+    is_rerunning: bool = False
     _silent_since_s: float | None = None
 
     @contextmanager
@@ -47,6 +49,15 @@ class SlowRunNotice:
             yield
         finally:
             self.interval_s = before
+
+    @contextmanager
+    def rerunning(self) -> Iterator[None]:
+        """Describe the runs within this context as reruns, so that they do not look like a loop."""
+        before, self.is_rerunning = self.is_rerunning, True
+        try:
+            yield
+        finally:
+            self.is_rerunning = before
 
     def postpone(self) -> None:
         """Start the interval again, because the user has seen other progress."""

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
 from splitbrain._runtime.text import pluralize
 from splitbrain._runtime.watchdog import TimeUp
@@ -195,6 +196,7 @@ def _rerun(run: RunResult, kind: str, scenario: Scenario, **options: Any) -> Run
             open(os.devnull, "w", encoding="utf-8", errors="replace") as nowhere,
             redirect_stdout(STDOUT_TO_STDERR),
             redirect_stderr(nowhere),
+            slow_run_notice.rerunning(),
         ):
             if scenario is run.scenario:
                 return repeat_run(run, **options)
