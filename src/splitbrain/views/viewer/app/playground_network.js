@@ -10,7 +10,7 @@ const NODE_GAP = 14; // between a node's edge and the end of a message's way
 const radius = () => Math.min(FULL_RADIUS, 430 / nodes().length);
 const isWide = () => !sb.narrow.matches && innerWidth > 1.55 * innerHeight;
 const isPair = () => Boolean(sb.run.comparison_of_detectors); // two nodes beside a large chart
-const reach = () => (isPair() ? [160, 60] : [(isWide() ? 317 : 267) - radius(), 267 - radius()]);
+const reach = () => (isPair() ? [190, 60] : [(isWide() ? 317 : 267) - radius(), 267 - radius()]);
 
 const onRing = (place, scale = 1) => {
   const angle = (2 * Math.PI * place) / nodes().length + (isPair() ? Math.PI / 2 : 0);
@@ -66,7 +66,7 @@ const hop = ({ from, to, part }) => {
 };
 
 const viewBox = () => {
-  if (isPair()) return '-260 -125 520 260';
+  if (isPair()) return '-280 -125 560 260';
   const width = reach()[0] + radius() + (nodes().length > 6 && isWide() ? 100 : 46);
   const bottom = Math.max(282, ringBottom() + (clients().length ? 2 * CLIENT_RADIUS + 12 : 0));
   return `${-width} -318 ${2 * width} ${318 + bottom}`;
