@@ -294,7 +294,10 @@ def _find_leader(scenario: Scenario, fault_free: Cluster, end_us: int) -> tuple[
         return declared, False
     holders = _sole_holders(scenario, fault_free)
     at_us = min(end_us, scenario.duration_us // 3)
-    successors = {role: _successor(scenario, role, node, at_us) for role, node in holders.items()}
+    successors = {
+        role: _successor(scenario, role, node, at_us, may_have_moved=role == declared)
+        for role, node in holders.items()
+    }
     moving = [role for role, successor in successors.items() if successor is not None]
     # A backup's role moves too. But its holder succeeds the primary, and not the other way round.
     highest = [role for role in moving if holders[role] not in successors.values()]
@@ -318,8 +321,15 @@ def _sole_holders(scenario: Scenario, cluster: Cluster) -> dict[str, NodeId]:
     return sole if len(roles) > 2 and len(sole) <= _MAX_SOLE_ROLES else {}
 
 
-def _successor(scenario: Scenario, role: str, holder: NodeId, at_us: int) -> NodeId | None:
-    """Fail the holder of a role, and return the node that takes the role over, if one does."""
+def _successor(
+    scenario: Scenario, role: str, holder: NodeId, at_us: int, *, may_have_moved: bool = False
+) -> NodeId | None:
+    """Fail the holder of a role, and return the node that takes the role over, if one does.
+
+    ``holder`` had the role at the end of the run without faults. Another node may have it at
+    ``at_us``, because a lossy link can cause a failover too. With ``may_have_moved``, that node is
+    failed instead.
+    """
     fault = _failure(scenario, holder, at_us)
     if fault is None:
         return None
@@ -337,6 +347,8 @@ def _successor(scenario: Scenario, role: str, holder: NodeId, at_us: int) -> Nod
         return bool(successors)
 
     _record(scenario, (fault,), is_done)
+    if may_have_moved and len(before) == 1 and before != [holder]:
+        return _successor(scenario, role, before[0], at_us)
     return successors[0] if successors else None
 
 

@@ -97,6 +97,24 @@ def test_a_role_that_never_moves_is_a_target_without_successions(protocol):
     assert "no successions" in auto_settings(scenario).lines()[-1]
 
 
+@sb.process
+class Retiring(Declared):
+    """n3 falls silent after 600 ms, so that the role moves although nothing fails."""
+
+    rounds: int = sb.volatile(0)
+
+    def on_start(self, ctx):
+        self.rounds += 1
+        if self.me == "n3" and self.rounds > 12:
+            self.role = "spare"
+        else:
+            super().on_start(ctx)
+
+
+def test_a_declared_role_that_has_also_moved_without_a_fault_gets_successions():
+    assert leader_of(ranked(protocol=Retiring)) == ("chief", True)
+
+
 def test_a_role_named_leader_need_not_move():
     scenario = ranked(parameters={"titles": ["leader"], "forgets": False})
     assert leader_of(scenario) == ("leader", True)
