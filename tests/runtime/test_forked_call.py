@@ -1,7 +1,9 @@
 """A call in a forked child has no effect on its parent."""
 
 import os
+import signal
 import threading
+import time
 
 import pytest
 
@@ -35,6 +37,24 @@ def test_the_child_changes_no_variable_and_writes_to_no_open_file(only_thread, t
 @pytest.mark.parametrize("function", [lambda: 1 / 0, lambda: os._exit(3), threading.Event().wait])
 def test_a_child_that_raises_exits_or_hangs_has_no_result(only_thread, function):
     assert call_in_child(function, 0.1) is None
+
+
+def test_the_call_does_not_count_against_an_alarm(only_thread):
+    def sleep_past_the_alarm():
+        time.sleep(1.5)
+        return "awake"
+
+    def time_out(*_):
+        raise TimeoutError
+
+    previous_handler = signal.signal(signal.SIGALRM, time_out)
+    previous_timer = signal.setitimer(signal.ITIMER_REAL, 1)
+    try:
+        assert call_in_child(sleep_past_the_alarm, 60) == "awake"
+        assert signal.getitimer(signal.ITIMER_REAL)[0] > 0
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, *previous_timer)
+        signal.signal(signal.SIGALRM, previous_handler)
 
 
 def test_nothing_is_called_while_another_thread_runs():

@@ -3,6 +3,7 @@
 import json
 import os
 import threading
+from contextlib import contextmanager
 from importlib import import_module
 
 import pytest
@@ -11,6 +12,8 @@ import splitbrain as sb
 from splitbrain.report import run_summary
 from splitbrain.report.run_brief import brief_report
 from splitbrain.search.campaign.tally import Tally, evidence_fields
+from splitbrain.sim.check import impossible_comparisons
+from splitbrain.testing import assertions
 
 pytest_plugins = ["pytester"]
 needs_fork = pytest.mark.skipif(not hasattr(os, "fork"), reason="trials need fork")
@@ -89,6 +92,25 @@ def test_a_corrupted_state_that_fails_clears_the_verdict(only_thread, tmp_path, 
     assert summary_of(holds)["verdict"] == "ok"
 
 
+def test_the_search_for_a_failing_state_is_exempt_from_the_deadline(monkeypatch):
+    events = []
+
+    @contextmanager
+    def outside_deadline():
+        events.append("exempt")
+        yield
+        events.append("timed")
+
+    def search(_):
+        events.append("search")
+        return True  # which clears the verdict
+
+    monkeypatch.setattr(assertions, "outside_deadline", outside_deadline)
+    monkeypatch.setattr(impossible_comparisons, "_fails_on_corrupted_state", search)
+    assertions.check(run_with(node_among_pairs).scenario.raw)
+    assert events[events.index("search") - 1] == "exempt"
+
+
 TESTS = """
 import pytest
 from hypothesis import given, settings, strategies as st
@@ -141,3 +163,33 @@ def test_pytest_fails_a_vacuous_test_and_notes_the_rest(pytester):
             "splitbrain: *test_unreached passed with these deadlines: strong-completeness 6s",
         ]
     )
+
+
+SHARED_TESTS = """
+import pytest
+
+def same_generation(state):
+    return all(p.generation == p.generation for p in state.processes)
+
+CHECKS = [{"always": {"that": same_generation}}]
+SCENARIO = {"protocol": "heartbeat", "nodes": 2, "duration": "2s", "checks": CHECKS}
+
+@pytest.mark.splitbrain(seeds=10)
+def test_passing(simulate):
+    simulate(SCENARIO)
+
+@pytest.mark.splitbrain(seeds=10)
+def test_failing(simulate):
+    assert simulate(SCENARIO).seed != 1
+"""
+
+
+@needs_fork
+@pytest.mark.slow
+def test_seeds_that_xdist_shares_out_get_the_note_if_all_pass(pytester):
+    pytest.importorskip("xdist")
+    pytester.makepyfile(test_mine=SHARED_TESTS)
+    result = pytester.runpytest_subprocess("-n", "2")
+    result.assert_outcomes(passed=19, failed=1)
+    result.stdout.fnmatch_lines(["splitbrain: *test_passing: *this invariant never failed*"])
+    result.stdout.no_fnmatch_line("splitbrain: *test_failing: *never failed*")

@@ -1,7 +1,7 @@
 """Calls a function in a forked child, so that it has no effect on this process.
 
 The child has a copy of our memory, so the function and its arguments need not be picklable. It can
-still write to files that it opens itself.
+still write to files and connections that it opens itself.
 """
 
 from __future__ import annotations
@@ -39,6 +39,23 @@ def call_in_child(function: Callable[[], T], limit_s: float) -> T | None:
     stop_watchdog()
     if threading.active_count() > 1:
         return None
+    with _alarm_paused():
+        answer = _fork_and_wait(function, limit_s)
+    return pickle.loads(answer) if answer else None
+
+
+@contextmanager
+def _alarm_paused() -> Iterator[None]:
+    """Do not count a block against the user's alarm, such as the one that pytest-timeout sets."""
+    remaining_s, interval_s = signal.setitimer(signal.ITIMER_REAL, 0)
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, remaining_s, interval_s)
+
+
+def _fork_and_wait(function: Callable[[], object], limit_s: float) -> bytes:
+    """Return the pickled result of calling a function in a child, or nothing."""
     reader, writer = os.pipe()
     try:
         # Python also warns of native threads, such as numpy's, which the child does not need.
@@ -48,17 +65,16 @@ def call_in_child(function: Callable[[], T], limit_s: float) -> T | None:
                 _answer_and_exit(function, writer, limit_s)
     except OSError:  # out of memory or of processes
         os.close(reader)
-        return None
+        return b""
     finally:
         os.close(writer)
     try:
-        answer = _read_to_end(reader, limit_s)
+        return _read_to_end(reader, limit_s)
     finally:
         os.close(reader)
         with suppress(ProcessLookupError, ChildProcessError):  # the user's code may reap children
             os.kill(child, signal.SIGKILL)
             os.waitpid(child, 0)
-    return pickle.loads(answer) if answer else None
 
 
 @contextmanager

@@ -138,7 +138,8 @@ def check(
         tally.add()  # the test either fails, or expects this
         tally.handled = True
         raise
-    is_conclusive = count_example(result, tally)
+    with outside_deadline():  # counting forks if an invariant seems unable to fail
+        is_conclusive = count_example(result, tally)
     return (
         LazyRun.of(result, site)
         if is_conclusive

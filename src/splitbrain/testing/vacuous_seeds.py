@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Generator
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import pytest
 
@@ -31,6 +31,14 @@ _LABEL = "splitbrain_vacuous"  # pytest-xdist transfers a report's extra attribu
 _ROWS = "splitbrain_rows"
 
 
+class _Case(NamedTuple):
+    """What one case of a test has reported. Only the last case has notes."""
+
+    rows: list[Row]
+    notes: list[str]
+    has_failed: bool
+
+
 class VacuousSeeds:
     """The pytest hooks for one session. ``parameter`` is the name of the seed's fixture."""
 
@@ -40,7 +48,7 @@ class VacuousSeeds:
         self._seeds: dict[str, list[int]] = {}  # by the id of a test's first case
         self._cases: dict[object, list[str]] = defaultdict(list)  # by `_apart_from_seed`
         self._rows: dict[str, list[Row]] = defaultdict(list)  # by the id of a case
-        self._reported: dict[str, list[list[Row]]] = defaultdict(list)  # by first case
+        self._reported: dict[str, list[_Case]] = defaultdict(list)  # by first case
         self._trials: dict[str, InvariantTrials] = {}  # by first case
 
     def add(self, item: pytest.Item, run: RunResult) -> None:
@@ -84,6 +92,19 @@ class VacuousSeeds:
         others = [id(one) for name, one in item.callspec.params.items() if name != self._parameter]
         return item.parent, item.originalname, *others
 
+    def _invariant_notes(self, last_case: pytest.Item) -> list[str]:
+        """Name the invariants of a test that cannot fail."""
+        cases = self._cases_of_test(last_case)
+        trials = self._trials.pop(cases[0], None)
+        if trials is None:
+            return []
+        from splitbrain.search.campaign.invariant_trials import MIN_RUNS
+
+        is_xdist_worker = hasattr(last_case.config, "workerinput")
+        if is_xdist_worker and len(cases) >= MIN_RUNS:
+            trials.make_up_for_runs_elsewhere()
+        return trials.notes()
+
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(
         self, item: pytest.Item
@@ -94,11 +115,10 @@ class VacuousSeeds:
         is_outcome = report.when == "call" or (report.when == "setup" and not report.passed)
         if is_outcome and self._parameter in getattr(item, "fixturenames", ()):
             cases, rows = self._cases_of_test(item), self._rows.pop(item.nodeid, [])
-            setattr(report, _ROWS, {"test": cases[0], "cases": len(cases), "rows": rows})
-            # Under pytest-xdist, these are only the runs of the worker that has the last case.
-            trials = self._trials.pop(cases[0], None) if item.nodeid == cases[-1] else None
-            if trials is not None and not report.failed:
-                _add_remarks(report, trials.notes())
+            is_last = item.nodeid == cases[-1]
+            notes = self._invariant_notes(item) if is_last and not report.failed else []
+            summary = {"test": cases[0], "cases": len(cases), "rows": rows, "notes": notes}
+            setattr(report, _ROWS, summary)
         if (label := self._labels.pop(item.nodeid, None)) and report.skipped:
             setattr(report, _LABEL, label)
             report.longrepr = str(item.path), (item.location[1] or 0) + 1, label["why"]
@@ -116,9 +136,12 @@ class VacuousSeeds:
                 report.longrepr = f"{label['why']}\n{TOO_MANY}: {listed}"
         if label := getattr(report, _ROWS, None):
             reported = self._reported[label["test"]]
-            reported.append(label["rows"])
+            reported.append(_Case(label["rows"], label["notes"], report.failed))
             if len(reported) == label["cases"] and not report.failed:
-                _require_coverage(report, [row for rows in reported for row in rows])
+                _require_coverage(report, [row for case in reported for row in case.rows])
+                # Under pytest-xdist, only the controller knows whether every case has passed.
+                if not (report.failed or any(case.has_failed for case in reported)):
+                    _add_remarks(report, [note for case in reported for note in case.notes])
 
 
 def _require_coverage(report: pytest.TestReport, rows: list[Row]) -> None:

@@ -73,6 +73,17 @@ class InvariantTrials:
                 invariant.run_count += 1
                 invariant.last_runs.append(_Run(scenario, seed, predicate))
 
+    def make_up_for_runs_elsewhere(self) -> None:
+        """Add further seeds of each invariant's last scenario, until it has `MIN_RUNS` runs.
+
+        This is for a process that has seen only some of a test's runs.
+        """
+        for invariant in self._invariants.values():
+            while invariant.run_count < MIN_RUNS:
+                last = invariant.last_runs[-1]
+                invariant.last_runs.append(last._replace(seed=last.seed + 1))
+                invariant.run_count += 1
+
     def notes(self) -> list[str]:
         """Name each invariant, ``assert`` and ``return`` that no corrupted state makes fail."""
         if self._has_violation or not self._frequent_invariants():
