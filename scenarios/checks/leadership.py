@@ -114,11 +114,7 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
         if needs := command_needs(run, ("role",)):
             return evidence.undecided(ONE_LEADER, f"no node shows a role: expected {needs}", needs)
         needs = 'a field `role`: the string "leader", or an enum with the member LEADER'
-        why = (
-            "no live process has a field `role` that could identify a leader; add one, or declare "
-            '@sb.contract(role="FIELD")'
-        )
-        return evidence.undecided(ONE_LEADER, why, needs)
+        return evidence.undecided(ONE_LEADER, _why_none_can_lead(monitor.present), needs)
     found = monitor.result(due_us)
     if why := _doubt_about_logged_roles(run, monitor, due_us):
         return evidence.undecided(ONE_LEADER, why)
@@ -138,6 +134,20 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
     at = found.counterexample
     return evidence.violate(
         ONE_LEADER, found.happened, at.nodes, at.time_us, at.event_ids, explanation=at.explanation
+    )
+
+
+def _why_none_can_lead(state: ClusterState) -> str:
+    for process in state.processes:
+        if isinstance(role := field_of(process, "role"), Enum):
+            enum, members = type(role).__name__, ", ".join(type(role).__members__)
+            return (
+                f"the field `role` cannot identify a leader: expected the enum {enum} to have the "
+                f"member LEADER, but it has only {members}; rename the leader's"
+            )
+    return (
+        "no live process has a field `role` that could identify a leader; add one, or declare "
+        '@sb.contract(role="FIELD")'
     )
 
 

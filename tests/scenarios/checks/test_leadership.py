@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from enum import Enum
+
 import pytest
 
+import splitbrain as sb
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.check.result import Result
@@ -45,6 +48,25 @@ def test_election_after_the_deadline_is_a_violation() -> None:
 def test_short_run_or_missing_role_is_unknown() -> None:
     assert verdict("bully", duration="5s").verdict == "unknown"
     assert verdict("heartbeat", faults=[]).verdict == "unknown"
+
+
+class Duty(Enum):
+    PRIMARY = 1
+    BACKUP = 2
+
+
+@sb.process
+class Standby:
+    role: Duty = sb.volatile(Duty.BACKUP)
+
+    def on_start(self, ctx: sb.Context) -> None:
+        self.role = Duty.PRIMARY
+
+
+def test_an_enum_without_a_leader_is_named_with_its_members() -> None:
+    raw = {"protocol": Standby, "nodes": 1, "checks": [{"eventual-leader": {"bound": "1s"}}]}
+    result = sb.run(raw | {"duration": "2s"}, trace=False).verdict
+    assert result.verdict == "unknown" and "only PRIMARY, BACKUP" in result.why
 
 
 @pytest.mark.parametrize(("node", "expected"), [("n1", "unknown"), ("n2", "ok")])

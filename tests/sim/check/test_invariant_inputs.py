@@ -2,6 +2,7 @@
 
 import asyncio
 import logging
+import runpy
 from dataclasses import dataclass
 from functools import partial
 
@@ -164,6 +165,14 @@ def test_meaningless_answer_is_an_error_that_names_the_line(that):
         run(that)
     with pytest.raises(sb.ProtocolError, match=r"test_invariant_inputs\.py:\d+"):
         sb.explore(Usurper, nodes=2, invariants=[that])
+
+
+@pytest.mark.filterwarnings("ignore::SyntaxWarning")
+def test_asserting_a_tuple_is_an_error_that_blames_the_parentheses(tmp_path):
+    path = tmp_path / "tuple_assertion.py"
+    path.write_text("def positive(value):\n    assert (value > 0, 'not positive')\n")
+    with pytest.raises(sb.ProtocolError, match="remove the parentheses"):
+        evaluate_predicate(runpy.run_path(str(path))["positive"], 0)
 
 
 def returns_a_message(state):

@@ -97,6 +97,8 @@ class _Source:
                 )
             if self._is_test(value):
                 fix = "the result of this test is discarded; put `return` or `assert` before it"
+                if any(isinstance(one, ast.Assert) and one.test is value for one in self.nodes):
+                    fix = "this asserts a tuple, which is always true; remove the parentheses"
                 return self._describe(value, fix, certain=True)
         deliberate = any(_is_constant(answer, None) for answer in self.answers)
         for answer in self.answers:
