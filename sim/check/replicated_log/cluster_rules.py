@@ -66,6 +66,7 @@ def _record_log_loss_on_recovery(s: Step) -> str | None:
 def _check_election_safety(s: Step) -> str | None:
     if not s.became_leader():
         return None
+    s.known.unsynced_elections.pop((s.now.term, s.node.id), None)
     other = s.known.leaders.setdefault(s.now.term, s.node.id)
     event = s.known.elected_in.setdefault(s.now.term, s.event)
     if other == s.node.id:
@@ -103,24 +104,36 @@ def _check_follows_elected_leader(s: Step) -> str | None:
     now, leaders = s.now, s.known.leaders
     if now.leader is None or now.is_leader or now.leader not in s.known.latest_states:
         return None
-    if now.term not in leaders:
-        _count_unsynced_election(s, now.leader)
+    election = None if now.term in leaders else _find_revealed_election(s, now.leader)
+    if election is not None and (flaw := _check_revealed_election(election)):
+        s.other = now.leader, election.event
+        return f"follows {now.leader}, which {flaw}"
     elected = leaders.get(now.term)
     if elected != now.leader:
         return f"follows {now.leader} in term {now.term}, which {elected or 'nobody'} leads"
     return None
 
 
-def _count_unsynced_election(s: Step, leader: str) -> None:
-    """Count an election that is not durable yet, if a message with ``depends_on`` has revealed it.
+def _find_revealed_election(s: Step, leader: str) -> Step | None:
+    """Return the election of ``leader``, if a message with ``depends_on`` can have overtaken it."""
+    if leader not in s.node.cluster.get_or_create_shared_state(EarlySends).senders:
+        return None
+    return s.known.unsynced_elections.get((s.now.term, leader))
 
-    A crash can then no longer undo it, so election safety must hold against it too.
+
+def _check_revealed_election(election: Step) -> str | None:
+    """Check and count an election that is not durable, because a follower has learned of it.
+
+    The step may never become durable, but a crash can no longer undo its effects.
     """
-    event = s.known.unsynced_elections.get((s.now.term, leader))
-    senders = s.node.cluster.get_or_create_shared_state(EarlySends).senders
-    if event is not None and leader in senders:
-        s.known.leaders[s.now.term] = leader
-        s.known.elected_in[s.now.term] = event
+    leader = election.node.id
+    # The leader's vote for itself may be among its pending writes.
+    election.known.votes.setdefault(election.now.term, {}).setdefault(leader, leader)
+    return (
+        _check_election_safety(election)
+        or _check_elected_by_majority(election)
+        or _check_leader_completeness(election)
+    )
 
 
 @_rule(

@@ -5,6 +5,7 @@ Some of them compare the server's state before and after a step.
 
 from __future__ import annotations
 
+from dataclasses import fields
 from typing import Any
 
 from splitbrain.protocols.message_dependencies import declared_fields
@@ -228,10 +229,12 @@ def _check_leader_own_match_index(s: Step) -> str | None:
 
 
 def _replicates_while_writing(process: Any) -> bool:
-    """Return whether a server handles a message with ``entries`` that does not wait for the log."""
+    """Return whether a server handles a message that may carry entries ahead of their write."""
     for cls in spec_of(type(process)).handlers:
-        fields = declared_fields(cls)
-        if fields is not None and "log" not in fields and hasattr(cls, "entries"):
+        awaited = declared_fields(cls)
+        if awaited is None or "log" in awaited:
+            continue
+        if any(field.name != "term" for field in fields(cls)):  # a keep-alive has only a term
             return True
     return False
 

@@ -72,7 +72,7 @@ class ClusterRecord:
     Attributes:
         leaders: The leader of each term.
         elected_in: The event that made each term's leader.
-        unsynced_elections: The event of each (term, leader), even if it is not durable yet.
+        unsynced_elections: The steps that made a leader but are not durable, by (term, leader).
         votes: Term → voter → candidate.
         votes_cast: Every (term, voter, candidate), including votes that were later changed.
         committed: Committed entries by index.
@@ -90,7 +90,7 @@ class ClusterRecord:
         self.nodes = nodes
         self.leaders: dict[int, str] = {}
         self.elected_in: dict[int, int] = {}
-        self.unsynced_elections: dict[tuple[int, str], int] = {}
+        self.unsynced_elections: dict[tuple[int, str], Step] = {}
         self.votes: dict[int, dict[str, str]] = {}
         self.votes_cast: set[tuple[int, str, str]] = set()
         self.committed: dict[int, Any] = {}

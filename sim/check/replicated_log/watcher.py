@@ -169,9 +169,11 @@ class _NodeMonitor:
                 self.values = self.known.latest[node.id] = now
                 return
         if has_disk:
+            now = (p, *_read(p))
             if (p.role is not role or p.current_term != term) and p.role._name_ == "LEADER":
-                self.known.unsynced_elections[p.current_term, node.id] = node.step_cause
-            self._when_durable(self._check_affected_rules, node, (p, *_read(p)))
+                election = Step(node, None, State(*now), self.known, node.step_cause)
+                self.known.unsynced_elections[p.current_term, node.id] = election
+            self._when_durable(self._check_affected_rules, node, now)
         else:
             self._check_affected_rules(node, (p, *_read(p)), node.step_cause)
 

@@ -15,6 +15,7 @@ from splitbrain.protocols.consensus.raft.keep_alive import (
     KeepAliveReply,
 )
 from splitbrain.protocols.consensus.raft.messages import (
+    AppendEntries,
     AppendReply,
     RequestVote,
     VoteReply,
@@ -259,6 +260,36 @@ class WritesInParallel(EntriesOvertakeDisk):
             self.advance_commit_index(ctx)
 
 
+@sb.message(depends_on=("current_term",))
+class Wrapped:
+    request: AppendEntries
+
+
+class WrapsEntries(RaftServer):
+    """Like `WritesInParallel`, but its early message is not a subclass of AppendEntries."""
+
+    def append_entry(self, ctx, command):
+        stored = self.match_index[self.me]
+        super().append_entry(ctx, command)
+        self.match_index = self.match_index.set(self.me, stored)
+        for peer in self.others:
+            ctx.send(peer, Wrapped(self.build_append_entries(self.last_index)))
+
+    @sb.on(Wrapped)
+    def receive_wrapped(self, ctx, src, m):
+        self.receive_append_entries(ctx, src, m.request)
+
+
+class CountsRefusals(WritesInParallel):
+    def count_vote(self, ctx, voter, *, granted):
+        super().count_vote(ctx, voter, granted=True)
+
+
+class VotesForAnyLog(WritesInParallel):
+    def is_up_to_date(self, m):
+        return True
+
+
 def run(cls, faults, **parameters):
     """Run three servers, of which only those that a fault fires start an election for 1 s."""
     raw = {
@@ -311,6 +342,32 @@ def test_leader_that_replicates_before_its_election_is_durable_is_not_convicted(
     result = run(WritesInParallel, faults)
     assert result.cluster.get_or_create_shared_state(EarlySends).senders == {"n1"}
     assert result.verdict.verdict == "ok", result.verdict
+
+
+def test_leader_that_wraps_its_early_entries_may_count_itself_late():
+    faults = [{"at": "10ms", "fire": "n1"}, {**hang("n1", "15ms"), "until": "500ms"}]
+    result = run(WrapsEntries, faults)
+    assert result.verdict.verdict != "violated", result.verdict
+
+
+def test_election_that_never_becomes_durable_needs_a_majority():
+    # n1 has the shortest log, so both peers refuse their votes.
+    start = {"logs": {"n1": [], "n2": [1], "n3": [1]}, "terms": {"n1": 1, "n2": 1, "n3": 1}}
+    faults = [{"at": "10ms", "fire": "n1"}, hang("n1", "15ms")]
+    why = run(CountsRefusals, faults, **start).verdict.why
+    assert "follows n1, which leads term 2 with the votes of n1" in why
+
+
+def test_election_that_never_becomes_durable_needs_the_committed_entries():
+    faults = [
+        {"at": "1ms", "until": "200ms", "crash": "n3"},
+        {"at": "10ms", "fire": "n1"},
+        {"at": "200ms", "crash": "n1"},
+        {"at": "250ms", "fire": "n3"},
+        hang("n3", "255ms"),
+    ]
+    why = run(VotesForAnyLog, faults, sticky_leader=False, terms={"n3": 1}).verdict.why
+    assert "follows n3, which leads term 2 with a different entry at the committed index 1" in why
 
 
 @pytest.mark.slow
