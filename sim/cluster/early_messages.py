@@ -19,15 +19,17 @@ class Stall:
 
     Attributes:
         began_us: When the fsync began.
-        first_sent_us: When the first of the messages left.
-        last_sent_us: When the last one left.
+        last_sent_us: When the last of the messages left.
+        first_sent_us: When the first one left, by receiver.
+        is_repeated: Whether some receiver was sent messages at two different times.
         classes: The classes of the messages, as the keys of a dict.
     """
 
     node: str
     began_us: int
-    first_sent_us: int
     last_sent_us: int
+    first_sent_us: dict[str, int] = field(default_factory=dict)
+    is_repeated: bool = False
     classes: dict[type, None] = field(default_factory=dict)
 
 
@@ -110,6 +112,8 @@ class EarlyMessages:
 
     def _record_stall(self, began_us: int, envelope: Envelope) -> None:
         node, now = self._node.id, self._node.cluster.engine.now
-        stall = self._sends.stalls.setdefault((node, began_us), Stall(node, began_us, now, now))
+        stall = self._sends.stalls.setdefault((node, began_us), Stall(node, began_us, now))
         stall.last_sent_us = now
+        if stall.first_sent_us.setdefault(envelope.dst, now) < now:
+            stall.is_repeated = True
         stall.classes[type(content_of(envelope.message))] = None

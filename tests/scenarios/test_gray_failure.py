@@ -41,6 +41,12 @@ def test_keep_alives_spare_an_election_in_a_short_stall(keep_alive, leaders):
     assert len(stalls(timeline(run))) == (leaders == 1)
 
 
+def test_timeline_does_not_call_writes_stuck_that_end_within_a_heartbeat_interval():
+    slow = {"at": "2s", "for": "1s", "disk": "leader", "fault": "slow", "delay": "20ms"}
+    run = sb.run("robustirc-2022-04-19", trace=False, faults=[slow], **SHORT)
+    assert stalls(timeline(run)) == []
+
+
 def test_timeline_says_that_the_leaders_writes_are_stuck_also_from_a_stored_run(tmp_path):
     run = sb.run("robustirc-2022-04-19", **SHORT)
     leader = run.metrics["elections"]["leaderships"][0]["node"]

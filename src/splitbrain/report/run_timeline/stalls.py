@@ -31,11 +31,11 @@ class WriteStall(Struct, frozen=True):
 
 
 def find_stalls(cluster: Cluster) -> list[WriteStall]:
-    """Return the slow fsyncs that a node's messages have overtaken repeatedly."""
+    """Return the slow fsyncs that lasted from one heartbeat to the next for the same receiver."""
     return [
         WriteStall(one.node, one.began_us, one.last_sent_us, _name_messages(one.classes))
         for one in cluster.get_or_create_shared_state(EarlySends).stalls.values()
-        if one.last_sent_us > one.first_sent_us
+        if one.is_repeated
     ]
 
 
