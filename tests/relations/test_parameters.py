@@ -75,6 +75,7 @@ VALUES = {
         "parameters.snapshot_every": [1, 10],
         "parameters.max_uncommitted": [1],
         "parameters.session_lifetime": ["1s"],
+        "parameters.keep_alive": ["1s"],
         "parameters.voters": [["n1", "n2", "n3"]],
         "parameters.learners": [["n5"]],
         "traffic.client.timeout": ["30ms", "6s"],
