@@ -7,7 +7,7 @@ text: |
   so a fixed timeout and phi accrual both trust it. The remedy was a synchronous write before each
   heartbeat. With heartbeats that wait for the disk, both detectors suspect n3:
   splitbrain run cockroachdb-disk-stall --set parameters.heartbeats_wait=true
-  The timeline then calls that a mistake, since a detector is judged by crashes alone.
+  The timeline calls those suspicions mistakes, because n3 has not crashed.
   Simplifications: there are no leases, and heartbeats go straight to the peers.
 protocol: splitbrain.protocols.detectors.storage_node:StorageNode
 parameters:
