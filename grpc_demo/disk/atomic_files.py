@@ -62,6 +62,10 @@ def replace_file(path: Path, data: bytes, *, mode: int = 0o644) -> None:
     sync_directory(path.parent)
 
 
+class DamagedLock(ProcessLookupError):
+    """Raised if a lock file does not say which process holds it."""
+
+
 def lock_directory(path: Path) -> int:
     """Lock a directory exclusively and return the descriptor that holds the lock.
 
@@ -86,7 +90,11 @@ def lock_directory(path: Path) -> int:
 
 
 def lock_holder(path: Path) -> int | None:
-    """Return the pid that holds the directory's lock, or None if it is unlocked."""
+    """Return the pid that holds the directory's lock, or None if it is unlocked.
+
+    Raises:
+        DamagedLock: If the lock is held, but its file does not contain a pid.
+    """
     try:
         fd = os.open(path / "LOCK", os.O_RDWR | os.O_CLOEXEC)
     except (FileNotFoundError, NotADirectoryError):
@@ -94,7 +102,19 @@ def lock_holder(path: Path) -> int | None:
     try:
         fcntl.flock(fd, fcntl.LOCK_SH | fcntl.LOCK_NB)
     except BlockingIOError:
-        return int(os.pread(fd, 32, 0) or b"0") or None
+        return _parse_pid(os.pread(fd, 32, 0).strip(), path / "LOCK")
     finally:
         os.close(fd)
     return None
+
+
+def _parse_pid(text: bytes, lock: Path) -> int | None:
+    if not text:  # the holder is about to write it
+        return None
+    # A sign must be refused too: kill(2) takes a negative pid for a whole group of processes.
+    if not text.isdigit() or not 0 < int(text) < 2**31:
+        raise DamagedLock(
+            f"{lock} is damaged: expected the pid of the running node, got {text!r}; "
+            f"`fuser {lock}` shows its process. Kill that, and start the node again"
+        )
+    return int(text)

@@ -118,10 +118,24 @@ def test_a_process_that_the_lock_file_names_by_mistake_gets_no_signal(word, fold
     assert bystander.returncode == 0
 
 
+@pytest.mark.parametrize("text", [b"n1", b"\xff\x00", b"-7\n", b"9" * 20])
+def test_a_damaged_lock_file_of_a_running_node_is_named(text, splitbrain, folder):
+    PersistentCluster.create(folder / "cluster", 1)
+    (folder / "cluster/n1").mkdir()
+    lock = lock_directory(folder / "cluster/n1")
+    try:
+        (folder / "cluster/n1/LOCK").write_bytes(text)
+        for command in (("cluster", "status"), SERVE):
+            error = splitbrain(*command).stderr
+            assert "LOCK is damaged" in error and "internal error" not in error
+    finally:
+        os.close(lock)
+
+
 @contextmanager
 def server_process(folder, *options, stderr=subprocess.PIPE):
     """Start a server that the test itself ends, and leave nothing running if the test fails."""
-    command = [*SPLITBRAIN, *SERVE, "--json", "--dir", "cluster", "--out", "runs", *options]
+    command = [*SPLITBRAIN, *SERVE, "--json", "--dir", "cluster", *options]
     command = [sys.executable, "-c", WITH_DEFAULT_ACTION, str(int(signal.SIGHUP)), *command]
     pipes = {"stdout": subprocess.PIPE, "stderr": stderr}
     with subprocess.Popen(command, cwd=folder, text=True, **pipes) as process:
@@ -192,6 +206,7 @@ def test_the_recording_is_kept_until_it_has_been_saved(folder):
         served.process.send_signal(signal.SIGHUP)
         assert served.process.wait() == 0
     assert sorted(saved_faults(folder)) == [[("crash", "n1")], [("pause", "n1")]]
+    assert (folder / "runs/.gitignore").is_file()
     assert not (folder / "cluster").exists()
 
 

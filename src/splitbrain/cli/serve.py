@@ -265,12 +265,12 @@ def _serve_cluster(
     from splitbrain.classroom.live.access_tokens import Addresses
     from splitbrain.cli.cluster_common import FOLDER
     from splitbrain.cli.serve_cluster import cluster_room
-    from splitbrain.scenarios.runs.run_directory import ensure_runs_folder
+    from splitbrain.scenarios.runs.run_directory import runs_folder
 
-    folder, out = folder or Path(os.environ.get(FOLDER) or "cluster"), out or ensure_runs_folder()
+    folder = folder or Path(os.environ.get(FOLDER) or "cluster")
     with cluster_room(folder, changes, out) as room, TemporaryDirectory() as private:
         server = _bind_server(room, Addresses.new(), address or LOCAL, port or 0)
-        yours = _announce(server, out, as_json=as_json)
+        yours = _announce(server, out or runs_folder(), as_json=as_json)
         with _open_in_browser(yours, Path(private)) if opens else nullcontext():
             _until_stopped(server)
 

@@ -22,7 +22,7 @@ from splitbrain.cli.cluster_common import interrupt_on_termination, open_cluster
 from splitbrain.cli.common import note
 from splitbrain.cli.error_handling import CommandError
 from splitbrain.cli.serve_actions import ClusterActions
-from splitbrain.scenarios.runs.run_directory import check_writable
+from splitbrain.scenarios.runs.run_directory import check_writable, runs_folder
 from splitbrain.sim.units import parse_duration
 
 if TYPE_CHECKING:
@@ -44,19 +44,22 @@ Real processes run in real time, so a picture in slow motion would fall ever fur
 
 
 @contextmanager
-def cluster_room(folder: Path, changes: Mapping[str, Any], out: Path) -> Iterator[ClusterRoom]:
-    """Yield a room that shows the cluster in ``folder``, and saves runs in ``out``."""
+def cluster_room(
+    folder: Path, changes: Mapping[str, Any], out: Path | None
+) -> Iterator[ClusterRoom]:
+    """Yield a room that shows the cluster in ``folder``, and saves runs in ``out`` or ``runs/``."""
     require_grpc()
     from splitbrain.grpc_demo.persistent_cluster import PersistentCluster
     from splitbrain.grpc_demo.persistent_cluster.janitor import janitor
 
-    keys, runs = folder.resolve(), out.resolve()
+    saved_in = out or runs_folder()
+    keys, runs = folder.resolve(), saved_in.resolve()
     if keys.is_relative_to(runs) or runs.is_relative_to(keys):
         raise CommandError(
-            f"runs are saved in {out}, and the cluster's private keys are in {folder}; choose an "
-            "--out and a --dir of which neither contains the other"
+            f"runs are saved in {saved_in}, and the cluster's private keys are in {folder}; "
+            "choose an --out and a --dir of which neither contains the other"
         )
-    check_writable(out)
+    check_writable(saved_in)
     _clear_abandoned_cluster(folder, out)
     is_own = not PersistentCluster.is_in(folder)
     cluster = _create(folder, changes) if is_own else _existing_cluster(folder, changes)
@@ -97,7 +100,7 @@ def cluster_room(folder: Path, changes: Mapping[str, Any], out: Path) -> Iterato
             room.close()
 
 
-def _clear_abandoned_cluster(folder: Path, out: Path) -> None:
+def _clear_abandoned_cluster(folder: Path, out: Path | None) -> None:
     """Save and delete the temporary cluster of a server that was killed, or could not save."""
     from splitbrain.grpc_demo.persistent_cluster import PersistentCluster
     from splitbrain.grpc_demo.persistent_cluster.janitor import kill_nodes
@@ -123,7 +126,7 @@ def _clear_abandoned_cluster(folder: Path, out: Path) -> None:
     _print_next_commands(room, saved)
 
 
-def _shut_down(folder: Path, room: ClusterRoom | None, out: Path) -> None:
+def _shut_down(folder: Path, room: ClusterRoom | None, out: Path | None) -> None:
     """Kill the nodes of this server's temporary cluster, save its run, and only then delete it."""
     from splitbrain.grpc_demo.persistent_cluster.janitor import kill_nodes
 
@@ -141,16 +144,17 @@ def _shut_down(folder: Path, room: ClusterRoom | None, out: Path) -> None:
 
 
 @contextmanager
-def _keep_recording_on_failure(cluster: PersistentCluster, out: Path) -> Iterator[None]:
+def _keep_recording_on_failure(cluster: PersistentCluster, out: Path | None) -> Iterator[None]:
     """Turn a failure to save into an error that says where the recording is."""
     try:
         yield
     except Exception as error:  # whatever it is, a real run cannot be repeated
         why = getattr(error, "strerror", None) or error
         raise CommandError(
-            f"cannot save the run in {out}: {why}. The nodes have stopped, and their recording is "
-            f"kept in {cluster.recording.path.absolute()}. To save it, repeat the command with an "
-            f"--out that can be written; to discard it, delete {cluster.directory}"
+            f"cannot save the run in {out or runs_folder()}: {why}. The nodes have stopped, and "
+            f"their recording is kept in {cluster.recording.path.absolute()}. To save it, repeat "
+            "the command with an --out that can be written; to discard it, delete "
+            f"{cluster.directory}"
         ) from error
 
 
@@ -165,7 +169,10 @@ def _print_next_commands(room: ClusterRoom, saved: Path | None) -> None:
 def _existing_cluster(folder: Path, changes: Mapping[str, Any]) -> PersistentCluster:
     """Return the cluster to attach to."""
     cluster = open_cluster(folder)
-    is_running = any(map(cluster.process_of, cluster.nodes))
+    try:
+        is_running = any(map(cluster.process_of, cluster.nodes))
+    except ProcessLookupError as error:  # a node's lock file is damaged
+        raise CommandError(str(error)) from None
     another = f"for a new, temporary cluster, add --dir {quote(f'{folder}-demo')}"
     if changes:
         raise CommandError(

@@ -14,7 +14,7 @@ from splitbrain.classroom.live.playgrounds import Playground
 from splitbrain.classroom.live.session import Branch, Session
 from splitbrain.classroom.live.shared_session import Room
 from splitbrain.scenarios.reading.yaml import yaml_text
-from splitbrain.scenarios.runs.run_directory import default_folder
+from splitbrain.scenarios.runs.run_directory import default_folder, ensure_runs_folder, runs_folder
 from splitbrain.sim.validation import FieldError
 from splitbrain.views.artifacts import free_folder, write_run
 from splitbrain.views.viewer.guarantees import Guarantees, guarantees_so_far
@@ -54,7 +54,8 @@ class ClusterRoom(Room):
         playground: The playground whose picture the pages show.
         observe: Returns a new trace of the cluster's recording, from its beginning.
         act: Applies an action of the presenter, and describes it.
-        out: The folder in which runs are saved.
+        out: The folder in which runs are saved. With None, it is the default one, which the first
+            save creates.
         on_end: Called if the cluster is shut down while the room is open.
     """
 
@@ -65,7 +66,7 @@ class ClusterRoom(Room):
         playground: Playground,
         observe: Callable[[], GrowingTrace],
         act: Callable[[Mapping[str, Any]], str],
-        out: Path,
+        out: Path | None,
         on_end: Callable[[], None] = lambda: None,
     ) -> None:
         self._observe, self._act, self._out, self._on_end = observe, act, out, on_end
@@ -178,7 +179,8 @@ class ClusterRoom(Room):
                     return {"text": f"Saved in {self.save()}"}
                 except OSError as error:
                     hint = str(error.strerror or error)
-                    raise FieldError(str(self._out), "a writable folder", hint=hint) from None
+                    folder = self._out or runs_folder()
+                    raise FieldError(str(folder), "a writable folder", hint=hint) from None
         allowed = '{"do": "act", "act": {…}}, save or look, since a real cluster cannot go back'
         raise FieldError(command, allowed, path=("do",))
 
@@ -198,6 +200,7 @@ class ClusterRoom(Room):
         with self._tracing:
             self._check()
             run = self._trace.run
-            folder = free_folder(self._out / default_folder(run).name)
+            out = self._out or ensure_runs_folder()
+            folder = free_folder(out / default_folder(run).name)
             write_run(run, folder, view=True)
         return folder
