@@ -12,6 +12,7 @@ from collections.abc import Callable, Container, Iterable, Mapping
 from itertools import groupby
 from typing import Any, TypeVar, cast
 
+from splitbrain._runtime.manual import note_manual_paths
 from splitbrain._runtime.text import truncate
 from splitbrain.protocols.values import Map
 
@@ -34,6 +35,7 @@ class FieldError(ValueError):
     def __init__(self, given: object, allowed: str, *, path: Path = (), hint: str = "") -> None:
         self.given, self.allowed, self.path, self.hint = given, allowed, path, hint
         super().__init__(self._format_message())
+        note_manual_paths(self, f"{allowed} {hint}")
 
     @property
     def errors(self) -> tuple[FieldError, ...]:

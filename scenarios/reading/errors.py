@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 
+from splitbrain._runtime.manual import note_manual_paths
 from splitbrain.sim.validation import FieldError, format_field_path, format_value_for_error
 
 UNUSUAL_SPACE = re.compile(r"[^\S \t\r\n]")
@@ -64,6 +65,7 @@ class ScenarioError(ValueError):
     def __init__(self, problems: Iterable[Problem]) -> None:
         self.problems: list[Problem] = list(problems)
         super().__init__("\n".join(map(str, self.problems)))
+        note_manual_paths(self, str(self))
 
     def __reduce__(self) -> tuple[object, ...]:
         return ScenarioError, (self.problems,)

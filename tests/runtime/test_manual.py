@@ -1,6 +1,7 @@
 """The terminal names a page of the manual by its path, and data keeps the short form."""
 
 import json
+import traceback
 from pathlib import Path
 
 import pytest
@@ -8,6 +9,9 @@ import pytest
 from splitbrain._runtime.manual import with_manual_paths
 from splitbrain.classroom.site.bundling import _walk_files
 from splitbrain.cli.common import note, print_result
+from splitbrain.scenarios.reading.errors import Problem, ScenarioError
+from splitbrain.sim.validation import FieldError
+from splitbrain.testing.tracebacks import prepare_for_report
 
 PAGE = Path(__file__).parents[2] / "docs" / "contracts.md"
 
@@ -45,3 +49,17 @@ def test_reports_and_notes_have_the_path_but_json_does_not(capsys):
     assert capsys.readouterr() == (f"see {PAGE}\n", f"see {PAGE}\n")
     print_result(True, {"why": message}, [message])
     assert json.loads(capsys.readouterr().out) == {"why": message}
+
+
+def test_a_traceback_has_the_path_but_the_message_does_not():
+    invalid = FieldError("x", "a field (docs/contracts.md)")
+    for error in (invalid, ScenarioError([Problem.of(invalid, "my.yaml")])):
+        assert str(error).endswith("a field (docs/contracts.md)")
+        assert traceback.format_exception(error)[-1] == f"Manual: {PAGE}\n"
+
+
+def test_pytest_shows_the_path_for_any_error_that_splitbrain_raises():
+    with pytest.raises(TypeError) as raised:
+        exec("raise TypeError('see docs/contracts.md')", {"__name__": "splitbrain.protocols"})
+    prepare_for_report(raised.value)
+    assert raised.value.__notes__ == [f"Manual: {PAGE}"]

@@ -25,6 +25,18 @@ def with_manual_paths(text: str) -> str:
     return _REFERENCE.sub(_with_path, text)
 
 
+def note_manual_paths(error: BaseException, message: str) -> None:
+    """Add the path of each page that an error's ``message`` names, as a note of the error.
+
+    A traceback prints the notes, whereas ``str(error)``, which may be stored, leaves them out.
+    """
+    for reference in _REFERENCE.finditer(message):
+        page = manual_folder() / reference["page"]
+        note = f"Manual: {page}"
+        if page.is_file() and note not in getattr(error, "__notes__", ()):
+            error.add_note(note)
+
+
 def _with_path(reference: re.Match[str]) -> str:
     page = manual_folder() / reference["page"]
     return f"{reference['before']}{page}" if page.is_file() else reference[0]

@@ -13,6 +13,7 @@ from traceback import walk_tb
 from types import FrameType
 
 from splitbrain._runtime.error_attribution import RunError, is_user_code
+from splitbrain._runtime.manual import note_manual_paths
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runs.result import RunResult
@@ -32,6 +33,8 @@ def prepare_for_report(error: BaseException) -> None:
         return
     if not (frames := _frames(error)):
         return
+    if _is_ours(frames[-1]) and error.args and isinstance(error.args[0], str):
+        note_manual_paths(error, error.args[0])
     by_user = is_user_code(frames[-1].f_code.co_filename)
     on_purpose = _is_ours(frames[-1]) and _HIDE in frames[-1].f_locals
     if not (by_user or on_purpose or isinstance(error, RunError | ScenarioError)):
