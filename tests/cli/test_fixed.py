@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import json
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
+from splitbrain._api.fix_verification import FixResult
+from splitbrain.cli.fixed import _lines
 from tests.cli.conftest import Splitbrain
 
 # The small time_scale makes `converged` impatient, so that lost messages violate it.
@@ -109,6 +112,24 @@ def test_single_failure_gives_the_seeds_needed_with_five(splitbrain, tmp_path):
     done = splitbrain("fixed", "once", "--workers", 1, "--confidence", "99.999%")
     # Five failures in five seeds need (5 - 5/2) * (1e5 ** (1/5) - 1) = 23, below the minimum of 30.
     assert "only once" in done.stderr and "With five failures, about 30 would" in done.stderr
+
+
+@pytest.mark.parametrize(("count", "words"), [(1, "1 new seed was"), (2, "2 new seeds were")])
+def test_a_pass_counts_its_inconclusive_seeds(count, words):
+    known = SimpleNamespace(failures=5, seeds=5, kind="converged")
+    result = FixResult(
+        kind="converged",
+        confidence=0.95,
+        seeds=30 + count,
+        needed=30,
+        inconclusive=count,
+        changed=True,
+        scenario_changed=False,
+        failing_seed=None,
+        failures=(),
+        passes_if_halved=0.1,
+    )
+    assert f"        {words} inconclusive and did not count" in _lines(known, result, "")
 
 
 def test_new_adds_seeds_to_an_existing_campaign(splitbrain: Splitbrain, tiny: Path) -> None:

@@ -62,6 +62,18 @@ def test_every_reader_names_a_cut_trace_and_a_damaged_result(
     assert "result.json is damaged" in notes
 
 
+def test_explain_names_a_cut_trace_and_a_damaged_result(splitbrain: Splitbrain) -> None:
+    splitbrain("run", "two-phase-partition", "--mistake", "aborts-in-doubt", "--out", "failed")
+    file = Path("failed/trace.jsonl.gz")
+    lines = gzip.decompress(file.read_bytes()).splitlines(keepends=True)
+    file.write_bytes(gzip.compress(b"".join(lines[:9])))
+    done = splitbrain("explain", "failed")
+    assert done.exit_code == 0 and "trace.jsonl.gz has no end line" in done.stderr
+    Path("failed/result.json").write_text("{")
+    done = splitbrain("explain", "failed")
+    assert done.exit_code == 2 and "result.json is missing or invalid" in done.stderr
+
+
 def test_a_cached_query_warns_too_but_only_of_damage(splitbrain: Splitbrain, run: Path) -> None:
     assert splitbrain("ask", run, "VALUES(1)", "--json").stderr == ""
     (run / "result.json").write_text("{")
