@@ -236,8 +236,21 @@ def lock_folder(folder: Path, *, waits: bool = True) -> Iterator[None]:
         yield
         return
     handle = os.open(folder, os.O_RDONLY)
+    _lock_handles.add(handle)
     try:
         flock(handle, LOCK_EX if waits else LOCK_EX | LOCK_NB)
         yield
     finally:
+        _lock_handles.discard(handle)
         os.close(handle)
+
+
+def _close_inherited_locks() -> None:
+    """Keep a forked worker from holding a folder's lock after its parent has been killed."""
+    while _lock_handles:
+        os.close(_lock_handles.pop())
+
+
+_lock_handles: set[int] = set()
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_close_inherited_locks)

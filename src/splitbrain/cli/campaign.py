@@ -133,9 +133,8 @@ def command(
     from splitbrain.report.campaign_brief import brief_report
     from splitbrain.report.client_links import client_links
     from splitbrain.scenarios.process.command_executables import has_traced_commands
-    from splitbrain.scenarios.runs.run_directory import ensure_runs_folder
     from splitbrain.search.campaign.campaign import Stop, plan_campaign
-    from splitbrain.search.campaign.campaign_directory import IDENTITY, choose_default_folder
+    from splitbrain.search.campaign.campaign_directory import IDENTITY, claim_folder
 
     if until_failure and stop_after is not None:
         ctx.fail("--until-failure means --stop-after 1; give only one of them")
@@ -147,19 +146,21 @@ def command(
         seeds = range(1, _TRACED_SEEDS + 1)
         if not (quiet or as_json):
             note(f"Running {_TRACED_SEEDS} seeds; for more, pass --num-seeds N or --time 10m")
-    path = out or choose_default_folder(campaign, resume=resume or new is not None)
-    is_stored = (path / IDENTITY).is_file()
-    folder, chosen = open_campaign(campaign, path, seeds, resume=resume, new=new)
-    if resume and not (is_stored or quiet or as_json):
+    pool, quiet = pool_of(on, workers), quiet or as_json
+    try:
+        path = ctx.with_resource(claim_folder(campaign, out, resume=resume or new is not None))
+        is_stored = (path / IDENTITY).is_file()
+        folder, chosen = open_campaign(campaign, path, seeds, resume=resume, new=new)
+    except BaseException:
+        pool.close(kill=True)
+        raise
+    if resume and not (is_stored or quiet):
         note(
             f"nothing to resume, so a new campaign starts in {path}; --resume needs the same "
             "scenario, --set and --out as before"
         )
     stop = Stop(1 if until_failure else stop_after, time_s)
     more: dict[str, Any] = {"chunk": chunk, "seed_s": seed_us / 1e6, "explains": True}
-    pool, quiet = pool_of(on, workers), quiet or as_json
-    if out is None:
-        ensure_runs_folder()
     if not quiet:
         more |= {"announce": note, "is_brief": not verbose}
     ended = run_seeds(campaign, chosen, folder, pool, stop=stop, quiet=quiet, **more)

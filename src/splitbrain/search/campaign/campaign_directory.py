@@ -15,13 +15,14 @@ import json
 import os
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import suppress
+from contextlib import ExitStack, contextmanager, suppress
 from heapq import nsmallest
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.scenarios.checks.violation_kinds import HUNG
-from splitbrain.scenarios.runs.run_directory import runs_folder
+from splitbrain.scenarios.runs.manifest import lock_folder
+from splitbrain.scenarios.runs.run_directory import check_writable, ensure_runs_folder, runs_folder
 from splitbrain.search.campaign.definition import Campaign
 from splitbrain.search.campaign.errors import CampaignError, check_empty, refuse_other_version
 from splitbrain.search.campaign.explanations import explain_failures
@@ -68,6 +69,46 @@ def choose_default_folder(campaign: Campaign, *, resume: bool) -> Path:
         if stored:
             return used[max(stored)]
     return first.with_name(f"{first.name}-{max(used) + 1}") if used else first
+
+
+@contextmanager
+def claim_folder(campaign: Campaign, out: Path | None, *, resume: bool) -> Iterator[Path]:
+    """Yield ``out`` or else a default folder, locked against a campaign in another process.
+
+    Each campaign rewrites ``seeds.jsonl`` from its memory, so two would lose each other's seeds.
+
+    Raises:
+        CampaignError: If a campaign is running in ``out``, or in the folder to resume.
+    """
+    while True:
+        path = out or choose_default_folder(campaign, resume=resume)
+        check_writable(path)
+        if out is None:
+            ensure_runs_folder()
+        try:
+            path.mkdir(parents=True)
+        except FileExistsError:
+            is_new = False
+        else:
+            is_new = True
+        if is_new or out is not None or resume:
+            break  # otherwise another campaign has just taken this number
+    with ExitStack() as stack:
+        try:
+            stack.enter_context(lock_folder(path, waits=False))
+        except BlockingIOError:
+            raise CampaignError(
+                f"{path}: a campaign is still running in this folder; wait for it, or choose "
+                "another folder with --out"
+            ) from None
+        except OSError:  # the file system has no locks
+            pass
+        try:
+            yield path
+        finally:
+            if is_new:
+                with suppress(OSError):  # it stays unless the campaign failed to start
+                    path.rmdir()
 
 
 class Folder:
