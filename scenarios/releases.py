@@ -237,6 +237,11 @@ class Release(NamedTuple):
         """Whether ``fuzz-raft`` draws Raft's option ``keep_alive``."""
         return self >= (0, 8)
 
+    @property
+    def ends_late_crashes(self) -> bool:
+        """Whether a crash with ``escape`` still ends, if a ``recover`` came before it struck."""
+        return self >= (0, 8)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

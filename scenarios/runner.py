@@ -282,6 +282,7 @@ def begin(
         target_rules=target_rules(scenario, partial(_latest_coordinator, observations)),
     )
     injector.triggers.interrupts_backlog = scenario.release.triggers_interrupt_backlog
+    injector.node_effects.ends_late_crashes = scenario.release.ends_late_crashes
     if (loss_end_us := scenario.link_losses_end_us) is not None:
         end_link_losses(cluster, loss_end_us)
     start_admin_commands(cluster, scenario)

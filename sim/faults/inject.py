@@ -56,9 +56,9 @@ class Injector:
             )
         self._targets = TargetResolver(cluster, subjects, target_rules)
         self._network = NetworkEffects(cluster, self._targets, self._record_fault_event, clients)
-        node_effects = NodeEffects(cluster, self._targets, restarted)
+        self.node_effects = NodeEffects(cluster, self._targets, restarted)
         self._handlers = (
-            node_effects.fault_starters_by_type() | self._network.fault_starters_by_type()
+            self.node_effects.fault_starters_by_type() | self._network.fault_starters_by_type()
         )
         self._ranks = len(plan)  # number of faults scheduled so far, including replaced ones
         self.triggers = TriggerMonitor(cluster, self.resolve_targets)

@@ -20,7 +20,11 @@ _DISK_STATES = ("lose-unsynced", "torn", "full", "slow")
 
 
 class NodeEffects:
-    """Applies faults to nodes, and tracks which faults keep each node down or paused."""
+    """Applies faults to nodes, and tracks which faults keep each node down or paused.
+
+    Attributes:
+        ends_late_crashes: False in a run of release 0.7 or earlier; see `_release`.
+    """
 
     def __init__(
         self, cluster: Cluster, targets: TargetResolver, restarted: RestartFactory | None
@@ -32,6 +36,9 @@ class NodeEffects:
         self._found_down: list[tuple[NodeId, Usage]] = []
         self._paused: dict[NodeId, list[Usage]] = {}
         self._stuck: dict[NodeId, None] = {}  # nodes kept down only by a corrupt disk
+        # The crashes with `escape` that still waited for a step at each node's latest `_release`.
+        self._late_crashes: dict[NodeId, list[Usage]] = {}
+        self.ends_late_crashes = True
 
     def fault_starters_by_type(self) -> dict[type[f.Fault], StartHandler]:
         """Return the method that starts each type of fault."""
@@ -122,6 +129,9 @@ class NodeEffects:
 
         def recover(end: int) -> None:
             for node in hit:
+                has_struck = usage not in self._waiting_crashes(node)
+                if has_struck and usage in self._late_crashes.get(node, ()):
+                    self._down.setdefault(node, []).append(usage)
                 stepping = self.cluster.nodes[node].stepping if node in self.cluster.nodes else None
                 if stepping is not None:
                     stepping.escapes = [e for e in stepping.escapes if e[1] is not usage]
@@ -132,10 +142,24 @@ class NodeEffects:
 
         return recover
 
+    def _waiting_crashes(self, node: NodeId) -> list[Usage]:
+        """Return the crashes with ``escape`` that wait for the node's next step."""
+        stepping = self.cluster.nodes[node].stepping if node in self.cluster.nodes else None
+        return [] if stepping is None else [usage for _, usage in stepping.escapes]
+
+    def _release(self, node: NodeId) -> None:
+        """End all the crashes that keep a node down, as ``recover`` and ``restart`` do.
+
+        A crash that still waits for a step strikes later. Its own end must then recover the node.
+        """
+        self._down.pop(node, None)
+        if self.ends_late_crashes:
+            self._late_crashes[node] = self._waiting_crashes(node)
+
     def _recover_target_nodes(self, usage: Usage, cause: int) -> None:
         hit = self._resolve(usage)
         for node in hit:
-            self._down.pop(node, None)
+            self._release(node)
         _record_affected_nodes(usage, [n for n in hit if self._try_recover(n, cause)])
 
     def _start_crash_loop(self, usage: Usage, cause: int) -> Undo:
@@ -166,8 +190,9 @@ class NodeEffects:
     def _restart_target_nodes(self, usage: Usage, cause: int) -> Undo | None:
         fault = usage.fault_with_actual_times
         hit = self._resolve(usage)
-        for node in hit if fault.parameters is None else ():
-            self._down.pop(node, None)
+        if fault.parameters is None:
+            for node in hit:
+                self._release(node)
         if fault.graceful:
             return self._restart_gracefully(hit, usage, cause)
         _record_affected_nodes(usage, hit)

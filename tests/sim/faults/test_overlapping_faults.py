@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+import splitbrain as sb
 from splitbrain.protocols.api import (
     MS,
     SECOND,
@@ -421,3 +422,21 @@ def test_cluster_is_healthy_after_all_faults_end(plan: tuple[f.Fault, ...]) -> N
     heard = len(cluster.nodes["n2"].process.seen)
     cluster.run_until(4 * SECOND)
     assert len(cluster.nodes["n2"].process.seen) > heard
+
+
+@pytest.mark.parametrize("between", ["recover", "restart"])
+@pytest.mark.parametrize(("release", "is_up"), [(None, True), ("0.7", False)])
+def test_crash_that_strikes_after_a_recover_still_ends(between, release, is_up) -> None:
+    # The first heartbeat is due at 500 ms, so the crash may have to wait that long for a step.
+    scenario = {
+        "protocol": "heartbeat",
+        "nodes": 2,
+        "parameters": {"interval": "1s", "first_beat": "500ms"},
+        "faults": [
+            {"at": "100ms", "until": "900ms", "crash": "n1", "escape": 0},
+            {"at": "200ms", between: "n1", "optional": True},
+        ],
+        "duration": "1s",
+    }
+    run = sb.run(scenario | ({"release": release} if release else {}))
+    assert run.cluster.nodes["n1"].up == is_up
