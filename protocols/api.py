@@ -190,6 +190,9 @@ def message(cls: Any = None, *, depends_on: Sequence[str] | None = None) -> Any:
     Such a message may overtake earlier ones, and may arrive although a crash has undone the step
     that sent it. It is safe only if it reveals nothing about the other durable fields.
 
+    A simulation checks the names only once the sender's disk has a latency, so test the
+    declaration with a slow disk. The model checker refuses it if crashes or FIFO links are enabled.
+
     Args:
         cls: The class, when the decorator is used without arguments.
         depends_on: The names of the sender's :func:`durable` fields whose pending writes the

@@ -52,6 +52,7 @@ def dependencies_of(process: Any, message: Any) -> tuple[str, ...] | None:
         if name not in durable:
             raise ProtocolError(
                 f"depends_on of {type(message).__name__} names {name!r}, expected: a durable field "
-                f"of its sender {type(sender).__name__}, which has {', '.join(durable) or 'none'}"
+                f"of its sender {type(sender).__name__} "
+                f"(durable fields: {', '.join(durable) or 'none'})"
             )
     return tuple(".".join((*parts, name)) for name in names)

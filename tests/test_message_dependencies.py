@@ -140,7 +140,9 @@ def test_inner_process_declares_its_own_fields(runtime):  # noqa: F811
 
 
 def test_misspelt_field_is_an_error(runtime):  # noqa: F811
-    with pytest.raises(Exception, match=r"names 'trem', expected: .* which has term, data"):
+    with pytest.raises(
+        Exception, match=r"names 'trem', expected: .* \(durable fields: term, data\)"
+    ):
         arrivals(runtime(pair(), sync_us=100 * MS), [(10, Do("data", ("Misspelt",)))])
 
 

@@ -657,7 +657,8 @@ class Disk(Fault):
       ``ENOSPC`` or a short write when it needs a new page, as a traced command always does.
     * ``slow``: each fsync takes longer by the time ``delay_us``. If the node runs a program and
       crashes during an fsync on its event loop, that step's file operations may be undone. Set
-      ``undo: false`` to prevent that.
+      ``undo: false`` to prevent that. To make a disk hang, give it a delay that outlasts the
+      run, such as ``1h``. The end of the fault releases the writes that are stuck.
     * ``wipe``: everything stored so far is lost for good.
 
     Examples:

@@ -40,7 +40,7 @@ def load_to_explore(name: str, changes: tuple[str, ...] = ()) -> tuple[Scenario,
     raw = read_raw(name)
     timed = [key for key in ("faults", "nemesis", "clocks") if raw.get(key)]
     bare = ("faults=[]", "nemesis=null", "clocks={}", "metrics=[]", "draw=null")
-    hint = "enable faults with --crashes, --drops, --duplicates, --partitions"
+    hint = "the search uses --crashes, --drops, --duplicates and --partitions instead"
     left_out = [f"the scenario's {' and '.join(timed)}: {hint}"] if timed else []
     if raw.get("draw"):
         left_out.append(DRAW_LEFT_OUT)
