@@ -127,6 +127,16 @@ def test_forbidden_step_follows_the_users_actions():
     assert room.state()["forbidden_step"] is None
 
 
+def test_messages_that_a_paused_node_gets_at_once_are_no_forbidden_step():
+    room = room_of("two-phase-commit")
+    room.do({"do": "start", "label": "Commit only if all vote yes"})
+    # n1 aborts without the votes. On resuming, n2 gets its Prepare and its Decide in one instant.
+    act(room, {"pause": "n2"}, 1000)
+    act(room, {"pause": "n3"}, 1000)
+    act(room, {"resume": "n2"}, 900_000)
+    assert room.state()["forbidden_step"] is None
+
+
 def test_figure_8_reports_the_lost_entry_when_n5_is_elected():
     room = room_of("raft")
     room.do(FIGURE_8)

@@ -6,6 +6,7 @@ both runs take, at the same time and node and for the same cause, but with diffe
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -36,6 +37,7 @@ class _StepKey(NamedTuple):
     node: str
     kind: str
     trigger: str
+    occurrence: int  # a node that resumes may get several messages from one sender in one instant
 
 
 def find_forbidden_step(
@@ -68,11 +70,14 @@ def _steps(scenario: Scenario, seed: int, until_us: int) -> Iterator[tuple[_Step
     run = BranchRun(scenario, seed)
     run.run_to(until_us)
     run.cluster.close()
+    seen: Counter[tuple[int, str, str, str]] = Counter()
     for step in map(_decode, run.lines()):
         if "node" in step:
             # A seeded bug may send a message class of its own, so only the sender is compared.
             trigger = step.get("src") or str(step.get("value"))
-            yield _StepKey(step["t"], step["node"], step["kind"], trigger), step
+            alike = (step["t"], step["node"], step["kind"], trigger)
+            seen[alike] += 1
+            yield _StepKey(*alike, occurrence=seen[alike]), step
 
 
 def _first_unmatched(actions: Sequence[Action], others: Sequence[Action]) -> Action | None:
