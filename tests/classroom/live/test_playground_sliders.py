@@ -59,9 +59,9 @@ def test_correct_protocol_passes_at_every_position_of_the_sliders(name):
         if name in OPERATIONS:
             actions, end_s = [(10, None, OPERATIONS[name])], 10 + SETTLE_S
         else:
-            # The conditions end, because the check would excuse everything while they last.
-            actions = [*network_actions(playground, positions, 5, 45), (40, None, {"crash": "n2"})]
-            end_s = 45 + SETTLE_S
+            # A slider's condition has no end. One that ends would excuse every mistake until then.
+            conditions = network_actions(playground, positions, 5, None)
+            actions, end_s = [*conditions, (40, None, {"crash": "n2"})], 45 + SETTLE_S
         verdict = verdict_of(name, positions, actions, end_s, seed)
         assert verdict.verdict == "ok", (positions.values(), verdict)
 
