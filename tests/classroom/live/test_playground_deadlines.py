@@ -9,7 +9,9 @@ from splitbrain.classroom.live.persistence import SessionMismatchError
 from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.classroom.live.session import Session
 from splitbrain.classroom.site.offline_classroom import TabRoom
+from splitbrain.scenarios.reading.overrides import parse_assignment
 from splitbrain.scenarios.runner import run_scenario
+from tests.classroom.live.test_page_updates import run_until
 
 RUMOR = {"workload": [{"at": "1s", "node": "n1", "invoke": "Publish", "with": {"rumor": "A"}}]}
 CRASH = {"faults": [{"at": "20s", "crash": "n2"}]}
@@ -112,6 +114,35 @@ def test_folder_with_checks_of_the_users_own_needs_them_again(tmp_path):
     SessionStore(tmp_path).write(Session(gossip.scenario(own)))
     with pytest.raises(SessionMismatchError):
         SessionStore(tmp_path).take_up(Session(gossip.scenario()))
+
+
+@pytest.mark.parametrize("name", ["heartbeat", "phi-accrual"])
+@pytest.mark.parametrize(
+    "path",
+    ["checks.eventually-perfect.bound", "checks.0.eventually-perfect.bound", "checks.0.bound"],
+)
+def test_override_of_a_check_of_0_7_still_applies_and_resumes(name, path, tmp_path):
+    playground, checks = PLAYGROUNDS[name], [{"eventually-perfect": {"bound": "5s"}}]
+    scenario = playground.scenario({path: "5s"})
+    assert scenario.raw["checks"] == checks
+    old = playground.scenario({**SETTINGS_OF_0_7[name], "checks": checks})
+    SessionStore(tmp_path).write(Session(old))
+    assert SessionStore(tmp_path).take_up(Session(scenario))
+
+
+@pytest.mark.parametrize("path", ["checks.timely-detection.trust", "checks.0.trust"])
+def test_override_of_the_current_check_applies_to_it(path):
+    (check,) = PLAYGROUNDS["heartbeat"].scenario({path: "5s"}).raw["checks"]
+    assert check["timely-detection"]["trust"] == "5s"
+
+
+def test_strict_check_that_the_manual_suggests_outlasts_the_loss_slider():
+    heartbeat = PLAYGROUNDS["heartbeat"]
+    strict = dict([parse_assignment("checks=[eventually-perfect: {bound: 10s}]")])
+    room = TabRoom(Session(heartbeat.scenario(strict)), playground=heartbeat)
+    room.do({"do": "set", "path": "link.loss", "value": "30%"})
+    run_until(room, 30_000_000)
+    assert "began to suspect" in room.data().page.about["guarantees"]["violation"]["happened"]
 
 
 def test_folder_with_former_settings_does_not_override_the_users(tmp_path):

@@ -1,7 +1,7 @@
 """The playgrounds: a quiet scenario for each core protocol, and the parameters that it offers.
 
-A playground's run ends after an hour at the default speed. ``serve`` offers one playground per
-server, and the lab all of them, as ``lab.html#play=NAME``. A saved run is an ordinary scenario; to
+A playground's run ends after an hour at the default speed. ``serve`` offers one playground or all
+of them, and the lab all, as ``lab.html#play=NAME``. A saved run is an ordinary scenario; to
 continue in the playground, serve it again with the same ``--out``.
 """
 
@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from splitbrain.classroom.live.playgrounds.former_settings import checks_addressed_by
 from splitbrain.scenarios.loader import scenario_of
 from splitbrain.scenarios.model import Scenario
 
@@ -57,6 +58,8 @@ class Playground:
 
     def scenario(self, changes: Mapping[str, Any] | None = None) -> Scenario:
         """Load the scenario, with overrides by dotted path."""
+        if changes:
+            changes = {**checks_addressed_by(self.name, changes), **changes}
         found = scenario_of(Path(__file__).with_name(f"{self.name}.yaml"), changes)
         if found.traffic is not None and len(found.traffic.names) < len(found.nodes):
             return scenario_of(found, {"traffic.clients": len(found.nodes)})  # one for each server

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import re
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -32,6 +33,20 @@ _FORMER_VALUES: Mapping[str, Mapping[str, tuple[Any, ...]]] = {
         f"{_PHI}.max_interval": (None,),
     },
 }
+
+_STRICT_BOUND_OF_0_7 = {"heartbeat": "10s", "phi-accrual": "30s"}
+_STRICT_PATH = re.compile(r"checks\.((0\.)?eventually-perfect(\..+)?|0\.bound)")
+
+
+def checks_addressed_by(name: str, paths: Iterable[str]) -> dict[str, Any]:
+    """Return the override that brings back a playground's check of 0.7, if a path leads into it.
+
+    Otherwise a command such as ``serve heartbeat --set checks.eventually-perfect.bound=5s`` would
+    fail, and its folder could not be resumed.
+    """
+    if name not in _STRICT_BOUND_OF_0_7 or not any(map(_STRICT_PATH.fullmatch, paths)):
+        return {}
+    return {"checks": [{"eventually-perfect": {"bound": _STRICT_BOUND_OF_0_7[name]}}]}
 
 
 def has_former_checks(raw: Mapping[str, Any]) -> bool:
