@@ -130,6 +130,13 @@ def test_override_of_a_check_of_0_7_still_applies_and_resumes(name, path, tmp_pa
     assert SessionStore(tmp_path).take_up(Session(scenario))
 
 
+def test_gossip_heartbeat_folder_of_0_7_resumes_with_its_override_of_the_bound(tmp_path):
+    playground = PLAYGROUNDS["gossip-heartbeat"]
+    checks = [{"timely-detection": {"bound": "40s", "trust": "10s", "max_mistake": "30s"}}]
+    SessionStore(tmp_path).write(Session(playground.scenario({"checks": checks})))
+    assert SessionStore(tmp_path).take_up(Session(playground.scenario({"checks.0.bound": "40s"})))
+
+
 @pytest.mark.parametrize("path", ["checks.timely-detection.trust", "checks.0.trust"])
 def test_override_of_the_current_check_applies_to_it(path):
     (check,) = PLAYGROUNDS["heartbeat"].scenario({path: "5s"}).raw["checks"]

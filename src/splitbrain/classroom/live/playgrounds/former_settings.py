@@ -13,7 +13,8 @@ from splitbrain.scenarios.reading.setting_paths import values_at, with_values
 _SUFFIX = "-playground"  # of a playground's scenario name
 _PHI = "parameters.detectors.phi"
 
-# By playground and dotted path, the values that a setting has had. None means that it was absent.
+# By playground and dotted path, the values that a setting has had, with that of 0.7 last.
+# None means that it was absent.
 _FORMER_VALUES: Mapping[str, Mapping[str, tuple[Any, ...]]] = {
     "gossip": {"checks": ([{"delivered-to-all": {"bound": "30s"}}],)},
     "gossip-heartbeat": {
@@ -34,8 +35,13 @@ _FORMER_VALUES: Mapping[str, Mapping[str, tuple[Any, ...]]] = {
     },
 }
 
-_STRICT_BOUND_OF_0_7 = {"heartbeat": "10s", "phi-accrual": "30s"}
-_STRICT_PATH = re.compile(r"checks\.((0\.)?eventually-perfect(\..+)?|0\.bound)")
+# By playground, the paths that lead into the check that it had in 0.7.
+_INTO_EVENTUALLY_PERFECT = re.compile(r"checks\.((0\.)?eventually-perfect(\..+)?|0\.bound)")
+_PATHS_OF_0_7 = {
+    "heartbeat": _INTO_EVENTUALLY_PERFECT,
+    "phi-accrual": _INTO_EVENTUALLY_PERFECT,
+    "gossip-heartbeat": re.compile(r"checks\..+"),
+}
 
 
 def checks_addressed_by(name: str, paths: Iterable[str]) -> dict[str, Any]:
@@ -44,9 +50,9 @@ def checks_addressed_by(name: str, paths: Iterable[str]) -> dict[str, Any]:
     Otherwise a command such as ``serve heartbeat --set checks.eventually-perfect.bound=5s`` would
     fail, and its folder could not be resumed.
     """
-    if name not in _STRICT_BOUND_OF_0_7 or not any(map(_STRICT_PATH.fullmatch, paths)):
+    if name not in _PATHS_OF_0_7 or not any(map(_PATHS_OF_0_7[name].fullmatch, paths)):
         return {}
-    return {"checks": [{"eventually-perfect": {"bound": _STRICT_BOUND_OF_0_7[name]}}]}
+    return {"checks": _FORMER_VALUES[name]["checks"][-1]}
 
 
 def has_former_checks(raw: Mapping[str, Any]) -> bool:
