@@ -16,12 +16,22 @@ _ADDED = "__added_options__"
 
 @lru_cache(maxsize=256)
 def added_options_in_effect(options_class: type) -> tuple[str, ...]:
-    """Return the added options of a class whose names no subclass uses for its own fields."""
-    subclasses = (
-        base for base in options_class.__mro__ if hasattr(base, _ADDED) and _ADDED not in vars(base)
-    )
-    own = [name for base in subclasses for name in get_annotations(base)]
+    """Return the added options of a class whose names no subclass uses for a field or property."""
+    own: list[str] = []
+    for base in options_class.__mro__:
+        is_subclass = hasattr(base, _ADDED) and _ADDED not in vars(base)
+        if is_subclass:
+            own += get_annotations(base)
+            own += (name for name, value in vars(base).items() if isinstance(value, property))
     return tuple(name for name in getattr(options_class, _ADDED, ()) if not _is_taken(name, own))
+
+
+def keep_own_properties(subclass: type) -> None:
+    """Let a subclass's read-only property ignore the value that ``__init__`` assigns to it."""
+    for name in getattr(subclass, _ADDED):
+        own = vars(subclass).get(name)
+        if isinstance(own, property) and own.fset is None:
+            setattr(subclass, name, own.setter(lambda options, value: None))
 
 
 def hidden_options(options_class: type, parameters: Collection[str]) -> list[str]:

@@ -298,7 +298,7 @@ EXPECTED_MATCHES = {
     # The user's input, and the payloads of the user's programs.
     "faults/targets.py": ("| the others",),
     "report/explanation/facts.py": ("_CHECKSUM", "re.sub"),
-    "report/explanation/payloads.py": (" bytes",),
+    "report/explanation/payloads.py": (" bytes", 'endswith("…")'),
     # Placeholders, for which the writer and the reader share a constant.
     "report/explanation/properties.py": ("CUSTOM_INVARIANT", "RAFT_CLAUSE"),
 }

@@ -6,9 +6,9 @@ Section numbers are those of the dissertation (Ongaro, 2014).
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Literal
+from typing import Any, Literal
 
-from splitbrain.protocols.added_options import added_options_in_effect
+from splitbrain.protocols.added_options import added_options_in_effect, keep_own_properties
 from splitbrain.protocols.values import MINUTE, MS
 
 __all__ = ["RaftOptions"]
@@ -98,6 +98,11 @@ class RaftOptions:
     observe_commits: bool = False
     keep_alive_us: int = 0
 
+    def __init_subclass__(cls, **settings: Any) -> None:
+        # `slots=True` replaces the class, so `super()` needs its arguments.
+        super(RaftOptions, cls).__init_subclass__(**settings)
+        keep_own_properties(cls)
+
     def __post_init__(self) -> None:
         low, high = self.election_timeout_us
         if not 0 < low <= high:
@@ -107,7 +112,7 @@ class RaftOptions:
             )
         positive = ("heartbeat_us", "window", "max_batch", "chunk", "session_sweep")
         zero_disables = ("batch_us", "max_uncommitted", "session_lifetime_us", "snapshot_every")
-        added = added_options_in_effect(type(self))
+        added = self._added_options_in_effect()
         for name in (*positive, *zero_disables, "trailing", "catch_up_rounds", *added):
             value = getattr(self, name)
             minimum = 1 if name in positive else 0
@@ -136,7 +141,11 @@ class RaftOptions:
     @property
     def sends_keep_alives(self) -> bool:
         """Whether ``keep_alive_us`` is set, and is not a subclass's own option of that name."""
-        return bool(self.keep_alive_us) and "keep_alive_us" in added_options_in_effect(type(self))
+        return bool(self.keep_alive_us) and "keep_alive_us" in self._added_options_in_effect()
+
+    def _added_options_in_effect(self) -> tuple[str, ...]:
+        cls: type = type(self)
+        return added_options_in_effect(cls)
 
     @property
     def lease_us(self) -> int:

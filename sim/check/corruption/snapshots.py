@@ -127,7 +127,8 @@ def state_attributes(value: object) -> list[str]:
 
 
 def _stored_attributes(value: object) -> list[str]:
-    assigned_slots = [name for name in _slots_of(type(value)) if hasattr(value, name)]
+    cls: type = type(value)
+    assigned_slots = [name for name in _slots_of(cls) if hasattr(value, name)]
     return [*getattr(value, "__dict__", ()), *assigned_slots]
 
 

@@ -156,4 +156,5 @@ def _is_instance(value: object, cls: type) -> bool:
     """Like ``isinstance``, but an int is a float, and a subclass must not redefine ``==``."""
     if cls is float and type(value) is int:
         return True
-    return isinstance(value, cls) and type(value).__eq__ is cls.__eq__
+    declared_equality: object = cls.__eq__
+    return isinstance(value, cls) and type(value).__eq__ is declared_equality

@@ -26,7 +26,7 @@ from splitbrain.sim.programs.host.members import (
     iter_owner_and_nested_classes,
     native_type_of,
 )
-from splitbrain.sim.programs.host.running import BaseHost, running
+from splitbrain.sim.programs.host.running import BaseHost, outside_simulation, running
 from splitbrain.sim.programs.real_clock import note_real_clock_read
 
 ABSENT: Any = object()
@@ -346,3 +346,14 @@ def _own_attribute_or_absent(owner: Any, name: str) -> Any:
 
 def _is_exempt_from_patching(module: str) -> bool:
     return module in sys.builtin_module_names or module == "_socket" or module.startswith(_TOOLS)
+
+
+def make_passthrough_patch(owner: Any, name: str) -> Patch:
+    """Build a patch that runs the real function with all patches and guards suspended."""
+
+    def call_outside_simulation(host: BaseHost, /, *args: Any, **kwargs: Any) -> Any:
+        with outside_simulation():
+            return patch.original_function(*args, **kwargs)
+
+    patch = Patch(owner, name, call_outside_simulation)
+    return patch

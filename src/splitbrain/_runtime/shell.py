@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import re
 import shlex
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from splitbrain._runtime.platforms import WINDOWS
 
@@ -23,6 +23,14 @@ def quote(word: str) -> str:
     # only the latter keeps cmd.exe inside the string, where & | < > are literal.
     escaped = re.sub(r'(\\+)(?="|\Z)', r"\1\1", word).replace('"', '""')
     return f'"{escaped}"'
+
+
+def with_mistake_option(command: Sequence[str]) -> Sequence[str]:
+    """Write a final ``--set mistake=NAME`` as ``--mistake NAME``, which is how users type it."""
+    key, _, name = command[-1].partition("=")
+    if len(command) > 2 and command[-2] == "--set" and key == "mistake":
+        return [*command[:-2], "--mistake", name]
+    return command
 
 
 def join(words: Iterable[str]) -> str:

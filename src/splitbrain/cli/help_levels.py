@@ -57,7 +57,8 @@ class TwoLevelCommand(click.Command):
         common_options: Sequence[str] | None = None,
         **settings: Any,
     ) -> None:
-        super().__init__(*args, epilog=examples(*example_lines), **settings)
+        settings["epilog"] = examples(*example_lines)
+        super().__init__(*args, **settings)
         self.example_lines, self.common_options = example_lines, common_options
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:

@@ -24,7 +24,6 @@ from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.registry import CHECKS
-from splitbrain.search.campaign.summary import with_mistake_option
 
 Summary = Mapping[str, Any]
 _MAX_NAMES, _MAX_SEEDS, _MAX_ROWS, _LABEL = 6, 5, 6, 10
@@ -192,7 +191,7 @@ def _next_steps(summary: Summary, folder: str, metrics: bool) -> Iterator[str]:
             yield shell.with_trust(f"minimize:    splitbrain shrink {folder}")
         yield shell.with_trust(f"after a fix: splitbrain fixed {folder}")
         return
-    command = shell.join(with_mistake_option(shlex.split(summary["command"])))
+    command = shell.join(shell.with_mistake_option(shlex.split(summary["command"])))
     if summary["verdict"] == "ok":
         if "same_faults" in summary:
             # More seeds would repeat the faults, so a failure rate would promise too much.

@@ -140,7 +140,8 @@ class VacuousSeeds:
             if len(reported) == label["cases"] and not report.failed:
                 _require_coverage(report, [row for case in reported for row in case.rows])
                 # Under pytest-xdist, only the controller knows whether every case has passed.
-                if not (report.failed or any(case.has_failed for case in reported)):
+                has_failed = any(case.has_failed for case in reported)
+                if report.outcome != "failed" and not has_failed:
                     _add_remarks(report, [note for case in reported for note in case.notes])
 
 

@@ -51,13 +51,17 @@ class PortTable(Protocol):
     def remove(self, sock: Socket) -> None: ...
 
 
-class Pollable(Protocol):
+class Readiness(Protocol):
+    """Anything that can tell whether it is readable or writable."""
+
+    def ready_events(self) -> int: ...
+
+
+class Pollable(Readiness, Protocol):
     """A socket or a command's stdin, as the selectors see it."""
 
     waiters: Waiters
     changes: int
-
-    def ready_events(self) -> int: ...
 
 
 class Terminal(Pollable, Protocol):
@@ -71,7 +75,7 @@ class SocketStack(TcpStack, Protocol):
 
     sockets: WeakValueDictionary[int, Socket]
     detached: dict[int, Socket]
-    active: dict[int, Pollable]
+    active: dict[int, Readiness]
     default_timeout: float | None
     stdin: Terminal | None
 

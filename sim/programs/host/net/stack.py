@@ -17,7 +17,7 @@ from splitbrain.sim.programs.host.net.resolver import getaddrinfo, resolve_hostn
 from splitbrain.sim.programs.host.net.socket_pairs import create_socket_pair
 from splitbrain.sim.programs.host.net.socket_subclasses import new_subclass_instance
 from splitbrain.sim.programs.host.net.sockets import (
-    Pollable,
+    Readiness,
     Socket,
     SocketHost,
     Terminal,
@@ -102,7 +102,7 @@ class Net:
         self.ip = self.world.ip_of(host.name) or ANY
         self.sockets: WeakValueDictionary[int, Socket] = WeakValueDictionary()
         self.detached: dict[int, Socket] = {}  # keeps descriptors without an owner open
-        self.active: dict[int, Pollable] = {}  # the sockets that may be ready
+        self.active: dict[int, Readiness] = {}  # the sockets that may be ready
         self.stdin: Terminal | None = None  # only a command has one
         self.bound = Ports(self)
         self.connections: dict[int, Connection] = {}

@@ -16,13 +16,12 @@ from importlib import import_module
 from typing import Any
 
 from splitbrain.sim.programs.host.host import Host
-from splitbrain.sim.programs.host.patching import Patch
+from splitbrain.sim.programs.host.patching import Patch, make_passthrough_patch
 from splitbrain.sim.programs.host.running import Halt
 from splitbrain.sim.programs.python.files.descriptors import FIRST_FD, Descriptors
 from splitbrain.sim.programs.python.files.memory_map import MemoryMap
 from splitbrain.sim.programs.python.files.objects import DirectoryScan, open_file
 from splitbrain.sim.programs.python.files.paths import FileSystem
-from splitbrain.sim.programs.python.patches.guards import make_passthrough_patch
 
 _FD_CALLS = (
     *("close", "dup", "fchmod", "fchown", "fdatasync", "fstat", "fsync", "ftruncate", "lseek"),

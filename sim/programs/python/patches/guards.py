@@ -13,9 +13,8 @@ from collections.abc import Iterator
 from importlib import import_module
 from typing import Any
 
-from splitbrain.sim.programs.host.host import Host, running
-from splitbrain.sim.programs.host.patching import Patch
-from splitbrain.sim.programs.host.running import outside_simulation
+from splitbrain.sim.programs.host.host import running
+from splitbrain.sim.programs.host.patching import Patch, make_passthrough_patch
 
 # Each refusal is a pair: what is not simulated, and what to do instead.
 _PROCESS = "a subprocess", "remove the call, replace it with a fake, or run it as another node"
@@ -70,17 +69,6 @@ def make_refusal_patch(owner: Any, name: str, what: str, instead: str) -> Patch:
     return Patch(
         owner, name, lambda host, /, *args, **kwargs: host.raise_not_simulated(what, instead)
     )
-
-
-def make_passthrough_patch(owner: Any, name: str) -> Patch:
-    """Build a patch that runs the real function with all patches and guards suspended."""
-
-    def call_outside_simulation(host: Host, /, *args: Any, **kwargs: Any) -> Any:
-        with outside_simulation():
-            return patch.original_function(*args, **kwargs)
-
-    patch = Patch(owner, name, call_outside_simulation)
-    return patch
 
 
 def patches() -> Iterator[Patch]:

@@ -23,9 +23,8 @@ from contextlib import contextmanager
 from typing import Any
 
 from splitbrain.sim.programs.host.host import Host
-from splitbrain.sim.programs.host.patching import Patch
+from splitbrain.sim.programs.host.patching import Patch, make_passthrough_patch
 from splitbrain.sim.programs.host.running import outside_simulation
-from splitbrain.sim.programs.python.patches.guards import make_passthrough_patch
 
 _FIRST_PID = 1 << 23  # above any real one
 _IGNORED = (  # the functions that do nothing in a host

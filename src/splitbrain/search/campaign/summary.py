@@ -147,7 +147,7 @@ def _kinds(
 def _kind(
     kind: str, seeds: Sequence[int], first: Mapping[str, Any], runs: int, command: Sequence[str]
 ) -> dict[str, Any]:
-    words = [*with_mistake_option(command), "--seed", str(seeds[0])]
+    words = [*shell.with_mistake_option(command), "--seed", str(seeds[0])]
     commands: dict[str, Any] = {"run": shell.with_trust(shell.join(["splitbrain", "run", *words]))}
     if "traceback" in first:
         commands["traceback"] = list(first["traceback"])
@@ -165,14 +165,6 @@ def _kind(
         **({"drawn": first["drawn"]} if first["drawn"] else {}),
         **commands,
     }
-
-
-def with_mistake_option(command: Sequence[str]) -> Sequence[str]:
-    """Write a final ``--set mistake=NAME`` as ``--mistake NAME``, which is how users type it."""
-    key, _, name = command[-1].partition("=")
-    if len(command) > 2 and command[-2] == "--set" and key == "mistake":
-        return [*command[:-2], "--mistake", name]
-    return command
 
 
 def _share(count: int, runs: int) -> dict[str, Any]:

@@ -82,7 +82,7 @@ def _sweep(path: Path) -> ManyRuns:
     )
 
 
-def _rows(path: Path) -> Iterator[dict[str, Any]]:
+def _rows(path: Path) -> Iterator[Any]:
     """Parse a JSON Lines file, skipping a partial last line left by an interrupted campaign."""
     for line in path.read_bytes().splitlines(keepends=True):
         if line.endswith(b"\n"):

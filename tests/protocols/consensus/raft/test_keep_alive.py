@@ -120,6 +120,17 @@ def test_subclass_keeps_its_own_keep_alive(cls, written, read, expected):
     assert not made.options.sends_keep_alives
 
 
+def test_options_subclass_keeps_its_own_property():
+    class Options(RaftOptions):
+        @property
+        def keep_alive_us(self):
+            return 3 * self.heartbeat_us
+
+    options = Options(heartbeat_us=10)
+    assert options.keep_alive_us == 30
+    assert not options.sends_keep_alives
+
+
 def test_subclass_keeps_its_own_handler_of_a_new_name():
     @sb.message
     class Ping:
