@@ -1,4 +1,4 @@
-"""Browser tests for the playgrounds' tabs. The lab's are in test_site.py."""
+"""Browser tests for a lecture in the playgrounds' tabs. The lab's are in test_site.py."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import pytest
 
 from splitbrain.classroom.live.lecture import tab_titles
 from tests.browser.conftest import accessibility_violations, until
-from tests.browser.test_playground import Teacher
+from tests.browser.test_playground import Teacher, playing
 from tests.classroom.live.test_lecture import lecturing
 
 pytestmark = pytest.mark.slow
@@ -54,3 +54,32 @@ def test_student_follows_the_teachers_tabs_and_each_keeps_its_state(browser):
         teacher.page.close()
         student.page.close()
         assert not errors
+
+
+def test_student_follows_a_jump_beyond_what_has_been_simulated(browser):
+    with playing(browser, "detectors") as teacher:
+        student = browser.new_page(reduced_motion="reduce")
+        student.goto(teacher.server.url(teacher.server.follower))
+        wait_for_tab(student, "Failure detectors")
+        # The new events arrive only after the class has followed to the end of the known ones.
+        held = []
+        teacher.page.route("**/run?*", lambda route: held.append(route))
+        simulated_us = teacher.page.evaluate("splitbrain.run.end_us")
+        assert simulated_us < 29_000_000
+        teacher.page.get_by_role("slider", name="Time", exact=True).fill("29000")
+        until(student, f"splitbrain.now === {simulated_us}")
+        teacher.page.unroute_all(behavior="ignoreErrors")
+        until(teacher.page, "splitbrain.now === 29000000")
+        until(student, "splitbrain.now === 29000000")
+        student.close()
+
+
+def test_home_and_end_move_a_focused_slider_and_not_the_time(browser):
+    with playing(browser, "detectors") as teacher:
+        teacher.slide("Time", 5000)
+        jitter = teacher.page.get_by_role("slider", name="Jitter")
+        for key, words in (("End", "+4s"), ("Home", "calm")):
+            jitter.press(key)
+            teacher.settle()
+            assert jitter.get_attribute("aria-valuetext") == words
+            assert teacher.reads(".now") == "5.0 s"

@@ -93,7 +93,8 @@ const seek = (us) => {
   sb.goTime(us);
 };
 sb.playground.seek = seek;
-sb.on('load', () => sought !== null && queueMicrotask(() => seek(sought)));
+// The jump ends after the load, because the class is not told of moves during one (`sb.unseen`).
+sb.on('load', () => sought !== null && setTimeout(() => sought !== null && seek(sought)));
 sb.on('cursor', () => sb.playground.isShown() && extend(sought ?? sb.now));
 
 /** Returns whether the page is at the time that `serve --until` stops at. */
@@ -310,5 +311,5 @@ sb.remember('playing', () => (sb.live && sb.playground.isShown() && sb.playing()
 });
 
 for (const [key, label, run] of [['Space', 'Play or pause', togglePlay], ['ArrowRight', 'Step', step], ['ArrowLeft', 'Rewind', rewind]]) sb.action({ on: 'run', hidden: true, key, label, run, when: isOpen });
-// A slider keeps its arrow keys.
-addEventListener('keydown', (event) => isOpen() && event.target.matches?.('[type=range]') && event.key.startsWith('Arrow') && event.stopPropagation(), true);
+// A slider keeps its arrow keys, Home and End.
+addEventListener('keydown', (event) => isOpen() && event.target.matches?.('[type=range]') && /^(Arrow|Home$|End$)/.test(event.key) && event.stopPropagation(), true);
