@@ -5,6 +5,7 @@ const { el, playground } = sb;
 const { perRun, kindOf, nextTimer, sendingTimers } = sb.viewParts;
 const SPAN_INTERVALS = 40;
 const RULE_SPAN_INTERVALS = 20; // a rule's run is short
+const DETECTION_WIDTH = 110; // of the label "after 1.8 s", to the left of its mark
 const TONES = ['text/1', 'accent', 'ok', 'muted'];
 const [LEFT, TOP, BOTTOM, NAMES_WIDTH] = [52, 32, 330, 78];
 const NAME_HEIGHT = 24;
@@ -117,14 +118,19 @@ const detectionTime = (detections, us) => {
 };
 
 /** Marks each suspicion where the silence met the timeout. The ring has its detector's colour. */
-const suspicionMarks = ({ from, x, y }) => compared().detectors.flatMap(({ mistakes, right, detections }, place) => {
+const suspicionMarks = (pieces, { from, x, y }) => compared().detectors.flatMap(({ name, mistakes, right, detections }, place) => {
+  // The detection time stands above the detector's line, unless that line has just come down through there.
+  const labelY = (us, silenceUs) => {
+    const beside = pieces.filter(({ start, end }) => start < us && x(end) > x(us) - DETECTION_WIDTH);
+    return beside.some(({ timeouts }) => timeouts[name] && y(timeouts[name]) < y(silenceUs) - 8) ? 21 : -9;
+  };
   const mark = (us, look, sign) => {
     const heardUs = states()[sb.lastAtMost(stateTimes(), us)]?.heardUs ?? us;
     const tookUs = detectionTime(detections, us);
     return el(
       'g', { class: `suspicion ${look}`, transform: `translate(${x(us)},${y(us - heardUs)})`, style: colorOf(place) },
       el('circle', { r: 12 }), el('path', { d: sign }),
-      tookUs != null && x(us) > LEFT + 110 && el('text', { x: -17, y: -9 }, `after ${seconds(tookUs)}`),
+      tookUs != null && x(us) > LEFT + DETECTION_WIDTH && el('text', { x: -17, y: labelY(us, us - heardUs) }, `after ${seconds(tookUs)}`),
     );
   };
   const shown = (times) => times.slice(sb.lastAtMost(times, from) + 1, sb.lastAtMost(times, sb.now) + 1);
@@ -139,7 +145,7 @@ const chart = () => {
   const scale = scales(from, span, shown);
   return el(
     'svg', { class: 'chart comparison', viewBox: `0 0 ${scale.right + NAMES_WIDTH} 362`, role: 'img', 'aria-label': 'The silence and the timeouts' },
-    [bands(scale), axes(scale), silence(shown, scale), timeoutLines(shown, scale), suspicionMarks(scale)].map((layer) => el('g', {}, layer)),
+    [bands(scale), axes(scale), silence(shown, scale), timeoutLines(shown, scale), suspicionMarks(shown, scale)].map((layer) => el('g', {}, layer)),
   );
 };
 
