@@ -34,6 +34,7 @@ CONTRACT = {
         "splitbrain.protocols.values",
         "splitbrain.protocols.client",
         "splitbrain.protocols.contract",
+        "splitbrain.protocols.message_dependencies",
     ),
     *("splitbrain.protocols.spec", "splitbrain.protocols.canonical", "splitbrain.protocols.named"),
     *("splitbrain.protocols.durations", "splitbrain.protocols.persistent_map"),
@@ -298,7 +299,7 @@ EXPECTED_MATCHES = {
     # The user's input, and the payloads of the user's programs.
     "faults/targets.py": ("| the others",),
     "report/explanation/facts.py": ("_CHECKSUM", "re.sub"),
-    "report/explanation/payloads.py": (" bytes", 'endswith("…")'),
+    "report/explanation/payloads.py": (" bytes", "endswith('…')"),
     # Placeholders, for which the writer and the reader share a constant.
     "report/explanation/properties.py": ("CUSTOM_INVARIANT", "RAFT_CLAUSE"),
 }
