@@ -119,8 +119,8 @@ def command(
     from splitbrain.search.root_cause.outcome_cache import ANSWERS
 
     ctx.with_resource(guarded_imports(run, trust=trust, announce=announce_file))
-    scenario, plan, seed, folder = resolve_run_argument(run, seed, changes, "decided")
-    file = (out or folder) / ANSWERS
+    scenario, plan, seed, folder = resolve_run_argument(run, seed, changes, "decided", out)
+    file = folder / ANSWERS
     report = _Report(run, changes, file, as_json=as_json, silent=quiet or as_json)
     try:
         with report.showing_on_interrupt():

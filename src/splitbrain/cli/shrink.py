@@ -133,8 +133,8 @@ def command(
                 run, kind, seed, changes, out, trust, as_json, verbose, progress, options
             )
         with guarded_imports(run, trust=trust, announce=announce_file):
-            scenario, plan, seed, folder = resolve_run_argument(run, seed, changes, "minimal")
-            result = minimize(RunInputs(scenario, plan, seed), kind, out or folder, **options)
+            scenario, plan, seed, folder = resolve_run_argument(run, seed, changes, "minimal", out)
+            result = minimize(RunInputs(scenario, plan, seed), kind, folder, **options)
     except KeyboardInterrupt as error:
         for text in getattr(error, "__notes__", ()):
             note(f"\n{text}")
@@ -215,12 +215,12 @@ def _data(result: ShrinkResult) -> dict[str, Any]:
 
 
 def resolve_run_argument(
-    run: str, seed: int | None, changes: tuple[str, ...], what: str
+    run: str, seed: int | None, changes: tuple[str, ...], what: str, out: Path | None = None
 ) -> tuple[Scenario, Plan | None, int | None, Path]:
-    """Resolve the RUN argument to a scenario, fault plan, seed and default output folder.
+    """Resolve the RUN argument to a scenario, fault plan, seed and output folder.
 
-    For a stored run, the output folder is its subfolder named ``what``. For a scenario, it is a
-    folder under ``runs/`` whose name ends with ``what``.
+    Unless ``out`` is given, the folder of a stored run is its subfolder named ``what``. That of a
+    scenario is a folder under ``runs/`` whose name ends with ``what``.
     """
     from splitbrain._api.failing_runs import run_inputs
     from splitbrain.scenarios.runs.run_directory import ensure_runs_folder
@@ -228,6 +228,9 @@ def resolve_run_argument(
     inputs, path = run_inputs(run, seed, parse_overrides(changes)), recorded_run(run)
     if path is not None:
         warn_if_truncated(path)
+    if out is not None:
+        return *inputs, out
+    if path is not None:
         return *inputs, (path if path.is_dir() else path.parent) / what
     number = "" if seed is None else f"-seed{seed}"
     return *inputs, ensure_runs_folder() / f"{inputs.scenario.name}{number}-{what}"

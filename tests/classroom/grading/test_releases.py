@@ -13,7 +13,7 @@ from splitbrain.classroom.grading.assignment import (
     write_files,
     write_handout,
 )
-from splitbrain.cli.grade import command
+from splitbrain.cli import main
 from splitbrain.scenarios.loader import read_raw
 
 SPEC = """\
@@ -130,12 +130,12 @@ def test_unknown_release_is_refused_with_its_line():
 def test_advice_of_the_grader_restores_the_pauses_of_an_earlier_release():
     Path("ordered.py").write_text(SOLUTION)
     load("limits: {shrink_runs: 0}\n" + SPEC)
-    unnamed = CliRunner().invoke(command, ["task", "ordered.py"])
+    unnamed = CliRunner().invoke(main, ["grade", "task", "ordered.py"])
     assert "score: 0/1" in unnamed.stdout
     assert '`release: "0.6"`' in unnamed.stderr
     assert read_raw(Path("grades/ordered/feedback/ordered/pauses.yaml"))["release"] == "0.7"
 
     load('release: "0.6"\n' + SPEC)
-    named = CliRunner().invoke(command, ["task", "ordered.py"])
+    named = CliRunner().invoke(main, ["grade", "task", "ordered.py"])
     assert "score: 1/1" in named.stdout
     assert "release" not in named.stderr
