@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain._runtime.text import join_first
 from splitbrain.protocols.contract import declaration_of
@@ -31,33 +31,42 @@ if TYPE_CHECKING:
 _MAX_LISTED = 4
 
 
+class _Obstacle(NamedTuple):
+    """What kept the servers from forming a majority, as a `Cause`'s reason and in words."""
+
+    reason: str
+    text: str
+
+
 def explain_missing_majority(run: RunResult, past: Past, call: OperationRecord) -> Cause | None:
     """Explain why neither ``call`` nor any later operation has succeeded."""
-    since_us, until_us = call.invoked_us, past.until_us
-    later = (one for one in run.history if one.invoked_us >= since_us)
-    if any(has_succeeded(one) and (one.completed_us or 0) <= until_us for one in later):
+    since_us = call.invoked_us
+    until_us = past.until_us
+    later_calls = (other for other in run.history if other.invoked_us >= since_us)
+    if any(has_succeeded(other) and (other.completed_us or 0) <= until_us for other in later_calls):
         return None
     tenures = facts_of(run).tenures
     servers = _servers(run, tenures)
     needs_majority = _needs_majority(run, servers)
-    if len(servers) < (2 if needs_majority else 3):  # a pair is usually a primary and its backup
+    min_servers = 2 if needs_majority else 3  # a pair is usually a primary and its backup
+    if len(servers) < min_servers:
         return None
-    blocking = {one.index for one in run.fault_records if blocks_messages(one, until_us)}
+
+    blocking = {record.index for record in run.fault_records if blocks_messages(record, until_us)}
     links = _Links(past, servers, since_us, blocking)
     leader = _only_leader(tenures, since_us, until_us)
-    found = (
+    obstacle = (
         _find_no_majority(links)
         or _find_deaf_leader(links, leader)
         or _find_waiting_disks(past, links, leader, call)
     )
-    if found is None:
+    if obstacle is None:
         return None
-    reason, why = found
     period = f"from {format_timestamp(since_us)} to {format_timestamp(until_us)}"
     return Cause(
         "no-majority",
-        reason,
-        f"no operation invoked {period} succeeded in that time, and {why}",
+        obstacle.reason,
+        f"no operation invoked {period} succeeded in that time, and {obstacle.text}",
         call.node,
         is_circumstantial=not needs_majority,
     )
@@ -74,17 +83,21 @@ def blocks_messages(record: FaultRecord, at_us: int) -> bool:
 def _servers(run: RunResult, tenures: Sequence[Leadership]) -> Sequence[str]:
     """Return the nodes of the leaders' kind, or without a leader those that clients talk to."""
     kinds = run.scenario.kinds
-    leading = (one for one in kinds.each if tenures and tenures[0].node in one.nodes)
-    return next((one.nodes for one in leading), kinds.servers)
+    if tenures:
+        first_leader = tenures[0].node
+        for kind in kinds.each:
+            if first_leader in kind.nodes:
+                return kind.nodes
+    return kinds.servers
 
 
 def _only_leader(tenures: Sequence[Leadership], since_us: int, until_us: int) -> str | None:
     """Return the node that led throughout a period, if no other led in any part of it."""
-    begun = (one for one in tenures if one.from_us <= until_us)
-    leaders = [one for one in begun if not one.ended or one.to_us > since_us]
-    if len(leaders) != 1:
+    begun = (tenure for tenure in tenures if tenure.from_us <= until_us)
+    overlapping = [tenure for tenure in begun if not tenure.ended or tenure.to_us > since_us]
+    if len(overlapping) != 1:
         return None
-    (only,) = leaders
+    (only,) = overlapping
     return only.node if only.from_us <= since_us and only.to_us >= until_us else None
 
 
@@ -95,11 +108,13 @@ def _needs_majority(run: RunResult, servers: Sequence[str]) -> bool:
     commit with two of five servers.
     """
     processes = [run.cluster.nodes[node].process for node in servers if node in run.cluster.nodes]
-    has_non_voters = len(processes) < len(servers) or any(
-        getattr(one, "voters", None) or getattr(one, "learners", None) for one in processes
-    )
+    has_non_voters = len(processes) < len(servers) or any(map(_lists_members, processes))
     changes_members = any(map(is_administrative, run.history))
     return all(map(_has_raft_fields, processes)) and not (has_non_voters or changes_members)
+
+
+def _lists_members(process: object) -> bool:
+    return bool(getattr(process, "voters", None) or getattr(process, "learners", None))
 
 
 def _has_raft_fields(process: object) -> bool:
@@ -129,8 +144,10 @@ class _Links:
                 self.outages[node] = outage
         self.up = [node for node in servers if node not in self.outages]
         first = past.first_at(since_us)
-        dropped, delivered = set(), set()
-        for event in map(past.events.__getitem__, range(first, past.last + 1)):
+        dropped = set()
+        delivered = set()
+        for event_id in range(first, past.last + 1):
+            event = past.events[event_id]
             if event["kind"] == "drop" and decode_drop_reason(event["reason"]).fault in blocking:
                 dropped.add((event["src"], event["node"]))
             elif event["kind"] == "message" and (event["cause"] or 0) >= first:
@@ -142,23 +159,28 @@ class _Links:
 
     def connected_to(self, node: str, *, is_inbound: bool) -> list[str]:
         """Return a node, and the servers that can reach it or else those that it can reach."""
-        found, others = [node], [other for other in self.up if other != node]
-        for known in found:  # grows during the loop
-            cut_off: list[str] = []
-            for other in others:
-                link = (other, known) if is_inbound else (known, other)
-                (cut_off if link in self._broken else found).append(other)
-            others = cut_off
-        return found
+        connected = [node]
+        remaining = [other for other in self.up if other != node]
+        for member in connected:  # grows during the loop
+            cut_off = []
+            for other in remaining:
+                link = (other, member) if is_inbound else (member, other)
+                if link in self._broken:
+                    cut_off.append(other)
+                else:
+                    connected.append(other)
+            remaining = cut_off
+        return connected
 
     def groups(self) -> Iterator[list[str]]:
         """Yield the groups of running servers in which each can reach every other."""
-        left = self.up
-        while left:
-            group = {*self.connected_to(left[0], is_inbound=True)}
-            group &= {*self.connected_to(left[0], is_inbound=False)}
-            yield [node for node in left if node in group]
-            left = [node for node in left if node not in group]
+        remaining = self.up
+        while remaining:
+            senders = self.connected_to(remaining[0], is_inbound=True)
+            receivers = self.connected_to(remaining[0], is_inbound=False)
+            group = set(senders) & set(receivers)
+            yield [node for node in remaining if node in group]
+            remaining = [node for node in remaining if node not in group]
 
     def describe_outages(self) -> Iterator[str]:
         by_reason: dict[str, list[str]] = defaultdict(list)
@@ -168,7 +190,7 @@ class _Links:
             yield f"{format_nodes(nodes)} {'was' if len(nodes) == 1 else 'were'} {reason}"
 
 
-def _find_no_majority(links: _Links) -> tuple[str, str] | None:
+def _find_no_majority(links: _Links) -> _Obstacle | None:
     groups = [*links.groups()]
     if any(map(links.is_majority, groups)):
         return None
@@ -179,10 +201,10 @@ def _find_no_majority(links: _Links) -> tuple[str, str] | None:
             sides.append("…")
         facts.append(f"dropped messages separated {' | '.join(sides)}")
     what = f"no majority of the {len(links.servers)} servers was up and connected"
-    return "disconnected", f"{what}: {'; '.join(facts)}"
+    return _Obstacle("disconnected", f"{what}: {'; '.join(facts)}")
 
 
-def _find_deaf_leader(links: _Links, leader: str | None) -> tuple[str, str] | None:
+def _find_deaf_leader(links: _Links, leader: str | None) -> _Obstacle | None:
     if leader is None or leader not in links.up:
         return None
     heard = links.connected_to(leader, is_inbound=True)
@@ -190,31 +212,44 @@ def _find_deaf_leader(links: _Links, leader: str | None) -> tuple[str, str] | No
         return None
     unheard = format_nodes(node for node in links.up if node not in heard)
     facts = [*links.describe_outages(), f"the messages to it from {unheard} were dropped"]
-    return "deaf-leader", f"the leader {leader} could not hear a majority: {'; '.join(facts)}"
+    what = f"the leader {leader} could not hear a majority"
+    return _Obstacle("deaf-leader", f"{what}: {'; '.join(facts)}")
 
 
 def _find_waiting_disks(
     past: Past, links: _Links, leader: str | None, call: OperationRecord
-) -> tuple[str, str] | None:
+) -> _Obstacle | None:
     """Find servers whose messages wait for an fsync: the leader, or too many for a majority."""
-    waiting: dict[str, int] = {}  # since when, by server
+    waiting_since_us: dict[str, int] = {}
     for step in past.steps_waiting_for_disk():
         if step["node"] in links.up:
-            waiting.setdefault(step["node"], step["t"])
-    others = [node for node in links.up if node not in waiting]
-    if leader not in waiting and links.is_majority(others):
+            waiting_since_us.setdefault(step["node"], step["t"])
+    others = [node for node in links.up if node not in waiting_since_us]
+    if leader not in waiting_since_us and links.is_majority(others):
         return None
     # Every write waits for a moment. This one must have begun when the call first reached its node.
-    first = past.first_at(call.invoked_us)
-    requests = past.messages(call.node, lambda src, *_: src == call.node, first)
-    arrivals = [one.last_event for one in requests if one.has_arrived]
-    first_us = {one["node"]: one["t"] for one in arrivals}  # the earliest comes last
-    if not any(node in first_us and waiting[node] <= first_us[node] for node in waiting):
+    reached_us = _first_arrivals_us(past, call)
+    has_held_up_call = any(
+        node in reached_us and since_us <= reached_us[node]
+        for node, since_us in waiting_since_us.items()
+    )
+    if not has_held_up_call:
         return None
-    return "disk", "; ".join([*links.describe_outages(), _describe_disks(waiting)])
+    facts = [*links.describe_outages(), _describe_disks(waiting_since_us)]
+    return _Obstacle("disk", "; ".join(facts))
 
 
-def _describe_disks(waiting: Mapping[str, int]) -> str:
-    in_order = sorted(waiting, key=waiting.__getitem__)
-    disks = [f"of {node} since {format_timestamp(waiting[node])}" for node in in_order]
+def _first_arrivals_us(past: Past, call: OperationRecord) -> dict[str, int]:
+    """Return when the first request of a call that reached each node arrived there."""
+    arrivals_us = {}
+    for request in past.sent_by(call.node, past.first_at(call.invoked_us)):  # the earliest is last
+        if request.has_arrived:
+            arrival = request.last_event
+            arrivals_us[arrival["node"]] = arrival["t"]
+    return arrivals_us
+
+
+def _describe_disks(waiting_since_us: Mapping[str, int]) -> str:
+    in_order = sorted(waiting_since_us, key=lambda node: waiting_since_us[node])
+    disks = [f"of {node} since {format_timestamp(waiting_since_us[node])}" for node in in_order]
     return f"messages have waited for the disk {join_first(disks, _MAX_LISTED)}"

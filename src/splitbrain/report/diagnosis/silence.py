@@ -46,6 +46,12 @@ class Sent(NamedTuple):
     waits_for_disk: bool = False
 
     @property
+    def src(self) -> str:
+        """The sender."""
+        src: str = self.step["node"]
+        return src
+
+    @property
     def name(self) -> str:
         """The message's class, or the kind of a TCP segment without data."""
         if self.is_tcp_control:
@@ -73,23 +79,27 @@ class Sent(NamedTuple):
 
     def describe(self) -> Finding:
         """Name the message, and say what became of it."""
-        name, last = f"{self.name} from {self.step['node']}", self.last_event
-        at = format_timestamp(last["t"])
+        event = self.last_event
+        at = format_timestamp(event["t"])
         if self.waits_for_disk:
-            return Finding("in-transit", f"{name}, has waited for the disk since {at}", last["id"])
-        if self.fate is None:
-            text = f"{name}, was sent at {at} and not yet handled"
-            return Finding("in-transit", text, last["id"])
-        if last["kind"] == "message":
-            return Finding("received", f"{name}, arrived at {at}", last["id"])
-        why = decode_drop_reason(last["reason"]).kind
-        return Finding("dropped", f"{name}, was dropped at {at} ({why})", last["id"])
+            reason = "in-transit"
+            fate = f"has waited for the disk since {at}"
+        elif self.fate is None:
+            reason = "in-transit"
+            fate = f"was sent at {at} and not yet handled"
+        elif self.has_arrived:
+            reason = "received"
+            fate = f"arrived at {at}"
+        else:
+            reason = "dropped"
+            fate = f"was dropped at {at} ({decode_drop_reason(event['reason']).kind})"
+        return Finding(reason, f"{self.name} from {self.src}, {fate}", event["id"])
 
 
 def is_slowed(faults: Sequence[FaultRecord], node: str, at_us: int) -> bool:
     """Return whether a fault slowed a node's steps at a time."""
     slowdowns = (record for record in faults if record.fault.affects == "speed")
-    return any(node in one.usage.targets and one.is_in_force(at_us) for one in slowdowns)
+    return any(node in record.usage.targets and record.is_in_force(at_us) for record in slowdowns)
 
 
 class Past:
@@ -98,8 +108,10 @@ class Past:
     def __init__(
         self, events: LazyEvents, until_us: int, disk_waits: Mapping[int, DiskWait]
     ) -> None:
-        self.events, self.until_us, self._disk_waits = events, until_us, disk_waits
+        self.events = events
+        self.until_us = until_us
         self.last = bisect_right(events, until_us, key=lambda event: event["t"]) - 1
+        self._disk_waits = disk_waits
 
     def first_at(self, time_us: int) -> int:
         """Return the id of the first event at or after a time."""
@@ -107,19 +119,24 @@ class Past:
 
     def backwards(self, word: Any, first: int = 0) -> Iterator[Event]:
         """Yield the events whose JSON contains a value, latest first, down to the id ``first``."""
-        return (self.events[n] for n in reversed(self.events.containing(word, self.last, first)))
+        event_ids = self.events.containing(word, self.last, first)
+        return (self.events[event_id] for event_id in reversed(event_ids))
 
     def last_of(self, node: str, *kinds: str) -> Event | None:
         """Return a node's latest crash, recovery, pause or resumption, of the given kinds."""
-        found = reversed(self.events.of_kinds(kinds, self.last))
-        return next((event for event in found if event["node"] == node), None)
+        latest_first = reversed(self.events.of_kinds(kinds, self.last))
+        return next((event for event in latest_first if event["node"] == node), None)
 
     def outage(self, node: str) -> Finding | None:
         """Say since when a node is down or paused, or return None if it runs."""
-        for reason, start, ends in (("down", "crash", ()), ("paused", "pause", ("resume",))):
-            if (last := self.last_of(node, start, "recover", *ends)) and last["kind"] == start:
-                text = f"has been {reason} since {format_timestamp(last['t'])}"
-                return Finding(reason, text, last["id"])
+        event = self.last_of(node, "crash", "recover")
+        if event and event["kind"] == "crash":
+            text = f"has been down since {format_timestamp(event['t'])}"
+            return Finding("down", text, event["id"])
+        event = self.last_of(node, "pause", "recover", "resume")
+        if event and event["kind"] == "pause":
+            text = f"has been paused since {format_timestamp(event['t'])}"
+            return Finding("paused", text, event["id"])
         return None
 
     def messages(
@@ -129,24 +146,28 @@ class Past:
 
         ``matches`` is called with the sender, the receiver and the value.
         """
-        fates: dict[tuple[int, int], Event] = {}
+        fates: dict[tuple[int, int], Event] = {}  # by the sending step, and the index in it
         for event in self.backwards(node, first):
             if event["kind"] in ("message", "drop"):
-                sent = event["cause"], event.get("index", -1)
+                message_id = (event["cause"], event.get("index", -1))
                 # If the message was duplicated, the arrival of one copy outranks another's drop.
-                if event["kind"] == "message" or sent not in fates:
-                    fates[sent] = event
+                if event["kind"] == "message" or message_id not in fates:
+                    fates[message_id] = event
             for index, effect in reversed([*enumerate(event.get("effects", ()))]):
                 if "send" in effect and matches(event["node"], effect["send"], effect["value"]):
                     fate = fates.get((event["id"], index))
                     is_held = fate is None and index in self._held_by_disk(event)
                     yield Sent(event, effect["send"], effect["value"], fate, is_held)
 
+    def sent_by(self, node: str, first: int = 0) -> Iterator[Sent]:
+        """Yield the messages that a node has sent since the event ``first``, latest first."""
+        return self.messages(node, lambda src, dst, _: src == node, first)
+
     def steps_waiting_for_disk(self) -> Iterator[Event]:
         """Yield the steps whose messages still wait for an fsync, earliest first."""
-        for number, wait in sorted(self._disk_waits.items()):
-            if number <= self.last and self._lasts(wait):
-                step = self.events[number]
+        for step_id, wait in sorted(self._disk_waits.items()):
+            if step_id <= self.last and self._lasts(wait):
+                step = self.events[step_id]
                 if self._held_by_disk(step):
                     yield step
 

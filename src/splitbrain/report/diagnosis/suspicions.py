@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import chain, islice
+from itertools import islice, zip_longest
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.report.diagnosis.model import Cause
@@ -13,6 +13,7 @@ from splitbrain.sim.faults.records import FaultRecord
 from splitbrain.sim.trace.validate import Event
 
 SAMPLED_MESSAGES = 20
+_UNEXPLAINED = Finding(reason="", text="")
 
 
 def explain_suspicion(
@@ -21,9 +22,10 @@ def explain_suspicion(
     """Explain why a timer made a node suspect a live peer. The run ends at ``end_us``."""
     if step["kind"] != "timer" or step["cause"] is None:
         return None
-    node, armed = step["node"], past.events[step["cause"]]
-    mentioning = map(past.events.__getitem__, past.events.containing(peer, len(past.events)))
-    own = [one for one in mentioning if one["node"] == node]
+    node = step["node"]
+    armed = past.events[step["cause"]]
+    events_about_peer = _events_naming(past, node, peer)
+
     # A timer that polls all peers, or one that probes, does not show the timeout of a heartbeat.
     timeout_us = None
     if armed["kind"] in ("message", "start") and mentions(step["value"], peer):
@@ -35,34 +37,51 @@ def explain_suspicion(
     else:
         heard = armed
         # News is whatever renews the timer. The message need not name the peer.
-        news = [one for one in own if one["kind"] == "message" and _sets_timer_of(one, step)]
-        if any(one["src"] != peer for one in news):
+        news = [event for event in events_about_peer if _renews_timer(event, step)]
+        if any(event["src"] != peer for event in news):
             return _explain_relayed_gap(past, faults, step, peer, timeout_us, news, end_us)
-    found = _explain_gap(past, faults, step, heard, peer)
-    if found.reason == "received":
+
+    finding = _explain_gap(past, faults, step, heard, peer)
+    if finding.reason == "received":
         gap_us = step["t"] - heard["t"]
         text = f"{node} had accepted no heartbeat from {peer} for {duration(gap_us)}"
-    else:
-        later = [one for one in own if one["id"] > step["id"]]
-        direct = (one for one in later if (one["kind"], one.get("src")) == ("message", peer))
-        closed_us = next((one["t"] for one in direct), end_us)
-        gap_us = closed_us - heard["t"]
-        if gap_us < (timeout_us or 0):  # the timer ran fast, and the peer was in time
-            return None
-        if any(one["t"] < closed_us and _trusts_again(one, peer) for one in later):
-            return None  # news has come by another way, so the direct link explains nothing
-        text = f"{node} heard nothing from {peer} for {duration(gap_us)} in all"
-    return _false_suspicion(node, peer, text, found, gap_us, timeout_us)
+        return _false_suspicion(node, peer, text, finding, gap_us, timeout_us)
+
+    later = [event for event in events_about_peer if event["id"] > step["id"]]
+    next_heard_us = next((event["t"] for event in later if _is_message_from(event, peer)), end_us)
+    gap_us = next_heard_us - heard["t"]
+    if gap_us < (timeout_us or 0):  # the timer ran fast, and the peer was in time
+        return None
+    if any(event["t"] < next_heard_us and _trusts_again(event, peer) for event in later):
+        return None  # news has come by another way, so the direct link explains nothing
+    text = f"{node} heard nothing from {peer} for {duration(gap_us)} in all"
+    return _false_suspicion(node, peer, text, finding, gap_us, timeout_us)
+
+
+def _events_naming(past: Past, node: str, peer: str) -> list[Event]:
+    """Return a node's events that name its peer, including those after the end of ``past``."""
+    event_ids = past.events.containing(peer, len(past.events))
+    events = (past.events[event_id] for event_id in event_ids)
+    return [event for event in events if event["node"] == node]
 
 
 def _false_suspicion(
-    node: str, peer: str, text: str, found: Finding, gap_us: int, timeout_us: int | None
+    node: str, peer: str, text: str, finding: Finding, gap_us: int, timeout_us: int | None
 ) -> Cause:
     if timeout_us is not None:
         text += f", and its timeout was {duration(timeout_us)}"
-    if found.text:
-        text += f"; {found.text}"
-    return Cause("false-suspicion", found.reason, text, node, peer, found.event, gap_us, timeout_us)
+    if finding.text:
+        text += f"; {finding.text}"
+    return Cause(
+        kind="false-suspicion",
+        reason=finding.reason,
+        text=text,
+        node=node,
+        peer=peer,
+        event=finding.event,
+        gap_us=gap_us,
+        timeout_us=timeout_us,
+    )
 
 
 def _explain_relayed_gap(
@@ -75,22 +94,25 @@ def _explain_relayed_gap(
     end_us: int,
 ) -> Cause | None:
     """Measure the gap between the messages, from any node, that renewed the timer of ``step``."""
-    node, heard = step["node"], past.events[step["cause"]]
+    node = step["node"]
+    heard = past.events[step["cause"]]
     # In SWIM, the message that sets the timer reports a suspicion, and is no sign of life.
     if not _exchanges_only_heartbeats(past, node, heard.get("src", peer)):
         return None
-    gap_us = next((one["t"] for one in news if one["id"] > step["id"]), end_us) - heard["t"]
+    next_news_us = next((event["t"] for event in news if event["id"] > step["id"]), end_us)
+    gap_us = next_news_us - heard["t"]
     if gap_us < timeout_us:  # the timer ran fast
         return None
     text = f"{node} accepted no news of {peer} for {duration(gap_us)} in all"
     if "src" in heard:
         text += f" (the last came from {heard['src']})"
-    found = (
+    finding = (
         _find_ignored_message(past, step, heard, peer)
-        or _find_stall(past, faults, (peer, node), heard["t"])
-        or Finding("", "")
+        or _find_stall(past, faults, peer, heard["t"])
+        or _find_stall(past, faults, node, heard["t"])
+        or _UNEXPLAINED
     )
-    return _false_suspicion(node, peer, text, found, gap_us, timeout_us)
+    return _false_suspicion(node, peer, text, finding, gap_us, timeout_us)
 
 
 def _last_direct_heartbeat(past: Past, step: Event, peer: str) -> Event | None:
@@ -100,31 +122,43 @@ def _last_direct_heartbeat(past: Past, step: Event, peer: str) -> Event | None:
     if not _exchanges_only_heartbeats(past, node, peer) or past.last_of(node, "clock"):
         return None
     has_heard_others = False
-    for one in past.backwards(node):
-        if one["node"] != node or one["id"] >= step["id"]:
+    for event in past.backwards(node):
+        if event["node"] != node or event["id"] >= step["id"]:
             continue
-        if one["kind"] == "message" and one["src"] != peer:
-            has_heard_others = True
-        elif one["kind"] in ("message", "start"):
+        if event["kind"] == "start" or _is_message_from(event, peer):
             # Any message of a third node may relay what the peer has told others since.
-            first = one["cause"] + 1 if one["kind"] == "message" else 0
-            to_others = past.messages(peer, lambda src, dst, _: src == peer and dst != node, first)
-            may_be_relayed = has_heard_others and any(sent.has_arrived for sent in to_others)
-            return None if may_be_relayed else one
+            first = 0 if event["kind"] == "start" else event["cause"] + 1
+            may_be_relayed = has_heard_others and _has_reached_others(past, peer, node, first)
+            return None if may_be_relayed else event
+        if event["kind"] == "message":
+            has_heard_others = True
     return None
 
 
-def _sets_timer_of(step: Event, fired: Event) -> bool:
-    return any(one.get("set") == fired["value"] for one in step.get("effects", ()))
+def _has_reached_others(past: Past, peer: str, node: str, first: int) -> bool:
+    """Return whether a node other than ``node`` got what the peer sent from the id ``first`` on."""
+    return any(sent.dst != node and sent.has_arrived for sent in past.sent_by(peer, first))
+
+
+def _is_message_from(event: Event, peer: str) -> bool:
+    return bool(event["kind"] == "message" and event.get("src") == peer)
+
+
+def _renews_timer(event: Event, fired: Event) -> bool:
+    """Return whether an event is a message that set the timer which fired in another step."""
+    if event["kind"] != "message":
+        return False
+    return any(effect.get("set") == fired["value"] for effect in event.get("effects", ()))
 
 
 def _trusts_again(step: Event, peer: str) -> bool:
     if step["kind"] == "start":  # a restart forgets a suspicion without any news
         return False
-    seen = (one.get("observe") for one in step.get("effects", ()))
-    return any(
-        isinstance(one, dict) and (one.get("$"), one.get("peer")) == ("Trust", peer) for one in seen
-    )
+    for effect in step.get("effects", ()):
+        match effect.get("observe"):
+            case {"$": "Trust", "peer": trusted} if trusted == peer:
+                return True
+    return False
 
 
 def _exchanges_only_heartbeats(past: Past, node: str, peer: str) -> bool:
@@ -132,77 +166,98 @@ def _exchanges_only_heartbeats(past: Past, node: str, peer: str) -> bool:
 
     Several classes suggest probes and replies. Silence between probes is normal and proves nothing.
     """
-    both = (islice(past.between(*link), SAMPLED_MESSAGES) for link in ((node, peer), (peer, node)))
-    return len({one.name for one in chain(*both)}) == 1
+    to_peer = islice(past.between(node, peer), SAMPLED_MESSAGES)
+    from_peer = islice(past.between(peer, node), SAMPLED_MESSAGES)
+    classes = {message.name for message in (*to_peer, *from_peer)}
+    return len(classes) == 1
 
 
 def timer_length_us(armed: Event, fired: Event) -> int | None:
     """Return the duration for which one step set the timer that fired in another."""
-    sets = (one for one in reversed(armed.get("effects", ())) if one.get("set") == fired["value"])
-    return next((one["after"] for one in sets if type(one.get("after")) is int), None)
+    for effect in reversed(armed.get("effects", ())):
+        length_us = effect.get("after")
+        if effect.get("set") == fired["value"] and type(length_us) is int:
+            return length_us
+    return None
 
 
 def _explain_gap(
     past: Past, faults: Sequence[FaultRecord], step: Event, heard: Event, peer: str
 ) -> Finding:
     """Say what became of the peer's messages that followed the last one that was heard."""
-    node, first = step["node"], heard["cause"] + 1 if "src" in heard else heard["id"]
     if ignored := _find_ignored_message(past, step, heard, peer):
         return ignored
-    sent = [*past.between(peer, node, first)]
-    # What arrives in the same microsecond as the timer, but after it, is late too.
-    sent = [
-        one if one.fate and one.fate["id"] < step["id"] else one._replace(fate=None)
-        for one in sent
-        if one.step["id"] < step["id"]
-    ]
-    if any(one.describe().reason == "received" for one in sent):
+    fates = [message.describe() for message in _sent_during_gap(past, step, heard, peer)]
+    if any(fate.reason == "received" for fate in fates):
         # A later message overtook `heard`, so the order of sending does not explain the gap.
-        return Finding("", "")
-    if not sent:
-        silent = f"{peer} sent it nothing more before the suspicion"
-        if stall := _find_stall(past, faults, (peer,), heard["t"]):
-            return stall._replace(text=f"{silent}, and {stall.text}")
-        return Finding("not-sent", silent)
-    found = sent[-1].describe()
-    text = f"the next message, {found.text}"
-    if alike := sum(one.describe().reason == found.reason for one in sent[:-1]):
+        return _UNEXPLAINED
+    if not fates:
+        text = f"{peer} sent it nothing more before the suspicion"
+        if stall := _find_stall(past, faults, peer, heard["t"]):
+            return stall._replace(text=f"{text}, and {stall.text}")
+        return Finding("not-sent", text)
+
+    *later, first = fates
+    text = f"the next message, {first.text}"
+    if alike := sum(fate.reason == first.reason for fate in later):
         text += f", like {pluralize(alike, 'later one')} before the suspicion"
-    if found.reason == "in-transit" and (stall := _find_stall(past, faults, (node,), heard["t"])):
-        return stall._replace(text=f"{text}, and {stall.text}")
-    return found._replace(text=text)
+    if first.reason == "in-transit":
+        stall = _find_stall(past, faults, step["node"], heard["t"])
+        if stall is not None:
+            return stall._replace(text=f"{text}, and {stall.text}")
+    return first._replace(text=text)
+
+
+def _sent_during_gap(past: Past, step: Event, heard: Event, peer: str) -> list[Sent]:
+    """Return the peer's messages after ``heard``, latest first, with their fates up to ``step``."""
+    first = heard["cause"] + 1 if "src" in heard else heard["id"]
+    messages = []
+    for message in past.between(peer, step["node"], first):
+        if message.step["id"] >= step["id"]:
+            continue
+        # What arrives in the same microsecond as the timer, but after it, is late too.
+        if message.fate and message.fate["id"] >= step["id"]:
+            message = message._replace(fate=None)
+        messages.append(message)
+    return messages
 
 
 def _find_ignored_message(past: Past, step: Event, heard: Event, peer: str) -> Finding | None:
     """Find the peer's last message that arrived during the gap, and was taken for stale."""
     node = step["node"]
-    for one in past.backwards(peer, heard["id"] + 1):
-        is_arrival = (one["kind"], one["node"], one.get("src")) == ("message", node, peer)
-        if is_arrival and one["id"] < step["id"]:
-            found = Sent(past.events[one["cause"]], node, one["value"], one).describe()
-            text = f"the last message, {found.text} and did not renew the timer"
-            return found._replace(text=text)
+    for event in past.backwards(peer, heard["id"] + 1):
+        if event["node"] == node and _is_message_from(event, peer) and event["id"] < step["id"]:
+            sending_step = past.events[event["cause"]]
+            arrival = Sent(sending_step, node, event["value"], fate=event).describe()
+            text = f"the last message, {arrival.text} and did not renew the timer"
+            return arrival._replace(text=text)
     return None
 
 
 def _find_stall(
-    past: Past, faults: Sequence[FaultRecord], nodes: Sequence[str], since_us: int
+    past: Past, faults: Sequence[FaultRecord], node: str, since_us: int
 ) -> Finding | None:
-    """Find the first of ``nodes`` that was down after ``since_us``, or paused or slow until now.
+    """Find out whether a node was down after ``since_us``, or paused or slow until now.
 
     A node catches up after a pause, so a pause that ended earlier does not explain the silence.
     """
-    for node in nodes:
-        for reason, start, end, after_us in (
-            ("down", "crash", "recover", since_us),
-            ("paused", "pause", "resume", past.until_us - 1),
-        ):
-            events = past.events.of_kinds((start, end, "crash"), past.last)
-            own = [one for one in events if one["node"] == node]
-            for began, ended in zip(own, [*own[1:], None], strict=False):
-                if began["kind"] == start and (ended is None or ended["t"] > after_us):
-                    text = f"{node} was {reason} from {format_timestamp(began['t'])}"
-                    return Finding(reason, text, began["id"])
-        if is_slowed(faults, node, past.until_us):
-            return Finding("slow", f"{node} was slowed down")
+    if crash := _outage_lasting_past(past, node, "crash", "recover", since_us):
+        return Finding("down", f"{node} was down from {format_timestamp(crash['t'])}", crash["id"])
+    if pause := _outage_lasting_past(past, node, "pause", "resume", past.until_us - 1):
+        text = f"{node} was paused from {format_timestamp(pause['t'])}"
+        return Finding("paused", text, pause["id"])
+    if is_slowed(faults, node, past.until_us):
+        return Finding("slow", f"{node} was slowed down")
+    return None
+
+
+def _outage_lasting_past(
+    past: Past, node: str, start_kind: str, end_kind: str, time_us: int
+) -> Event | None:
+    """Return the start of a node's first outage that ended after a time, or has not ended."""
+    kinds = (start_kind, end_kind, "crash")  # a crash ends a pause too
+    events = [event for event in past.events.of_kinds(kinds, past.last) if event["node"] == node]
+    for event, following in zip_longest(events, events[1:]):
+        if event["kind"] == start_kind and (following is None or following["t"] > time_us):
+            return event
     return None

@@ -6,7 +6,7 @@ is in the messages, so it is read here, when a failure is explained.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import islice
 from math import inf
 from typing import TYPE_CHECKING, Any
@@ -39,202 +39,280 @@ if TYPE_CHECKING:
     from splitbrain.sim.trace.validate import Event
 
 _MAX_VOTERS = 3
-
-
-def find_causes(run: RunResult, found: Violated, events: LazyEvents) -> tuple[Cause, ...]:
-    """Return the causes of a violation; none for another check, or without a trace."""
-    find, shown = _FINDERS.get(found.obligation), found.counterexample
-    if not (find and events):
-        return ()
-    disk_waits = run.cluster.get_or_create_shared_state(DiskWaits).by_step
-    return tuple(find(run, shown, Past(events, shown.time_us, disk_waits)))
-
-
-def explain_refusals(run: RunResult, events: LazyEvents, steps: list[int]) -> list[Cause]:
-    """Explain the refusals among some steps, each as a full sentence."""
-    found = find_refusals((events[n] for n in steps), events.lines, lambda: initial_states(run))
-    locked = {number: one for number, one in found.items() if one.holder}
-    if locked:
-        names = {format_tx_id(tx): name for tx, name in name_transactions(run).by_id.items()}
-        for number, one in locked.items():
-            holder = names.get(one.holder, one.holder)
-            found[number] = replace(one, text=f"{holder} holds the lock on {one.key}")
-    return [
-        replace(one, text=f"{one.node} {_REFUSES[one.kind].format(one.peer)} at {at}: {one.text}")
-        for number, one in found.items()
-        for at in [format_timestamp(events[number]["t"])]
-    ]
-
-
-def _undecided(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Cause]:
-    (node,), (tx,) = shown.nodes, shown.keys
-    known = [one for one in run.stream if one[0] <= shown.time_us]
-    for one in commit.collect_transactions(known, run.cluster.byzantine).values():
-        if to_trace_form(one.tx) != tx:
-            continue
-        if node == one.coordinator:
-            wait = _wait_for_vote(one)
-        else:
-            wait = _wait_for_decision(past, node, one)
-        if wait and (cause := explain_wait(past, wait)):
-            yield cause
-
-
-def _wait_for_vote(one: commit.Transaction) -> Wait | None:
-    missing = [node for node in one.participants if node not in one.counted]
-    if not (one.counted and missing) or missing[0] == one.coordinator:
-        return None
-    node, peer = one.coordinator, missing[0]
-    text = f"the coordinator {node} has counted no yes from {peer}"
-    return Wait(node, peer, text, one.began_us, one.yes.get(peer, one.no.get(peer)), "its vote")
-
-
-def _wait_for_decision(past: Past, node: str, one: commit.Transaction) -> Wait | None:
-    """Return a participant's wait for the coordinator, unless another node may hold it up."""
-    peer = one.coordinator
-    in_doubt = one.yes.keys() - {decider for _, decider, *_ in one.decided}
-    if node not in in_doubt:
-        return None
-    text = f"{node} voted yes and waits for the coordinator {peer}"
-    # With cooperative termination or acceptors, it may wait for any node that it has written to.
-    sent = past.messages(node, lambda src, *_: src == node, past.first_at(one.yes[node]))
-    if others := sorted({message.dst for message in sent} - {node, peer}):
-        are_blocked = in_doubt.issuperset(others) and not any(map(past.outage, others))
-        if not (are_blocked and past.outage(peer)):
-            return None
-        peers = f"{format_nodes(others)} (in doubt too)"
-        text = f"{node} voted yes and waits for {peers} or the coordinator {peer}"
-    return Wait(node, peer, text, one.began_us, one.decided_us(peer), "its decision")
-
-
-def _unanswered(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Cause]:
-    for call in (run.history[one.id] for one in shown.operations):
-        candidates = explain_missing_majority(run, past, call), _explain_open_call(run, past, call)
-        found = [cause for cause in candidates if cause]
-        yield from sorted(found, key=lambda cause: cause.is_circumstantial)[:1]
-
-
-def _explain_open_call(run: RunResult, past: Past, call: OperationRecord) -> Cause | None:
-    """Explain an open operation whose client has sent to only one node since invoking it."""
-    node = call.node
-    is_open = call.completed_us is None or call.completed_us > past.until_us
-    if not is_open or node in run.scenario.nodes or past.outage(node):
-        return None
-    sent = [*past.messages(node, lambda src, *_: src == node, past.first_at(call.invoked_us))]
-    if len({one.dst for one in sent}) != 1:
-        return None
-    peer, asked_us = sent[0].dst, sent[0].step["t"]
-    text = f"{node} waits for {peer}"
-    wait = Wait(node, peer, text, call.invoked_us, asked_us, "the last request")
-    cause = explain_wait(past, wait)
-    if cause and not past.outage(peer) and _may_have_relayed(past, sent):
-        return replace(cause, is_circumstantial=True)
-    return cause
-
-
-def _may_have_relayed(past: Past, requests: Sequence[Sent]) -> bool:
-    """Return whether the receiver of some requests has sent to a third node since it got one.
-
-    It may then be waiting itself, or may have left the answer to another node.
-    """
-    arrivals = [one.last_event["id"] for one in requests if one.has_arrived]
-    if not arrivals:
-        return False
-    client, server = requests[0].step["node"], requests[0].dst
-    onward = past.messages(
-        server, lambda src, dst, _: src == server and dst not in (client, server), min(arrivals)
-    )
-    return next(onward, None) is not None
-
-
-def _uninformed(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Cause]:
-    (node,), (rumor,) = shown.nodes, shown.values or (None,)
-    arrivals = rumor_arrivals(run).get(str(rumor), [])
-    learned_us = {knower: at_us for at_us, knower in sorted(arrivals, reverse=True)}
-    received = [*past.messages(node, lambda src, dst, _: dst == node != src)]
-    # A number would be found in any message.
-    carriers = (one for one in received if isinstance(rumor, str) and mentions(one.value, rumor))
-    if last := next(carriers, None):
-        start = f"the last message to {node} that names the rumor,"
-        yield last.describe().to_cause(node, last.step["node"], start, is_circumstantial=True)
-    elif arrivals and all(
-        one.step["t"] < learned_us.get(one.step["node"], inf) for one in received
-    ):
-        text = f"no node has sent {node} any message after learning the rumor"
-        yield Cause("waiting", "not-sent", text, node)
-
-
-def _leaderless(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Cause]:
-    """Explain why the last candidate cannot win, unless a node wins before the next election."""
-    events = past.events
-    if (step := next(filter(_requests_votes, past.backwards("last_log_term")), None)) is None:
-        return
-    later = (events[n] for n in events.containing("last_log_term", len(events), past.last + 1))
-    until = next((one["id"] for one in later if _requests_votes(one)), len(events))
-    node, roles = step["node"], {}
-    for one in events.state_changes(run.scenario.nodes, until):
-        if "role" in (delta := one.get("delta", {})) or one["kind"] == "crash":
-            role = str(delta.get("role")).lower()
-            if role == "leader" and one["id"] >= step["id"]:
-                return
-            if one["id"] <= past.last:
-                roles[one["node"]] = role
-    if not roles or "leader" in roles.values() or past.outage(node):
-        return
-    sent = past.messages(node, lambda src, *_: src == node, step["id"])
-    requests = [one for one in sent if one.step["id"] == step["id"]][::-1]
-    if {one.dst for one in requests} | {node} != {*run.scenario.nodes}:
-        return  # the others may have been asked in an earlier step, and have granted their votes
-    arrivals = [one.fate["id"] for one in requests if one.fate]
-    causes = explain_refusals(run, past.events, arrivals)
-    for request in requests:
-        if (found := request.describe()).reason == "dropped":
-            start = f"{node} asked for the vote of {request.dst}"
-            if outage := past.outage(request.dst):
-                causes.append(outage.to_cause(node, request.dst, f"{start}, which"))
-            else:
-                causes.append(found.to_cause(node, request.dst, f"{start}, but its request,"))
-    if 2 * len(causes) > len(requests):  # otherwise the rest and the candidate are a majority
-        yield from causes[:_MAX_VOTERS]
-
-
-def _requests_votes(step: Event) -> bool:
-    sends = (one for one in step.get("effects", ()) if "send" in one)
-    return any(mentions(one["value"], "last_log_term") for one in sends)
-
-
-def _suspected(run: RunResult, shown: Counterexample, past: Past) -> Iterator[Cause]:
-    for step in (past.events[number] for number in shown.event_ids[-1:]):
-        node, peer = shown.nodes
-        if step["t"] == shown.time_us:
-            yield from filter(
-                None, [explain_suspicion(past, step, peer, run.fault_records, run.end_us)]
-            )
-        # An earlier suspicion may have been right. What matters is why it has not ended.
-        elif (last := next(past.between(peer, node), None)) and not _is_named(past, node, peer):
-            start = f"{node} still suspects {peer}, whose last message to it,"
-            yield last.describe().to_cause(node, peer, start, is_circumstantial=True)
-
-
-def _is_named(past: Past, node: str, peer: str) -> bool:
-    """Return whether third nodes have lately sent a node messages that name its peer."""
-    others = past.messages(node, lambda src, dst, _: dst == node and src not in (node, peer))
-    return any(mentions(one.value, peer) for one in islice(others, SAMPLED_MESSAGES))
-
-
 _REFUSES = {
     "no-vote": "votes no",
     "refused-vote": "refuses to vote for {}",
     "refused-append": "refuses an append from {}",
 }
-_FINDERS: Mapping[Any, Any] = {
-    commit.AC5: _undecided,
-    PROGRESS: _unanswered,
-    gossip.DELIVERY: _uninformed,
-    ONE_LEADER: _leaderless,
-    detectors.STRONG_ACCURACY: _suspected,
-    detectors.WEAK_ACCURACY: _suspected,
-    detectors.EVENTUAL_STRONG_ACCURACY: _suspected,
-    detectors.EVENTUAL_WEAK_ACCURACY: _suspected,
-    detector_timing.TRUST_TIME: _suspected,
+
+
+def find_causes(run: RunResult, violation: Violated, events: LazyEvents) -> tuple[Cause, ...]:
+    """Return the causes of a violation; none for another check, or without a trace."""
+    explain = _EXPLAINERS.get(violation.obligation)
+    if explain is None or not events:
+        return ()
+    counterexample = violation.counterexample
+    disk_waits = run.cluster.get_or_create_shared_state(DiskWaits).by_step
+    past = Past(events, counterexample.time_us, disk_waits)
+    return tuple(explain(run, counterexample, past))
+
+
+def explain_refusals(run: RunResult, events: LazyEvents, steps: list[int]) -> list[Cause]:
+    """Explain the refusals among some steps, each as a full sentence."""
+    step_events = (events[event_id] for event_id in steps)
+    refusals = find_refusals(step_events, events.lines, lambda: initial_states(run))
+    transaction_names = {}
+    if any(refusal.holder for refusal in refusals.values()):
+        names_by_id = name_transactions(run).by_id
+        transaction_names = {format_tx_id(tx): name for tx, name in names_by_id.items()}
+
+    causes = []
+    for event_id, refusal in refusals.items():
+        why = refusal.text
+        if refusal.holder:
+            holder = transaction_names.get(refusal.holder, refusal.holder)
+            why = f"{holder} holds the lock on {refusal.key}"
+        refuses = _REFUSES[refusal.kind].format(refusal.peer)
+        at = format_timestamp(events[event_id]["t"])
+        causes.append(replace(refusal, text=f"{refusal.node} {refuses} at {at}: {why}"))
+    return causes
+
+
+def _explain_undecided(
+    run: RunResult, counterexample: Counterexample, past: Past
+) -> Iterator[Cause]:
+    """Explain why a node has not decided a transaction."""
+    (node,) = counterexample.nodes
+    (tx,) = counterexample.keys
+    observations = []
+    for observation in run.stream:
+        time_us, *_ = observation
+        if time_us <= counterexample.time_us:
+            observations.append(observation)
+    for transaction in commit.collect_transactions(observations, run.cluster.byzantine).values():
+        if to_trace_form(transaction.tx) != tx:
+            continue
+        if node == transaction.coordinator:
+            wait = _wait_for_vote(transaction)
+        else:
+            wait = _wait_for_decision(past, node, transaction)
+        if wait and (cause := explain_wait(past, wait)):
+            yield cause
+
+
+def _wait_for_vote(transaction: commit.Transaction) -> Wait | None:
+    """Return the coordinator's wait for the first participant whose yes it has not counted."""
+    coordinator = transaction.coordinator
+    missing = [node for node in transaction.participants if node not in transaction.counted]
+    if not transaction.counted or not missing or missing[0] == coordinator:
+        return None
+    peer = missing[0]
+    return Wait(
+        node=coordinator,
+        peer=peer,
+        text=f"the coordinator {coordinator} has counted no yes from {peer}",
+        since_us=transaction.began_us,
+        answerable_us=transaction.yes.get(peer, transaction.no.get(peer)),
+        occasion="its vote",
+    )
+
+
+def _wait_for_decision(past: Past, node: str, transaction: commit.Transaction) -> Wait | None:
+    """Return a participant's wait for the coordinator, unless another node may hold it up."""
+    coordinator = transaction.coordinator
+    deciders = {decider for _, decider, *_ in transaction.decided}
+    in_doubt = transaction.yes.keys() - deciders
+    if node not in in_doubt:
+        return None
+    awaited = f"the coordinator {coordinator}"
+    # With cooperative termination or acceptors, it may wait for any node that it has written to.
+    sent_since_vote = past.sent_by(node, past.first_at(transaction.yes[node]))
+    others = sorted({message.dst for message in sent_since_vote} - {node, coordinator})
+    if others:
+        are_blocked = in_doubt.issuperset(others) and not any(map(past.outage, others))
+        if not are_blocked or not past.outage(coordinator):
+            return None
+        awaited = f"{format_nodes(others)} (in doubt too) or {awaited}"
+    return Wait(
+        node=node,
+        peer=coordinator,
+        text=f"{node} voted yes and waits for {awaited}",
+        since_us=transaction.began_us,
+        answerable_us=transaction.decided_us(coordinator),
+        occasion="its decision",
+    )
+
+
+def _explain_unanswered(
+    run: RunResult, counterexample: Counterexample, past: Past
+) -> Iterator[Cause]:
+    """Yield a cause for each operation that got no answer, preferring one that is proved."""
+    for operation in counterexample.operations:
+        call = run.history[operation.id]
+        no_majority = explain_missing_majority(run, past, call)
+        silent_server = _explain_open_call(run, past, call)
+        causes = [cause for cause in (no_majority, silent_server) if cause]
+        if causes:
+            yield min(causes, key=lambda cause: cause.is_circumstantial)
+
+
+def _explain_open_call(run: RunResult, past: Past, call: OperationRecord) -> Cause | None:
+    """Explain an open operation whose client has sent to only one node since invoking it."""
+    client = call.node
+    is_open = call.completed_us is None or call.completed_us > past.until_us
+    if not is_open or client in run.scenario.nodes or past.outage(client):
+        return None
+    requests = list(past.sent_by(client, past.first_at(call.invoked_us)))
+    if len({request.dst for request in requests}) != 1:
+        return None
+    last_request = requests[0]
+    server = last_request.dst
+    wait = Wait(
+        node=client,
+        peer=server,
+        text=f"{client} waits for {server}",
+        since_us=call.invoked_us,
+        answerable_us=last_request.step["t"],
+        occasion="the last request",
+    )
+    cause = explain_wait(past, wait)
+    if cause and not past.outage(server) and _may_have_relayed(past, client, server, requests):
+        return replace(cause, is_circumstantial=True)
+    return cause
+
+
+def _may_have_relayed(past: Past, client: str, server: str, requests: Sequence[Sent]) -> bool:
+    """Return whether a server has sent to a third node since it got one of a client's requests.
+
+    It may then be waiting itself, or may have left the answer to another node.
+    """
+    arrivals = [request.last_event["id"] for request in requests if request.has_arrived]
+    if not arrivals:
+        return False
+    sent_since = past.sent_by(server, min(arrivals))
+    return any(message.dst not in (client, server) for message in sent_since)
+
+
+def _explain_uninformed(
+    run: RunResult, counterexample: Counterexample, past: Past
+) -> Iterator[Cause]:
+    """Explain why a rumor has not reached a node."""
+    (node,) = counterexample.nodes
+    (rumor,) = counterexample.values or (None,)
+    inbound = list(past.messages(node, lambda src, dst, _: dst == node and src != node))
+    if isinstance(rumor, str):  # a number would be found in any message
+        for message in inbound:
+            if mentions(message.value, rumor):
+                start = f"the last message to {node} that names the rumor,"
+                yield message.describe().to_cause(node, message.src, start, is_circumstantial=True)
+                return
+
+    learned_us: dict[str, int] = {}  # when each node first learned it
+    for at_us, learner in sorted(rumor_arrivals(run).get(str(rumor), [])):
+        learned_us.setdefault(learner, at_us)
+    has_informed_sender = any(
+        message.step["t"] >= learned_us.get(message.src, inf) for message in inbound
+    )
+    if learned_us and not has_informed_sender:
+        text = f"no node has sent {node} any message after learning the rumor"
+        yield Cause("waiting", "not-sent", text, node)
+
+
+def _explain_leaderless(
+    run: RunResult, counterexample: Counterexample, past: Past
+) -> Iterator[Cause]:
+    """Explain why the last candidate cannot win, unless a node wins before the next election."""
+    candidacy = next(filter(_requests_votes, past.backwards("last_log_term")), None)
+    if candidacy is None:
+        return
+    candidate = candidacy["node"]
+    if not _stays_leaderless(run, past, candidacy) or past.outage(candidate):
+        return
+    sent_since = past.sent_by(candidate, candidacy["id"])
+    requests = [message for message in sent_since if message.step["id"] == candidacy["id"]]
+    requests.reverse()  # into the order of sending
+    asked = {request.dst for request in requests}
+    if asked | {candidate} != set(run.scenario.nodes):
+        return  # the others may have been asked in an earlier step, and have granted their votes
+
+    arrivals = [request.fate["id"] for request in requests if request.fate]
+    causes = explain_refusals(run, past.events, arrivals)
+    for request in requests:
+        fate = request.describe()
+        if fate.reason != "dropped":
+            continue
+        voter = request.dst
+        start = f"{candidate} asked for the vote of {voter}"
+        if outage := past.outage(voter):
+            causes.append(outage.to_cause(candidate, voter, f"{start}, which"))
+        else:
+            causes.append(fate.to_cause(candidate, voter, f"{start}, but its request,"))
+    if 2 * len(causes) > len(requests):  # otherwise the rest and the candidate are a majority
+        yield from causes[:_MAX_VOTERS]
+
+
+def _stays_leaderless(run: RunResult, past: Past, candidacy: Event) -> bool:
+    """Return whether the roles show no leader now, and none that the last election produces."""
+    roles: dict[str, str] = {}  # at the end of `past`
+    for event in past.events.state_changes(run.scenario.nodes, _next_candidacy(past)):
+        delta = event.get("delta", {})
+        if "role" not in delta and event["kind"] != "crash":
+            continue
+        role = str(delta.get("role")).lower()
+        if role == "leader" and event["id"] >= candidacy["id"]:
+            return False
+        if event["id"] <= past.last:
+            roles[event["node"]] = role
+    return bool(roles) and "leader" not in roles.values()
+
+
+def _next_candidacy(past: Past) -> int:
+    """Return the id of the first step after ``past`` that requests votes, or the trace's length."""
+    events = past.events
+    for event_id in events.containing("last_log_term", len(events), past.last + 1):
+        if _requests_votes(events[event_id]):
+            return event_id
+    return len(events)
+
+
+def _requests_votes(step: Event) -> bool:
+    messages = (effect["value"] for effect in step.get("effects", ()) if "send" in effect)
+    return any(mentions(message, "last_log_term") for message in messages)
+
+
+def _explain_suspected(
+    run: RunResult, counterexample: Counterexample, past: Past
+) -> Iterator[Cause]:
+    """Explain why a node suspects a live peer."""
+    if not counterexample.event_ids:
+        return
+    suspicion = past.events[counterexample.event_ids[-1]]
+    node, peer = counterexample.nodes
+    if suspicion["t"] == counterexample.time_us:
+        if cause := explain_suspicion(past, suspicion, peer, run.fault_records, run.end_us):
+            yield cause
+        return
+    # An earlier suspicion may have been right. What matters is why it has not ended.
+    last_message = next(past.between(peer, node), None)
+    if last_message and not _is_named_by_others(past, node, peer):
+        start = f"{node} still suspects {peer}, whose last message to it,"
+        yield last_message.describe().to_cause(node, peer, start, is_circumstantial=True)
+
+
+def _is_named_by_others(past: Past, node: str, peer: str) -> bool:
+    """Return whether third nodes have lately sent a node messages that name its peer."""
+    from_others = past.messages(node, lambda src, dst, _: dst == node and src not in (node, peer))
+    return any(mentions(message.value, peer) for message in islice(from_others, SAMPLED_MESSAGES))
+
+
+_EXPLAINERS: Mapping[Any, Callable[[RunResult, Counterexample, Past], Iterator[Cause]]] = {
+    commit.AC5: _explain_undecided,
+    PROGRESS: _explain_unanswered,
+    gossip.DELIVERY: _explain_uninformed,
+    ONE_LEADER: _explain_leaderless,
+    detectors.STRONG_ACCURACY: _explain_suspected,
+    detectors.WEAK_ACCURACY: _explain_suspected,
+    detectors.EVENTUAL_STRONG_ACCURACY: _explain_suspected,
+    detectors.EVENTUAL_WEAK_ACCURACY: _explain_suspected,
+    detector_timing.TRUST_TIME: _explain_suspected,
 }
