@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from splitbrain._runtime.text import join_nodes, truncate
 from splitbrain.report.explanation.model import Effect, Explanation, Location, Step
@@ -11,10 +12,16 @@ from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.report.sanitize import one_line
 
 WIDTH = 100
-_MAX_FRAMES, _QUOTED, _MAX_NODE, _MAX_LABEL = 3, 3, 16, 28
-_SENTENCE_ENDS, _MAX_FAULTS = 4, 6
+_NODE_WIDTH = 16
+_LABEL_WIDTH = 28
+_MAX_FRAMES = 3
+_MAX_FAULTS = 6
+_QUOTATION_ENDS = 3  # lines that a long quotation keeps at each end
+_SENTENCE_ENDS = 4  # and those that a long sentence keeps
 _MAX_CONTINUED = 3  # steps that take a second line for their part in the chain
-_LABEL_RANKS = 0, 3, 5, 8
+_BARE_LABEL_RANK = 3
+_LABEL_RANKS = 0, _BARE_LABEL_RANK, 5, 8
+"""The rank of an action with each of its `_Labels`."""
 _RANKS: dict[str, tuple[float, ...]] = {
     "outcome": (0,),
     "removal": (0, 9.5),
@@ -31,10 +38,21 @@ Forms with a rank up to `_FLAT` show objects without their collections.
 """
 _FLAT = 7
 _MINOR_STATE_RANKS = 6, 6.25, 7, 9, 10
-_ESSENTIAL_RANKS = 0.5, 2.25
+_ESSENTIAL_RANK = 0.5
+_ESSENTIAL_VALUES_RANK = 2.25
+"""The ranks of an essential effect's shortest form, and of its first form with values."""
 
 Forms = dict[float, str]
 """Ever longer ways to write a part of a step, by rank. Rank 0 is always shown."""
+
+
+class _Labels(NamedTuple):
+    """A step's label in ever longer forms. The last three are those of a `Phrase`."""
+
+    truncated: str
+    bare: str
+    flat: str
+    full: str
 
 
 def wrapped(text: str, indent: str = "", hanging: str = "  ") -> list[str]:
@@ -53,97 +71,142 @@ def first_few(items: Sequence[str | list[str]], limit: int, noun: str) -> Iterat
     """Yield the lines of the first ``limit`` items, and count the rest unless only one is left."""
     shown = items[:limit] if len(items) > limit + 1 else items
     for item in shown:
-        yield from [item] if isinstance(item, str) else item
+        if isinstance(item, str):
+            yield item
+        else:
+            yield from item
     if more := len(items) - len(shown):
         yield f"  … and {more:,} more {noun} (see --verbose)"
 
 
 def _without_middle(lines: list[str], kept: int, indent: str) -> list[str]:
     """Keep ``kept`` lines at each end."""
-    if (omitted := len(lines) - 2 * kept) < 2:
+    omitted = len(lines) - 2 * kept
+    if omitted < 2:
         return lines
     return [*lines[:kept], f"{indent}… {omitted:,} more lines", *lines[-kept:]]
 
 
-def counterexample_lines(heading: str, found: Explanation) -> Iterator[str]:
+def counterexample_lines(heading: str, explanation: Explanation) -> Iterator[str]:
     """Yield the property that was violated, after ``heading``, and the short form below it."""
-    yield from wrapped(f"{heading} violates: {found.property}")
-    yield from brief_lines(found, faults=True)
+    yield from wrapped(f"{heading} violates: {explanation.property}")
+    yield from brief_lines(explanation, faults=True)
 
 
-def brief_lines(found: Explanation, faults: bool) -> Iterator[str]:
+def brief_lines(explanation: Explanation, faults: bool) -> Iterator[str]:
     """Yield the lines of `Explanation.brief_lines`."""
-    yield from wrapped(f"At {format_timestamp(found.time_us)}: {found.happened}", "  ")
-    if faults or found.needless_faults:
-        lines = [wrapped(f"Fault: {fault}", "  ") for fault in found.faults]
+    yield from wrapped(f"At {format_timestamp(explanation.time_us)}: {explanation.happened}", "  ")
+    if faults or explanation.needless_faults:
+        lines = [wrapped(f"Fault: {fault}", "  ") for fault in explanation.faults]
         yield from first_few(lines, _MAX_FAULTS, "faults")
-    for one in found.operations:
-        end = NOTHING if one.end_us is None else format_timestamp(one.end_us)
-        call = f"{one.request} → {one.result}{f'  ({one.note})' if one.note else ''}"
-        yield from wrapped(f"{one.client}, {format_timestamp(one.start_us)} to {end}: {call}", "  ")
-    yield from _step_lines(found)
-    for frame in found.frames[-_MAX_FRAMES:]:
+    for op in explanation.operations:
+        start = format_timestamp(op.start_us)
+        end = NOTHING if op.end_us is None else format_timestamp(op.end_us)
+        note = f"  ({op.note})" if op.note else ""
+        yield from wrapped(f"{op.client}, {start} to {end}: {op.request} → {op.result}{note}", "  ")
+    yield from _step_lines(explanation)
+    for frame in explanation.frames[-_MAX_FRAMES:]:
         yield from wrapped(f"in {frame.function} ({frame})", "  ")
-    for note in found.notes:
+    for note in explanation.notes:
         title, *quoted = note.split("\n")
         yield from wrapped(title, "  ")
         # Keep both ends: the start matters most in a list of threads, and the end in output.
-        quoted = _without_middle(quoted, _QUOTED, "  ")
-        yield from (truncate(one_line(f"  {line}"), WIDTH) for line in quoted)
+        for line in _without_middle(quoted, _QUOTATION_ENDS, "  "):
+            yield truncate(one_line(f"  {line}"), WIDTH)
 
 
-def _step_lines(found: Explanation) -> Iterator[str]:
-    suspects = [step for step in found.steps if step.witness or step.time_us == found.time_us]
-    if found.is_missed_deadline:  # a step that coincides with the deadline has no part in it
-        suspects = [step for step in suspects if step.witness]
-    failing = max(suspects, key=lambda s: (s.time_us, s.witness, s.event), default=None)
-    groups: list[list[Step]] = []
-    for step in found.steps:
-        if groups and step is not failing and _repeats(groups[-1], step):
-            groups[-1].append(step)
-        else:
-            groups.append([step])
-    # If one node repeats a step, show the last repeat, which the others lead up to. If several
-    # nodes take the same step, show the first.
-    shown = [group[-1] if group[0].nodes == group[-1].nodes else group[0] for group in groups]
-    times = [format_timestamp(step.time_us) for step in shown]
-    nodes = [truncate(one_line(step.nodes[0]), _MAX_NODE) if step.nodes else "!" for step in shown]
-    rows = []
-    for group, step, time, node in zip(groups, shown, times, nodes, strict=True):
-        start = f"{'>' if step is failing else ' '} {time:>{max(map(len, times))}}"
-        start += f"  {node:{max(map(len, nodes))}}  "
-        end = f"  {_short_location(step.location)}" if step.location else ""
-        rows.append(_Row(step, group, start, end))
+def _step_lines(explanation: Explanation) -> Iterator[str]:
+    failing = _failing_step(explanation)
+    rows = _lay_out(_group_repeats(explanation.steps, failing), failing)
+    # Only a few rows may take a second line. Restarts, and steps that matter for an output or an
+    # observation, take precedence, and then the latest.
     cramped = [row for row in rows if row.step is not failing and row.lacks_essentials()]
     cramped.sort(key=lambda row: row.step.kind == "start" or isinstance(row.step.main, int))
     continued = cramped[-_MAX_CONTINUED:]
     for row in rows:
-        is_failing = row.step is failing and (row.lacks_fields() or row.lacks_essentials())
-        yield from row.lines(is_continued=is_failing or row in continued)
+        if row.step is failing:
+            yield from row.lines(is_continued=row.lacks_fields() or row.lacks_essentials())
+        else:
+            yield from row.lines(is_continued=row in continued)
+
+
+def _failing_step(explanation: Explanation) -> Step | None:
+    """Return the step at which the check failed, if there is one."""
+    steps = explanation.steps
+    if explanation.is_missed_deadline:  # a step that coincides with the deadline has no part in it
+        suspects = [step for step in steps if step.witness]
+    else:
+        suspects = [step for step in steps if step.witness or step.time_us == explanation.time_us]
+    return max(suspects, key=lambda step: (step.time_us, step.witness, step.event), default=None)
+
+
+def _group_repeats(steps: Sequence[Step], failing: Step | None) -> list[list[Step]]:
+    groups: list[list[Step]] = []
+    for step in steps:
+        if groups and step is not failing and _repeats(groups[-1], step):
+            groups[-1].append(step)
+        else:
+            groups.append([step])
+    return groups
+
+
+def _lay_out(groups: list[list[Step]], failing: Step | None) -> list[_Row]:
+    """Make a row for each group of steps, with their times and nodes in aligned columns."""
+    steps = [_representative(group) for group in groups]
+    times = [format_timestamp(step.time_us) for step in steps]
+    nodes = [_node_column(step) for step in steps]
+    time_width = max(map(len, times), default=0)
+    node_width = max(map(len, nodes), default=0)
+    rows = []
+    for group, step, time, node in zip(groups, steps, times, nodes, strict=True):
+        marker = ">" if step is failing else " "
+        prefix = f"{marker} {time:>{time_width}}  {node:{node_width}}  "
+        suffix = f"  {_short_location(step.location)}" if step.location else ""
+        rows.append(_Row(step, group, prefix, suffix))
+    return rows
+
+
+def _representative(group: Sequence[Step]) -> Step:
+    # If one node repeats a step, show the last repeat, which the others lead up to. If several
+    # nodes take the same step, show the first.
+    first, last = group[0], group[-1]
+    return last if first.nodes == last.nodes else first
+
+
+def _node_column(step: Step) -> str:
+    if not step.nodes:  # a fault
+        return "!"
+    return truncate(one_line(step.nodes[0]), _NODE_WIDTH)
 
 
 class _Row:
     """Lays out a step, or a group of equal steps, between its time and its location."""
 
-    def __init__(self, step: Step, group: Sequence[Step], start: str, end: str) -> None:
-        self.step, self._group, self._start, self._end = step, group, start, end
-        self._action, self._effects = _action_forms(step, group, _labels(step)), _effect_forms(step)
-        self._room = WIDTH - len(start) - len(end)
-        self._text = _fit([self._action, *self._effects], self._room)
+    def __init__(self, step: Step, group: Sequence[Step], prefix: str, suffix: str) -> None:
+        self.step = step
+        self._group = group
+        self._prefix = prefix
+        self._suffix = suffix
+        self._labels = _labels(step)
+        self._action = _action_forms(step, group, self._labels)
+        self._effects = _effect_forms(step)
+        self._room = WIDTH - len(prefix) - len(suffix)
+        self._single_line = _fit([self._action, *self._effects], self._room)
 
     def lacks_fields(self) -> bool:
         """Return whether one line omits fields of the message, any of which may be the cause."""
-        return bool(self.step.action_parts) and _labels(self.step)[2] not in self._text
+        return bool(self.step.action_parts) and self._labels.flat not in self._single_line
 
     def lacks_essentials(self) -> bool:
         """Return whether one line omits a link of the chain, or the values in it."""
-        return not self._has_essentials(self._text)
+        return not self._has_essentials(self._single_line)
 
     def _has_essentials(self, text: str) -> bool:
-        links = (one for one in self.step.short_effects if one.essential)
-        return all(
-            any(one_line(form) in text for form in one.forms[_with_values(one) :]) for one in links
-        )
+        for effect in self.step.short_effects:
+            with_values = effect.forms[_first_form_with_values(effect) :]
+            if effect.essential and not any(one_line(form) in text for form in with_values):
+                return False
+        return True
 
     def _lacks_required(self) -> bool:
         """Return whether one line is too short for the parts that are always shown."""
@@ -152,9 +215,10 @@ class _Row:
 
     def lines(self, is_continued: bool) -> Iterator[str]:
         """Yield the step's line, and a second one for its effects or for what a crash lost."""
-        effects, indent = self.step.short_effects, " " * len(self._start)
-        losses = [one.forms[0] for one in effects if one.kind == "loss"]
-        if losses and one_line(losses[0]) not in self._text:
+        effects = self.step.short_effects
+        indent = " " * len(self._prefix)
+        losses = [effect.forms[0] for effect in effects if effect.kind == "loss"]
+        if losses and one_line(losses[0]) not in self._single_line:
             pairs = zip(effects, self._effects, strict=True)
             others = [forms for effect, forms in pairs if effect.kind != "loss"]
             yield self._first_line(_fit([self._action, *others], self._room))
@@ -162,37 +226,40 @@ class _Row:
         elif (is_continued or self._lacks_required()) and self._effects:
             yield from self._continued_lines(indent)
         else:
-            yield self._first_line(self._text)
+            yield self._first_line(self._single_line)
 
-    def _continued_lines(self, indent: str) -> Iterator[str]:
-        """Yield the action, and the effects below it. A removal must not crowd out the others."""
-        action, room = self._longest_action(), WIDTH - len(indent)
-        text = _fill(self._effects, room)
-        has_removal = any(one.kind == "removal" for one in self.step.short_effects[:1])
-        if has_removal and self._effects[1:] and not self._has_essentials(text):
-            removal, others = self._effects[0], _fill(self._effects[1:], room)
-            if len(beside := f"{action}; {removal[0]}") <= self._room:
-                yield from (self._first_line(beside), indent + others)
-                return
-            if self._has_essentials(others):
-                yield self._first_line(action)
-                yield from (indent + _fill([removal], room), indent + others)
-                return
-        yield from (self._first_line(action), indent + text)
+    def _continued_lines(self, indent: str) -> list[str]:
+        """Return the action, and the effects below it. A removal must not crowd out the others."""
+        action = self._longest_action()
+        room = WIDTH - len(indent)
+        all_effects = _fill(self._effects, room)
+        effects = self.step.short_effects
+        has_removal_and_more = len(effects) > 1 and effects[0].kind == "removal"
+        if has_removal_and_more and not self._has_essentials(all_effects):
+            removal, *others = self._effects
+            other_effects = _fill(others, room)
+            action_and_removal = f"{action}; {removal[0]}"
+            if len(action_and_removal) <= self._room:
+                return [self._first_line(action_and_removal), indent + other_effects]
+            if self._has_essentials(other_effects):
+                removal_line = indent + _fill([removal], room)
+                return [self._first_line(action), removal_line, indent + other_effects]
+        return [self._first_line(action), indent + all_effects]
 
     def _longest_action(self) -> str:
         """Return the action with as many of the message's fields as fit on a line of its own."""
-        action, (_, bare, flat, _) = _fit([self._action], self._room), _labels(self.step)
-        if self.step.action_parts and action == self._action[_LABEL_RANKS[1]]:
-            label = truncate(flat, len(bare) + self._room - len(action))
-            return _action_forms(self.step, self._group, [label])[0]
-        return action
+        action = _fit([self._action], self._room)
+        if not self.step.action_parts or action != self._action[_BARE_LABEL_RANK]:
+            return action
+        spare = self._room - len(action)
+        label = truncate(self._labels.flat, len(self._labels.bare) + spare)
+        return _group_action(self.step, self._group, label)
 
     def _first_line(self, text: str) -> str:
-        return f"{self._start}{text:{self._room}}{self._end}".rstrip()
+        return f"{self._prefix}{text:{self._room}}{self._suffix}".rstrip()
 
 
-def _with_values(effect: Effect) -> int:
+def _first_form_with_values(effect: Effect) -> int:
     """Return the index of an effect's first form that has the scalar fields of its objects."""
     return 1 if effect.kind in ("state", "emits") else 2
 
@@ -203,17 +270,20 @@ def _repeats(group: Sequence[Step], step: Step) -> bool:
     if (step.kind, step.location) != (last.kind, last.location) or not step.nodes or last.witness:
         return False
     if step.nodes == first.nodes == last.nodes:
-        return _action(step, step.label, "") == _action(last, last.label, "") and (
-            step.sender != last.sender or step.effects == last.effects
-        )
-    is_new = len({one.nodes for one in (*group, step)}) > len(group)
-    return is_new and len(step.nodes) == 1 and _outline(step) == _outline(last)
+        is_same_action = _action(step, step.label, "") == _action(last, last.label, "")
+        return is_same_action and (step.sender != last.sender or step.effects == last.effects)
+    nodes_with_step = {member.nodes for member in (*group, step)}
+    is_one_more_node = len(step.nodes) == 1 and len(nodes_with_step) > len(group)
+    return is_one_more_node and _outline(step) == _outline(last)
 
 
 def _outline(step: Step) -> list[str]:
     """Return a step's action and effects without the collections in their objects."""
-    parts = [_action_forms(step, [step], _labels(step)), *_effect_forms(step)]
-    return [forms[max(rank for rank in forms if rank <= _FLAT)] for forms in parts]
+    outline = []
+    for forms in (_action_forms(step, [step], _labels(step)), *_effect_forms(step)):
+        longest_flat_rank = max(rank for rank in forms if rank <= _FLAT)
+        outline.append(forms[longest_flat_rank])
+    return outline
 
 
 def _action(step: Step, label: str, senders: str) -> str:
@@ -224,43 +294,54 @@ def _action(step: Step, label: str, senders: str) -> str:
     return f"{before}{label}{between}{senders if between else ''}{after}"
 
 
-def _labels(step: Step) -> list[str]:
-    bare, flat = map(one_line, step.short_labels or (step.label, step.label))
-    return [truncate(bare, _MAX_LABEL), bare, flat, one_line(step.label)]
-
-
-def _action_forms(step: Step, group: Sequence[Step], labels: Sequence[str]) -> Forms:
-    senders = [*dict.fromkeys(one.sender or "" for one in group)]
-    repeats = ""
-    if others := [one.nodes[0] for one in group if one.nodes != step.nodes]:
-        repeats = f" (also {join_nodes(others)})"
+def _group_action(step: Step, group: Sequence[Step], label: str) -> str:
+    """Return a step's action with all senders of its group, and its other nodes or its count."""
+    senders = list(dict.fromkeys(member.sender or "" for member in group))
+    action = _action(step, label, join_nodes(senders))
+    other_nodes = [member.nodes[0] for member in group if member.nodes != step.nodes]
+    if other_nodes:
+        action += f" (also {join_nodes(other_nodes)})"
     elif len(group) > len(senders):
-        repeats = f" ({len(group)} times)"
-    forms = (one_line(_action(step, form, join_nodes(senders)) + repeats) for form in labels)
-    return dict(zip(_LABEL_RANKS, forms, strict=False))
+        action += f" ({len(group)} times)"
+    return one_line(action)
+
+
+def _labels(step: Step) -> _Labels:
+    bare, flat = map(one_line, step.short_labels or (step.label, step.label))
+    return _Labels(truncate(bare, _LABEL_WIDTH), bare, flat, one_line(step.label))
+
+
+def _action_forms(step: Step, group: Sequence[Step], labels: _Labels) -> Forms:
+    return {
+        rank: _group_action(step, group, label)
+        for rank, label in zip(_LABEL_RANKS, labels, strict=True)
+    }
 
 
 def _effect_forms(step: Step) -> list[Forms]:
-    """Rank the forms of each effect. One that is known only as text can only be truncated."""
+    """Rank the forms of each of a step's effects."""
     effects = step.short_effects or [Effect("text", (text,)) for text in step.effects]
-    states = [one for one in effects if one.kind == "state"]
+    states = [effect for effect in effects if effect.kind == "state"]
     # Minor changes of state get less room. An observation says more than any change, unless the
     # check named this step. Otherwise the first change, durable if any is, says the most.
-    has_emitted = not step.witness and any(one.kind == "emits" for one in effects)
+    has_emitted = not step.witness and any(effect.kind == "emits" for effect in effects)
     minor = states if has_emitted else states[1:]
+    return [_rank_forms(effect, is_minor=effect in minor) for effect in effects]
 
-    def ranked(effect: Effect) -> Forms:
-        forms = [*map(one_line, effect.forms)]
-        if effect.kind == "text":
-            return {2 + n / 4: truncate(forms[0], _MAX_LABEL + 8 * n) for n in range(9)}
-        ranks = [*(_MINOR_STATE_RANKS if effect in minor else _RANKS[effect.kind])]
-        if effect.essential:
-            ranks = [*_RANKS[effect.kind]]
-            ranks[0], ranks[_with_values(effect)] = _ESSENTIAL_RANKS
-            ranks.sort()
-        return dict(zip(ranks, forms, strict=True))
 
-    return [*map(ranked, effects)]
+def _rank_forms(effect: Effect, *, is_minor: bool) -> Forms:
+    forms = [one_line(form) for form in effect.forms]
+    if effect.kind == "text":
+        # It has no shorter forms. Cut it at ever greater widths, with ranks from 2 to 4.
+        return {2 + level / 4: truncate(forms[0], _LABEL_WIDTH + 8 * level) for level in range(9)}
+    ranks = list(_RANKS[effect.kind])
+    if effect.essential:
+        ranks[0] = _ESSENTIAL_RANK
+        ranks[_first_form_with_values(effect)] = _ESSENTIAL_VALUES_RANK
+        ranks.sort()
+    elif is_minor:
+        ranks = list(_MINOR_STATE_RANKS)
+    return dict(zip(ranks, forms, strict=True))
 
 
 def _fit(parts: Sequence[Forms], room: int, *, is_filling: bool = False) -> str:
@@ -269,28 +350,35 @@ def _fit(parts: Sequence[Forms], room: int, *, is_filling: bool = False) -> str:
     With ``is_filling``, the lowest-ranked form that was too long is truncated to fill the room.
     """
     chosen = [forms.get(0, "") for forms in parts]
+    ranked = sorted((rank, index) for index, forms in enumerate(parts) for rank in forms)
     too_long = []
-    for rank, n, form in sorted(
-        (rank, n, form) for n, forms in enumerate(parts) for rank, form in forms.items()
-    ):
-        longer = [*chosen[:n], form, *chosen[n + 1 :]]
-        if len("; ".join(filter(None, longer))) <= room:
+    for rank, index in ranked:
+        form = parts[index][rank]
+        longer = chosen.copy()
+        longer[index] = form
+        if len(_join(longer)) <= room:
             chosen = longer
-        elif rank <= _FLAT and chosen[n]:
-            too_long.append((n, form))
-    spare = room - len("; ".join(filter(None, chosen)))
-    if is_filling and too_long and spare >= _MAX_LABEL:
-        n, form = too_long[0]
-        chosen[n] = truncate(form, len(chosen[n]) + spare)
-    return truncate("; ".join(filter(None, chosen)), room)
+        elif rank <= _FLAT and chosen[index]:
+            too_long.append((index, form))
+    spare = room - len(_join(chosen))
+    if is_filling and too_long and spare >= _LABEL_WIDTH:
+        index, form = too_long[0]
+        chosen[index] = truncate(form, len(chosen[index]) + spare)
+    return truncate(_join(chosen), room)
+
+
+def _join(texts: Iterable[str]) -> str:
+    return "; ".join(text for text in texts if text)
 
 
 def _fill(effects: Sequence[Forms], room: int) -> str:
     """Return a line for effects, with at least the beginning of the first."""
-    first = effects[0]
-    return _fit(effects, room, is_filling=True) or truncate(first[min(first)], room)
+    if text := _fit(effects, room, is_filling=True):
+        return text
+    first_forms = effects[0]
+    return truncate(first_forms[min(first_forms)], room)
 
 
 def _short_location(location: Location) -> str:
-    name = one_line(location.file).rpartition("/")[2]
-    return f"{truncate(name, _MAX_LABEL)}:{location.line}"
+    _, _, name = one_line(location.file).rpartition("/")
+    return f"{truncate(name, _LABEL_WIDTH)}:{location.line}"

@@ -26,38 +26,46 @@ def ignored_messages(run: RunResult, kind: str, events: LazyEvents) -> tuple[int
 
     The receiver ignored such a message, so the ranking of steps would not select its delivery.
     """
-    violation = next(found for name, found in failures(run) if name == kind)
+    violation = next(result for name, result in failures(run) if name == kind)
     with suppress(Exception):  # `with_causes` meets the same error, and reports it
         causes = find_causes(run, violation, events)
-        return tuple(one.event for one in causes if one.reason == "received" and one.event)
+        return tuple(cause.event for cause in causes if cause.reason == "received" and cause.event)
     return ()
 
 
 def with_causes(
-    known: Explanation, run: RunResult, events: LazyEvents, needless: Collection[int]
+    explanation: Explanation, run: RunResult, events: LazyEvents, needless: Collection[int]
 ) -> Explanation:
     """Add the check's causes, or else explain the last refusal among the steps.
 
     ``needless`` has the indexes of the faults without which the seed fails too. What they did is a
     fact, but not the cause.
     """
-    violation = next(found for kind, found in failures(run) if kind == known.kind)
-    if causes := find_causes(run, violation, events):
-        records = [one for one in run.fault_records if one.index in needless and one.acted]
-        causes = tuple(
-            replace(one, is_circumstantial=True)
-            if _rests_on_any(one, records, events, known.time_us)
-            else one
-            for one in causes
-        )
-        stated = "; ".join(one.text for one in causes)
-        if not any(one.is_circumstantial for one in causes):
-            stated = f"Cause: {stated}"
-        return replace(known, causes=causes, notes=(stated, *known.notes))
+    violation = next(result for kind, result in failures(run) if kind == explanation.kind)
+    proven = find_causes(run, violation, events)
+    if not proven:
+        return _with_last_refusal(explanation, run, events)
+    needless_faults = [
+        record for record in run.fault_records if record.index in needless and record.acted
+    ]
+    causes = []
+    for cause in proven:
+        if _rests_on_any(cause, needless_faults, events, explanation.time_us):
+            cause = replace(cause, is_circumstantial=True)
+        causes.append(cause)
+    note = "; ".join(cause.text for cause in causes)
+    if not any(cause.is_circumstantial for cause in causes):
+        note = f"Cause: {note}"
+    return replace(explanation, causes=tuple(causes), notes=(note, *explanation.notes))
+
+
+def _with_last_refusal(explanation: Explanation, run: RunResult, events: LazyEvents) -> Explanation:
+    refusals = explain_refusals(run, events, [step.event for step in explanation.steps])
+    if not refusals:
+        return replace(explanation, causes=())
     # A refusal among the steps has a cause, but that need not be the violation's cause.
-    last = explain_refusals(run, events, [step.event for step in known.steps])[-1:]
-    causes = tuple(replace(one, is_circumstantial=True) for one in last)
-    return replace(known, causes=causes, notes=(*(one.text for one in causes), *known.notes))
+    cause = replace(refusals[-1], is_circumstantial=True)
+    return replace(explanation, causes=(cause,), notes=(cause.text, *explanation.notes))
 
 
 def _rests_on_any(
@@ -65,15 +73,16 @@ def _rests_on_any(
 ) -> bool:
     """Return whether a cause names, or may name, the effect of one of these faults."""
     if records and cause.event is not None:
-        index, event = FaultIndex(events, cause.event), events[cause.event]
-        fault = index.behind(event) or index.behind_restart(event)
-        return fault is not None and any(one.index == fault["fault"] for one in records)
+        faults = FaultIndex(events, cause.event)
+        event = events[cause.event]
+        fault = faults.behind(event) or faults.behind_restart(event)
+        return fault is not None and any(record.index == fault["fault"] for record in records)
     # These causes have no single event, so any fault of the right kind may have a part in them.
-    in_force = [one for one in records if one.is_in_force(at_us)]
+    in_force = [record for record in records if record.is_in_force(at_us)]
     if cause.reason == "slow":
-        return any(one.fault.affects == "speed" for one in in_force)
-    if cause.reason == "disk" and any(one.fault.affects == "disk" for one in in_force):
+        return any(record.fault.affects == "speed" for record in in_force)
+    if cause.reason == "disk" and any(record.fault.affects == "disk" for record in in_force):
         return True
     if cause.kind == "no-majority":
-        return any(one.fault.stops or blocks_messages(one, at_us) for one in in_force)
+        return any(record.fault.stops or blocks_messages(record, at_us) for record in in_force)
     return False

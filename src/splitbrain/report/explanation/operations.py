@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from operator import itemgetter
-from typing import Any
+from typing import Any, NamedTuple
 
 from splitbrain._runtime.text import truncate
 from splitbrain.report.explanation.model import WitnessOperation
@@ -27,102 +27,171 @@ MAX_OPERATIONS = 6
 _MAX_LENGTH = 60
 
 
-def narrow(shown: Counterexample, failure: Failure, history: Iterable[Operation]) -> Counterexample:
+class _Transact(NamedTuple):
+    """The argument of the bundled operation ``Transact``."""
+
+    read: tuple[Any, ...]
+    write: Mapping[Any, Any]
+    add: Mapping[Any, Any]
+
+
+def narrow(
+    counterexample: Counterexample, failure: Failure, history: Iterable[Operation]
+) -> Counterexample:
     """Replace the operations of a linearizability violation by those that conflict.
 
     An update conflicts with the offending operation if its value is in the expected result but not
     in the actual one, or the other way around.
     """
-    wrong, prefix = failure.operation, failure.prefix or ()
-    expected = failure.possible[0] if failure.possible else failure.state
-    keys = _differing_keys(wrong, expected)
-    earlier = [one for one in history if one.start <= (wrong.end or 0) and one.id != wrong.id]
+    conflict = _Conflict(failure)
+    offending = failure.operation
+    earlier = [op for op in history if op.start <= (offending.end or 0) and op.id != offending.id]
+    sources = [op for op in earlier if conflict.surplus(op) > 0]
 
-    def surplus(one: Operation) -> int:
-        return _occurrences(one, wrong.result, keys) - _occurrences(one, expected, keys)
-
-    def may_conflict(one: Operation) -> bool:
-        return one.op not in READS and any(key in keys for key in _writes(one))
-
-    roles: dict[Operation, str] = {}
-    for missed in [one for one in prefix if surplus(one) < 0][-1:]:
-        roles[missed] = "the write that it missed"
-        # A write that had not been acknowledged yet is binding only because somebody saw it.
-        if missed.kind != "ok" or (missed.end or 0) >= wrong.start:
-            after = prefix[prefix.index(missed) + 1 :]
-            for reader in [one for one in after if _occurrences(missed, one.result, keys)][:1]:
-                roles[reader] = "saw the missed write"
-    sources = [one for one in earlier if surplus(one) > 0]
+    roles = conflict.missed_write_roles()
     if roles:  # beside a lost element, one that was added without an acknowledgement is not wrong
-        optional = [one for one in sources if one.op == "add" and one.kind == "info"]
-        sources = [one for one in sources if one not in optional or surplus(one) > 1]
+        optional = [op for op in sources if op.op == "add" and op.kind == "info"]
+        sources = [op for op in sources if op not in optional or conflict.surplus(op) > 1]
     else:
         optional = []
-        updates = [one for one in prefix if _is_transact(wrong) and may_conflict(one)]
-        roles = dict.fromkeys(updates[-2:] or shown.operations[:-1], "an earlier update")
-    for source in sources[-1:]:
-        twice = _occurrences(source, expected, keys) > 0
-        roles[source] = "took effect twice" if twice else _source_role(source)
-    if not any(map(surplus, roles)):
-        updates = [one for one in failure.concurrent if may_conflict(one) and one not in roles]
-        roles |= dict.fromkeys(updates[-2:], "concurrent")
-    valid = " or ".join(format_data(one, wrong) for one in failure.possible[:2])
-    roles[wrong] = f"expected {valid}" if valid else "no order of the operations explains this"
-    if valid and (difference := _hidden_difference(wrong, expected, optional)):
-        roles[wrong] = difference
-    roles[wrong] += (
-        "" if failure.certain else " (or a later result is wrong: the search was cut off)"
-    )
-    written = [_writes(one).get(key) for one in roles if surplus(one) for key in keys]
+        updates = conflict.earlier_transactions()[-2:] or counterexample.operations[:-1]
+        roles = dict.fromkeys(updates, "an earlier update")
+    if sources:
+        source = sources[-1]
+        is_also_expected = _occurrences(source, conflict.expected, conflict.keys) > 0
+        roles[source] = "took effect twice" if is_also_expected else _source_role(source)
+    if not any(conflict.surplus(op) for op in roles):
+        concurrent = [op for op in failure.concurrent if conflict.may_involve(op)]
+        without_role = [op for op in concurrent if op not in roles]
+        roles |= dict.fromkeys(without_role[-2:], "concurrent")
+    roles[offending] = conflict.offending_role(optional)
+
+    disputed = [op for op in roles if conflict.surplus(op)]
+    written = [_writes(op).get(key) for op in disputed for key in conflict.keys]
     return replace(
-        shown,
+        counterexample,
         operations=tuple(roles),
         roles=tuple(roles.values()),
-        keys=tuple(to_trace_form(key) for key in keys if key is not None),
+        keys=tuple(to_trace_form(key) for key in conflict.keys if key is not None),
         values=tuple(to_trace_form(value) for value in written if value is not None),
     )
 
 
-def _hidden_difference(wrong: Operation, expected: Any, optional: Iterable[Operation]) -> str:
+class _Conflict:
+    """The difference between what the offending operation returned and what it should have.
+
+    Attributes:
+        expected: The first result that would have been valid, or else the model's state.
+        keys: The keys on which the actual result differs from that.
+    """
+
+    def __init__(self, failure: Failure) -> None:
+        self._failure = failure
+        self._offending = failure.operation
+        self._prefix = failure.prefix or ()
+        self.expected = failure.possible[0] if failure.possible else failure.state
+        self.keys = _differing_keys(self._offending, self.expected)
+
+    def surplus(self, update: Operation) -> int:
+        """Count how much more often than expected the result contains what an update wrote."""
+        actual = _occurrences(update, self._offending.result, self.keys)
+        return actual - _occurrences(update, self.expected, self.keys)
+
+    def may_involve(self, op: Operation) -> bool:
+        """Return whether an operation writes to one of the keys."""
+        return op.op not in READS and any(key in self.keys for key in _writes(op))
+
+    def earlier_transactions(self) -> list[Operation]:
+        """Return the updates of the keys before the offending operation, if it is a transaction."""
+        if not _is_transact(self._offending):
+            return []
+        return [op for op in self._prefix if self.may_involve(op)]
+
+    def missed_write_roles(self) -> dict[Operation, str]:
+        """Return the last write that the result lacks, and a read that saw it if one is needed."""
+        missed_writes = [op for op in self._prefix if self.surplus(op) < 0]
+        if not missed_writes:
+            return {}
+        missed = missed_writes[-1]
+        roles = {missed: "the write that it missed"}
+        # A write that had not been acknowledged yet is binding only because somebody saw it.
+        if missed.kind != "ok" or (missed.end or 0) >= self._offending.start:
+            later = self._prefix[self._prefix.index(missed) + 1 :]
+            readers = [op for op in later if _occurrences(missed, op.result, self.keys)]
+            if readers:
+                roles[readers[0]] = "saw the missed write"
+        return roles
+
+    def offending_role(self, optional: Iterable[Operation]) -> str:
+        """Say what was expected. The result may contain what the ``optional`` operations added."""
+        possible = self._failure.possible[:2]
+        valid = " or ".join(format_data(result, self._offending) for result in possible)
+        if valid:
+            difference = _hidden_difference(self._offending, self.expected, optional)
+            role = difference or f"expected {valid}"
+        else:
+            role = "no order of the operations explains this"
+        if not self._failure.certain:
+            role += " (or a later result is wrong: the search was cut off)"
+        return role
+
+
+def _hidden_difference(offending: Operation, expected: Any, optional: Iterable[Operation]) -> str:
     """Name the elements in which two collections differ, if they are too long to be shown whole."""
-    both = wrong.result, expected
-    if _is_transact(wrong) or not all(isinstance(one, tuple | frozenset) for one in both):
+    results = (offending.result, expected)
+    are_collections = all(isinstance(result, tuple | frozenset) for result in results)
+    if _is_transact(offending) or not are_collections:
         return ""
-    if all(len(format_trace_value(one)) <= _MAX_LENGTH for one in both):
+    if all(len(format_trace_value(result)) <= _MAX_LENGTH for result in results):
         return ""
-    has, needs = (Counter(map(format_trace_value, one)) for one in both)
-    allowed = Counter(format_trace_value(one.value) for one in optional)
-    parts = [
-        f"{how} {truncate(', '.join(sorted(elements)), _MAX_LENGTH)}"
-        for how, elements in (("with", needs - has), ("without", has - needs - allowed))
-        if elements
-    ]
+    returned = Counter(map(format_trace_value, offending.result))
+    required = Counter(map(format_trace_value, expected))
+    allowed = Counter(format_trace_value(op.value) for op in optional)
+    parts = []
+    if missing := required - returned:
+        parts.append(f"with {_format_elements(missing)}")
+    if extra := returned - required - allowed:
+        parts.append(f"without {_format_elements(extra)}")
     return f"expected a result {' and '.join(parts)}" if parts else ""
 
 
-def add_sources(shown: Counterexample, history: Iterable[Operation]) -> Counterexample:
+def _format_elements(elements: Iterable[str]) -> str:
+    return truncate(", ".join(sorted(elements)), _MAX_LENGTH)
+
+
+def add_sources(counterexample: Counterexample, history: Iterable[Operation]) -> Counterexample:
     """Add the write whose value each of the last two reads returned, unless it is there already."""
-    roles = dict(enumerate(shown.roles))
-    sources: dict[int, Operation] = {}
-    for read in shown.operations[-2:]:
-        if read.op in READS and read.kind == "ok" and read.result is not None:
-            earlier = (one for one in history if one.start <= (read.end or 0))
-            writes = [one for one in earlier if _writes(one) == {read.key: read.result}]
-            if writes := [one for one in writes if one.op != "add"]:
-                sources[writes[-1].id] = next(
-                    (w for w in writes if w in shown.operations), writes[-1]
-                )
-    added = [one for one in sources.values() if one not in shown.operations]
-    notes = [
-        roles.get(n) or (_source_role(one) if one in sources.values() else "")
-        for n, one in enumerate(shown.operations)
-    ]
+    cited = counterexample.operations
+    source_by_last_write: dict[int, Operation] = {}
+    for read in cited[-2:]:
+        if writes := _possible_sources(read, history):
+            last = writes[-1]
+            source_by_last_write[last.id] = next((op for op in writes if op in cited), last)
+    sources = list(source_by_last_write.values())
+
+    added = [op for op in sources if op not in cited]
+    roles = [_source_role(op) for op in added]
+    given_roles = dict(enumerate(counterexample.roles))
+    for index, op in enumerate(cited):
+        role = given_roles.get(index, "")
+        if not role and op in sources:
+            role = _source_role(op)
+        roles.append(role)
+    written = [to_trace_form(_writes(op)[op.key]) for op in sources]
     return replace(
-        shown,
-        operations=(*added, *shown.operations),
-        roles=(*map(_source_role, added), *notes),
-        values=(*shown.values, *(to_trace_form(_writes(one)[one.key]) for one in sources.values())),
+        counterexample,
+        operations=(*added, *cited),
+        roles=tuple(roles),
+        values=(*counterexample.values, *written),
     )
+
+
+def _possible_sources(read: Operation, history: Iterable[Operation]) -> list[Operation]:
+    """Return the writes of the value that a read returned, or nothing for another operation."""
+    if read.op not in READS or read.kind != "ok" or read.result is None:
+        return []
+    earlier = (op for op in history if op.start <= (read.end or 0))
+    return [op for op in earlier if _writes(op) == {read.key: read.result} and op.op != "add"]
 
 
 def _source_role(write: Operation) -> str:
@@ -130,33 +199,39 @@ def _source_role(write: Operation) -> str:
     return f"{role}, but was reported as failed" if write.kind == "fail" else role
 
 
-def _is_transact(one: Operation) -> bool:
+def _is_transact(op: Operation) -> bool:
     """Recognize the bundled ``Transact``. A user's operation may have only its name."""
-    match one.op, one.value:
+    match op.op, op.value:
         case "transact", (tuple(), Mapping(), Mapping()):
             return True
     return False
 
 
-def _is_micro_transaction(one: Operation) -> bool:
-    is_list = one.op == TRANSACTION and isinstance(one.value, tuple)
-    return is_list and all(map(is_micro_operation, one.value))
+def _is_micro_transaction(op: Operation) -> bool:
+    is_list = op.op == TRANSACTION and isinstance(op.value, tuple)
+    return is_list and all(map(is_micro_operation, op.value))
 
 
-def _differing_keys(wrong: Operation, expected: Any) -> list[Any]:
-    if not _is_transact(wrong) or not isinstance(expected, tuple):
-        return _keys(wrong) or [None]
-    actual = wrong.result or ()
-    pairs = (pair for pair in (*actual, *expected) if (pair in actual) != (pair in expected))
-    return [*dict.fromkeys(key for key, _ in pairs)]
+def _differing_keys(offending: Operation, expected: Any) -> list[Any]:
+    if not _is_transact(offending) or not isinstance(expected, tuple):
+        return _keys(offending) or [None]
+    # A transaction returns (key, value) pairs.
+    actual = offending.result or ()
+    unexpected = [pair for pair in actual if pair not in expected]
+    missing = [pair for pair in expected if pair not in actual]
+    return list(dict.fromkeys(key for key, _ in unexpected + missing))
 
 
-def _writes(one: Operation) -> dict[Any, Any]:
+def _writes(op: Operation) -> dict[Any, Any]:
     """Return the value that an operation writes to each key; None if it adds to a number."""
-    if _is_transact(one):
-        return {**dict.fromkeys(one.value[2]), **one.value[1]}
-    swaps = one.op == "cas" and isinstance(one.value, tuple)
-    return {} if one.result is False else {one.key: one.value[-1] if swaps else one.value}
+    if _is_transact(op):
+        transaction = _Transact(*op.value)
+        return {**dict.fromkeys(transaction.add), **transaction.write}
+    if op.result is False:  # a compare-and-set that did not match
+        return {}
+    if op.op == "cas" and isinstance(op.value, tuple):
+        return {op.key: op.value[-1]}
+    return {op.key: op.value}
 
 
 def _occurrences(update: Operation, result: Any, keys: Sequence[Any]) -> int:
@@ -166,113 +241,141 @@ def _occurrences(update: Operation, result: Any, keys: Sequence[Any]) -> int:
         if key not in keys or value is None:
             continue
         if isinstance(result, tuple | frozenset) and result != value:
-            count += [*result].count((key, value) if _is_transact(update) else value)
+            element = (key, value) if _is_transact(update) else value
+            count += list(result).count(element)
         elif isinstance(result, str) and isinstance(value, str) and value:
-            count += result.count(value) if update.op == "append" else result == value
-        elif update.op != "add":  # a counter that equals an increment does not contain it
-            count += type(result) is type(value) and result == value
+            if update.op == "append":
+                count += result.count(value)
+            elif result == value:
+                count += 1
+        elif update.op == "add":
+            continue  # a counter that equals an increment does not contain it
+        elif type(result) is type(value) and result == value:
+            count += 1
     return count
 
 
 def shared_keys(operations: Sequence[Operation]) -> list[Any]:
     """Return the keys that several of the operations access, or else all their keys."""
-    counts = Counter(key for one in operations for key in dict.fromkeys(_keys(one)))
-    return [key for key, count in counts.items() if count > 1] or [*counts]
+    counts = Counter(key for op in operations for key in dict.fromkeys(_keys(op)))
+    shared = [key for key, count in counts.items() if count > 1]
+    return shared or list(counts)
 
 
-def _keys(one: Operation) -> list[Any]:
+def _keys(op: Operation) -> list[Any]:
     """Return an operation's key, or all keys that a transaction reads and writes."""
-    if _is_transact(one):
-        return [key for part in one.value for key in part]
-    if _is_micro_transaction(one):
-        return [key for _, key, _ in one.value]
-    return [] if one.key is None else [one.key]
+    if _is_transact(op):
+        transaction = _Transact(*op.value)
+        return [*transaction.read, *transaction.write, *transaction.add]
+    if _is_micro_transaction(op):
+        return [key for _, key, _ in op.value]
+    return [] if op.key is None else [op.key]
 
 
 def witness_operations(
-    shown: Counterexample, events: Sequence[Event]
+    counterexample: Counterexample, events: Sequence[Event]
 ) -> tuple[WitnessOperation, ...]:
     """Format a violation's operations in order of invocation, and find their trace events."""
-    roles = dict(enumerate(shown.roles))
-    described = {
-        (one.start, one.id): WitnessOperation(
-            id=one.id,
-            client=one.client,
-            request=format_request(one),
-            outcome=one.kind,
-            result=format_result(one),
-            start_us=one.start,
-            end_us=one.end,
-            offending=one is shown.operations[-1],
-            note=roles.get(n, ""),
-            invoked=(invoked := _invocation(one, events)),
-            completed=None if invoked is None else _response(one, events, invoked),
+    operations = counterexample.operations
+    roles = dict(enumerate(counterexample.roles))
+    # An operation that is cited twice is shown once, with its last role.
+    by_invocation: dict[tuple[int, int], WitnessOperation] = {}
+    for index, op in list(enumerate(operations))[-MAX_OPERATIONS:]:
+        invoked = _invocation(op, events)
+        completed = None if invoked is None else _response(op, events, invoked)
+        by_invocation[op.start, op.id] = WitnessOperation(
+            id=op.id,
+            client=op.client,
+            request=format_request(op),
+            outcome=op.kind,
+            result=format_result(op),
+            start_us=op.start,
+            end_us=op.end,
+            offending=op is operations[-1],
+            note=roles.get(index, ""),
+            invoked=invoked,
+            completed=completed,
         )
-        for n, one in [*enumerate(shown.operations)][-MAX_OPERATIONS:]
-    }
-    return tuple(described[key] for key in sorted(described))
+    return tuple(by_invocation[key] for key in sorted(by_invocation))
 
 
-def _invocation(one: Operation, events: Sequence[Event]) -> int | None:
-    for n in range(bisect_left(events, one.start, key=itemgetter("t")), len(events)):
-        event = events[n]
-        if event.get("operation") == one.id and event["node"] == one.client:
-            return n
-        if one.end is not None and event["t"] > one.end:
+def _invocation(op: Operation, events: Sequence[Event]) -> int | None:
+    first = bisect_left(events, op.start, key=itemgetter("t"))
+    for event_id in range(first, len(events)):
+        event = events[event_id]
+        if event.get("operation") == op.id and event["node"] == op.client:
+            return event_id
+        if op.end is not None and event["t"] > op.end:
             break
     return None
 
 
-def _response(one: Operation, events: Sequence[Event], invoked: int) -> int | None:
-    last = -1 if one.end is None else bisect_right(events, one.end, key=itemgetter("t")) - 1
-    for n in range(last, invoked - 1, -1):
-        if any(effect.get("reply") == one.id for effect in events[n].get("effects", ())):
-            return n
+def _response(op: Operation, events: Sequence[Event], invoked: int) -> int | None:
+    if op.end is None:
+        return None
+    after_end = bisect_right(events, op.end, key=itemgetter("t"))
+    for event_id in reversed(range(invoked, after_end)):
+        effects = events[event_id].get("effects", ())
+        if any(effect.get("reply") == op.id for effect in effects):
+            return event_id
     return None
 
 
-def format_request(one: Operation) -> str:
+def format_request(op: Operation) -> str:
     """Format a call, such as ``put(k1, c1.72)`` or ``transact(read a, b=2, c-5)``."""
-    if _is_transact(one):
-        read, write, add = one.value
-        parts = [f"read {key}" for key in read]
-        parts += [f"{key}={format_data(value)}" for key, value in write.items()]
-        parts += [f"{key}{value:+}" for key, value in add.items()]
-    elif _is_micro_transaction(one):
-        parts = [_format_micro_operation(step) for step in one.value]
+    if _is_transact(op):
+        transaction = _Transact(*op.value)
+        parts = [f"read {key}" for key in transaction.read]
+        parts += [f"{key}={format_data(value)}" for key, value in transaction.write.items()]
+        parts += [f"{key}{amount:+}" for key, amount in transaction.add.items()]
+    elif _is_micro_transaction(op):
+        parts = [_format_micro_operation(step) for step in op.value]
     else:
-        values = one.value if one.op in ("cas", "transfer") and type(one.value) is tuple else ()
-        given = [part for part in (one.key, None if values else one.value) if part is not None]
-        parts = [*map(format_data, (*given, *values))]
-    return f"{one.op}({', '.join(parts)})"
+        parts = [format_data(argument) for argument in _arguments(op)]
+    return f"{op.op}({', '.join(parts)})"
 
 
-def format_result(one: Operation) -> str:
+def _arguments(op: Operation) -> list[Any]:
+    arguments = [] if op.key is None else [op.key]
+    if op.op in ("cas", "transfer") and type(op.value) is tuple and op.value:
+        arguments.extend(op.value)
+    elif op.value is not None:
+        arguments.append(op.value)
+    return arguments
+
+
+def format_result(op: Operation) -> str:
     """Format what an operation returned: a value, ``ok``, ``failed`` or ``unknown``."""
-    if one.kind != "ok":
-        return "failed" if one.kind == "fail" else "unknown"
-    if _is_micro_transaction(one):
+    if op.kind != "ok":
+        return "failed" if op.kind == "fail" else "unknown"
+    if _is_micro_transaction(op):
         reads = [
-            (key, value) for name, key, value in one.result or () if step_function(name) == "r"
+            f"{key}={format_data(value)}"
+            for name, key, value in op.result or ()
+            if step_function(name) == "r"
         ]
-        return ", ".join(f"{key}={format_data(value)}" for key, value in reads) or "ok"
-    reads_keys = one.op in READS or (_is_transact(one) and one.value[0])
-    if one.result in (None, ()) and not reads_keys:
+        return ", ".join(reads) or "ok"
+    reads_keys = op.op in READS or (_is_transact(op) and _Transact(*op.value).read)
+    if op.result in (None, ()) and not reads_keys:
         return "ok"
-    return format_data(one.result, one)
+    return format_data(op.result, op)
 
 
 def _format_micro_operation(step: tuple[str, Any, Any]) -> str:
     name, key, value = step
-    return f"{name} {format_data(key)}{'' if value is None else f' {format_data(value)}'}"
+    if value is None:
+        return f"{name} {format_data(key)}"
+    return f"{name} {format_data(key)} {format_data(value)}"
 
 
 def format_data(value: Any, of: Operation | None = None) -> str:
     """Format an argument, or a result ``of`` an operation, as a trace shows it."""
     if of is not None and _is_transact(of) and isinstance(value, tuple):
-        return ", ".join(f"{key}={format_data(one)}" for key, one in value) or "nothing"
+        return ", ".join(f"{key}={format_data(read)}" for key, read in value) or "nothing"
     text = format_trace_value(value)
     if len(text) <= _MAX_LENGTH:
         return text
+    if isinstance(value, Mapping):
+        return f"{text[:_MAX_LENGTH]}…"
     # Strings and lists that are built by appending differ at the end.
-    return f"{text[:_MAX_LENGTH]}…" if isinstance(value, Mapping) else f"…{text[-_MAX_LENGTH:]}"
+    return f"…{text[-_MAX_LENGTH:]}"
