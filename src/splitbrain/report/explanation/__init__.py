@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import warnings
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import redirect_stderr, redirect_stdout, suppress
 from dataclasses import replace
 from functools import partial
@@ -62,81 +62,107 @@ def explain(
     If ``rerun`` allows it, a run without a trace is repeated with one. With ``try_faults`` as well,
     the run is repeated with fewer faults, to find those that it needs. The result is cached.
     """
-    failure = next((one for one in failures(run) if kind in (None, one[0])), None)
-    if failure is None:
+    matching = [(name, result) for name, result in failures(run) if kind in (None, name)]
+    if not matching:
         return None
-    kind, found = failure
+    kind, violation = matching[0]
     # An explanation that was made without trials must not answer a later call that wants them.
     try_faults = try_faults and bool(run.usage) and not run.nondeterminism
-    key = Explanation, kind, try_faults
-    if key not in run.known:
-        recorded = _recorded(run, kind) if rerun else run
-        known = _or_else(
-            partial(
-                _explain_recorded, run if recorded is None else recorded, kind, rerun, try_faults
-            ),
-            _verdict_only(run, kind, found),
-        )
-        if recorded is None:
-            notes = tuple(_NOT_REPEATED if note == _NO_TRACE else note for note in known.notes)
-            known = msgspec.structs.replace(known, notes=notes)
-        if run.on == "simulator":
-            refusals = run.cluster.get_or_create_shared_state(Refusals)
-            if refused := refusals.describe(known.time_us):
-                known = msgspec.structs.replace(known, notes=(*known.notes, refused))
-        run.known[key] = known
-    explanation: Explanation = run.known[key]
+    cache_key = (Explanation, kind, try_faults)
+    if cache_key not in run.known:
+        run.known[cache_key] = _explain_failure(run, kind, violation, rerun, try_faults)
+    explanation: Explanation = run.known[cache_key]
     return explanation
+
+
+def _explain_failure(
+    run: RunResult, kind: str, violation: Violated, rerun: bool, try_faults: bool
+) -> Explanation:
+    recorded = _recorded(run, kind) if rerun else run
+    explained_run = run if recorded is None else recorded
+    explanation = _or_else(
+        partial(_explain_recorded, explained_run, kind, rerun, try_faults),
+        _verdict_only(run, kind, violation),
+    )
+    notes = list(explanation.notes)
+    if recorded is None:
+        notes = [_NOT_REPEATED if note == _NO_TRACE else note for note in notes]
+    if run.on == "simulator":
+        refusals = run.cluster.get_or_create_shared_state(Refusals)
+        if refused := refusals.describe(explanation.time_us):
+            notes.append(refused)
+    return msgspec.structs.replace(explanation, notes=tuple(notes))
 
 
 def explained_program_steps(run: RunResult, kind: str) -> list[int]:
     """Return the ids of the steps whose source lines `explain` can find only by a rerun."""
     witness, events = _witness_and_events(run, kind)
-    selected = explain_witness(*with_app_state(run, witness, events, states_at_start(run)))
-    return program_steps(run, [events[step.event] for step in selected.steps])
+    explanation = _explain_with_app_state(run, witness, events)
+    return program_steps(run, [events[step.event] for step in explanation.steps])
+
+
+def _explain_with_app_state(run: RunResult, witness: Witness, events: LazyEvents) -> Explanation:
+    witness, events, initial_states = with_app_state(run, witness, events, states_at_start(run))
+    return explain_witness(witness, events, initial_states)
 
 
 def _witness_and_events(run: RunResult, kind: str) -> tuple[Witness, LazyEvents]:
     events = events_with_failed_step(run)
-    found = next(result for name, result in failures(run) if name == kind)
-    witness = witness_of(run, kind, found, events)
+    violation = next(result for name, result in failures(run) if name == kind)
+    witness = witness_of(run, kind, violation, events)
     add_printable_parts(events, witness.details)
     return replace(witness, ignored=ignored_messages(run, kind, events)), events
 
 
 def _explain_recorded(run: RunResult, kind: str, rerun: bool, try_faults: bool) -> Explanation:
     witness, events = _witness_and_events(run, kind)
-    if rerun and _needs_clock_errors(run, kind):
-        clocks, notes = tuple(describe_clocks(run.scenario)), (*witness.notes, _NEEDS_CLOCKS)
-        witness = replace(witness, clocks=clocks, notes=notes)
+    if rerun:
+        witness = _with_experiments(witness, run, try_faults)
+    if amnesia := describe_amnesia(run, witness):
+        witness = replace(witness, notes=(*witness.notes, amnesia))
+    if rerun:
+        run_variant = partial(_rerun, run, kind, trace=False)
+        if defaults := describe_changed_defaults(run, witness, run_variant):
+            witness = replace(witness, notes=(*witness.notes, defaults))
+    explanation = _explain_with_app_state(run, witness, events)
+
+    repeat = None
+    # An exception's stack already names its line, and raising must not run the code again.
+    if rerun and run.error is None and not run.nondeterminism:
+        repeat = partial(_rerun, run, kind, run.scenario, trace=True)
+    explanation = _or_else(partial(with_locations, explanation, run, events, repeat), explanation)
+    needless = witness.trials.needless
+    explanation = _or_else(partial(with_causes, explanation, run, events, needless), explanation)
+    explanation = with_exception(explanation, run)
+    return with_threads(explanation, run)
+
+
+def _with_experiments(witness: Witness, run: RunResult, try_faults: bool) -> Witness:
+    """Rerun the seed to find the clock errors, order of starts and faults that it needs to fail."""
+    kind = witness.kind
+    if _needs_clock_errors(run, kind):
+        clocks = tuple(describe_clocks(run.scenario))
+        witness = replace(witness, clocks=clocks, notes=(*witness.notes, _NEEDS_CLOCKS))
     # Pass a copy of the scenario. Given the original, `_rerun` would call `repeat_run`, which
     # reuses what the check `recovers` found in this run.
     repeat = partial(_rerun, run, kind, replace(run.scenario), trace=False)
-    if rerun and (race := describe_start_race(run, kind, repeat)):
+    if race := describe_start_race(run, kind, repeat):
         witness = replace(witness, notes=(race, *witness.notes))
         if run.error is not None:
             run.error.is_start_race = True
-    if rerun and try_faults and kind != HUNG:
+    if try_faults and kind != HUNG:
         witness = replace(witness, trials=try_without_faults(run, kind, witness.time_us, repeat))
-    if amnesia := describe_amnesia(run, witness):
-        witness = replace(witness, notes=(*witness.notes, amnesia))
-    with_other = partial(_rerun, run, kind, trace=False)
-    if rerun and (defaults := describe_changed_defaults(run, witness, with_other)):
-        witness = replace(witness, notes=(*witness.notes, defaults))
-    selected = explain_witness(*with_app_state(run, witness, events, states_at_start(run)))
-    # An exception's stack already names its line, and raising must not run the code again.
-    repeat_with = partial(_rerun, run, kind, run.scenario, trace=True)
-    tracer = repeat_with if rerun and run.error is None and not run.nondeterminism else None
-    located = _or_else(partial(with_locations, selected, run, events, tracer), selected)
-    located = _or_else(partial(with_causes, located, run, events, witness.trials.needless), located)
-    return with_threads(with_exception(located, run), run)
+    return witness
 
 
-def _verdict_only(run: RunResult, kind: str, found: Violated) -> Explanation:
-    check = next(name for name, result in run.checks if result is found)
-    time_us = found.counterexample.time_us
+def _verdict_only(run: RunResult, kind: str, violation: Violated) -> Explanation:
+    check = next(name for name, result in run.checks if result is violation)
     return Explanation(
-        check=check, kind=kind, property=f"{check} holds", happened=found.why, time_us=time_us
+        check=check,
+        kind=kind,
+        property=f"{check} holds",
+        happened=violation.why,
+        time_us=violation.counterexample.time_us,
     )
 
 
@@ -168,7 +194,9 @@ def explain_stored(
 
 def _recorded(run: RunResult, kind: str) -> RunResult | None:
     """Return a recorded run with the same failure if possible, or None if it does not repeat."""
-    again = _rerun(run, kind, run.scenario, trace=True) if run.cluster.recorder is None else None
+    if run.cluster.recorder is not None:
+        return run
+    again = _rerun(run, kind, run.scenario, trace=True)
     if again is None:
         return run
     return again if kind in dict(failures(again)) else None
@@ -234,68 +262,81 @@ def _with_steps(
     initial_states: Mapping[str, Any],
 ) -> Explanation:
     initial_states = with_lasting_watched_logs(initial_states)
-    found = Candidates(witness, events, initial_states)
-    chain = Chain(found)
-    chosen = select_steps(found, chain)
-    changes, state = replay_steps(found, chosen, initial_states)
-    faults, unlisted = _describe_faults(found, chosen)
-    notes = (*explanation.notes, found.backlog.note) if found.backlog else explanation.notes
-    steps = tuple(map(StepWriter(found, chain, changes).step, chosen))
+    candidates = Candidates(witness, events, initial_states)
+    chain = Chain(candidates)
+    chosen = select_steps(candidates, chain)
+    changes, state = replay_steps(candidates, chosen, initial_states)
+    faults, unlisted_count = _describe_faults(candidates, chosen)
+    writer = StepWriter(candidates, chain, changes)
+    steps = tuple(writer.step(event_id) for event_id in chosen)
+
+    notes = list(explanation.notes)
+    if candidates.backlog:
+        notes.append(candidates.backlog.note)
+    if note := _note_on_unlisted_faults(candidates, chosen, faults, unlisted_count):
+        notes.append(note)
     return msgspec.structs.replace(
         explanation,
-        happened=explanation.happened + _link_loss(found, chain),
+        happened=explanation.happened + _link_loss(candidates, chain),
         steps=steps,
         faults=tuple(faults),
-        state=offending_state(found, state),
-        notes=(*notes, *_caveats(found, chosen, faults, unlisted)),
+        state=offending_state(candidates, state),
+        notes=tuple(notes),
         needless_faults=len(witness.trials.needless),
         is_missed_deadline=witness.liveness,
     )
 
 
-def _describe_faults(found: Candidates, chosen: list[int]) -> tuple[list[str], int]:
+def _describe_faults(candidates: Candidates, chosen: list[int]) -> tuple[list[str], int]:
     """Describe the faults that matter, and count those whose part is not known.
 
     Where no rerun has decided it, a fault is taken to matter if it affected one of the steps.
     """
-    trials = found.witness.trials
-    behind = [found.fault_behind(found.events[number]) for number in chosen]
-    if found.backlog:
-        first = found.backlog.first
-        behind += found.faults.slowdowns(first, found.events[first["cause"]]["t"])
-    described, unlisted = [*found.witness.clocks], 0
-    for fault in found.faults.began:
+    events = candidates.events
+    faults = candidates.faults
+    trials = candidates.witness.trials
+    behind_steps = [candidates.fault_behind(events[event_id]) for event_id in chosen]
+    if candidates.backlog:
+        first_slow = candidates.backlog.first
+        sent_us = events[first_slow["cause"]]["t"]
+        behind_steps += faults.slowdowns(first_slow, sent_us)
+
+    described = list(candidates.witness.clocks)
+    unlisted_count = 0
+    for fault in faults.began:
         if fault["fault"] in trials.needless:
             continue
-        if fault["fault"] in trials.needed or fault in behind:
-            described.append(found.faults.describe(fault))
-        elif not trials.is_complete and found.faults.has_found_target(fault):
-            unlisted += 1
+        if fault["fault"] in trials.needed or fault in behind_steps:
+            described.append(faults.describe(fault))
+        elif not trials.is_complete and faults.has_found_target(fault):
+            unlisted_count += 1
     # A fault that never began can be needed too, since a deadline counts from the last fault.
-    began = {fault["fault"] for fault in found.faults.began}
-    described += (text for index, text in sorted(trials.needed.items()) if index not in began)
-    return described, unlisted
+    began = {fault["fault"] for fault in faults.began}
+    described += [text for index, text in sorted(trials.needed.items()) if index not in began]
+    return described, unlisted_count
 
 
-def _link_loss(found: Candidates, chain: Chain) -> str:
+def _link_loss(candidates: Candidates, chain: Chain) -> str:
     """Name the last message that a node missed because of a lossy link, since no fault shows it."""
-    for drop in map(found.facts, chain.lost_on_link):
-        what, event = drop.trigger or "a message", drop.event
-        return f", after the link lost {what} from {event['src']} to {event['node']}"
-    return ""
+    if not chain.lost_on_link:
+        return ""
+    drop = candidates.facts(chain.lost_on_link[0])
+    message = drop.trigger or "a message"
+    return f", after the link lost {message} from {drop.event['src']} to {drop.node}"
 
 
-def _caveats(
-    found: Candidates, chosen: list[int], faults: list[str], unlisted: int
-) -> Iterator[str]:
-    """Say what is known about the faults that are not listed."""
-    shown = [found.events[number] for number in chosen]
-    if note := found.witness.trials.note:
-        yield note
-    elif unlisted:
-        verb = "does" if unlisted == 1 else "do"
-        yield f"{pluralize(unlisted, 'earlier fault')} {verb} not appear in these steps"
-    elif faults or found.faults.has_stopped_a_node:  # no fault event precedes a real kill
-        return
-    elif not any(e["kind"] in WIRE or found.earlier_fates(e) for e in shown):
-        yield "No injected fault preceded the violation"
+def _note_on_unlisted_faults(
+    candidates: Candidates, chosen: list[int], listed: list[str], unlisted_count: int
+) -> str:
+    """Say what is known about the faults that are not listed, or return "" if nothing is."""
+    if note := candidates.witness.trials.note:
+        return note
+    if unlisted_count:
+        verb = "does" if unlisted_count == 1 else "do"
+        return f"{pluralize(unlisted_count, 'earlier fault')} {verb} not appear in these steps"
+    if listed or candidates.faults.has_stopped_a_node:  # no fault event precedes a real kill
+        return ""
+    shown = [candidates.events[event_id] for event_id in chosen]
+    if any(event["kind"] in WIRE or candidates.earlier_fates(event) for event in shown):
+        return ""
+    return "No injected fault preceded the violation"

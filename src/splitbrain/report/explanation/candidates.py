@@ -5,13 +5,14 @@ from __future__ import annotations
 import math
 from bisect import bisect_right
 from collections import Counter, defaultdict
-from collections.abc import Collection, Hashable, Mapping
+from collections.abc import Collection, Hashable, Iterator, Mapping
 from functools import cached_property
 from statistics import median
 from typing import Any
 
 from splitbrain.report.explanation.attempts import find_backlog, follow_failed_operation
 from splitbrain.report.explanation.facts import (
+    FILE_HOST_STATE,
     HOST_STATES,
     PACKET,
     Cell,
@@ -20,6 +21,7 @@ from splitbrain.report.explanation.facts import (
     canonical,
     facts_in,
     kind_of_event,
+    root_field,
 )
 from splitbrain.report.explanation.faults import FaultIndex
 from splitbrain.report.explanation.values import INCIDENTAL
@@ -30,8 +32,14 @@ from splitbrain.sim.trace.validate import WIRE, Event
 
 _DISRUPTIONS = ("crash", "pause", "clock", "disk", "leave", "join")
 # Limits on the events that are decoded, which bound the cost for a long trace.
-_RECENT, _AROUND_WITNESS, _PER_SEARCH = 700, 60, 100
+_RECENT = 700
+_AROUND_WITNESS = 60
+_PER_SEARCH = 100
+_MAX_SHUTDOWNS = 9
 _MAX_LOSSES = 3
+# The weights of the facts that the check named. Other facts of its events are `INCIDENTAL`.
+_KEY_WEIGHT = 0.8
+_VALUE_WEIGHT = 1.0
 
 
 class Candidates:
@@ -54,52 +62,62 @@ class Candidates:
         pool: The candidates, by event id in ascending order.
         subject: The weight of each fact that the violation is about, up to 1.
         values: For each of the witness's values, the facts that stand for it.
-        central: Those of them that are the witness's keys and values.
+        central: The facts of ``subject`` that are the witness's keys and values.
+        late_us: The latency above which a message is remarkably late.
     """
 
     def __init__(
         self, witness: Witness, events: LazyEvents, initial_states: Mapping[str, Any]
     ) -> None:
-        self.witness, self.events, valid = witness, events, range(len(events))
-        self.named = [number for number in dict.fromkeys(witness.events) if number in valid]
-        ends = (number for one in witness.operations for number in (one.invoked, one.completed))
-        self.operation_ends = sorted({n for n in ends if n is not None and n in valid})
-        self.end = bisect_right(events, witness.time_us, key=lambda event: event["t"]) - 1
-        if witness.liveness:  # an operation that missed its deadline may end much later
-            self.operation_ends = [number for number in self.operation_ends if number <= self.end]
+        self.witness = witness
+        self.events = events
+        self.is_unanswered = witness.liveness and bool(witness.operations)
+        self.has_traced = EXECUTABLES in events.header
+
+        # Where the violation is in the trace.
+        valid_ids = range(len(events))
+        self.named = [
+            event_id for event_id in dict.fromkeys(witness.events) if event_id in valid_ids
+        ]
+        at_violation = bisect_right(events, witness.time_us, key=lambda event: event["t"]) - 1
+        self.operation_ends = self._operation_ends(at_violation)
         anchors = [*self.operation_ends, *self.named]
         # A check that waits for a deadline or for the end of the run has no event at that time.
         self.is_stalled = not anchors or events[max(anchors)]["t"] < witness.time_us
-        if not self.is_stalled:
-            self.end = max(anchors)
-        self.is_unanswered = witness.liveness and bool(witness.operations)
-        joined = (event["node"] for event in events.of_kinds(("join",), self.end))
-        fields = {n: one.get("declared", one["fields"]).keys() for n, one in initial_states.items()}
-        plain = {node: {*names} for node, names in fields.items() if names in HOST_STATES}
-        self.hidden = {n: HOST_STATES[0] for n in fields if fields[n] >= HOST_STATES[0]} | plain
-        self.servers = {*events.header["nodes"], *joined} - self._client_programs({*plain})
-        self.suspects = self.servers & {*witness.nodes} - {op.client for op in witness.operations}
+        self.end = at_violation if self.is_stalled else max(anchors)
+
+        # The nodes.
+        self.hidden, plain_programs = _find_programs(initial_states)
+        joined = [event["node"] for event in events.of_kinds(("join",), self.end)]
+        self.servers = {*events.header["nodes"], *joined} - self._client_programs(plain_programs)
+        callers = {op.client for op in witness.operations}
+        self.suspects = (self.servers & set(witness.nodes)) - callers
+
+        # The events that may be shown.
         self.faults = FaultIndex(events, self.end)
-        crashes = (e for e in events.of_kinds(("crash",), self.end) if e["node"] in self.servers)
-        self.losses = [e["id"] for e in crashes if _discards_writes(e, events)][-_MAX_LOSSES:]
+        self.losses = self._crashes_with_losses()[-_MAX_LOSSES:]
         self.attempts = follow_failed_operation(witness, events)
         self.backlog = find_backlog(witness, events, self.attempts)
-        decoded = (events[number] for number in sorted(self._search(anchors)))
-        self.has_traced = EXECUTABLES in events.header
-        self.pool = {event["id"]: self._facts_of(event) for event in decoded}
-        self.subject = self._weigh_subject(anchors)
-        self.central = {fact for fact, weight in self.subject.items() if weight > INCIDENTAL}
+        self.pool = {
+            event_id: self._facts_of(events[event_id]) for event_id in sorted(self._search(anchors))
+        }
         self._by_message: defaultdict[Any, list[Event]] = defaultdict(list)
-        latencies = []
-        for event in (one.event for one in self.pool.values() if "src" in one.event):
-            self._by_message[_message_id(event)].append(event)
-            if event["kind"] == "message" and event["cause"] in self.pool:
-                latencies.append(event["t"] - self.pool[event["cause"]].event["t"])
-        self.late_us = 0 if self.backlog else 5 * median(latencies or [0]) + 1000
+        for candidate in self.pool.values():
+            if "src" in candidate.event:
+                self._by_message[_message_id(candidate.event)].append(candidate.event)
+        self.late_us = 0 if self.backlog else 5 * self._median_latency_us() + 1000
 
-    def facts(self, number: int) -> EventFacts:
+        # What the violation is about.
+        occurrences = Counter(fact for candidate in self.pool.values() for fact in candidate.facts)
+        anchor_facts = {fact for event_id in anchors for fact in self.pool[event_id].facts}
+        keys = [_spellings(key, anchor_facts, occurrences) for key in witness.keys]
+        self.values = [_spellings(value, anchor_facts, occurrences) for value in witness.values]
+        self.subject = self._weigh_subject(anchor_facts, keys, occurrences)
+        self.central = {fact for fact, weight in self.subject.items() if weight > INCIDENTAL}
+
+    def facts(self, event_id: int) -> EventFacts:
         """Return the facts of any event, also of one that is no candidate."""
-        return self.pool.get(number) or self._facts_of(self.events[number])
+        return self.pool.get(event_id) or self._facts_of(self.events[event_id])
 
     def _facts_of(self, event: Event) -> EventFacts:
         return EventFacts(event, self.hidden.get(event["node"], ()), has_stderr=self.has_traced)
@@ -108,45 +126,55 @@ class Candidates:
         """Return what an event has in common with those that differ only in their values."""
         return kind_of_event(event, self.hidden.get(event["node"], ()))
 
-    def changes_field(self, one: EventFacts) -> bool:
+    def changes_field(self, step: EventFacts) -> bool:
         """Return whether a step changes one of the witness's fields."""
-        return any(path.partition(".")[0] in self.witness.fields for path, _ in one.cells)
+        return any(root_field(path) in self.witness.fields for path, _ in step.cells)
 
-    def is_routine(self, one: EventFacts) -> bool:
+    def is_routine(self, step: EventFacts) -> bool:
         """Return whether a step of a traced server shows nothing that concerns the violation.
 
         Servers keep writing files and logs, and exchange bytes that mean nothing to a reader.
         """
-        event = one.event
-        if not self.has_traced or event["kind"] not in ("message", "timer") or one.cells:
+        if not self.has_traced or step.kind not in ("message", "timer"):
             return False
-        if one.errors:
+        if step.cells or step.errors or self.mentions_subject(step):
             return False
         # If the protocol encodes the keys and values, any request may be about them.
-        is_request = one.trigger == PACKET and event["src"] not in self.servers
-        return not self.mentions_subject(one) and (self._is_readable or not is_request)
+        is_request = step.trigger == PACKET and step.event["src"] not in self.servers
+        return self._is_readable or not is_request
 
-    def mentions_subject(self, one: EventFacts) -> bool:
+    def mentions_subject(self, candidate: EventFacts) -> bool:
         """Return whether an event mentions one of the violation's keys or values."""
-        return not (self.central - self.servers).isdisjoint(one.facts)
+        return candidate.mentions(self.central - self.servers)
 
     @cached_property
     def _is_readable(self) -> bool:
-        packets = (one for one in self.pool.values() if one.trigger == PACKET)
+        """Whether any packet shows one of the violation's keys or values as text."""
+        packets = (candidate for candidate in self.pool.values() if candidate.trigger == PACKET)
         return any(map(self.mentions_subject, packets))
 
-    def subject_cells(self, one: EventFacts) -> list[Cell]:
+    def subject_cells(self, step: EventFacts) -> list[Cell]:
         """Return the entries of maps and logs that a step changes and the violation is about."""
-        return [cell for cell in one.cells if cell[1] and canonical(cell[1]) in self.central]
+        return [(path, key) for path, key in step.cells if key and canonical(key) in self.central]
 
     def earlier_fates(self, event: Event) -> list[Event]:
         """Return what happened to a delivered message before: delays, or another delivery."""
-        same = self._by_message[_message_id(event)] if event["kind"] == "message" else []
-        return [other for other in same if other["id"] < event["id"]]
+        if event["kind"] != "message":
+            return []
+        fates = self._by_message[_message_id(event)]
+        return [fate for fate in fates if fate["id"] < event["id"]]
 
     def has_left(self, step: Event, index: int) -> bool:
         """Return whether the network has handled the message that is this effect of a step."""
-        return bool(self._by_message.get((step["id"], index, step["effects"][index].get("send"))))
+        receiver = step["effects"][index].get("send")
+        return bool(self._by_message.get((step["id"], index, receiver)))
+
+    def next_on_node(self, event: Event, kind: str, last: int) -> Event | None:
+        """Return the next node event of a kind on the node of ``event``, up to the id ``last``."""
+        for other in self.events.of_kinds((kind,), last):
+            if other["node"] == event["node"] and other["id"] > event["id"]:
+                return other
+        return None
 
     def is_needless(self, event: Event) -> bool:
         """Return whether an event is the work of a fault without which the seed fails too."""
@@ -155,8 +183,33 @@ class Candidates:
 
     def fault_behind(self, event: Event) -> Event | None:
         """Return the fault that caused an event, or that affected the message it delivers."""
-        fates = (other for other in self.earlier_fates(event) if other["kind"] in WIRE)
-        return next(filter(None, map(self.faults.behind, (event, *fates))), None)
+        on_wire = [fate for fate in self.earlier_fates(event) if fate["kind"] in WIRE]
+        for affected in (event, *on_wire):
+            if fault := self.faults.behind(affected):
+                return fault
+        return None
+
+    def _operation_ends(self, at_violation: int) -> list[int]:
+        # An operation that missed its deadline may end much later.
+        last = at_violation if self.witness.liveness else len(self.events) - 1
+        ends = {end for op in self.witness.operations for end in (op.invoked, op.completed)}
+        return sorted(end for end in ends if end is not None and 0 <= end <= last)
+
+    def _crashes_with_losses(self) -> list[int]:
+        return [
+            crash["id"]
+            for crash in self.events.of_kinds(("crash",), self.end)
+            if crash["node"] in self.servers and _discards_writes(crash, self.events)
+        ]
+
+    def _median_latency_us(self) -> float:
+        latencies = []
+        for candidate in self.pool.values():
+            event = candidate.event
+            if candidate.kind == "message" and "src" in event and event["cause"] in self.pool:
+                sent_us = self.pool[event["cause"]].event["t"]
+                latencies.append(event["t"] - sent_us)
+        return median(latencies) if latencies else 0
 
     def _client_programs(self, programs: set[str]) -> set[str]:
         """Return the programs that only invoke operations, if the violation is in their history.
@@ -165,60 +218,103 @@ class Candidates:
         """
         if not self.witness.operations or not programs:
             return set()
-        recent = (self.events[n] for n in self.events.containing("syn-ack", self.end)[-_RECENT:])
-        listeners = {one["src"] for one in recent if _is_acceptance(one)}
-        calls = (self.events[n] for n in self.events.containing("operation", self.end)[-_RECENT:])
-        callers = {one["node"] for one in calls if one["kind"] == "operation"}
-        callers.update(one.client for one in self.witness.operations)
-        return (programs & callers) - listeners if listeners else set()
+        handshakes = self._recent_events_containing("syn-ack")
+        listeners = {event["src"] for event in handshakes if _is_acceptance(event)}
+        if not listeners:
+            return set()
+        calls = self._recent_events_containing("operation")
+        callers = {event["node"] for event in calls if event["kind"] == "operation"}
+        callers.update(op.client for op in self.witness.operations)
+        return (programs & callers) - listeners
+
+    def _recent_events_containing(self, word: str) -> list[Event]:
+        event_ids = self.events.containing(word, self.end)[-_RECENT:]
+        return [self.events[event_id] for event_id in event_ids]
 
     def _search(self, anchors: list[int]) -> set[int]:
-        events, witness, end = self.events, self.witness, self.end
-        found = {*range(max(0, end - _RECENT), end + 1), *anchors}
+        """Return the ids of the candidates. ``anchors`` are the events of the witness."""
+        event_ids = set(range(max(0, self.end - _RECENT), self.end + 1))
+        event_ids.update(anchors, self.attempts)
         if self.backlog:
-            found.update((self.backlog.first["id"], self.backlog.last["id"]))
-        found.update(self.attempts, self.losses, (number - 1 for number in self.losses))
-        for number in anchors:
-            last = min(end, number + _AROUND_WITNESS)
-            found.update(range(max(0, number - _AROUND_WITNESS), last))
-            for _ in range(_AROUND_WITNESS):
-                if (number := events[number]["cause"]) is None:
-                    break
-                found.add(number)
-        if end > _RECENT:
-            found.update(e["id"] for e in events.of_kinds(_DISRUPTIONS, end)[-_PER_SEARCH:])
-            found.update(max(0, e["id"] - 1) for e in events.of_kinds(("crash",), end)[-9:])
-            for word in (*witness.values[:3], *witness.keys[:3], *witness.fields[:3], "observe"):
-                numbers = events.containing(word, end)
-                found.update(numbers[: _PER_SEARCH // 5], numbers[-_PER_SEARCH:])
-            if EXECUTABLES in events.header:
-                found.update(events.containing("role", end)[-_PER_SEARCH:])
-        return found
+            event_ids.update((self.backlog.first["id"], self.backlog.last["id"]))
+        for crash_id in self.losses:  # a program's losses are in the step before its crash
+            event_ids.update((crash_id, crash_id - 1))
+        for anchor in anchors:
+            first = max(0, anchor - _AROUND_WITNESS)
+            end = min(self.end, anchor + _AROUND_WITNESS)
+            event_ids.update(range(first, end))
+            event_ids.update(self._causes_of(anchor))
+        if self.end > _RECENT:
+            event_ids.update(self._search_whole_trace())
+        return event_ids
 
-    def _weigh_subject(self, anchors: list[int]) -> dict[Fact, float]:
+    def _causes_of(self, event_id: int) -> Iterator[int]:
+        """Yield an event's cause, then the cause of that, and so on up to a limit."""
+        for _ in range(_AROUND_WITNESS):
+            cause = self.events[event_id]["cause"]
+            if cause is None:
+                return
+            yield cause
+            event_id = cause
+
+    def _search_whole_trace(self) -> Iterator[int]:
+        """Yield the last disruptions, and the first and last mentions of the subject."""
+        events = self.events
+        witness = self.witness
+        for disruption in events.of_kinds(_DISRUPTIONS, self.end)[-_PER_SEARCH:]:
+            yield disruption["id"]
+        for crash in events.of_kinds(("crash",), self.end)[-_MAX_SHUTDOWNS:]:
+            yield max(0, crash["id"] - 1)
+        for word in (*witness.values[:3], *witness.keys[:3], *witness.fields[:3], "observe"):
+            mentions = events.containing(word, self.end)
+            yield from mentions[: _PER_SEARCH // 5]
+            yield from mentions[-_PER_SEARCH:]
+        if self.has_traced:
+            yield from events.containing("role", self.end)[-_PER_SEARCH:]
+
+    def _weigh_subject(
+        self, anchor_facts: set[Fact], keys: list[set[Fact]], occurrences: Counter[Fact]
+    ) -> dict[Fact, float]:
         """Weigh the witness's keys and values, and its events' other facts, by their rarity."""
-        occurrences = Counter(fact for one in self.pool.values() for fact in one.facts)
-        shared = {fact for number in anchors for fact in self.pool[number].facts}
-        nodes = {one.event["node"] for one in self.pool.values()}
-        weights = dict.fromkeys(shared - nodes, INCIDENTAL)
-        keys = [_spellings(key, shared, occurrences) for key in self.witness.keys]
-        self.values = [_spellings(value, shared, occurrences) for value in self.witness.values]
-        for given, weight in ((keys, 0.8), (self.values, 1.0)):
-            weights.update((fact, weight) for spellings in given for fact in spellings)
-        size, subject = math.log(len(self.pool) + 20), {}
+        nodes = {candidate.node for candidate in self.pool.values()}
+        weights = dict.fromkeys(anchor_facts - nodes, INCIDENTAL)
+        for spellings in keys:
+            weights.update(dict.fromkeys(spellings, _KEY_WEIGHT))
+        for spellings in self.values:
+            weights.update(dict.fromkeys(spellings, _VALUE_WEIGHT))
+
+        log_pool_size = math.log(len(self.pool) + 20)
+        subject = {}
         for fact in weights.keys() & occurrences:
-            weight = weights[fact] * min(1, 1.4 - math.log(occurrences[fact]) / size)
-            subject[fact] = weight if weights[fact] == INCIDENTAL else max(weight, 1.1 * INCIDENTAL)
+            rarity = min(1, 1.4 - math.log(occurrences[fact]) / log_pool_size)
+            weight = weights[fact] * rarity
+            if weights[fact] != INCIDENTAL:  # a key or value stays central, however common it is
+                weight = max(weight, 1.1 * INCIDENTAL)
+            subject[fact] = weight
         return subject
+
+
+def _find_programs(initial_states: Mapping[str, Any]) -> tuple[dict[str, set[str]], set[str]]:
+    """Return the host's fields for each node that runs a program, and the nodes with no others."""
+    host_fields: dict[str, set[str]] = {}
+    plain_programs = set()
+    for node, state in initial_states.items():
+        fields = set(state.get("declared", state["fields"]))
+        if fields in HOST_STATES:
+            host_fields[node] = fields
+            plain_programs.add(node)
+        elif fields >= FILE_HOST_STATE:
+            host_fields[node] = FILE_HOST_STATE
+    return host_fields, plain_programs
 
 
 def _discards_writes(crash: Event, events: LazyEvents) -> bool:
     # A program's losses are in its last step, where the simulator reports nothing else.
-    match events[max(0, crash["id"] - 1)]:
-        case {"value": {"$": "Shutdown"}, "effects": effects, "node": node} if (
-            node == crash["node"]
-        ):
-            return any(one.get("observe", {}).get("stream") == "simulator" for one in effects)
+    previous = events[max(0, crash["id"] - 1)]
+    match previous:
+        case {"value": {"$": "Shutdown"}, "effects": effects} if previous["node"] == crash["node"]:
+            observations = (effect.get("observe", {}) for effect in effects)
+            return any(seen.get("stream") == "simulator" for seen in observations)
     return bool(crash.get("lost_writes"))
 
 
@@ -230,10 +326,11 @@ def _is_acceptance(event: Event) -> bool:
 
 
 def _message_id(event: Event) -> tuple[Any, ...]:
+    """Identify a message by the step that sent it, its index in that step, and its receiver."""
     return event["cause"], event["index"], event["node"]
 
 
-def _spellings(value: Any, shared: Collection[Fact], known: Collection[Fact]) -> set[Fact]:
+def _spellings(value: Any, anchor_facts: Collection[Fact], known: Collection[Fact]) -> set[Fact]:
     """Return the facts that stand for a key or value.
 
     Index 2 is not term 2, so a number counts only as a key, and in the fields that hold it in the
@@ -241,6 +338,12 @@ def _spellings(value: Any, shared: Collection[Fact], known: Collection[Fact]) ->
     """
     if type(value) is not int:
         whole = canonical(value)
-        return {whole} if whole in known else {f for f in facts_in(value) if isinstance(f, str)}
-    names = {fact[0] for fact in shared if isinstance(fact, tuple) and fact[1] == value}
-    return {str(value), *((name + end, value) for name in names for end in ("", "s"))}
+        if whole in known:
+            return {whole}
+        return {fact for fact in facts_in(value) if isinstance(fact, str)}
+    spellings: set[Fact] = {str(value)}
+    numbers = (fact for fact in anchor_facts if isinstance(fact, tuple))
+    for field, number in numbers:
+        if number == value:
+            spellings.update([(field, value), (f"{field}s", value)])
+    return spellings

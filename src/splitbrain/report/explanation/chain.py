@@ -13,10 +13,11 @@ The links then follow what is missing:
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from splitbrain.report.explanation.attempts import deliveries_of
 from splitbrain.report.explanation.candidates import Candidates
-from splitbrain.report.explanation.facts import Cell, Fact
+from splitbrain.report.explanation.facts import Cell, EventFacts, Fact
 from splitbrain.report.explanation.fault_steps import FaultSteps
 from splitbrain.report.explanation.leads import (
     answering_steps,
@@ -29,6 +30,13 @@ from splitbrain.sim.trace.validate import STEPS, Event
 
 _MAX_VALUES = 3
 _LAST_ATTEMPT_STEPS = 3
+
+
+class Output(NamedTuple):
+    """A message or a reply, given by its step and its index among that step's effects."""
+
+    step_id: int
+    effect_index: int
 
 
 class Chain:
@@ -45,158 +53,177 @@ class Chain:
         steps: All links, the most important first.
     """
 
-    def __init__(self, found: Candidates) -> None:
-        self._found = found
-        self.answers = [*answering_steps(found)]
-        self.results = [*self._results()]
-        failing = [found.events[n] for n in (*wrong_answer(found), *found.named[-1:])]
-        self.last = found.end
-        if not found.is_stalled:
-            self.last = max((*found.named, *self.answers), default=found.end)
-        self.messages = [
-            event
-            for event in failing
-            if event["kind"] == "message" and event["cause"] is not None
-            if event["src"] in found.servers
-        ]
+    def __init__(self, candidates: Candidates) -> None:
+        self._candidates = candidates
+        self.answers = list(answering_steps(candidates))
+        self.results = list(self._results())
+        if candidates.is_stalled:
+            self.last = candidates.end
+        else:
+            self.last = max((*candidates.named, *self.answers), default=candidates.end)
+        failing_ids = [*wrong_answer(candidates), *candidates.named[-1:]]
+        failing = [candidates.events[event_id] for event_id in failing_ids]
+        self.messages = [event for event in failing if self._is_message_from_server(event)]
         self.writes = self._writes()
-        self.lost_on_link = last_loss_on_link(found, self.last)
-        involved = [
-            *(event["node"] for event in failing),
-            *(event["src"] for event in self.messages),
-            *found.witness.nodes,
-            *(found.events[number]["node"] for number in (*self.answers, *self.writes)),
-        ]
-        faults = FaultSteps(found, [*dict.fromkeys(involved)], self.last)
-        self.faults = [*faults.needed, *faults.others]
+        self.lost_on_link = last_loss_on_link(candidates, self.last)
+        fault_steps = FaultSteps(candidates, self._involved_nodes(failing), self.last)
+        self.faults = [*fault_steps.needed, *fault_steps.others]
+        first_attempt = candidates.attempts[:1]
+        later_attempts = candidates.attempts[1:]
         links = (
-            *found.witness.ignored,
+            *candidates.witness.ignored,
             *self._earlier_deliveries(failing),
             *self._deliveries_of_requests(),
-            *faults.needed,
+            *fault_steps.needed,
             *(event["cause"] for event in self.messages),
             *self.writes,
             *self._last_removal(),
             *self.lost_on_link,
             *self._last_drop(),
-            *found.attempts[:1],
-            *found.attempts[1:][-_LAST_ATTEMPT_STEPS:],
-            *faults.others,
+            *first_attempt,
+            *later_attempts[-_LAST_ATTEMPT_STEPS:],
+            *fault_steps.others,
             *self._changes_and_losses(),
         )
-        self.steps = [*dict.fromkeys(links)]
+        self.steps = list(dict.fromkeys(links))
+
+    def _is_message_from_server(self, event: Event) -> bool:
+        if event["kind"] != "message" or event["cause"] is None:
+            return False
+        return event["src"] in self._candidates.servers
+
+    def _involved_nodes(self, failing: list[Event]) -> list[str]:
+        """Return the nodes that the violation concerns, the most directly concerned first."""
+        events = self._candidates.events
+        nodes = [event["node"] for event in failing]
+        nodes += [event["src"] for event in self.messages]
+        nodes += self._candidates.witness.nodes
+        nodes += [events[event_id]["node"] for event_id in (*self.answers, *self.writes)]
+        return list(dict.fromkeys(nodes))
 
     def _writes(self) -> list[int]:
-        found = self._found
-        values = (spellings - found.servers for spellings in found.values[:_MAX_VALUES])
-        writes = [number for value in values for number in self._last_write(value)]
+        candidates = self._candidates
+        writes = []
+        for spellings in candidates.values[:_MAX_VALUES]:
+            writes += self._last_write(spellings - candidates.servers)
         # Add the last change to an entry of a map or log that the violation is about.
-        writes += [
-            number
-            for number, one in found.pool.items()
-            if number <= self.last
-            if any(key not in found.servers for _, key in found.subject_cells(one))
-        ][-1:]
-        if found.witness.liveness:  # other nodes' progress does not explain why these are stuck
-            return [number for number in writes if found.events[number]["node"] in found.suspects]
-        return writes
+        entry_changes = [
+            step.id
+            for step in candidates.pool.values()
+            if step.id <= self.last and self._subject_entries(step)
+        ]
+        writes += entry_changes[-1:]
+        if not candidates.witness.liveness:
+            return writes
+        # Other nodes' progress does not explain why the suspects are stuck.
+        return [write for write in writes if candidates.pool[write].node in candidates.suspects]
+
+    def _subject_entries(self, step: EventFacts) -> list[Cell]:
+        """Return the entries that a step changes and the violation is about, unless of a server."""
+        cells = self._candidates.subject_cells(step)
+        return [(path, key) for path, key in cells if key not in self._candidates.servers]
 
     def _last_removal(self) -> list[int]:
         """Return the last step that removed an entry of a map that the violation is about."""
-        found = self._found
-        if found.is_unanswered:
+        if self._candidates.is_unanswered:
             return []
-        removals = [
-            number
-            for number, one in found.pool.items()
-            if number < self.last and one.removed
-            if any(c in one.removed and c[1] not in found.servers for c in found.subject_cells(one))
-        ]
-        return removals[-1:]
+        for step in reversed(self._candidates.pool.values()):
+            if step.id >= self.last or not step.removed:
+                continue
+            if any(cell in step.removed for cell in self._subject_entries(step)):
+                return [step.id]
+        return []
 
     def _last_drop(self) -> list[int]:
         """Return the last dropped message that carried a value which the violation quotes.
 
         The seed may also fail without the fault that dropped it, but this run did have that fault.
         """
-        found = self._found
-        values = {fact for spellings in found.values for fact in spellings} - found.servers
-        drops = [
-            number
-            for number, one in found.pool.items()
-            if number <= self.last and one.event["kind"] == "drop"
-            if not values.isdisjoint(one.facts)
-        ]
-        return drops[-1:]
+        candidates = self._candidates
+        quoted = {fact for spellings in candidates.values for fact in spellings}
+        quoted -= candidates.servers
+        for candidate in reversed(candidates.pool.values()):
+            if (
+                candidate.id <= self.last
+                and candidate.kind == "drop"
+                and candidate.mentions(quoted)
+            ):
+                return [candidate.id]
+        return []
 
     def _changes_and_losses(self) -> list[int]:
         """Return the last changes of the offending state, and what became of a missing value."""
-        found = self._found
-        if found.is_unanswered:
+        candidates = self._candidates
+        if candidates.is_unanswered:
             return []
-        changes = last_changes(found, self.answers, self.last)
-        sightings = last_sightings(found, self.last, changes)
-        if found.witness.liveness:
+        changes = last_changes(candidates, self.answers, self.last)
+        sightings = last_sightings(candidates, self.last, changes)
+        if candidates.witness.liveness:
             return sightings
         return [*reversed(changes), *self._previous_change(), *sightings]
 
     def _previous_change(self) -> list[int]:
         """Return the failing node's change of the offending state before the failing step."""
-        found = self._found
-        if not found.named:
+        candidates = self._candidates
+        if not candidates.named:
             return []
-        failing = found.events[found.named[-1]]
-        earlier = [
-            number
-            for number, one in found.pool.items()
-            if number < failing["id"] and one.event["node"] == failing["node"]
-            if found.changes_field(one)
-        ]
-        return earlier[-1:]
+        failing = candidates.facts(candidates.named[-1])
+        for step in reversed(candidates.pool.values()):
+            is_earlier_on_node = step.id < failing.id and step.node == failing.node
+            if is_earlier_on_node and candidates.changes_field(step):
+                return [step.id]
+        return []
 
     def _earlier_deliveries(self, failing: list[Event]) -> Iterator[int]:
         """Yield the first delivery of each message that a failing step received again."""
         for event in failing:
-            fates = self._found.earlier_fates(event)
-            yield from [one["id"] for one in fates if one["kind"] == "message"][:1]
+            fates = self._candidates.earlier_fates(event)
+            deliveries = [fate for fate in fates if fate["kind"] == "message"]
+            if deliveries:
+                yield deliveries[0]["id"]
 
     def _deliveries_of_requests(self) -> Iterator[int]:
         """Yield the first and last step that stored a conflicting request, if there are several.
 
         A client that gets no answer is right to retry. Then only the first delivery is of interest.
         """
-        found = self._found
-        for operation in found.witness.operations:
-            deliveries = deliveries_of(operation, found.events, found.end)
-            if found.witness.liveness:
+        candidates = self._candidates
+        for operation in candidates.witness.operations:
+            deliveries = deliveries_of(operation, candidates.events, candidates.end)
+            if candidates.witness.liveness:
                 yield from deliveries[:1]
                 continue
-            stored = [number for number in deliveries if found.facts(number).cells]
+            stored = [event_id for event_id in deliveries if candidates.facts(event_id).cells]
             if len(stored) > 1:
-                yield from (stored[0], stored[-1])
+                yield stored[0]
+                yield stored[-1]
 
-    def _results(self) -> Iterator[tuple[int, int]]:
-        for operation in self._found.witness.operations:
+    def _results(self) -> Iterator[Output]:
+        """Follow each operation's reply back to the output of the step that answered it."""
+        events = self._candidates.events
+        for operation in self._candidates.witness.operations:
             if operation.completed is None:
                 continue
-            event = self._found.events[operation.completed]
-            replies = (one.get("reply") for one in event.get("effects", ()))
-            index = next((n for n, reply in enumerate(replies) if reply == operation.id), 0)
+            event = events[operation.completed]
+            replies = [effect.get("reply") for effect in event.get("effects", ())]
+            effect_index = replies.index(operation.id) if operation.id in replies else 0
             while event["id"] not in self.answers and "src" in event and event["cause"] is not None:
-                event, index = self._found.events[event["cause"]], event["index"]
-            if event["id"] in self.answers and index < len(event.get("effects", ())):
-                yield event["id"], index
+                effect_index = event["index"]
+                event = events[event["cause"]]
+            if event["id"] in self.answers and effect_index < len(event.get("effects", ())):
+                yield Output(event["id"], effect_index)
 
     def _last_write(self, spellings: set[Fact]) -> list[int]:
         """Return the last step that put a value into a part of a server's state that lacked it."""
-        holds: dict[tuple[str, Cell], bool] = {}
+        holds_value: dict[tuple[str, Cell], bool] = {}  # by node and cell
         writes = []
-        for number, one in self._found.pool.items():
-            node = one.event["node"]
-            if number <= self.last and node in self._found.servers and one.event["kind"] in STEPS:
-                for cell, facts in one.written.items():
-                    has_value = not spellings.isdisjoint(facts)
-                    if has_value and not holds.get((node, cell)):
-                        writes.append(number)
-                    holds[node, cell] = has_value
+        for step in self._candidates.pool.values():
+            is_server_step = step.kind in STEPS and step.node in self._candidates.servers
+            if step.id > self.last or not is_server_step:
+                continue
+            for cell, facts in step.written.items():
+                has_value = not spellings.isdisjoint(facts)
+                if has_value and not holds_value.get((step.node, cell)):
+                    writes.append(step.id)
+                holds_value[step.node, cell] = has_value
         return writes[-1:]

@@ -40,6 +40,18 @@ class Change(NamedTuple):
     spans_crash: bool = False
 
     @property
+    def path(self) -> str:
+        """The path of the cell's field, such as ``locks.held``."""
+        path, _ = self.cell
+        return path
+
+    @property
+    def key(self) -> str | None:
+        """The cell's map key or log index, or None if the cell is a whole field."""
+        _, key = self.cell
+        return key
+
+    @property
     def is_removal(self) -> bool:
         """Whether a step took an entry or an item out of a collection."""
         if self.spans_crash or self.part == "suffix":
@@ -48,7 +60,7 @@ class Change(NamedTuple):
             return bool(self.old)
         if isinstance(self.old, list) and isinstance(self.new, list):
             return len(self.new) < len(self.old)
-        return self.new is ABSENT and self.cell[1] is not None
+        return self.new is ABSENT and self.key is not None
 
 
 def differences(cell: Cell, name: str, old: Any, new: Any) -> Iterator[Change]:

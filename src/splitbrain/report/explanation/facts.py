@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Hashable, Iterator
+from collections.abc import Collection, Hashable, Iterator, Set
 from typing import Any
 
 from splitbrain.sim.programs.output import reports_error
@@ -38,7 +38,8 @@ _OWN_FIELDS = {
 }
 """A trace names no modules, so their fields distinguish our classes from users' namesakes."""
 _OWN_KEYS = {name: {"$", *fields.split()} for name, fields in _OWN_FIELDS.items()}
-HOST_STATES = ({"has_files", "file_changes"}, {"phase", "deferred"})
+FILE_HOST_STATE = {"has_files", "file_changes"}
+HOST_STATES = (FILE_HOST_STATE, {"phase", "deferred"})
 """The fields of the processes that host programs. They say nothing about the program."""
 
 
@@ -46,6 +47,11 @@ class EventFacts:
     """What an event mentions and changes, without transport details.
 
     Attributes:
+        id, kind, node: Those fields of ``event``.
+        trigger: The class of the message, timer or operation that it handles.
+        observed: The observations that it emitted, other than lines of output.
+        logged: Its lines of output.
+        sent: The payloads that it sent.
         facts: The values in its payload, changes and effects, each with the field that holds it.
         cells: The parts of the state that it changed.
         written: The facts in the new value of each of those.
@@ -55,54 +61,65 @@ class EventFacts:
 
     def __init__(self, event: Event, hidden: Collection[str], *, has_stderr: bool = False) -> None:
         self.event = event
-        value, effects = payload(event.get("value")), event.get("effects", ())
+        self.id: int = event["id"]
+        self.kind: str = event["kind"]
+        self.node: str = event["node"]
+        value = payload(event.get("value"))
         self.trigger = type_name(value)
-        emitted = [one["observe"] for one in effects if "observe" in one]
+
+        effects = event.get("effects", ())
+        emitted = [effect["observe"] for effect in effects if "observe" in effect]
         self.observed = [seen for seen in emitted if not _is_log_line(seen)]
+        log_lines = [seen for seen in emitted if _is_log_line(seen)]
         # Maelstrom nodes repeat every message on stderr, whereas servers write their logs to it.
-        self.logged = [
-            seen
-            for seen in emitted
-            if _is_log_line(seen) and (has_stderr or seen["stream"] != "stderr")
-        ]
-        self.errors = [seen for seen in self.logged if reports_error(seen["text"])]
-        self.sent = [sent for one in effects if "send" in one and (sent := payload(one["value"]))]
+        self.logged = [line for line in log_lines if has_stderr or line["stream"] != "stderr"]
+        self.errors = [line for line in self.logged if reports_error(line["text"])]
+        payloads = (payload(effect["value"]) for effect in effects if "send" in effect)
+        self.sent = [message for message in payloads if message]
+
         self.facts: dict[Fact, str] = {event["src"]: "src"} if "src" in event else {}
+        first_and_last_sent = self.sent if len(self.sent) <= 2 else [self.sent[0], self.sent[-1]]
+        for part in (value, *self.observed, *self.logged[:_MAX_ITEMS], *first_and_last_sent):
+            _collect(part, "", self.facts)
+
         self.cells: list[Cell] = []
         self.removed: list[Cell] = []
         self.written: dict[Cell, dict[Fact, str]] = {}
-        for part in (
-            value,
-            *self.observed,
-            *self.logged[:_MAX_ITEMS],
-            *self.sent[:1],
-            *self.sent[1:][-1:],
-        ):
-            _collect(part, "", self.facts)
         for field, change in event.get("delta", {}).items():
             # A field that is set to the current time is only a timestamp.
             if field not in hidden and change != event["t"]:
                 self._add_change(field, change)
 
+    def mentions(self, facts: Set[Fact]) -> bool:
+        """Return whether the event has any of these facts."""
+        return not facts.isdisjoint(self.facts)
+
     def _add_change(self, path: str, change: Any) -> None:
+        """Add a change in the notation of `splitbrain.sim.cluster.state_diff`."""
         entries: dict[str | None, Any] = {None: change}
         if isinstance(change, dict):
-            if "~fields" in change:
+            if "~fields" in change:  # of an object
                 for name, inner in change["~fields"].items():
                     self._add_change(f"{path}.{name}", inner)
                 return
-            if "~set" in change:
-                entries = {**dict.fromkeys(change.get("~del", ())), **change["~set"]}
-                self.removed += ((path, key) for key in change.get("~del", ())[-_MAX_ITEMS:])
-            elif "~from" in change:
+            if "~set" in change:  # of a map
+                deleted = change.get("~del", ())
+                entries = {**dict.fromkeys(deleted), **change["~set"]}
+                self.removed += [(path, key) for key in deleted[-_MAX_ITEMS:]]
+            elif "~from" in change:  # of a log; a truncation changes the first index that it cuts
                 numbered = enumerate(change["~entries"] or [None], change["~from"])
                 entries = {str(index): entry for index, entry in numbered}
-        for key, new in [*entries.items()][-_MAX_ITEMS:]:
+        for key, new in list(entries.items())[-_MAX_ITEMS:]:
             self.cells.append((path, key))
             if key is not None:
                 self.facts.setdefault(canonical(key), "")
             _collect(new, path, self.facts)
             self.written[path, key] = facts_in(new, path)
+
+
+def root_field(path: str) -> str:
+    """Return the field of a process that a path begins with, such as ``log`` in ``log.first``."""
+    return path.partition(".")[0]
 
 
 def canonical(value: Any) -> str:
@@ -132,7 +149,8 @@ def _collect(value: Any, name: str, facts: dict[Fact, str]) -> None:
                 if "$" not in value and key[:1] not in "=~":
                     facts.setdefault(canonical(key), "")
     elif kind is list:
-        if 1 < len(value) <= 4 and type(value[0]) is not dict:
+        may_be_compound_id = 1 < len(value) <= 4 and type(value[0]) is not dict
+        if may_be_compound_id:
             facts[canonical(value)] = name
         for part in value[-_MAX_ITEMS:]:
             _collect(part, name, facts)
@@ -155,10 +173,8 @@ def payload(value: Any) -> Any:
         case "Tcp" | "Udp", _:
             return {"$": PACKET, "text": _CHECKSUM.sub("", value["text"])}
         case _, {"$": name, "body": dict(body)} if len(value) == 2:  # Maelstrom
-            return {
-                "$": name,
-                **{k: v for k, v in body.items() if k not in ("msg_id", "in_reply_to")},
-            }
+            kept = {key: part for key, part in body.items() if key not in ("msg_id", "in_reply_to")}
+            return {"$": name, **kept}
     return value
 
 
@@ -168,7 +184,8 @@ def _is_log_line(seen: Any) -> bool:
 
 def type_name(value: Any) -> str:
     """Return the class name of a trace value, or "" if it is plain data."""
-    return name if isinstance(value, dict) and isinstance(name := value.get("$"), str) else ""
+    name = value.get("$") if isinstance(value, dict) else None
+    return name if isinstance(name, str) else ""
 
 
 def own_type(value: Any) -> str:
@@ -203,9 +220,9 @@ def kind_of_event(event: Event, hidden: Collection[str]) -> Hashable:
 def _removes_entries(change: Any) -> bool:
     if not isinstance(change, dict):
         return False
-    return bool(change.get("~del")) or any(
-        map(_removes_entries, change.get("~fields", {}).values())
-    )
+    if change.get("~del"):
+        return True
+    return any(_removes_entries(inner) for inner in change.get("~fields", {}).values())
 
 
 def _kind_of_effect(effect: dict[str, Any]) -> Hashable:

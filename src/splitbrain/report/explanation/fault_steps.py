@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import islice, takewhile
+from itertools import islice
 
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.facts import EventFacts
 from splitbrain.sim.trace.validate import WIRE, Event
 
-_MAX_NEEDED_ON_NODES, _MAX_UNTRIED_ON_NODES = 4, 3
+_OUTAGES = ("crash", "pause")
+_MAX_NEEDED_ON_NODES = 4
+_MAX_UNTRIED_ON_NODES = 3
 _MAX_ELSEWHERE = 2
 _MAX_NODES_OF_FAULT = 3
 _BOOT_EVENTS = 200  # how far after a recovery to look for the step that reloads the node's state
@@ -26,59 +28,73 @@ class FaultSteps:
             crashes and pauses that the trace attributes to no fault.
     """
 
-    def __init__(self, found: Candidates, involved: Sequence[str], last: int) -> None:
-        self._found, self._involved, self._last = found, involved, last
-        needed = [*self._of_needed_faults()]
-        untried = [] if found.witness.trials.is_complete else [*self._of_untried_faults()]
+    def __init__(self, candidates: Candidates, involved: Sequence[str], last: int) -> None:
+        self._candidates = candidates
+        self._events = candidates.events
+        self._faults = candidates.faults
+        self._trials = candidates.witness.trials
+        self._involved = involved
+        self._last = last
+        needed = list(self._of_needed_faults())
+        untried = [] if self._trials.is_complete else list(self._of_untried_faults())
         self.needed = [event["id"] for event in needed]
-        self.others = [number for event in needed for number in self._sequel(event)]
+        self.others = [event_id for event in needed for event_id in self._sequel(event)]
         for event in (*untried, *self._unattributed_outages()):
             self.others += [event["id"], *self._sequel(event)]
 
     def _of_needed_faults(self) -> Iterator[Event]:
         # A long run needs many of its faults only for their effect on its timing. So those that hit
         # a node that is involved take precedence, and then the latest.
-        found = self._found
-        on_nodes, elsewhere = [], []
-        for fault in reversed(found.faults.began):
-            if fault["fault"] in found.witness.trials.needed:
-                hits = found.faults.hits_of(fault)
-                hits.sort(key=self._involvement, reverse=True)
-                if hits and hits[0]["node"] in self._involved:
-                    on_nodes.append(hits)
-                else:
-                    elsewhere.append(hits or [self._affected_message(fault) or fault])
-        room = max(1, _MAX_ELSEWHERE - len(on_nodes))
-        shown = on_nodes[:_MAX_NEEDED_ON_NODES] + elsewhere[:room]
-        yield from (hits[0] for hits in shown)
-        if len(shown) == 1:  # there is room for the other nodes that it hit
-            yield from shown[0][1:_MAX_NODES_OF_FAULT]
+        on_involved: list[list[Event]] = []  # the events of each fault
+        elsewhere: list[list[Event]] = []
+        for fault in reversed(self._faults.began):
+            if fault["fault"] not in self._trials.needed:
+                continue
+            hits = sorted(self._faults.hits_of(fault), key=self._involvement, reverse=True)
+            if not hits:
+                elsewhere.append([self._affected_message(fault) or fault])
+            elif hits[0]["node"] in self._involved:
+                on_involved.append(hits)
+            else:
+                elsewhere.append(hits)
+        room_elsewhere = max(1, _MAX_ELSEWHERE - len(on_involved))
+        shown = on_involved[:_MAX_NEEDED_ON_NODES] + elsewhere[:room_elsewhere]
+        # A single fault has room for the other nodes that it hit.
+        hits_per_fault = _MAX_NODES_OF_FAULT if len(shown) == 1 else 1
+        for hits in shown:
+            yield from hits[:hits_per_fault]
 
     def _of_untried_faults(self) -> Iterator[Event]:
         """Yield the faults on the nodes involved, lost writes, and the last affected messages."""
-        found, trials = self._found, self._found.witness.trials
-        on_nodes = (event for node in self._involved for event in self._faults_on(node))
-        outages_first = sorted(on_nodes, key=lambda event: event["kind"] not in ("crash", "pause"))
+        on_involved = (event for node in self._involved for event in self._faults_on(node))
+        outages_first = sorted(on_involved, key=lambda event: event["kind"] not in _OUTAGES)
         yield from outages_first[:_MAX_UNTRIED_ON_NODES]
+
         # Such a crash may long precede the violation: a counter that lost an increment stays low.
-        losses = (found.events[number] for number in reversed(found.losses))
-        yield from (crash for crash in losses if not found.is_needless(crash))
-        untried = (one for one in found.faults.began[::-1] if one["fault"] not in trials.needless)
-        yield from islice(filter(None, map(self._affected_message, untried)), _MAX_ELSEWHERE)
+        for crash_id in reversed(self._candidates.losses):
+            crash = self._events[crash_id]
+            if not self._candidates.is_needless(crash):
+                yield crash
+
+        latest_first = reversed(self._faults.began)
+        untried = (fault for fault in latest_first if fault["fault"] not in self._trials.needless)
+        affected = (self._affected_message(fault) for fault in untried)
+        yield from islice(filter(None, affected), _MAX_ELSEWHERE)
 
     def _unattributed_outages(self) -> list[Event]:
         """Return the last such crash or pause of the first nodes involved.
 
         Examples are the kill of a real process, and an exit some time after a fault's SIGTERM.
         """
-        found = self._found
-        latest = {
-            event["node"]: event
-            for event in found.events.of_kinds(("crash", "pause"), self._last)
-            if event["node"] in self._involved and found.faults.behind(event) is None
-            if (event["t"], event["node"]) not in found.witness.details.delayed_starts
-        }
-        return sorted(latest.values(), key=self._involvement, reverse=True)[:_MAX_ELSEWHERE]
+        delayed_starts = self._candidates.witness.details.delayed_starts
+        last_by_node = {}
+        for outage in self._events.of_kinds(_OUTAGES, self._last):
+            node = outage["node"]
+            if node not in self._involved or (outage["t"], node) in delayed_starts:
+                continue
+            if self._faults.behind(outage) is None:
+                last_by_node[node] = outage
+        return sorted(last_by_node.values(), key=self._involvement, reverse=True)[:_MAX_ELSEWHERE]
 
     def _faults_on(self, node: str) -> list[Event]:
         """Return the events in which faults acted on a node, the latest first.
@@ -86,15 +102,14 @@ class FaultSteps:
         If the run has many faults, those are the node's last crash and last pause, or its last
         fault if it has neither.
         """
-        found = self._found
         hits = [
             event
-            for event in found.faults.acting_on(node, self._last)
-            if not found.is_needless(event) and not self._is_idle_pause(event)
+            for event in self._faults.acting_on(node, self._last)
+            if not self._candidates.is_needless(event) and not self._is_idle_pause(event)
         ]
-        if len(found.faults.began) > _MAX_UNTRIED_ON_NODES:
-            outages = {one["kind"]: one for one in hits if one["kind"] in ("crash", "pause")}
-            hits = [*outages.values()] or hits[-1:]
+        if len(self._faults.began) > _MAX_UNTRIED_ON_NODES:
+            last_by_kind = {hit["kind"]: hit for hit in hits if hit["kind"] in _OUTAGES}
+            hits = list(last_by_kind.values()) or hits[-1:]
         return sorted(hits, key=lambda event: event["id"], reverse=True)
 
     def _affected_message(self, fault: Event) -> Event | None:
@@ -103,18 +118,20 @@ class FaultSteps:
         A message about the violation's keys and values is preferred, then one to the node that is
         most involved, and then any with a payload.
         """
-        found = self._found
 
-        def rank(one: EventFacts) -> tuple[bool, int, bool, int]:
-            involvement = self._involvement(one.event)
-            return found.mentions_subject(one), involvement, bool(one.trigger), one.event["id"]
+        def rank(message: EventFacts) -> tuple[bool, int, bool, int]:
+            return (
+                self._candidates.mentions_subject(message),
+                self._involvement(message.event),
+                bool(message.trigger),
+                message.id,
+            )
 
-        affected = [
-            one
-            for number, one in found.pool.items()
-            if fault["id"] < number <= self._last and one.event["kind"] in WIRE
-            if found.faults.behind(one.event) is fault
-        ]
+        affected = []
+        for candidate in self._candidates.pool.values():
+            is_later_on_wire = fault["id"] < candidate.id <= self._last and candidate.kind in WIRE
+            if is_later_on_wire and self._faults.behind(candidate.event) is fault:
+                affected.append(candidate)
         return max(affected, key=rank).event if affected else None
 
     def _involvement(self, event: Event) -> int:
@@ -125,52 +142,60 @@ class FaultSteps:
 
     def _is_idle_pause(self, event: Event) -> bool:
         """Return whether a pause delayed nothing, so that its node had nothing to do afterwards."""
-        events, node = self._found.events, event["node"]
-        resumes = events.of_kinds(("resume",), self._found.end) if event["kind"] == "pause" else ()
-        end = next((e for e in resumes if e["node"] == node and e["id"] > event["id"]), None)
-        if end is None:
+        if event["kind"] != "pause":
             return False
-        later = (events[number] for number in range(end["id"] + 1, len(events)))
-        at_once = takewhile(lambda other: other["t"] == end["t"], later)
-        return not any(other["node"] == node for other in at_once)
+        resume = self._candidates.next_on_node(event, "resume", self._candidates.end)
+        if resume is None:
+            return False
+        for event_id in range(resume["id"] + 1, len(self._events)):
+            later = self._events[event_id]
+            if later["t"] != resume["t"]:
+                break
+            if later["node"] == event["node"]:
+                return False
+        return True
 
     def _sequel(self, event: Event) -> list[int]:
         """Return the step with which a node continued after a fault, if that says anything."""
         if event["kind"] == "crash":
             return self._restart(event)
-        if event["kind"] == "pause" and event["node"] not in self._found.servers:
+        if event["kind"] == "pause" and event["node"] not in self._candidates.servers:
             return self._first_send_after(event)
-        if "ppm" in event:  # the next change of the clock's rate ends the drift
-            changes = self._found.events.of_kinds(("clock",), self._last)
-            own = (one for one in changes if one["node"] == event["node"] and "ppm" in one)
-            return [one["id"] for one in own if one["id"] > event["id"]][:1]
+        if "ppm" in event:
+            return self._end_of_drift(event)
+        return []
+
+    def _end_of_drift(self, drift: Event) -> list[int]:
+        """Return the next change of the same clock's rate."""
+        for event in self._events.of_kinds(("clock",), self._last):
+            if event["id"] > drift["id"] and event["node"] == drift["node"] and "ppm" in event:
+                return [event["id"]]
         return []
 
     def _first_send_after(self, pause: Event) -> list[int]:
-        events, node = self._found.events, pause["node"]
-        later = (events[number] for number in events.containing(node, self._last, pause["id"]))
-        for event in later:
-            if event["node"] == node and any("send" in one for one in event.get("effects", ())):
-                return [event["id"]]
+        node = pause["node"]
+        for event_id in self._events.containing(node, self._last, pause["id"]):
+            event = self._events[event_id]
+            sends = any("send" in effect for effect in event.get("effects", ()))
+            if event["node"] == node and sends:
+                return [event_id]
         return []
 
     def _restart(self, crash: Event) -> list[int]:
         """Return the step in which a crashed node set up its state or changed its files again."""
-        found, node = self._found, crash["node"]
-        recoveries = found.events.of_kinds(("recover",), self._last)
-        begin = next(
-            (e["id"] for e in recoveries if e["node"] == node and e["id"] > crash["id"]), 0
-        )
-        later = found.events[begin : min(begin + _BOOT_EVENTS, self._last + 1)] if begin else []
-        boot = [begin]
-        for event in later:
-            # A program may wait for its boot delay and its disk before it has read its state.
-            is_boot = event["kind"] == "start" or (
-                node in found.hidden and event["kind"] == "timer"
-            )
-            if is_boot and event["node"] == node and event["cause"] in boot:
-                one = found.facts(event["id"])
-                if one.cells or one.observed or found.events[begin].get("delta"):
-                    return [event["id"]]
-                boot.append(event["id"])
+        node = crash["node"]
+        recovery = self._candidates.next_on_node(crash, "recover", self._last)
+        if recovery is None:
+            return []
+        # A program may wait for its boot delay and its disk before it has read its state.
+        is_program = node in self._candidates.hidden
+        boot_kinds = ("start", "timer") if is_program else ("start",)
+        boot_ids = [recovery["id"]]
+        end = min(recovery["id"] + _BOOT_EVENTS, self._last + 1)
+        for event in self._events[recovery["id"] : end]:
+            if event["kind"] in boot_kinds and event["node"] == node and event["cause"] in boot_ids:
+                step = self._candidates.facts(event["id"])
+                if step.cells or step.observed or recovery.get("delta"):
+                    return [step.id]
+                boot_ids.append(step.id)
         return []

@@ -2,136 +2,173 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Mapping
 
 from splitbrain.report.explanation.candidates import Candidates
-from splitbrain.report.explanation.facts import Cell, EventFacts, Fact
+from splitbrain.report.explanation.facts import EventFacts, Fact
 from splitbrain.report.explanation.model import WitnessOperation
 from splitbrain.sim.trace.validate import STEPS
 
 _LINK_LOSS = "loss"  # the drop reason of a lossy link; a loss caused by a fault adds its index
 
 
-def answering_steps(found: Candidates) -> Iterator[int]:
+def answering_steps(candidates: Candidates) -> Iterator[int]:
     """Yield the steps that produced the results of the last conflicting operations."""
-    operations = found.witness.operations
-    wrong_us = next((one.end_us for one in operations if one.offending), None)
-    for one in operations:
-        if wrong_us is not None and (one.end_us or 0) > wrong_us:
+    operations = candidates.witness.operations
+    wrong_result_us = next((op.end_us for op in operations if op.offending), None)
+    for op in operations:
+        if wrong_result_us is not None and (op.end_us or 0) > wrong_result_us:
             continue  # its result came too late to matter
-        if one.offending or one in operations[-2:]:
-            yield from _answering_step(found, one)
+        if op.offending or op in operations[-2:]:
+            step_id = _answering_step(candidates, op)
+            if step_id is not None:
+                yield step_id
 
 
-def wrong_answer(found: Candidates) -> list[int]:
+def wrong_answer(candidates: Candidates) -> list[int]:
     """Return the step that produced the result of the offending operation."""
-    wrong = (one for one in found.witness.operations if one.offending)
-    return [number for one in wrong for number in _answering_step(found, one)]
+    offending = (op for op in candidates.witness.operations if op.offending)
+    step_ids = (_answering_step(candidates, op) for op in offending)
+    return [step_id for step_id in step_ids if step_id is not None]
 
 
-def _answering_step(found: Candidates, operation: WitnessOperation) -> list[int]:
-    pool = found.pool
-    if operation.completed is None or operation.completed not in pool:
-        return []
-    step = pool[operation.completed]
-    while _is_relay(found, step) and "src" in step.event and step.event["cause"] in pool:
+def _answering_step(candidates: Candidates, op: WitnessOperation) -> int | None:
+    """Follow the messages back from an operation's completion to the step that decided it."""
+    pool = candidates.pool
+    if op.completed is None or op.completed not in pool:
+        return None
+    step = pool[op.completed]
+    while _is_relay(candidates, step):
+        if "src" not in step.event or step.event["cause"] not in pool:
+            return op.completed if op.outcome == "ok" else None  # no other node answered
         step = pool[step.event["cause"]]
-    if not _is_relay(found, step):
-        return [step.event["id"]]
-    return [operation.completed] if operation.outcome == "ok" else []  # no other node answered
+    return step.id
 
 
-def _is_relay(found: Candidates, one: EventFacts) -> bool:
+def _is_relay(candidates: Candidates, step: EventFacts) -> bool:
     """Return whether a step only passes something on: a client's, or one of a TCP handshake."""
-    event = one.event
-    if event["kind"] not in STEPS or one.observed:
+    if step.kind not in STEPS or step.observed:
         return False
-    if event["id"] in found.operation_ends and not one.cells and len(one.sent) < 2:
+    if step.id in candidates.operation_ends and not step.cells and len(step.sent) < 2:
         return True
-    is_handshake = event["kind"] == "message" and not one.trigger and not one.logged
-    return is_handshake or event["node"] not in found.servers
+    is_handshake = step.kind == "message" and not step.trigger and not step.logged
+    return is_handshake or step.node not in candidates.servers
 
 
-def _other_writes(found: Candidates, number: int, cells: Iterable[Cell]) -> list[int]:
-    """Return the other steps in which an event's node changed one of these parts of its state."""
-    node, wanted = found.pool[number].event["node"], {*cells}
-    own = ((n, one) for n, one in found.pool.items() if one.event["node"] == node and n != number)
-    return [n for n, one in own if not wanted.isdisjoint(one.cells)]
-
-
-def _overwrite(found: Candidates, number: int, spellings: set[Fact], last: int) -> list[int]:
-    """Return the step that replaced a value where the step ``number`` had stored it."""
-    one = found.pool[number]
-    fields = {one.facts[fact] for fact in spellings & one.facts.keys()}
-    cells = (cell for cell in one.cells if cell[0] in fields)
-    return [n for n in _other_writes(found, number, cells) if number < n <= last][:1]
-
-
-def last_changes(found: Candidates, answers: list[int], last: int) -> list[int]:
+def last_changes(candidates: Candidates, answers: list[int], last: int) -> list[int]:
     """Return up to three steps, each the last in which its node changed the offending state.
 
     Only the suspects count, and the node that ran the last of the steps in ``answers``.
     """
-    nodes = found.suspects | {found.pool[number].event["node"] for number in sorted(answers)[-1:]}
-    latest = {
-        one.event["node"]: number
-        for number, one in found.pool.items()
-        if number <= last and one.event["node"] in nodes and _changes_offending_state(found, one)
-    }
-    return sorted(latest.values())[-3:]
+    nodes = set(candidates.suspects)
+    if answers:
+        nodes.add(candidates.pool[max(answers)].node)
+    last_change_by_node = {}
+    for step in candidates.pool.values():
+        if step.id <= last and step.node in nodes and _changes_offending_state(candidates, step):
+            last_change_by_node[step.node] = step.id
+    return sorted(last_change_by_node.values())[-3:]
 
 
-def _changes_offending_state(found: Candidates, one: EventFacts) -> bool:
-    if found.witness.keys and not found.witness.fields:  # a history names no field
-        return bool(found.subject_cells(one))
-    return found.changes_field(one) and bool(found.subject_cells(one) or not found.witness.keys)
+def _changes_offending_state(candidates: Candidates, step: EventFacts) -> bool:
+    witness = candidates.witness
+    if not witness.keys:
+        return candidates.changes_field(step)
+    changes_key = bool(candidates.subject_cells(step))
+    if not witness.fields:  # a history names no field
+        return changes_key
+    return changes_key and candidates.changes_field(step)
 
 
-def last_sightings(found: Candidates, last: int, changes: list[int]) -> list[int]:
+def last_sightings(candidates: Candidates, last: int, changes: list[int]) -> list[int]:
     """Follow a value that is missing at the event ``last`` to where it was last seen.
 
     Returns the last steps of up to two servers that had the value, and the steps and crashes that
     then erased it. A value is skipped if nothing erased it and a step in ``changes`` mentions it.
     """
-    present = () if found.is_stalled or last not in found.pool else found.pool[last].facts
-    for spellings in (one for one in found.values if one.isdisjoint(present)):
-        latest = {
-            one.event["node"]: number
-            for number, one in found.pool.items()
-            if one.event["kind"] in STEPS and not spellings.isdisjoint(one.facts)
-            if one.event["node"] in found.servers and number < last
-        }
-        if holders := sorted(latest, key=latest.__getitem__)[-2:]:
-            crashes = (e for e in found.events.of_kinds(("crash",), last) if e["id"] in found.pool)
-            later = [e for e in crashes if e["node"] in holders and e["id"] > latest[e["node"]]]
-            firsts = {crash["node"]: crash["id"] for crash in reversed(later)}
-            ends = [n for node in holders for n in _overwrite(found, latest[node], spellings, last)]
-            ends += firsts.values()
-            if ends or all(spellings.isdisjoint(found.pool[n].facts) for n in changes):
-                return [*(latest[node] for node in holders), *ends]
+    pool = candidates.pool
+    has_failing_step = not candidates.is_stalled and last in pool
+    for spellings in candidates.values:
+        if has_failing_step and pool[last].mentions(spellings):
+            continue  # this value is not missing
+        sightings = _last_holders(candidates, spellings, last)
+        if not sightings:
+            continue
+        erasures = []
+        for sighting in sightings.values():
+            overwrite = _overwrite(candidates, pool[sighting], spellings, last)
+            if overwrite is not None:
+                erasures.append(overwrite)
+        erasures += _next_crashes(candidates, sightings, last)
+        if erasures or not any(pool[step_id].mentions(spellings) for step_id in changes):
+            return [*sightings.values(), *erasures]
     return []
 
 
-def last_loss_on_link(found: Candidates, last: int) -> list[int]:
+def _last_holders(candidates: Candidates, spellings: set[Fact], last: int) -> dict[str, int]:
+    """Return the last two servers that had a value, each with its last step that mentions it."""
+    sightings = {}
+    for step in candidates.pool.values():
+        is_server_step = step.kind in STEPS and step.node in candidates.servers
+        if is_server_step and step.id < last and step.mentions(spellings):
+            sightings[step.node] = step.id
+    holders = sorted(sightings, key=lambda node: sightings[node])[-2:]
+    return {node: sightings[node] for node in holders}
+
+
+def _overwrite(
+    candidates: Candidates, write: EventFacts, spellings: set[Fact], last: int
+) -> int | None:
+    """Return the step that replaced a value where the step ``write`` had stored it."""
+    paths = {write.facts[fact] for fact in spellings & write.facts.keys()}
+    cells = {(path, key) for path, key in write.cells if path in paths}
+    for step in candidates.pool.values():
+        is_later_on_node = write.id < step.id <= last and step.node == write.node
+        if is_later_on_node and not cells.isdisjoint(step.cells):
+            return step.id
+    return None
+
+
+def _next_crashes(candidates: Candidates, sightings: Mapping[str, int], last: int) -> list[int]:
+    """Return each node's first crash after its step in ``sightings``."""
+    first_crash_by_node = {}
+    for crash in reversed(candidates.events.of_kinds(("crash",), last)):
+        node = crash["node"]
+        if crash["id"] in candidates.pool and node in sightings and crash["id"] > sightings[node]:
+            first_crash_by_node[node] = crash["id"]
+    return list(first_crash_by_node.values())
+
+
+def last_loss_on_link(candidates: Candidates, last: int) -> list[int]:
     """Return the last drop that mattered, among those that a lossy link and no fault caused."""
-    for number, one in reversed(found.pool.items()):
-        if number <= last and one.event.get("reason") == _LINK_LOSS and _was_missed(found, one):
-            return [number]
+    for candidate in reversed(candidates.pool.values()):
+        is_link_loss = candidate.event.get("reason") == _LINK_LOSS
+        if candidate.id <= last and is_link_loss and _was_missed(candidates, candidate):
+            return [candidate.id]
     return []
 
 
-def _was_missed(found: Candidates, drop: EventFacts) -> bool:
+def _was_missed(candidates: Candidates, drop: EventFacts) -> bool:
     """Return whether a dropped message mattered to the violation, and no copy of it arrived.
 
     On a lossy link, many messages about a key are lost without harm, and most are sent again.
     """
-    node, facts = drop.event["node"], drop.facts
-    is_needed = node in found.suspects and found.mentions_subject(drop)
-    if found.witness.operations and (answers := [*answering_steps(found)]):
-        has_value = any(not spellings.isdisjoint(facts) for spellings in found.values)
-        is_needed |= has_value and node == found.pool[max(answers)].event["node"]
-    return is_needed and not any(
-        one.event["kind"] == "message"
-        and all(one.event[key] == drop.event[key] for key in ("node", "src", "value"))
-        for one in found.pool.values()
-    )
+    if not _was_needed(candidates, drop):
+        return False
+    return not any(_delivers_copy(step, drop) for step in candidates.pool.values())
+
+
+def _was_needed(candidates: Candidates, drop: EventFacts) -> bool:
+    """Return whether a suspect missed the subject, or the last node to answer missed a value."""
+    if drop.node in candidates.suspects and candidates.mentions_subject(drop):
+        return True
+    answers = list(answering_steps(candidates))
+    if not answers or drop.node != candidates.pool[max(answers)].node:
+        return False
+    return any(drop.mentions(spellings) for spellings in candidates.values)
+
+
+def _delivers_copy(step: EventFacts, drop: EventFacts) -> bool:
+    if step.kind != "message":
+        return False
+    return all(step.event[key] == drop.event[key] for key in ("node", "src", "value"))

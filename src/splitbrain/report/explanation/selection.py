@@ -30,82 +30,114 @@ class _Example(NamedTuple):
     event_id: int
 
 
-def select_steps(found: Candidates, chain: Chain) -> list[int]:
+def select_steps(candidates: Candidates, chain: Chain) -> list[int]:
     """Return the ids of at most `MAX_STEPS` events, in ascending order."""
-    if found.backlog:  # no single step is wrong, so any others would be unrelated
-        return sorted({*found.attempts, found.backlog.first["id"], found.backlog.last["id"]})
-    witnesses = [*dict.fromkeys((*found.named, *chain.answers))]
+    if backlog := candidates.backlog:  # no single step is wrong, so any others would be unrelated
+        return sorted({*candidates.attempts, backlog.first["id"], backlog.last["id"]})
+    witnesses = _distinct([*candidates.named, *chain.answers])
     if len(witnesses) > MAX_STEPS:  # keep the first, and as many of the last as fit
         witnesses = [witnesses[0], *witnesses[-(MAX_STEPS - 1) :]]
-    linked = (n for n in chain.steps if not _is_needless_restart(found, found.events[n]))
-    links = [*dict.fromkeys((*witnesses, *linked))]
-    chosen = links[: max(len(witnesses), MAX_STEPS - _LAST_STEPS)]
-    last_steps = _last_of_each_kind(found, chain.last, chosen)
-    if not found.witness.liveness:  # a wrong step has a chain, and most other kinds are unrelated
+    chain_steps = [
+        event_id
+        for event_id in chain.steps
+        if not _is_needless_restart(candidates, candidates.events[event_id])
+    ]
+    links = _distinct([*witnesses, *chain_steps])
+    room_for_links = max(len(witnesses), MAX_STEPS - _LAST_STEPS)
+    first_links = links[:room_for_links]
+    last_steps = _last_of_each_kind(candidates, chain.last, first_links)
+    # A wrong step has a chain, and most other kinds are unrelated.
+    if not candidates.witness.liveness:
         last_steps = last_steps[:_LAST_STEPS]
-    return sorted([*dict.fromkeys((*chosen, *last_steps, *links))][:MAX_STEPS])
+    by_importance = _distinct([*first_links, *last_steps, *links])
+    return sorted(by_importance[:MAX_STEPS])
 
 
-def _last_of_each_kind(found: Candidates, last: int, shown: list[int]) -> list[int]:
+def _distinct(event_ids: list[int]) -> list[int]:
+    return list(dict.fromkeys(event_ids))
+
+
+def _last_of_each_kind(candidates: Candidates, last: int, shown: list[int]) -> list[int]:
     """Return a step of each kind that ``shown`` lacks, up to the event ``last``.
 
-    It is the last one that mentions the violation's keys or values, or else the last one on a node
-    that is involved, or else simply the last. The result has the most important kinds first.
+    The result has the most important kinds first.
     """
-    involved = {found.events[number]["node"] for number in found.named} or found.suspects
-    peers = {fact for number in found.named for fact in found.facts(number).facts} & found.servers
-    examples: dict[Hashable, _Example] = {}
-    for number in range(last, max(-1, last - _MAX_SCANNED), -1):
-        facts = found.pool.get(number)
-        event = facts.event if facts else found.events[number]
-        if _may_be_shown(found, event):
-            is_about = facts is not None and _is_about_violation(found, facts)
-            example = _Example(
-                is_about, event["node"] in involved, event.get("src") in peers, number
-            )
-            kind = found.kind_of(event)
-            examples[kind] = max(examples.get(kind, example), example)
-    for number in shown:
-        examples.pop(found.kind_of(found.events[number]), None)
+    examples = _best_examples(candidates, last)
+    for event_id in shown:
+        examples.pop(candidates.kind_of(candidates.events[event_id]), None)
     # The sorts are stable, so among equals the kinds that occurred most recently stay in front.
-    steps = [found.facts(example.event_id) for example in examples.values()]
-    steps.sort(key=lambda one: not _is_about_violation(found, one))
-    if not found.witness.liveness:  # a stall lies in the routine steps, and a wrong result does not
-        steps.sort(key=lambda one: not _emits(one))
-    return [one.event["id"] for one in steps if not _is_housekeeping(found, one)]
+    steps = [candidates.facts(example.event_id) for example in examples.values()]
+    steps.sort(key=lambda step: not _is_about_violation(candidates, step))
+    # A stall lies in the routine steps, and a wrong result does not.
+    if not candidates.witness.liveness:
+        steps.sort(key=lambda step: not _emits(step))
+    return [step.id for step in steps if not _is_housekeeping(candidates, step)]
 
 
-def _is_about_violation(found: Candidates, one: EventFacts) -> bool:
-    return not found.is_unanswered and found.mentions_subject(one)
+def _best_examples(candidates: Candidates, last: int) -> dict[Hashable, _Example]:
+    """Choose a step for each kind up to the event ``last``. The most recent kinds come first.
+
+    It is the last one that mentions the violation's keys or values, or else the last one on a node
+    that is involved, or else simply the last.
+    """
+    named_steps = [candidates.facts(event_id) for event_id in candidates.named]
+    involved = {step.node for step in named_steps} or candidates.suspects
+    named_peers = {fact for step in named_steps for fact in step.facts} & candidates.servers
+    examples: dict[Hashable, _Example] = {}
+    first = max(0, last - _MAX_SCANNED + 1)
+    for event_id in reversed(range(first, last + 1)):
+        # Most of these events are not in the pool, and finding their facts would take too long.
+        facts = candidates.pool.get(event_id)
+        event = facts.event if facts else candidates.events[event_id]
+        if not _may_be_shown(candidates, event):
+            continue
+        example = _Example(
+            mentions_subject=facts is not None and _is_about_violation(candidates, facts),
+            is_on_involved_node=event["node"] in involved,
+            is_from_named_peer=event.get("src") in named_peers,
+            event_id=event_id,
+        )
+        kind = candidates.kind_of(event)
+        if kind not in examples or example > examples[kind]:
+            examples[kind] = example
+    return examples
 
 
-def _emits(one: EventFacts) -> bool:
+def _is_about_violation(candidates: Candidates, step: EventFacts) -> bool:
+    return not candidates.is_unanswered and candidates.mentions_subject(step)
+
+
+def _emits(step: EventFacts) -> bool:
     """Return whether a step emits an observation of the protocol, and not only of its host."""
-    return any(not own_type(seen) for seen in one.observed)
+    return any(not own_type(seen) for seen in step.observed)
 
 
-def _may_be_shown(found: Candidates, event: Event) -> bool:
+def _may_be_shown(candidates: Candidates, event: Event) -> bool:
     """Return whether an event is a server's own step, or a drop that may have mattered."""
     if event["kind"] == "drop":
-        return not found.is_needless(event)
-    if event["kind"] not in STEPS or event["node"] not in found.servers:
+        return not candidates.is_needless(event)
+    if event["kind"] not in STEPS or event["node"] not in candidates.servers:
         return False
     if event["kind"] == "start" and event["cause"] is None:
         # A first boot that only sets timers is routine, unless a missing timer may explain a stall.
         effects = event.get("effects", ())
-        return any(found.witness.liveness or "send" in effect for effect in effects)
-    return not (event.get("kernel") or is_shutdown(event) or _is_needless_restart(found, event))
-
-
-def _is_needless_restart(found: Candidates, event: Event) -> bool:
-    """Return whether a step is the boot after a needless crash, which is not shown either."""
-    return event["kind"] == "start" and found.is_needless(event)
-
-
-def _is_housekeeping(found: Candidates, one: EventFacts) -> bool:
-    """Return whether an event of a program shows only its host at work, as a TCP ack does."""
-    if one.event["node"] not in found.hidden:
+        if candidates.witness.liveness:
+            return bool(effects)
+        return any("send" in effect for effect in effects)
+    if event.get("kernel") or is_shutdown(event):
         return False
-    has_payload = "src" in one.event and bool(one.trigger)
-    has_effect = bool(one.cells or one.observed or one.logged or one.sent)
-    return not (has_payload or has_effect) or found.is_routine(one)
+    return not _is_needless_restart(candidates, event)
+
+
+def _is_needless_restart(candidates: Candidates, event: Event) -> bool:
+    """Return whether a step is the boot after a needless crash, which is not shown either."""
+    return event["kind"] == "start" and candidates.is_needless(event)
+
+
+def _is_housekeeping(candidates: Candidates, step: EventFacts) -> bool:
+    """Return whether an event of a program shows only its host at work, as a TCP ack does."""
+    if step.node not in candidates.hidden:
+        return False
+    has_payload = "src" in step.event and bool(step.trigger)
+    has_effect = bool(step.cells or step.observed or step.logged or step.sent)
+    return not (has_payload or has_effect) or candidates.is_routine(step)

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import zip_longest
-from typing import Any
+from typing import Any, NamedTuple
 
 from splitbrain._runtime.text import join_nodes
 from splitbrain.report.explanation.candidates import Candidates
@@ -15,126 +15,226 @@ from splitbrain.report.explanation.changes import (
     has_containers,
     subscript,
 )
-from splitbrain.report.explanation.facts import Cell, canonical, type_name
+from splitbrain.report.explanation.facts import Cell, canonical, root_field, type_name
 from splitbrain.report.explanation.values import ABSENT, REMOVED, format_payload
 from splitbrain.sim.trace.replay import StateReplay, copy_value
+from splitbrain.sim.trace.validate import Event
 
-_MAX_CELLS, _MAX_GROUPS, _WIDTH = 4, 6, 70
+_MAX_CELLS = 4
+_MAX_GROUPS = 6
+_VALUE_WIDTH = 70
+
+_CellsByNode = Mapping[str, Mapping[Cell, Any]]
 
 
 def replay_steps(
-    found: Candidates, chosen: list[int], initial_states: Mapping[str, Any]
+    candidates: Candidates, chosen: list[int], initial_states: Mapping[str, Any]
 ) -> tuple[dict[int, list[Change]], StateReplay]:
     """Return the changes of each chosen event, and the servers' states at the violation.
 
     A collection or an object that a restart rebuilds is compared with its value before the crash.
     """
-    state, changes = StateReplay(initial_states), {number: list[Change]() for number in chosen}
-    # The trace records a disk's losses in the `recover` event. Show them in the `start` after it.
-    starts = (event for number in chosen if (event := found.events[number])["kind"] == "start")
-    shown_in = {event["cause"]: changes[event["id"]] for event in starts} | changes
-    # While a wrong result travels to its client, the servers may move on to a correct state.
-    last = max(chosen) if chosen and not found.is_stalled else max([found.end, *chosen])
-    crashes: dict[str, tuple[int, dict[str, Any]]] = {}  # a node's last crash, and its state before
-    for event in found.events.state_changes(found.servers, last):
-        node, number, kind = event["node"], event["id"], event["kind"]
-        is_needed = number in shown_in or kind in ("crash", "start")
-        old = copy_value(state.fields(node)) if is_needed else None
-        state.apply(event)
-        if old is None:
-            continue
-        if kind == "crash":
-            crashes[node] = number, old
-        crash, before_crash = crashes.get(node, (-1, {}))
-        durable = initial_states.get(node, {}).get("durable", ())
-        for field, new in copy_value(state.fields(node)).items():
-            was = old.get(field, ABSENT)
-            if was == new or field in found.hidden.get(node, ()):
-                continue
-            is_reset = was in (ABSENT, REMOVED) or (kind == "start" and field not in durable)
-            held = before_crash.get(field, ABSENT)
+    # Stop at the last chosen step: while a wrong result travels to its client, the servers may move
+    # on to a correct state. A stall has no such step, and lasts until the check notices it.
+    last = max(chosen, default=candidates.end)
+    if candidates.is_stalled:
+        last = max(last, candidates.end)
+    collector = _ChangeCollector(candidates, chosen, initial_states)
+    for event in candidates.events.state_changes(candidates.servers, last):
+        collector.apply(event)
+    return collector.changes_by_event, collector.replay
+
+
+class _Crash(NamedTuple):
+    """A node's last crash, and the values before it of the fields that no step has set since."""
+
+    event_id: int
+    fields_before: dict[str, Any]
+
+
+class _ChangeCollector:
+    """Replays events, and collects the changes that the chosen ones made."""
+
+    def __init__(
+        self, candidates: Candidates, chosen: list[int], initial_states: Mapping[str, Any]
+    ) -> None:
+        self.replay = StateReplay(initial_states)
+        self.changes_by_event: dict[int, list[Change]] = {event_id: [] for event_id in chosen}
+        self._initial_states = initial_states
+        self._hidden = candidates.hidden
+        self._last_crashes: dict[str, _Crash] = {}
+        # For each event whose changes are shown, the chosen event that shows them. The trace
+        # records a disk's losses in the `recover` event. Show them in the `start` after it.
+        self._shown_in = {event_id: event_id for event_id in chosen}
+        for event_id in chosen:
+            event = candidates.events[event_id]
+            if event["kind"] == "start" and event["cause"] not in self.changes_by_event:
+                self._shown_in[event["cause"]] = event_id
+
+    def apply(self, event: Event) -> None:
+        """Apply the next event to the state, and record its changes if they are shown."""
+        node = event["node"]
+        if event["id"] not in self._shown_in and event["kind"] not in ("crash", "start"):
+            self.replay.apply(event)
+            return
+        old_fields = copy_value(self.replay.fields(node))
+        self.replay.apply(event)
+        new_fields = copy_value(self.replay.fields(node))
+        if event["kind"] == "crash":
+            self._last_crashes[node] = _Crash(event["id"], old_fields)
+
+        for field, new in new_fields.items():
+            old = old_fields.get(field, ABSENT)
+            if old != new and field not in self._hidden.get(node, ()):
+                self._record(event, field, old, new)
+
+        crash = self._last_crashes.get(node)
+        if crash is not None and event["kind"] != "crash":
+            for field in event.get("delta", ()):  # later changes of these fields are ordinary ones
+                crash.fields_before.pop(field, None)
+
+    def _record(self, event: Event, field: str, old: Any, new: Any) -> None:
+        """Record the change of one field."""
+        node = event["node"]
+        is_shown = event["id"] in self._shown_in
+        is_durable = field in self._initial_states.get(node, {}).get("durable", ())
+        is_reset = old in (ABSENT, REMOVED) or (event["kind"] == "start" and not is_durable)
+
+        spans_crash = False
+        crash = self._last_crashes.get(node)
+        if crash is not None and is_reset and event["kind"] != "crash":
+            before_crash = crash.fields_before.get(field)
             # Of a collection or an object, only the parts that did not come back are of interest.
-            spans_crash = is_reset and kind != "crash" and isinstance(held, dict | list)
-            # Do not list the field as lost in the crash if it came back, or if this step shows it.
-            if spans_crash and crash in changes and (number in shown_in or held == new):
-                changes[crash][:] = [one for one in changes[crash] if one.field != field]
-            was = held if spans_crash else was
-            if number in shown_in:
-                pair = (ABSENT if one == REMOVED else one for one in (was, new))
-                shown_in[number] += (
-                    one._replace(field=field, is_durable=field in durable, spans_crash=spans_crash)
-                    for one in differences((field, None), field, *pair)
+            if isinstance(before_crash, dict | list):
+                spans_crash = True
+                old = before_crash
+                # Do not list the field as lost in the crash if this step shows it, or it came back.
+                if is_shown or before_crash == new:
+                    self._discard_changes(crash.event_id, field)
+
+        if is_shown:
+            changes = self.changes_by_event[self._shown_in[event["id"]]]
+            for change in differences((field, None), field, _or_absent(old), _or_absent(new)):
+                changes.append(
+                    change._replace(field=field, is_durable=is_durable, spans_crash=spans_crash)
                 )
-        if number != crash:  # later changes of these fields are ordinary ones
-            for field in event.get("delta", ()):
-                before_crash.pop(field, None)
-    return changes, state
+
+    def _discard_changes(self, event_id: int, field: str) -> None:
+        if changes := self.changes_by_event.get(event_id):
+            changes[:] = [change for change in changes if change.field != field]
 
 
-def offending_state(found: Candidates, state: StateReplay) -> tuple[tuple[str, str], ...]:
+def _or_absent(value: Any) -> Any:
+    return ABSENT if value == REMOVED else value
+
+
+def offending_state(candidates: Candidates, state: StateReplay) -> tuple[tuple[str, str], ...]:
     """Describe the witness's fields and keys at each server, grouping the servers that agree."""
-    witness = found.witness
+    witness = candidates.witness
     if not witness.fields and not witness.keys:
         return ()
-    nodes = dict.fromkeys([*found.events.header["nodes"], *sorted(found.servers)])
-    held = {
-        node: {
-            cell: value
-            for field, whole in state.fields(node).items()
-            if field.partition(".")[0] in witness.fields or not witness.fields
-            for cell, value in _cells(field, whole)
-        }
-        for node in sorted(nodes, key=lambda node: node not in witness.nodes)
-    }
-    keys = {*map(canonical, witness.keys or witness.values)}
-    known = sorted({cell for values in held.values() for cell in values}, key=str)
-    keyed = [cell for cell in known if cell[1] is not None and canonical(cell[1]) in keys]
-    others = [cell for cell in known if witness.fields and (cell[1] is None or not keyed)]
-    disputed = [c for c in others if len({str(one.get(c)) for one in held.values()}) > 1]
+    cells_by_node = _cells_by_node(candidates, state)
+    shown = _select_cells(candidates, cells_by_node)
+    differing_index = {cell: _hidden_difference(candidates, cell, cells_by_node) for cell in shown}
+
+    nodes_by_text: dict[str, list[str]] = {}
+    for node, values in cells_by_node.items():
+        parts = [
+            _describe_cell(candidates, cell, values.get(cell, ABSENT), differing_index[cell])
+            for cell in shown
+            if _has_field_of(state.fields(node), cell)
+        ]
+        if not parts:
+            continue
+        text = ", ".join(parts)
+        if not state.is_up(node):
+            text += " (down)"
+        nodes_by_text.setdefault(text, []).append(node)
+    groups = [(join_nodes(nodes), text) for text, nodes in nodes_by_text.items()]
+    return tuple(groups[:_MAX_GROUPS])
+
+
+def _cells_by_node(candidates: Candidates, state: StateReplay) -> _CellsByNode:
+    """Split the witness's fields, or else all fields, into cells. The witness's nodes are first."""
+    witness = candidates.witness
+    nodes = dict.fromkeys([*candidates.events.header["nodes"], *sorted(candidates.servers)])
+    cells_by_node: dict[str, dict[Cell, Any]] = {}
+    for node in sorted(nodes, key=lambda node: node not in witness.nodes):
+        cells_by_node[node] = {}
+        for field, value in state.fields(node).items():
+            if not witness.fields or root_field(field) in witness.fields:
+                cells_by_node[node].update(_cells(field, value))
+    return cells_by_node
+
+
+def _select_cells(candidates: Candidates, cells_by_node: _CellsByNode) -> list[Cell]:
+    """Choose the entries that the violation is about, and then other cells of its fields."""
+    witness = candidates.witness
+    named_keys = {canonical(key) for key in witness.keys or witness.values}
+    cells = sorted({cell for values in cells_by_node.values() for cell in values}, key=str)
+    named_entries = [
+        (path, key) for path, key in cells if key is not None and canonical(key) in named_keys
+    ]
+    whole_fields = [(path, key) for path, key in cells if key is None]
+
+    others: Sequence[Cell]
+    if not witness.fields:
+        others = []
+    elif named_entries:
+        others = whole_fields
+    else:
+        others = cells
     # Two leaders conflict because their terms agree, so show every field if there is room.
     all_fit = len(others) <= _MAX_CELLS and all(key is None for _, key in others)
-    shown = [*keyed, *(others if all_fit else disputed or others)][:_MAX_CELLS]
-    hidden = {cell: _hidden_difference(found, cell, held) for cell in shown}
-    groups: dict[str, list[str]] = {}
-    for node, values in held.items():
-        parts = [
-            _describe_cell(found, cell, values.get(cell, ABSENT), hidden[cell])
-            for cell in shown
-            if any(f"{cell[0]}.".startswith(f"{field}.") for field in state.fields(node))
-        ]
-        if parts:
-            text = ", ".join(parts) + ("" if state.is_up(node) else " (down)")
-            groups.setdefault(text, []).append(node)
-    return tuple((join_nodes(nodes), text) for text, nodes in groups.items())[:_MAX_GROUPS]
+    if not all_fit:
+        disputed = [cell for cell in others if _is_disputed(cell, cells_by_node)]
+        others = disputed or others
+    return [*named_entries, *others][:_MAX_CELLS]
+
+
+def _is_disputed(cell: Cell, cells_by_node: _CellsByNode) -> bool:
+    texts = {str(values.get(cell)) for values in cells_by_node.values()}
+    return len(texts) > 1
+
+
+def _has_field_of(fields: Mapping[str, Any], cell: Cell) -> bool:
+    path, _ = cell
+    return any(path == field or path.startswith(f"{field}.") for field in fields)
 
 
 def _hidden_difference(
-    found: Candidates, cell: Cell, held: Mapping[str, Mapping[Cell, Any]]
+    candidates: Candidates, cell: Cell, cells_by_node: _CellsByNode
 ) -> int | None:
     """Return the first index at which two nodes' lists differ, if their short forms are equal."""
-    by_text: dict[str, list[Any]] = {}
-    for value in (values.get(cell) for values in held.values()):
-        if isinstance(value, list):
-            other = by_text.setdefault(format_payload(value, _WIDTH, found.subject), value)
-            if other != value:
-                pairs = enumerate(zip_longest(other, value, fillvalue=ABSENT))
-                return next(index for index, (one, two) in pairs if one != two)
+    first_by_text: dict[str, list[Any]] = {}
+    for values in cells_by_node.values():
+        value = values.get(cell)
+        if not isinstance(value, list):
+            continue
+        text = format_payload(value, _VALUE_WIDTH, candidates.subject)
+        lookalike = first_by_text.setdefault(text, value)
+        if lookalike != value:
+            pairs = zip_longest(lookalike, value, fillvalue=ABSENT)
+            return next(index for index, (left, right) in enumerate(pairs) if left != right)
     return None
 
 
-def _describe_cell(found: Candidates, cell: Cell, value: Any, index: int | None) -> str:
-    text = f"{subscript(*cell)}={format_payload(value, _WIDTH, found.subject)}"
+def _describe_cell(candidates: Candidates, cell: Cell, value: Any, index: int | None) -> str:
+    """Format a cell's value and, if it is a list, also its item at ``index``."""
+    text = f"{subscript(*cell)}={format_payload(value, _VALUE_WIDTH, candidates.subject)}"
     if index is None or not isinstance(value, list):
         return text
     item = value[index] if index < len(value) else ABSENT
-    return f"{text} with [{index}]={format_payload(item, _WIDTH, found.subject)}"
+    return f"{text} with [{index}]={format_payload(item, _VALUE_WIDTH, candidates.subject)}"
 
 
 def _cells(path: str, value: Any) -> Iterator[tuple[Cell, Any]]:
+    """Yield each entry of the maps and logs in a value, and each other part as a whole."""
     if type_name(value) and has_containers(value):
         for name in value.keys() - {"$"}:
             yield from _cells(f"{path}.{name}", value[name])
     elif (entries := entries_of(value)) is not None:
-        yield from (((path, key), part) for key, part in entries.items())
+        for key, entry in entries.items():
+            yield (path, key), entry
     else:
         yield (path, None), value

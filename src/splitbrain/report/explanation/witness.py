@@ -12,6 +12,7 @@ import msgspec
 from splitbrain._runtime.text import is_repetition
 from splitbrain.protocols.contract import declaration_of
 from splitbrain.protocols.step import Fire, Invoke, Receive, field_names
+from splitbrain.report.explanation.facts import root_field
 from splitbrain.report.explanation.model import WitnessOperation
 from splitbrain.report.explanation.needed_faults import FaultTrials
 from splitbrain.report.explanation.operations import (
@@ -36,7 +37,7 @@ from splitbrain.sim.programs.output import UntracedDetails
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
-    from splitbrain.sim.check.result import Violated
+    from splitbrain.sim.check.result import Counterexample, Violated
     from splitbrain.sim.cluster import Cluster
     from splitbrain.sim.history.operations import Operation
     from splitbrain.sim.trace.validate import Event
@@ -92,37 +93,53 @@ class Witness:
     ignored: tuple[int, ...] = ()
 
 
-def witness_of(run: RunResult, kind: str, found: Violated, events: LazyEvents) -> Witness:
+def witness_of(run: RunResult, kind: str, violation: Violated, events: LazyEvents) -> Witness:
     """Describe one of a run's violations. ``events`` is empty if the run has no trace."""
-    check = next(name for name, result in run.checks if result is found)
-    shown, monitor = found.counterexample, run.attached.get(check)
-    history = history_from_records(operations_of(run) if shown.operations else ())
+    check = next(name for name, result in run.checks if result is violation)
+    monitor = run.attached.get(check)
+    counterexample = violation.counterexample
+    history = history_from_records(operations_of(run) if counterexample.operations else ())
     failure = getattr(monitor, "failure", None)
-    if failure is not None and failure.operation in shown.operations:
-        found = replace(found, counterexample=narrow(shown, failure, history))
+    if failure is not None and failure.operation in counterexample.operations:
+        violation = replace(violation, counterexample=narrow(counterexample, failure, history))
     is_transactional = CheckName.parse(check).id in ("atomic-commit", "atomic-transactions")
     names = name_transactions(run) if is_transactional else None
-    is_slowed = any(isinstance(fault, Slow) and not fault.threads for fault in run.plan)
     witness = replace(
-        _describe(check, kind, found, history, events, monitor, names),
-        queueing=tuple(name for name, one in run.cluster.nodes.items() if one.service or is_slowed),
+        _describe(check, kind, violation, history, events, monitor, names),
+        queueing=_queueing_nodes(run),
         details=run.cluster.get_or_create_shared_state(UntracedDetails),
         disk_waits=run.cluster.get_or_create_shared_state(DiskWaits).by_step,
     )
     if run.error is not None:
         return _with_failed_step(witness, run, events)
+
     processes = {name: node.process for name, node in run.cluster.non_byzantine_nodes.items()}
-    if (predicate := getattr(monitor, "predicate", None)) is not None:
+    predicate = getattr(monitor, "predicate", None)
+    if predicate is None:
+        named = [process for name, process in processes.items() if name in counterexample.nodes]
+        fields = _stored_names(counterexample.fields, named or processes.values())
+        witness = replace(witness, fields=fields)
+    else:
         fields = fields_read(predicate, processes.values())
         # The check names only the node that took the last step, but the invariant reads them all.
-        holders = [n for n, one in processes.items() if any(hasattr(one, f) for f in fields)]
-        nodes = _distinct([*shown.nodes, *(holders or run.scenario.nodes)])
+        holders = _nodes_with_any(fields, processes) or run.scenario.nodes
+        nodes = _distinct([*counterexample.nodes, *holders])
         values = witness.values or _quoted_values(witness.happened, run.cluster)
         witness = replace(witness, nodes=nodes, fields=fields, values=values)
-    else:
-        named = [one for name, one in processes.items() if name in shown.nodes]
-        witness = replace(witness, fields=_stored_names(shown.fields, named or processes.values()))
     return _with_last_change(witness, events)
+
+
+def _queueing_nodes(run: RunResult) -> tuple[str, ...]:
+    has_slowdown = any(isinstance(fault, Slow) and not fault.threads for fault in run.plan)
+    return tuple(name for name, node in run.cluster.nodes.items() if node.service or has_slowdown)
+
+
+def _nodes_with_any(fields: Sequence[str], processes: Mapping[str, Any]) -> list[str]:
+    return [
+        node
+        for node, process in processes.items()
+        if any(hasattr(process, name) for name in fields)
+    ]
 
 
 def stored_witness(result: Mapping[str, Any], events: LazyEvents) -> Witness | None:
@@ -131,62 +148,93 @@ def stored_witness(result: Mapping[str, Any], events: LazyEvents) -> Witness | N
         checks = msgspec.convert(result.get("checks"), list[StoredCheck])
     except msgspec.ValidationError:
         return None
-    violated = [(at.time_us, n) for n, one in enumerate(checks) if (at := one.counterexample)]
-    if not violated:
+    first_by_time: dict[int, StoredCheck] = {}
+    for stored in checks:
+        if stored.counterexample is not None:
+            first_by_time.setdefault(stored.counterexample.time_us, stored)
+    if not first_by_time:
         return None
-    first = checks[min(violated)[1]]
-    found, history = recover_violation(first, events)
-    return _describe(first.check, failure_kind(first.check, found), found, history, events)
+    earliest = first_by_time[min(first_by_time)]
+    violation, history = recover_violation(earliest, events)
+    kind = failure_kind(earliest.check, violation)
+    return _describe(earliest.check, kind, violation, history, events)
 
 
 def _describe(
     check: str,
     kind: str,
-    found: Violated,
+    violation: Violated,
     history: Iterable[Operation],
     events: LazyEvents,
     monitor: Any = None,
     names: TransactionNames | None = None,
 ) -> Witness:
-    shown, rule = add_sources(found.counterexample, history), found.obligation
-    operations = witness_operations(shown, events)
-    happened, notes = shown.summary or found.happened, []
-    wrong = next((one for one in operations if one.offending), None)
-    if wrong is not None and not shown.summary:
-        call = f"{wrong.client}'s {_transaction_of(wrong, names) or wrong.request}"
-        if wrong.note:
-            returned = f" returned {wrong.result};" if wrong.outcome == "ok" else ""
-            happened = f"{call}{returned} {wrong.note}"
-        else:
-            happened = f"{found.message} ({call} → {wrong.result})"
-    elif wrong is None and not is_repetition(more := shown.explanation, found.why):
-        is_name = more.partition(" ")[0] in shown.nodes
-        notes.append(more if is_name else f"{more[0].upper()}{more[1:]}")
-    keys = _distinct(shown.keys or map(to_trace_form, shared_keys(shown.operations)))
+    counterexample = add_sources(violation.counterexample, history)
+    operations = witness_operations(counterexample, events)
+    offending = next((op for op in operations if op.offending), None)
+    if counterexample.summary:
+        happened = counterexample.summary
+    elif offending is not None:
+        happened = _describe_wrong_result(offending, violation, names)
+    else:
+        happened = violation.happened
+
+    keys = _distinct(
+        counterexample.keys or map(to_trace_form, shared_keys(counterexample.operations))
+    )
+    notes = []
+    if offending is None and not is_repetition(counterexample.explanation, violation.why):
+        notes.append(_explanation_as_sentence(counterexample))
     if names is not None:
         notes += _notes_on_ids(keys, names)
+
+    rule = violation.obligation
+    # The most important event is the last, so keep each event's last occurrence.
+    latest_first = _distinct(reversed(counterexample.event_ids))
     return Witness(
         check=check,
         kind=kind,
-        property=(rule and rule.text) or describe_property(check, monitor),
+        property=rule.text if rule and rule.text else describe_property(check, monitor),
         happened=happened,
-        time_us=shown.time_us,
-        nodes=shown.nodes,
-        events=_distinct(shown.event_ids[::-1])[::-1],
+        time_us=counterexample.time_us,
+        nodes=counterexample.nodes,
+        events=tuple(reversed(latest_first)),
         operations=operations,
         keys=keys,
-        values=_distinct(value for value in shown.values if value is not None),
+        values=_distinct(value for value in counterexample.values if value is not None),
         liveness=rule is not None and rule.liveness,
         notes=tuple(notes),
     )
+
+
+def _describe_wrong_result(
+    op: WitnessOperation, violation: Violated, names: TransactionNames | None
+) -> str:
+    call = f"{op.client}'s {_transaction_of(op, names) or op.request}"
+    if not op.note:
+        return f"{violation.message} ({call} → {op.result})"
+    if op.outcome == "ok":
+        return f"{call} returned {op.result}; {op.note}"
+    return f"{call} {op.note}"
+
+
+def _explanation_as_sentence(counterexample: Counterexample) -> str:
+    """Capitalize a check's explanation, unless it begins with the name of a node."""
+    text = counterexample.explanation
+    first_word, _, _ = text.partition(" ")
+    if first_word in counterexample.nodes:
+        return text
+    return f"{text[0].upper()}{text[1:]}"
 
 
 def _transaction_of(operation: WitnessOperation, names: TransactionNames | None) -> str:
     """Name the transaction that an operation began, or return "" if it began none."""
     if names is None:
         return ""
-    begun = (tx for tx, call in names.invocations.items() if call.id == operation.id)
-    return next((f"transaction {names.by_id[tx]}" for tx in begun), "")
+    for tx, call in names.invocations.items():
+        if call.id == operation.id:
+            return f"transaction {names.by_id[tx]}"
+    return ""
 
 
 def _notes_on_ids(keys: Sequence[Any], names: TransactionNames) -> list[str]:
@@ -200,37 +248,44 @@ def _notes_on_ids(keys: Sequence[Any], names: TransactionNames) -> list[str]:
 
 def _quoted_values(message: str, cluster: Cluster) -> tuple[Any, ...]:
     """Return what an invariant's message seems to name, as in ``lost job-7`` or ``lost [7, 9]``."""
-    names = [name for name in _IDENTIFIER.findall(message) if name not in cluster.nodes]
-    numbers = [int(n) for some in _NUMBERS.findall(message) for n in re.findall(r"\d{1,18}", some)]
+    identifiers = [name for name in _IDENTIFIER.findall(message) if name not in cluster.nodes]
+    listed_numbers = []
+    for listing in _NUMBERS.findall(message):
+        listed_numbers += [int(digits) for digits in re.findall(r"\d{1,18}", listing)]
     # A number on its own is often a count, so it must be one that an operation returned.
-    results = (one.outcome.value for one in cluster.history if one.outcome)
-    words = {*re.findall(r"[\w.]*\w", message)}
-    returned = [one for one in results if type(one) is int and str(one) in words]
-    return _distinct(names or numbers or returned)[:3]
+    results = (call.outcome.value for call in cluster.history if call.outcome)
+    words = set(re.findall(r"[\w.]*\w", message))
+    returned_numbers = [
+        result for result in results if type(result) is int and str(result) in words
+    ]
+    return _distinct(identifiers or listed_numbers or returned_numbers)[:3]
 
 
 def _stored_names(roles: Iterable[str], processes: Iterable[Any]) -> tuple[str, ...]:
     """Return the state fields that play the given roles, as ``@sb.contract`` declares them."""
+    process_by_class = {type(process): process for process in processes}
     names = []
-    for process in {type(one): one for one in processes}.values():
-        stored = {name.partition(".")[0] for name in field_names(process)}
-        declared = declaration_of(type(process)).fields
-        names += [name for role in roles if (name := declared.get(role, role)) in stored]
+    for cls, process in process_by_class.items():
+        stored = {root_field(path) for path in field_names(process)}
+        declared = declaration_of(cls).fields
+        for role in roles:
+            name = declared.get(role, role)
+            if name in stored:
+                names.append(name)
     return _distinct(names)
 
 
 def _with_last_change(witness: Witness, events: LazyEvents) -> Witness:
     """If a node's step contradicts its own state, add the step that last set those fields."""
-    if witness.liveness or not witness.fields or not len(witness.events) == len(witness.nodes) == 1:
+    is_single_step = len(witness.events) == 1 and len(witness.nodes) == 1
+    if witness.liveness or not witness.fields or not is_single_step:
         return witness
-    change = _last(
-        events,
-        lambda one: (
-            one["node"] in witness.nodes
-            and any(name in one.get("delta", ()) for name in witness.fields)
-        ),
-        *witness.events,
-    )
+
+    def sets_a_field(event: Event) -> bool:
+        delta = event.get("delta", ())
+        return event["node"] in witness.nodes and any(name in delta for name in witness.fields)
+
+    change = _last_matching(events, sets_a_field, before=witness.events[0])
     return replace(witness, events=(*change, *witness.events))
 
 
@@ -238,37 +293,43 @@ def _with_failed_step(witness: Witness, run: RunResult, events: LazyEvents) -> W
     """Add the node and input of an exception or a hang. The trace ends before that step."""
     node = run.cluster.nodes.get(getattr(run.error, "node", ""))
     if node is None:
-        return replace(witness, events=_last(events, lambda one: True))
-    anchors = _last(events, lambda one: one["node"] == node.id)
+        return replace(witness, events=_last_matching(events, lambda event: True))
+    anchors = _last_matching(events, lambda event: event["node"] == node.id)
     if node.failure is None:
         # An external program's error quotes its output, whose stack traces have absolute paths.
-        logged = getattr(run.error, "stderr", ())[-1:]
-        notes = tuple(f"Its last line on stderr: {line}" for line in logged)
-        happened = witness.happened.partition("\n")[0]
+        happened, _, _ = witness.happened.partition("\n")
+        stderr = getattr(run.error, "stderr", ())
+        notes = (f"Its last line on stderr: {stderr[-1]}",) if stderr else ()
         return replace(witness, happened=happened, nodes=(node.id,), events=anchors, notes=notes)
-    (what, trigger), step = node.failure, ""
+
+    problem, trigger = node.failure
+    occasion = ""
     match trigger:
         case Receive(src, message):
-            step = f" on {format_trace_value(message)} from {src}"
-            sent = {"send": node.id, "value": to_trace_form(message)}
-            anchors += _last(
-                events, lambda one: one["node"] == src and sent in one.get("effects", ())
+            occasion = f" on {format_trace_value(message)} from {src}"
+            send = {"send": node.id, "value": to_trace_form(message)}
+            anchors += _last_matching(
+                events, lambda event: event["node"] == src and send in event.get("effects", ())
             )
         case Fire() if isinstance(node.process, ProgramNode):  # the timer is its host's
             pass
         case Fire(timer=value) | Invoke(operation=value):
-            step = f" on {format_trace_value(value)}"
-    happened = f"{node.id} {'hung' if witness.kind == HUNG else 'failed'}{step}: {what}"
+            occasion = f" on {format_trace_value(value)}"
+    verb = "hung" if witness.kind == HUNG else "failed"
+    happened = f"{node.id} {verb}{occasion}: {problem}"
     return replace(witness, happened=happened, nodes=(node.id,), events=tuple(sorted({*anchors})))
 
 
-def _last(
+def _last_matching(
     events: LazyEvents, matches: Callable[[Event], bool], before: int | None = None
 ) -> tuple[int, ...]:
-    earlier = reversed(range(len(events))[:before])
-    return next(((n,) for n in earlier if matches(events[n])), ())
+    """Return the id of the last event that matches, as a tuple that is empty if none does."""
+    for event_id in reversed(range(len(events))[:before]):
+        if matches(events[event_id]):
+            return (event_id,)
+    return ()
 
 
 def _distinct(items: Iterable[Any]) -> tuple[Any, ...]:
     """Remove repetitions from JSON data, which may be unhashable."""
-    return tuple({repr(one): one for one in items}.values())
+    return tuple({repr(item): item for item in items}.values())
