@@ -10,7 +10,7 @@ from __future__ import annotations
 from ast import literal_eval
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
-from typing import Any, TypedDict
+from typing import Any, NamedTuple, TypedDict
 
 import msgspec
 
@@ -38,92 +38,147 @@ class _Change(TypedDict, total=False):
     delta: _Delta
 
 
+class _Rule(NamedTuple):
+    """The rule by which Raft refuses a request, as a `Cause`'s reason and in words."""
+
+    reason: str
+    text: str
+
+
+class _Log(NamedTuple):
+    """A recorded log's entries, and the indexes of the first and the last if those are known."""
+
+    entries: list[Any]
+    first_index: int | None = None
+    last_index: int | None = None
+
+
 def find_refusals(
     steps: Iterable[Event], lines: Iterable[bytes], initial_states: Callable[[], _Fields]
 ) -> dict[int, Cause]:
     """Explain the refusals among some steps, by event id. ``lines`` are the trace's events."""
-    wanted = {step["id"]: step for step in steps if _refuses_sender(step) or _votes_no(step)}
-    if not wanted:
+    refusals = {step["id"]: step for step in steps if _refuses_sender(step) or _votes_no(step)}
+    if not refusals:
         return {}
-    nodes, last = {step["node"] for step in wanted.values()}, max(wanted)
-    replay, found = StateReplay(initial_states()), {}
+    nodes = {step["node"] for step in refusals.values()}
+    last = max(refusals)
+    replay = StateReplay(initial_states())
+    causes = {}
     decode = msgspec.json.Decoder(_Change).decode
     for change in map(decode, lines):
         if change["node"] in nodes:
             replay.apply(change)
-        if step := wanted.get(change["id"]):
-            explain = _find_lock if _votes_no(step) else _find_raft_rule
-            # Users' messages and fields may have these names, and values of any other shape.
-            with suppress(AttributeError, LookupError, SyntaxError, TypeError, ValueError):
-                if cause := explain(step, replay.fields(step["node"])):
-                    found[step["id"]] = cause
-            if step["id"] == last:
-                break
-    return found
+        step = refusals.get(change["id"])
+        if step is None:
+            continue
+        explain = _find_lock if _votes_no(step) else _find_raft_rule
+        # Users' messages and fields may have these names, and values of any other shape.
+        with suppress(AttributeError, LookupError, SyntaxError, TypeError, ValueError):
+            if cause := explain(step, replay.fields(step["node"])):
+                causes[step["id"]] = cause
+        if step["id"] == last:
+            break
+    return causes
 
 
 def _refuses_sender(step: Event) -> bool:
     """Return whether a step answers its sender with a message whose only bool field is False."""
-    return any(
-        [field for field in effect["value"].values() if type(field) is bool] == [False]
-        for effect in step.get("effects", ())
-        if effect.get("send", "") == step.get("src") and isinstance(effect["value"], dict)
-    )
+    for effect in step.get("effects", ()):
+        is_answer = effect.get("send", "") == step.get("src")
+        if is_answer and isinstance(effect["value"], dict):
+            flags = [field for field in effect["value"].values() if type(field) is bool]
+            if flags == [False]:
+                return True
+    return False
 
 
 def _votes_no(step: Event) -> bool:
-    seen = (effect.get("observe") for effect in step.get("effects", ()))
-    votes = (one for one in seen if isinstance(one, dict) and one.get("$") == "Voted")
-    return any(vote.get("yes") is False for vote in votes)
+    for effect in step.get("effects", ()):
+        match effect.get("observe"):
+            case {"$": "Voted", "yes": False}:
+                return True
+    return False
 
 
 def _find_lock(step: Event, state: _Fields) -> Cause | None:
+    """Find another transaction's lock that conflicts with what this one reads or writes."""
+    request = step["value"]
     # A coordinator that is a participant too votes in the step of the operation.
-    work = step["value"].get("work", step["value"])
+    work = request.get("work", request)
     written = {*dict(work["write"]), *dict(work["add"])}
+    accessed = {*written, *work["read"]}
     for holder, (shared, exclusive) in state["locks"]["held"].items():
-        conflicts = written.intersection(shared) | {*written, *work["read"]}.intersection(exclusive)
-        if conflicts and holder != to_json_key(tuple(step["value"].get("tx", ()))):
-            key, name = min(conflicts), format_tx_id(literal_eval(holder))
-            text, peer = f"{name} holds the lock on {key}", str(step.get("src", step["node"]))
+        conflicts = written.intersection(shared) | accessed.intersection(exclusive)
+        if conflicts and holder != to_json_key(tuple(request.get("tx", ()))):
+            key = min(conflicts)
+            holder_id = format_tx_id(literal_eval(holder))
             return Cause(
-                "no-vote", "locked", text, step["node"], peer, step["id"], key=key, holder=name
+                kind="no-vote",
+                reason="locked",
+                text=f"{holder_id} holds the lock on {key}",
+                node=step["node"],
+                peer=str(step.get("src", step["node"])),
+                event=step["id"],
+                key=key,
+                holder=holder_id,
             )
     return None
 
 
 def _find_raft_rule(step: Event, state: _Fields) -> Cause | None:
     """Apply the receiver's rules of RequestVote and AppendEntries, in the order of figure 2."""
-    node, src, request = step["node"], step["src"], step["value"]
+    request = step["value"]
     is_vote = "last_log_term" in request
-    if not (is_vote or "prev_log_term" in request):
+    if not is_vote and "prev_log_term" not in request:
         return None
-
-    def cause(reason: str, text: str) -> Cause:
-        kind = "refused-vote" if is_vote else "refused-append"
-        return Cause(kind, reason, text, node, src, step["id"])
-
-    term, vote = state.get("current_term", state.get("term")), state.get("voted_for")
+    term = state.get("current_term", state.get("term"))
+    rule: _Rule | None
     if request["term"] < term:
-        return cause("stale-term", f"term {request['term']} is over")
-    if is_vote and request["term"] == term and vote not in (None, "", src):
-        return cause("already-voted", f"already voted for {'itself' if vote == node else vote}")
+        rule = _Rule("stale-term", f"term {request['term']} is over")
+    elif is_vote:
+        rule = _vote_rule(step, state, term)
+    else:
+        rule = _append_rule(request, _read_log(state["log"]))
+    if rule is None:
+        return None
+    kind = "refused-vote" if is_vote else "refused-append"
+    return Cause(kind, rule.reason, rule.text, step["node"], step["src"], step["id"])
+
+
+def _vote_rule(step: Event, state: _Fields, term: Any) -> _Rule | None:
+    candidate = step["src"]
+    request = step["value"]
+    vote = state.get("voted_for")
+    if request["term"] == term and vote not in (None, "", candidate):
+        voted_for = "itself" if vote == step["node"] else vote
+        return _Rule("already-voted", f"already voted for {voted_for}")
+    log = _read_log(state["log"])
+    last_term = log.entries[-1]["term"]
+    is_behind = request["last_log_term"] < last_term
+    if request["last_log_term"] == last_term and log.last_index is not None:
+        is_behind = request["last_log_index"] < log.last_index
+    return _Rule("log-behind", f"{candidate}'s log is behind") if is_behind else None
+
+
+def _append_rule(request: _Fields, log: _Log) -> _Rule | None:
+    index = request["prev_log_index"]
+    if log.first_index is None or index < log.first_index:
+        return None
+    if index > log.last_index:
+        return _Rule("missing-entry", f"has no entry {index}")
+    term = log.entries[index - log.first_index]["term"]
+    if term != request["prev_log_term"]:
+        text = f"entry {index} has term {term}, not {request['prev_log_term']}"
+        return _Rule("conflicting-entry", text)
+    return None
+
+
+def _read_log(log: Any) -> _Log:
     # The entries' indexes are known only for a `Log`, which stores its first index, or for a list
     # that starts with a sentinel entry of term 0.
-    log = state["log"]
-    entries = log["entries"] if isinstance(log, dict) else log
-    first = log["first"] if isinstance(log, dict) else 0 if entries[0]["term"] == 0 else None
-    last = None if first is None else first + len(entries) - 1
-    if is_vote:
-        theirs, own = request["last_log_term"], entries[-1]["term"]
-        is_shorter = theirs == own and last is not None and request["last_log_index"] < last
-        return cause("log-behind", f"{src}'s log is behind") if theirs < own or is_shorter else None
-    index = request["prev_log_index"]
-    if first is None or index < first:
-        return None
-    if index > last:
-        return cause("missing-entry", f"has no entry {index}")
-    if (own := entries[index - first]["term"]) != request["prev_log_term"]:
-        text = f"entry {index} has term {own}, not {request['prev_log_term']}"
-        return cause("conflicting-entry", text)
-    return None
+    if isinstance(log, dict):
+        entries = log["entries"]
+        return _Log(entries, first_index=log["first"], last_index=log["first"] + len(entries) - 1)
+    if log[0]["term"] == 0:
+        return _Log(log, first_index=0, last_index=len(log) - 1)
+    return _Log(log)

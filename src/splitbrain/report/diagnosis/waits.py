@@ -35,49 +35,54 @@ class Wait(NamedTuple):
 
 def explain_wait(past: Past, wait: Wait) -> Cause | None:
     """Say why the peer has not answered or, if that is not proved, what became of a message."""
-    node, peer, first = wait.node, wait.peer, past.first_at(wait.since_us)
-    messages = [*past.messages(node, lambda src, dst, _: {src, dst} == {node, peer}, first)]
-    from_peer = [one for one in messages if one.dst == node]
+    node, peer = wait.node, wait.peer
+    first = past.first_at(wait.since_us)
+    exchanged = list(past.messages(node, lambda src, dst, _: {src, dst} == {node, peer}, first))
+    from_peer = [message for message in exchanged if message.dst == node]
     possible_answers = [
-        one
-        for one in from_peer
-        if wait.answerable_us is not None and one.step["t"] >= wait.answerable_us
+        message
+        for message in from_peer
+        if wait.answerable_us is not None and message.step["t"] >= wait.answerable_us
     ]
     # If the answer is in transit, or has arrived and was ignored, the peer is not the cause.
-    is_in_transit = any(one.fate is None for one in from_peer)
-    may_have_answered = is_in_transit or any(one.has_arrived for one in possible_answers)
+    is_in_transit = any(message.fate is None for message in from_peer)
+    may_have_answered = is_in_transit or any(answer.has_arrived for answer in possible_answers)
     if outage := past.outage(peer):
         if may_have_answered:
             return None
         return outage.to_cause(node, peer, f"{wait.text}, which")
-    if not messages:
+    if not exchanged:
         return None
-    if silence := _find_silence(past, wait, messages):
-        start = f"{wait.text}, which is up;"
+
+    start = f"{wait.text}, which is up;"
+    if silence := _find_silence(past, wait, exchanged):
         return silence.to_cause(node, peer, start, is_circumstantial=may_have_answered)
-    if possible_answers and messages[0].has_arrived:
-        shown, which = possible_answers[-1], f"its first message to {node} after {wait.occasion}"
+    latest = exchanged[0]
+    if possible_answers and latest.has_arrived:
+        shown = possible_answers[-1]
+        start += f" its first message to {node} after {wait.occasion},"
     else:
-        shown, which = messages[0], "their last message"
-    start = f"{wait.text}, which is up; {which},"
+        shown = latest
+        start += " their last message,"
     return shown.describe().to_cause(node, peer, start, is_circumstantial=True)
 
 
-def _find_silence(past: Past, wait: Wait, messages: Sequence[Sent]) -> Finding | None:
-    """Find a node that has stopped sending to the other. ``messages`` has the latest first."""
+def _find_silence(past: Past, wait: Wait, exchanged: Sequence[Sent]) -> Finding | None:
+    """Find a node that has stopped sending to the other. ``exchanged`` has the latest first."""
+    latest = exchanged[0]
     restart = past.last_of(wait.node, "recover")
-    if restart and restart["id"] > messages[0].step["id"]:
+    if restart and restart["id"] > latest.step["id"]:
         at = format_timestamp(restart["t"])
         text = f"{wait.node} restarted at {at}, and neither has sent the other anything since"
         return Finding("not-sent", text, restart["id"])
+    delivered = [sent for sent in exchanged if sent.dst == wait.peer and sent.has_arrived]
     # A TCP segment without data, such as an ack, asks nothing of the peer's program.
-    requests = [one for one in messages if one.dst == wait.peer and not one.is_tcp_control]
-    arrivals = [one for one in requests if one.has_arrived]
-    if not arrivals:
+    requests = [sent for sent in delivered if not sent.is_tcp_control]
+    if not requests:
         return None
-    request = max(arrivals, key=lambda one: one.last_event["id"])
+    request = max(requests, key=lambda sent: sent.last_event["id"])
     arrival = request.last_event
-    reply = next((one for one in messages if one.dst == wait.node), None)
+    reply = next((sent for sent in exchanged if sent.dst == wait.node), None)
     if reply and reply.step["id"] >= arrival["id"]:
         return None
     since = format_timestamp(reply.step["t"] if reply else wait.since_us)
