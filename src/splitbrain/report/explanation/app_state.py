@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
-from itertools import chain
+from itertools import chain, zip_longest
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.introspection.code_names import names_read
@@ -18,6 +18,8 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
 Fields = dict[str, Any]
+History = Mapping[int, Fields]
+"""A node's fields after each of its recorded steps, by event id."""
 
 
 def with_app_state(
@@ -27,43 +29,59 @@ def with_app_state(
     recorded = events and record_app_snapshots(run, names_used_by(failed_checks(run), run))
     if not recorded:
         return witness, events, initial_states
-    from splitbrain.sim.programs.host.inspection.app_snapshots import (
-        source_name,  # it imports asyncio
-    )
-
-    read = {*map(source_name, _names(run, [witness.check], recorded.classes))}
-    read = read | {"app"} if read & {"app", "read"} else set()
     histories = {node: _as_fields(taken) for node, taken in sorted(recorded.taken.items())}
-    shown = {"app", *read, *(name for one in histories.values() for name in _variables(one))}
-    states, deltas = {**initial_states}, dict[int, Fields]()
-    offending: dict[str, list[str]] = {}
+    read_by_check = _app_fields_read(run, witness.check, recorded.classes)
+    shown = {"app", *read_by_check}
+    for history in histories.values():
+        shown.update(_variables(history))
+
+    states = dict(initial_states)
+    deltas: dict[int, Fields] = {}
+    offending_by_node: dict[str, list[str]] = {}
     stops = events.of_kinds(("crash", "leave"), len(events))
     for node, history in histories.items():
-        declared, first = states[node]["fields"], min(history)
-        names = (name for one in history.values() for name in one if name in shown)
-        start = {name: None if name == "app" else ABSENT for name in names if name not in declared}
+        declared = states[node]["fields"]
         crashes = [event["id"] for event in stops if event["node"] == node]
-        if first < min((len(events), *witness.events, *crashes)) and _is_boot(events, first):
-            start = {name: history[first].get(name, ABSENT) for name in start}
+        added = [name for fields in history.values() for name in fields if name in shown]
+        start = {name: None if name == "app" else ABSENT for name in added if name not in declared}
+        # What an undisturbed boot sets up is the initial state, and no change worth showing.
+        first_step = min(history)
+        is_undisturbed = first_step < min((len(events), *witness.events, *crashes))
+        if is_undisturbed and _is_boot(events, first_step):
+            start = {name: history[first_step].get(name, ABSENT) for name in start}
         # A crash must not reset these fields to the first boot's values, which a later incarnation
         # may never hold. Its delta removes them instead.
         durable = [*states[node]["durable"], *start]
         states[node] = {"fields": declared | start, "declared": declared, "durable": durable}
         deltas.update(_deltas(history, start, crashes))
-        if named := [name for name in start if name in read]:
-            offending[node] = named
+        if offending := [name for name in start if name in read_by_check]:
+            offending_by_node[node] = offending
     witness = replace(
         witness,
-        fields=tuple(dict.fromkeys(chain(witness.fields, *offending.values()))),
-        nodes=tuple(dict.fromkeys([*witness.nodes, *offending])),
+        fields=tuple(dict.fromkeys(chain(witness.fields, *offending_by_node.values()))),
+        nodes=tuple(dict.fromkeys([*witness.nodes, *offending_by_node])),
     )
     return witness, events.with_deltas(deltas), states
 
 
+def _app_fields_read(run: RunResult, check: str, classes: Collection[type]) -> set[str]:
+    """Return the names that an invariant uses, or nothing if it does not look at a program."""
+    from splitbrain.sim.programs.host.inspection.app_snapshots import (
+        source_name,  # it imports asyncio
+    )
+
+    names = {source_name(name) for name in _names(run, [check], classes)}
+    if names.isdisjoint(("app", "read")):
+        return set()
+    return names | {"app"}
+
+
 def failed_checks(run: RunResult) -> list[str]:
     """Return the names of a run's violated checks."""
-    violated = [found for _, found in failures(run)]
-    return [name for name, result in run.checks if any(result is one for one in violated)]
+    violations = [violation for _, violation in failures(run)]
+    return [
+        name for name, result in run.checks if any(result is violation for violation in violations)
+    ]
 
 
 def names_used_by(checks: list[str], run: RunResult) -> NamesIn:
@@ -71,9 +89,9 @@ def names_used_by(checks: list[str], run: RunResult) -> NamesIn:
     return lambda cls: _names(run, checks, [cls])
 
 
-def _is_boot(events: LazyEvents, number: int) -> bool:
+def _is_boot(events: LazyEvents, step_id: int) -> bool:
     """Return whether a step is a program's start, or ends its boot delay."""
-    event = events[number]
+    event = events[step_id]
     if event["kind"] == "timer" and event["cause"] is not None:
         event = events[event["cause"]]
     return bool(event["kind"] == "start")
@@ -82,47 +100,51 @@ def _is_boot(events: LazyEvents, number: int) -> bool:
 def _names(run: RunResult, checks: list[str], classes: Collection[type]) -> set[str]:
     """Return the names that the invariants among ``checks`` use, also in methods of ``classes``."""
     owners = [*classes, *(type(node.process) for node in run.cluster.nodes.values())]
-    predicates: list[Callable[..., Any] | None] = [
-        getattr(run.attached.get(check), "predicate", None) for check in checks
-    ]
-    return {name for one in predicates if one is not None for name in names_read(one, owners)}
+    names: set[str] = set()
+    for check in checks:
+        predicate = getattr(run.attached.get(check), "predicate", None)
+        if predicate is not None:
+            names.update(names_read(predicate, owners))
+    return names
 
 
-def _as_fields(taken: Mapping[int, Any]) -> dict[int, Fields]:
+def _as_fields(snapshots: Mapping[int, Any]) -> History:
     """Split an object, or a dict whose keys never change. Anything else is the field ``app``."""
-    keys = {tuple(one) for one in taken.values() if isinstance(one, dict)}
+    key_lists = {tuple(app) for app in snapshots.values() if isinstance(app, dict)}
+    has_fixed_keys = len(key_lists) == 1
 
     def split(app: Any) -> Fields:
-        fields = {k: v for k, v in app.items() if k != "$"} if isinstance(app, dict) else {}
-        if fields and ("$" in app or len(keys) == 1) and all(map(str.isidentifier, fields)):
-            return fields
+        if isinstance(app, dict) and ("$" in app or has_fixed_keys):
+            fields = {name: value for name, value in app.items() if name != "$"}
+            if fields and all(map(str.isidentifier, fields)):
+                return fields
         return {"app": app}
 
-    return {number: split(app) for number, app in taken.items()}
+    return {step_id: split(app) for step_id, app in snapshots.items()}
 
 
-def _variables(history: Mapping[int, Fields]) -> Iterator[str]:
+def _variables(history: History) -> Iterator[str]:
     """Yield the fields that change. The others are configuration."""
     first = next(iter(history.values()))
     for fields in history.values():
         yield from (name for name, part in fields.items() if first.get(name, ABSENT) != part)
 
 
-def _deltas(
-    history: Mapping[int, Fields], start: Fields, stops: list[int]
-) -> Iterator[tuple[int, Fields]]:
+def _deltas(history: History, start: Fields, crashes: list[int]) -> Iterator[tuple[int, Fields]]:
     """Yield the changes of a node's fields by event id, given the ids of its crashes."""
-    old, numbers = start, sorted([*history, *stops])
-    for number, following in zip(numbers, [*numbers[1:], -1], strict=True):
-        if number in history:
-            new = {name: history[number].get(name, ABSENT) for name in start}
+    old = start
+    event_ids = sorted([*history, *crashes])
+    for event_id, next_id in zip_longest(event_ids, event_ids[1:], fillvalue=-1):
+        if event_id in history:
+            new = {name: history[event_id].get(name, ABSENT) for name in start}
         else:
             # A value that is back after the restart was not lost: it may have been on disk.
-            restored = history.get(following, {})
+            restored = history.get(next_id, {})
             kept = [name for name in start if restored.get(name, ABSENT) == old[name]]
             new = {name: old[name] if name in kept else ABSENT for name in start}
-        if delta := {name: _delta(old[name], new[name]) for name in new if old[name] != new[name]}:
-            yield number, delta
+        delta = {name: _delta(old[name], new[name]) for name in new if old[name] != new[name]}
+        if delta:
+            yield event_id, delta
         old = new
 
 
@@ -136,5 +158,6 @@ def _delta(old: Any, new: Any) -> Any:
     if "$" not in new:
         entries = {key: {"=": part} for key, part in changed.items()}
         return {"~set": entries, "~del": [key for key in old if key not in new]}
-    parts = {name: _delta(old.get(name), part) for name, part in changed.items()}
-    return {"~fields": parts} if old.keys() == new.keys() else new
+    if old.keys() != new.keys():
+        return new
+    return {"~fields": {name: _delta(old[name], part) for name, part in changed.items()}}

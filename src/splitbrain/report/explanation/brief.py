@@ -169,8 +169,8 @@ def _lay_out(groups: list[list[Step]], failing: Step | None) -> list[_Row]:
 def _representative(group: Sequence[Step]) -> Step:
     # If one node repeats a step, show the last repeat, which the others lead up to. If several
     # nodes take the same step, show the first.
-    first, last = group[0], group[-1]
-    return last if first.nodes == last.nodes else first
+    is_on_one_node = group[0].nodes == group[-1].nodes
+    return group[-1] if is_on_one_node else group[0]
 
 
 def _node_column(step: Step) -> str:
@@ -266,7 +266,8 @@ def _first_form_with_values(effect: Effect) -> int:
 
 def _repeats(group: Sequence[Step], step: Step) -> bool:
     """Return whether a step is the group's step again: on the same node, or on one more node."""
-    first, last = group[0], group[-1]
+    first = group[0]
+    last = group[-1]
     if (step.kind, step.location) != (last.kind, last.location) or not step.nodes or last.witness:
         return False
     if step.nodes == first.nodes == last.nodes:

@@ -76,7 +76,8 @@ def _describe_timeouts(
         changed += _changed_fields(getattr(scenario.traffic, "options", None), "the clients")
     if not changed:
         return ""
-    release, traffic = _WithFormerDefaults(*releases.CURRENT), fix_defaults(scenario.traffic)
+    release = _WithFormerDefaults(*releases.CURRENT)
+    traffic = fix_defaults(scenario.traffic)
     former = rerun(replace(scenario, release=release, traffic=traffic))
     if former is None or not former.passed:
         return ""
@@ -109,7 +110,9 @@ def _detector_defaults(process: Any, checked: set[str | None]) -> Iterator[str]:
 
 
 def _changed_fields(value: Any, owner: str) -> Iterator[str]:
-    for field in fields(value) if is_dataclass(value) else ():
+    if not is_dataclass(value):
+        return
+    for field in fields(value):
         member = getattr(value, field.name)
         if is_default(member):
             yield from _if_changed(field.name.removesuffix("_us"), owner, member, member)
@@ -117,5 +120,6 @@ def _changed_fields(value: Any, owner: str) -> Iterator[str]:
 
 
 def _if_changed(key: str, owner: str, now_us: int, default: Any) -> Iterator[str]:
-    if now_us != (former_us := fix_defaults(default)):
+    former_us = fix_defaults(default)
+    if now_us != former_us:
         yield f"{key} of {owner} is {format_duration(now_us)} (was {format_duration(former_us)})"

@@ -11,7 +11,9 @@ from splitbrain.report.explanation.facts import Cell, type_name
 from splitbrain.report.explanation.values import ABSENT, Phrase
 
 _TUPLE = re.compile(r"\((?:'[\w.-]*'|-?\d+)(?:, (?:'[\w.-]*'|-?\d+))+\)")  # as Python writes it
-_SHORT_ITEMS, _SHORT_TEXT = 3, 48  # up to these sizes, both values are shown whole
+# Up to these sizes, both values are shown whole.
+_SHORT_ITEMS = 3
+_SHORT_TEXT = 48
 _FEW_ENTRIES = 2
 
 
@@ -67,29 +69,42 @@ def differences(cell: Cell, name: str, old: Any, new: Any) -> Iterator[Change]:
     """Yield the smallest parts that differ, after a summary if many keys are added or removed."""
     if old == new:
         return
-    path, key = cell
-    if (before := entries_of(old)) is not None and (after := entries_of(new)) is not None:
-        removed, added = (
-            [k for k in before if k not in after],
-            [k for k in after if k not in before],
-        )
-        if max(len(removed), len(added)) > _FEW_ENTRIES:
-            yield Change(cell, name, removed, added, "keys")
-        for entry in {**before, **after}:
-            inner = (path, entry) if key is None else cell
-            was, now = before.get(entry, ABSENT), after.get(entry, ABSENT)
-            yield from differences(inner, subscript(name, entry), was, now)
-        return
-    if type_name(new) and type_name(new) == type_name(old):
-        parts = _differing_fields(old, new)
-        # An object reads better whole if most of its fields change. The `- 1` skips the key "$".
-        if len(parts) == 1 or 2 * len(parts) < len(new) - 1 or has_containers(new):
-            for field in parts:
-                inner = (f"{path}.{field}", None) if key is None else cell
-                was = old.get(field, ABSENT)
-                yield from differences(inner, f"{name}.{field}", was, new[field])
-            return
-    yield _shortened(Change(cell, name, old, new))
+    old_entries = entries_of(old)
+    new_entries = entries_of(new)
+    if old_entries is not None and new_entries is not None:
+        yield from _entry_differences(cell, name, old_entries, new_entries)
+    elif _reads_better_by_field(old, new):
+        path, key = cell
+        for field in _differing_fields(old, new):
+            inner = (f"{path}.{field}", None) if key is None else cell
+            yield from differences(inner, f"{name}.{field}", old.get(field, ABSENT), new[field])
+    else:
+        yield _shortened(Change(cell, name, old, new))
+
+
+def _entry_differences(
+    cell: Cell, name: str, old: dict[str, Any], new: dict[str, Any]
+) -> Iterator[Change]:
+    removed = [key for key in old if key not in new]
+    added = [key for key in new if key not in old]
+    if max(len(removed), len(added)) > _FEW_ENTRIES:
+        yield Change(cell, name, removed, added, "keys")
+    path, outer_key = cell
+    for key in {**old, **new}:
+        # The entries of a map within an entry belong to that entry's cell.
+        inner = (path, key) if outer_key is None else cell
+        old_entry = old.get(key, ABSENT)
+        new_entry = new.get(key, ABSENT)
+        yield from differences(inner, subscript(name, key), old_entry, new_entry)
+
+
+def _reads_better_by_field(old: Any, new: Any) -> bool:
+    """Return whether two objects of one class hold a map or a log, or differ in few fields."""
+    if not type_name(new) or type_name(new) != type_name(old):
+        return False
+    differing_count = len(_differing_fields(old, new))
+    field_count = len(new) - 1  # without the key "$"
+    return differing_count == 1 or 2 * differing_count < field_count or has_containers(new)
 
 
 def _differing_fields(old: dict[str, Any], new: dict[str, Any]) -> list[str]:
@@ -112,17 +127,25 @@ def _shortened(change: Change) -> Change:
         return change
     if new and old[-common:] == new:
         return change._replace(old=old[:-common], new=[], part="first")
-    removed, added = _without(old, new), _without(new, old)
-    if not (removed or added):  # only the order differs
-        moved = [n for n in range(common) if old[n] != new[n]]
-        span = slice(moved[0], moved[-1] + 1)
-        if span == slice(0, common):
-            return change
-        name = f"{change.name}[{span.start}:{span.stop}]"
-        return change._replace(name=name, old=old[span], new=new[span])
+    removed = _without(old, new)
+    added = _without(new, old)
+    if not removed and not added:
+        return _reordered_span(change)
     if common and len(removed) == len(old):  # the two have nothing in common
         return change
     return change._replace(old=removed, new=added, part="items")
+
+
+def _reordered_span(change: Change) -> Change:
+    """Reduce a change of only the order of a list to the span in which items moved."""
+    old, new = change.old, change.new
+    moved = [index for index in range(len(old)) if old[index] != new[index]]
+    start = moved[0]
+    stop = moved[-1] + 1
+    if start == 0 and stop == len(old):
+        return change
+    name = f"{change.name}[{start}:{stop}]"
+    return change._replace(name=name, old=old[start:stop], new=new[start:stop])
 
 
 def _without(items: list[Any], others: list[Any]) -> list[Any]:
@@ -143,7 +166,8 @@ def describe_change(change: Change, text: Callable[[Any], Phrase], is_aside: boo
         edits = (("loses", change.old), ("gains", change.new))
         parts = [_describe_part(verb, change, items, text) for verb, items in edits if items]
         return Phrase.join([f"{name} ", Phrase.join(parts, " and ")])
-    old, new = text(change.old), text(change.new)
+    old = text(change.old)
+    new = text(change.new)
     if change.spans_crash:
         both = Phrase.join([f"{name}=", new, " (", old, " before the crash)"])
         is_vague = old.bare == new.bare  # two objects of one class, without their fields
@@ -157,26 +181,30 @@ def describe_change(change: Change, text: Callable[[Any], Phrase], is_aside: boo
     if not type_name(change.new) or type_name(change.new) != type_name(change.old):
         return whole
     # Without their fields, the two objects would look the same.
-    fields = [
-        Phrase.join([f"{name}.{one} ", text(change.old.get(one)), " → ", text(change.new[one])])
-        for one in _differing_fields(change.old, change.new)
-    ]
-    return whole._replace(bare=f"{fields[0].bare}, …") if fields else whole
+    fields = _differing_fields(change.old, change.new)
+    if not fields:
+        return whole
+    field = fields[0]
+    old_field = text(change.old.get(field)).bare
+    new_field = text(change.new[field]).bare
+    return whole._replace(bare=f"{name}.{field} {old_field} → {new_field}, …")
 
 
 def describe_removal(change: Change, text: Callable[[Any], Phrase]) -> str:
     """Say in a few words what a step removed, without the value of a map's entry."""
     if change.new is ABSENT:
         return f"removes {change.name}"
-    removed = change.old if change.part else _without(change.old, change.new)
-    part = change._replace(part=change.part or "items")
-    if len(removed) == 1 and part.part == "items":
+    if not change.part:  # a short list, whose change has both values whole
+        change = change._replace(old=_without(change.old, change.new), part="items")
+    removed = change.old
+    if len(removed) == 1 and change.part == "items":
         return f"{change.name} loses {text(removed[0]).bare}"
-    return f"{change.name} {_describe_part('loses', part, removed, text).bare}"
+    return f"{change.name} {_describe_part('loses', change, removed, text).bare}"
 
 
 def _describe_part(verb: str, change: Change, items: Any, text: Callable[[Any], Phrase]) -> Phrase:
-    count, shown = len(items), text(items[0] if len(items) == 1 else items)
+    count = len(items)
+    shown = text(items[0] if count == 1 else items)
     if change.part == "suffix":
         return Phrase.join([f"{verb} the suffix ", shown])
     if change.part == "keys":

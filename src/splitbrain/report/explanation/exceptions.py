@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from splitbrain._runtime.error_attribution import RunError, RunHung
 from splitbrain.report.explanation.locations import error_frames, raising_line
-from splitbrain.report.explanation.model import Effect, Explanation
+from splitbrain.report.explanation.model import Effect, Explanation, Step
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.sim.cluster.recorder import encode_json
@@ -27,7 +27,10 @@ _MAX_OUTPUT = 5
 def events_with_failed_step(run: RunResult) -> LazyEvents:
     """Return a run's events, followed by the step that raised, which its trace omits."""
     recorder = run.cluster.recorder
-    if recorder is None or not (step := recorder.failed_step) or step.id < recorder.next_id:
+    if recorder is None:
+        return LazyEvents(None)
+    step = recorder.failed_step
+    if not step or step.id < recorder.next_id:
         return LazyEvents(recorder)
     bare = replace(step, delta=UNSET, effects=[])  # they may be the invalid values that raised
     return LazyEvents(chain(recorder.lines(), [encode_json(bare)]))
@@ -35,25 +38,17 @@ def events_with_failed_step(run: RunResult) -> LazyEvents:
 
 def with_exception(explanation: Explanation, run: RunResult) -> Explanation:
     """Add what is known about the exception that ended ``run``, if one did."""
-    if (error := run.error) is None:
+    error = run.error
+    if error is None:
         return explanation
-    steps, recorder = [*explanation.steps], run.cluster.recorder
+    steps = list(explanation.steps)
+    recorder = run.cluster.recorder
     if steps and recorder and recorder.failed_step and recorder.failed_step.id == steps[-1].event:
-        if isinstance(error, ProgramError | RunHung):
-            effect = "hangs" if isinstance(error, RunHung) else f"fails ({error.kind})"
-        elif isinstance(error.__cause__, CommandExit):
-            effect = "exits"
-        else:
-            effect = f"raises {type(error.__cause__ or error).__name__}"
-        location = raising_line(run) or steps[-1].location
-        failed = replace(steps[-1], location=location, witness=True)
-        steps[-1] = replace(
-            failed, effects=(effect,), short_effects=(Effect("outcome", (effect,)),)
-        )
-    output = _last_output(run, error)
-    lines = (one_line(f"{error.node} {strip_ansi_colours(line)}") for line in output)
-    quoted = "\n  ".join(["Last output:", *lines])
-    notes = (*explanation.notes, quoted) if output else explanation.notes
+        steps[-1] = _as_failed_step(steps[-1], run, error)
+    notes = explanation.notes
+    if output := _last_output(run, error):
+        lines = (one_line(f"{error.node} {strip_ansi_colours(line)}") for line in output)
+        notes = (*notes, "\n  ".join(["Last output:", *lines]))
     if isinstance(error, ProgramError):
         explanation = replace(
             explanation, property="every node keeps running and follows the protocol"
@@ -61,20 +56,43 @@ def with_exception(explanation: Explanation, run: RunResult) -> Explanation:
     return replace(explanation, steps=tuple(steps), frames=error_frames(run), notes=notes)
 
 
+def _as_failed_step(step: Step, run: RunResult, error: RunError) -> Step:
+    """Give a step the error as its only effect, and the line that raised as its location."""
+    if isinstance(error, RunHung):
+        effect = "hangs"
+    elif isinstance(error, ProgramError):
+        effect = f"fails ({error.kind})"
+    elif isinstance(error.__cause__, CommandExit):
+        effect = "exits"
+    else:
+        effect = f"raises {type(error.__cause__ or error).__name__}"
+    return replace(
+        step,
+        location=raising_line(run) or step.location,
+        witness=True,
+        effects=(effect,),
+        short_effects=(Effect("outcome", (effect,)),),
+    )
+
+
 def _last_output(run: RunResult, error: RunError) -> list[str]:
     """Return the failed node's last lines, after its last error if none of them reports one."""
-    restarts = (
-        t for t, node, kind in run.cluster.lifecycle if (node, kind) == (error.node, "recover")
-    )
-    since_us = max(restarts, default=0)
-    own = [
+    restarts_us = [
+        time_us
+        for time_us, node, kind in run.cluster.lifecycle
+        if node == error.node and kind == "recover"
+    ]
+    booted_us = max(restarts_us, default=0)
+    outputs = [
         (time_us, seen)
         for time_us, node, seen, _ in run.observations
         if isinstance(seen, Output) and node == error.node
     ]
-    lines = [*getattr(error, "output", ())]
-    lines = lines or [f"{seen.stream}: {seen.text}" for _, seen in own[-_MAX_OUTPUT:]]
-    errors = [
-        seen.text for time_us, seen in own if time_us >= since_us and reports_error(seen.text)
-    ]
-    return [errors[-1], "…", *lines] if errors and not any(map(reports_error, lines)) else lines
+    lines = list(getattr(error, "output", ()))
+    if not lines:
+        lines = [f"{seen.stream}: {seen.text}" for _, seen in outputs[-_MAX_OUTPUT:]]
+    since_boot = (seen.text for time_us, seen in outputs if time_us >= booted_us)
+    errors = [text for text in since_boot if reports_error(text)]
+    if errors and not any(map(reports_error, lines)):
+        return [errors[-1], "…", *lines]
+    return lines

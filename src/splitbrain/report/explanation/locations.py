@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from traceback import walk_tb
 from types import FunctionType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from msgspec.structs import replace
 
@@ -17,7 +17,7 @@ from splitbrain._runtime.introspection.handler_source import handling_line
 from splitbrain.protocols.spec import spec_of
 from splitbrain.report.explanation.facts import own_type, type_name
 from splitbrain.report.explanation.model import Explanation, Location
-from splitbrain.report.explanation.step_lines import StepLines, trace_steps
+from splitbrain.report.explanation.step_lines import Lines, StepLines, trace_steps
 from splitbrain.scenarios.rerun import rerun_program
 from splitbrain.sim.programs.lifecycle import AppUsage, AsyncioNode, ProgramNode
 
@@ -34,6 +34,28 @@ _HIDDEN_PACKAGES = {"", "splitbrain", *sys.stdlib_module_names}
 _MAX_FRAMES = 8
 
 
+class _Frame(NamedTuple):
+    """A frame of an exception, in the user's code or in a third party's."""
+
+    location: Location
+    is_users: bool
+
+
+class _Handler(NamedTuple):
+    """A method that may handle a value.
+
+    Attributes:
+        owner: The class of the process, or of the component, that has the method.
+        field_prefix: What the trace puts before the names of that class's fields.
+        value_class: The class of the values that the method handles; None for ``on_start``.
+    """
+
+    owner: type
+    field_prefix: str
+    value_class: type | None
+    method: Any
+
+
 def with_locations(
     explanation: Explanation,
     run: RunResult,
@@ -46,21 +68,32 @@ def with_locations(
     each step. If ``repeat`` is None, such a step points to a line of its handler instead.
     """
     shown = [events[step.event] for step in explanation.steps]
-    found = locate_steps(run, shown)
-    of_classes = {
+    locations = locate_steps(run, shown)
+    if repeat is not None:
+        traced = _trace_class_steps(run, shown, repeat)
+        for step in explanation.steps:
+            if line := traced.get(step.event, {}).get(step.main):
+                locations[step.event] = Location(*line)
+    steps = tuple(replace(step, location=locations.get(step.event)) for step in explanation.steps)
+    return replace(explanation, steps=steps)
+
+
+def _trace_class_steps(
+    run: RunResult, events: Sequence[Event], repeat: Callable[..., RunResult | None]
+) -> dict[int, Lines]:
+    """Repeat a run to find the lines of the events that process classes handled, by event id."""
+    node_by_step = {
         event["id"]: event["node"]
-        for event, process in _steps(run, shown)
+        for event, process in _steps(run, events)
         if not isinstance(process, ProgramNode) and not process.__module__.startswith(_PLUMBING)
     }
-    if repeat is not None and of_classes:
-        again = repeat(prepare=partial(trace_steps, of_classes, sorted({*of_classes.values()})))
-        if again is not None and again.digest == run.digest:
-            traced = again.cluster.get_or_create_shared_state(StepLines).by_step
-            for step in explanation.steps:
-                if line := traced.get(step.event, {}).get(step.main):
-                    found[step.event] = Location(*line)
-    steps = tuple(replace(step, location=found.get(step.event)) for step in explanation.steps)
-    return replace(explanation, steps=steps)
+    if not node_by_step:
+        return {}
+    nodes = sorted(set(node_by_step.values()))
+    again = repeat(prepare=partial(trace_steps, node_by_step, nodes))
+    if again is None or again.digest != run.digest:
+        return {}
+    return again.cluster.get_or_create_shared_state(StepLines).by_step
 
 
 def locate_steps(run: RunResult, events: Sequence[Event]) -> dict[int, Location]:
@@ -75,88 +108,102 @@ def locate_steps(run: RunResult, events: Sequence[Event]) -> dict[int, Location]
             lines[event["id"]] = line
     if steps := program_steps(run, events):
         lines |= rerun_program(run, steps) or {}
-    return {number: Location(*line) for number, line in lines.items()}
+    return {event_id: Location(*line) for event_id, line in lines.items()}
 
 
 def program_steps(run: RunResult, events: Sequence[Event]) -> list[int]:
     """Return the ids of the events whose lines only a rerun can find."""
-    return [one["id"] for one, process in _steps(run, events) if isinstance(process, AsyncioNode)]
+    steps = _steps(run, events)
+    return [event["id"] for event, process in steps if isinstance(process, AsyncioNode)]
 
 
 def _steps(run: RunResult, events: Sequence[Event]) -> Iterator[tuple[Event, Any]]:
     """Yield the events in which Python code ran, each with its process."""
-    opaque = run.cluster.get_or_create_shared_state(AppUsage).opaque
-    for event in (one for one in events if one["kind"] in _TABLES and one["node"] not in opaque):
-        node = run.cluster.nodes.get(event["node"]) or run.cluster.twins.find_twin_by_id(
-            event["node"]
-        )
+    cluster = run.cluster
+    opaque = cluster.get_or_create_shared_state(AppUsage).opaque
+    for event in events:
+        if event["kind"] not in _TABLES or event["node"] in opaque:
+            continue
+        node = cluster.nodes.get(event["node"]) or cluster.twins.find_twin_by_id(event["node"])
         if node is not None:
             yield event, node.process
 
 
 def error_frames(run: RunResult) -> tuple[Location, ...]:
     """Return the user's frames of the run's exception, then the library frame that raised it."""
-    frames = [*_frames(run)]
-    shown = [location for location, own in frames[:-1] if own] + [one[0] for one in frames[-1:]]
+    frames = list(_frames(run))
+    if not frames:
+        return ()
+    *callers, innermost = frames
+    shown = [frame.location for frame in callers if frame.is_users]
+    shown.append(innermost.location)
     return tuple(dict.fromkeys(shown))[-_MAX_FRAMES:]
 
 
 def raising_line(run: RunResult) -> Location | None:
     """Return the innermost of the user's lines that the run's exception passed through."""
-    return next((location for location, own in reversed([*_frames(run)]) if own), None)
+    locations = [frame.location for frame in _frames(run) if frame.is_users]
+    return locations[-1] if locations else None
 
 
-def _frames(run: RunResult) -> Iterator[tuple[Location, bool]]:
-    """Yield the exception's user and third-party frames, each with whether it is the user's."""
+def _frames(run: RunResult) -> Iterator[_Frame]:
+    """Yield the exception's user and third-party frames, the outermost first."""
     processes = [node.process for node in run.cluster.nodes.values()]
     error = run.error and run.error.__cause__
     while error is not None:
         for frame, line in walk_tb(error.__traceback__):
-            own, module = is_user_frame(frame, *processes), frame.f_globals.get("__name__", "")
-            in_library = module.partition(".")[0] not in _HIDDEN_PACKAGES
+            is_users = is_user_frame(frame, *processes)
+            package, _, _ = frame.f_globals.get("__name__", "").partition(".")
+            is_third_party = package not in _HIDDEN_PACKAGES
             # Python 3.12 inlines comprehensions, so omit a library's `<listcomp>` and similar
             # frames on 3.11 too.
-            if own or (in_library and not frame.f_code.co_name.endswith("comp>")):
-                yield Location(*SourceLine.of(frame, line)), own
+            is_comprehension = frame.f_code.co_name.endswith("comp>")
+            if is_users or (is_third_party and not is_comprehension):
+                yield _Frame(Location(*SourceLine.of(frame, line)), is_users)
         error = error.exceptions[0] if isinstance(error, BaseExceptionGroup) else None
 
 
 def handler_line(process: Any, event: Event) -> SourceLine | None:
     """Return the line of ``process`` that handled the event of a step, if it is certain."""
-    handlers = [*_handlers(process, _TABLES[event["kind"]], event.get("value"), "")]
+    handlers = list(_handlers(process, _TABLES[event["kind"]], event.get("value"), ""))
     if len(handlers) != 1:
         return None
-    owner, prefix, received, handler = handlers[0]
-    handler = inspect.unwrap(handler)
-    if not isinstance(handler, FunctionType) or handler.__module__.startswith(_PLUMBING):
+    (handler,) = handlers
+    function = inspect.unwrap(handler.method)
+    if not isinstance(function, FunctionType) or function.__module__.startswith(_PLUMBING):
         return None
     # The classes that the step emitted and the fields that it changed show which override ran.
-    emitted = (one.get("observe") or one.get("value") for one in event.get("effects", ()))
-    effects = {type_name(one) for one in emitted if isinstance(one, dict)}
-    effects -= {received and received.__name__}  # it may have been forwarded, not created
-    effects |= {name[len(prefix) :] for name in event.get("delta", ()) if name.startswith(prefix)}
-    return SourceLine.of(*handling_line(owner, handler, received, effects))
+    outputs = (effect.get("observe") or effect.get("value") for effect in event.get("effects", ()))
+    names = {type_name(output) for output in outputs if isinstance(output, dict)}
+    if handler.value_class is not None:  # it may have been forwarded, not created
+        names.discard(handler.value_class.__name__)
+    for field in event.get("delta", ()):
+        if field.startswith(handler.field_prefix):
+            names.add(field.removeprefix(handler.field_prefix))
+    return SourceLine.of(*handling_line(handler.owner, function, handler.value_class, names))
 
 
-def _handlers(
-    process: Any, table: str, value: Any, prefix: str
-) -> Iterator[tuple[type, str, type | None, Any]]:
-    """Yield each (process class, field prefix, value class, method) that may handle a value.
+def _handlers(process: Any, table: str, value: Any, prefix: str) -> Iterator[_Handler]:
+    """Yield each method of a process or its components that may handle a value.
 
     This follows `splitbrain.protocols.routing`, but by class name, which is all that a trace has.
     """
     spec = spec_of(type(process))
-    parts = spec.inner
     while own_type(value) == "Inner" and type_name(value["value"]):
-        part, value = value["part"], value["value"]
-        if part in parts:
-            yield from _handlers(getattr(process, part), table, value, f"{prefix}{part}.")
+        component = value["part"]
+        value = value["value"]
+        if component in spec.inner:
+            yield from _handlers(getattr(process, component), table, value, f"{prefix}{component}.")
             return
+    own = []
     if table:
-        name = type_name(value)
-        own = [pair for pair in getattr(spec, table).items() if pair[0].__name__ == name]
-    else:
-        own = [(None, spec.cls.on_start)] if hasattr(spec.cls, "on_start") else []
-    yield from ((spec.cls, prefix, *pair) for pair in own)
-    for part in () if own else parts:
-        yield from _handlers(getattr(process, part), table, value, f"{prefix}{part}.")
+        for value_class, method in getattr(spec, table).items():
+            if value_class.__name__ == type_name(value):
+                own.append(_Handler(spec.cls, prefix, value_class, method))
+    elif hasattr(spec.cls, "on_start"):
+        own.append(_Handler(spec.cls, prefix, None, spec.cls.on_start))
+    if own:
+        yield from own
+        return
+    for component in spec.inner:
+        yield from _handlers(getattr(process, component), table, value, f"{prefix}{component}.")

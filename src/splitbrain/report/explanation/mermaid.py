@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 import textwrap
 from collections.abc import Iterable, Iterator
+from operator import itemgetter
 
 from splitbrain._runtime.text import truncate
 from splitbrain.report.explanation.model import Explanation, Step, WitnessOperation
@@ -27,36 +28,48 @@ _MAX_LENGTH = 400
 
 def to_mermaid(explanation: Explanation) -> str:
     """Return the source of a Mermaid sequence diagram of an explanation, without a code fence."""
-    why = explanation
-    used = {node for step in why.steps for node in (*step.nodes, step.sender) if node is not None}
-    used.update(one.client for one in why.operations)
-    names = sorted(used or why.nodes or ["cluster"], key=lambda name: (len(name), name))
+    names = _participants(explanation)
     # Generated ids keep the names out of the statements, where `end` or `a->b` would be syntax.
     ids = {name: f"p{number}" for number, name in enumerate(names, 1)}
-    timeline = [(step.time_us, [*_step(step, ids)]) for step in why.steps]
-    timeline += [(one.end_us or one.start_us, [_operation(one, ids)]) for one in why.operations]
-    timeline.sort(key=lambda part: part[0])
-    violation = f"Violated at {format_timestamp(why.time_us)}: {why.happened}"
-    state = (f"{nodes}: {values}" for nodes, values in why.state)
-    frames = (f"at {one} {one.function}" for one in why.frames)
+    violation = [f"Violated at {format_timestamp(explanation.time_us)}: {explanation.happened}"]
+    violation += [f"{nodes}: {values}" for nodes, values in explanation.state]
+    violation += [f"at {frame} {frame.function}" for frame in explanation.frames]
     lines = [
         *(f"participant {ids[name]} as {_text([name], _WIDTH)}" for name in names),
-        _banner(ids, [f"Property: {why.property}"]),
-        *(_banner(ids, [f"Fault: {fault}"]) for fault in why.faults),
-        *(line for _, part in timeline for line in part),
+        _banner(ids, [f"Property: {explanation.property}"]),
+        *(_banner(ids, [f"Fault: {fault}"]) for fault in explanation.faults),
+        *_timeline(explanation, ids),
         "rect rgba(255, 0, 0, 0.15)",
-        f"    {_banner(ids, [violation, *state, *frames])}",
+        f"    {_banner(ids, violation)}",
         "end",
-        *(_banner(ids, note.split("\n")) for note in why.notes),
+        *(_banner(ids, note.split("\n")) for note in explanation.notes),
     ]
     return "\n    ".join(["sequenceDiagram", *lines])
+
+
+def _participants(explanation: Explanation) -> list[str]:
+    """Return the names of the lanes, with ``n2`` before ``n10``."""
+    used = {op.client for op in explanation.operations}
+    for step in explanation.steps:
+        used.update(step.nodes)
+        if step.sender is not None:
+            used.add(step.sender)
+    return sorted(used or explanation.nodes or ["cluster"], key=lambda name: (len(name), name))
+
+
+def _timeline(explanation: Explanation, ids: dict[str, str]) -> list[str]:
+    """Return the statements for the steps and the operations, in order of time."""
+    timed = [(step.time_us, line) for step in explanation.steps for line in _step(step, ids)]
+    timed += [(op.end_us or op.start_us, _operation(op, ids)) for op in explanation.operations]
+    return [line for _, line in sorted(timed, key=itemgetter(0))]
 
 
 def _step(step: Step, ids: dict[str, str]) -> Iterator[str]:
     time = format_timestamp(step.time_us)
     details = [*step.effects]
     if step.location:  # without its folders, which would not fit on a line
-        details.append(f"[{str(step.location).rpartition('/')[2]}]")
+        _, _, file_and_line = str(step.location).rpartition("/")
+        details.append(f"[{file_and_line}]")
     if step.sender is None or not step.nodes:
         details.insert(0, f"{time} {step.action}")
     else:
@@ -70,11 +83,13 @@ def _step(step: Step, ids: dict[str, str]) -> Iterator[str]:
         yield _note(ids[step.nodes[0]], details) if step.nodes else _banner(ids, details)
 
 
-def _operation(one: WitnessOperation, ids: dict[str, str]) -> str:
-    start = format_timestamp(one.start_us)
-    span = f"since {start}" if one.end_us is None else f"{start} to {format_timestamp(one.end_us)}"
-    note = [f"({one.note})"] if one.note else []
-    return _note(ids[one.client], [span, f"{one.request} → {one.result}", *note])
+def _operation(op: WitnessOperation, ids: dict[str, str]) -> str:
+    start = format_timestamp(op.start_us)
+    span = f"since {start}" if op.end_us is None else f"{start} to {format_timestamp(op.end_us)}"
+    texts = [span, f"{op.request} → {op.result}"]
+    if op.note:
+        texts.append(f"({op.note})")
+    return _note(ids[op.client], texts)
 
 
 def _note(over: str, texts: Iterable[str], width: int = _WIDTH) -> str:
@@ -95,7 +110,7 @@ def _text(texts: Iterable[str], width: int) -> str:
         for text in texts
         for line in textwrap.wrap(_visible(text), width, break_on_hyphens=False)
     ]
-    escaped = (_SYNTAX.sub(lambda found: f"#{ord(found[0])};", line) for line in lines)
+    escaped = (_SYNTAX.sub(lambda match: f"#{ord(match.group())};", line) for line in lines)
     return "<br/>".join(escaped) or "#160;"  # Mermaid rejects an empty text
 
 

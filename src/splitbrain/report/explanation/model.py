@@ -199,16 +199,21 @@ class Explanation(Struct, frozen=True, kw_only=True):
                 (1,),
             ),
             ("state at the violation", [[*pair] for pair in self.state], ()),
-            ("stack", [[str(one), one.function] for one in self.frames], ()),
+            ("stack", [[str(frame), frame.function] for frame in self.frames], ()),
         )
-        for title, rows, right in sections:
+        for title, rows, right_aligned in sections:
             if rows:
                 yield from ("", one_line(title))
-                yield from columns([[*map(one_line, row)] for row in rows], right, wrap=wrap)
-        if notes := (*self.notes, *self.idle_threads):
+                cells = [[one_line(cell) for cell in row] for row in rows]
+                yield from columns(cells, right_aligned, wrap=wrap)
+        notes = (*self.notes, *self.idle_threads)
+        if notes:
             yield ""
         for note in notes:
-            yield from map(one_line, note.split("\n")) if "\n" in note else _sentences(note)
+            if "\n" in note:
+                yield from map(one_line, note.split("\n"))
+            else:
+                yield from _sentences(note)
 
     def brief_lines(self, faults: bool = True) -> Iterator[str]:
         """Yield the short form: what happened, the operations, and one line for each step.
@@ -258,24 +263,22 @@ def _common_folder(steps: tuple[Step, ...]) -> str:
 
 
 def _operation_rows(operations: tuple[WitnessOperation, ...]) -> list[list[str]]:
-    return [
-        [
-            format_timestamp(one.start_us),
-            NOTHING if one.end_us is None else format_timestamp(one.end_us),
-            one.client,
-            f"{one.request} → {one.result}{f'  ({one.note})' if one.note else ''}",
-        ]
-        for one in operations
-    ]
+    rows = []
+    for op in operations:
+        end = NOTHING if op.end_us is None else format_timestamp(op.end_us)
+        call = f"{op.request} → {op.result}"
+        if op.note:
+            call += f"  ({op.note})"
+        rows.append([format_timestamp(op.start_us), end, op.client, call])
+    return rows
 
 
 def _step_rows(steps: tuple[Step, ...], folder: str) -> list[list[str]]:
-    return [
-        [
-            f"#{step.event}",
-            format_timestamp(step.time_us),
-            ", ".join(step.nodes[:1]),
-            step.text + (f"  [{str(step.location).removeprefix(folder)}]" if step.location else ""),
-        ]
-        for step in steps
-    ]
+    rows = []
+    for step in steps:
+        node = step.nodes[0] if step.nodes else ""
+        text = step.text
+        if step.location:
+            text += f"  [{str(step.location).removeprefix(folder)}]"
+        rows.append([f"#{step.event}", format_timestamp(step.time_us), node, text])
+    return rows

@@ -52,7 +52,8 @@ class FaultTrials:
     @property
     def note(self) -> str:
         """The finding as a sentence, or "" if there is none."""
-        needed, needless = len(self.needed), len(self.needless)
+        needed = len(self.needed)
+        needless = len(self.needless)
         total = needed + needless + self.untried
         if self.untried and needless:
             return f"This seed also fails without {needless:,} of its {total:,} faults"
@@ -93,13 +94,16 @@ def try_without_faults(
 
     kept = planned
     # Most of the faults that came too late or hit nothing are needless, so one run tries them all.
-    in_time = (one.usage for one in run.fault_records if one.acted and one.began_us <= time_us)
-    indexes = {(usage.first_repetition or usage).index for usage in in_time}
+    in_time = (
+        record for record in run.fault_records if record.acted and record.began_us <= time_us
+    )
+    indexes = {_planned_index(record.usage) for record in in_time}
     effective = [usage for usage in planned if usage.index in indexes]
     if len(effective) < len(planned) and reruns.fails_with(effective):
         kept = effective
     needed = []
-    for usage in sorted(kept, key=lambda one: (one.start_time_us, one.index), reverse=True):
+    latest_first = sorted(kept, key=lambda usage: (usage.start_time_us, usage.index), reverse=True)
+    for usage in latest_first:
         others = [other for other in kept if other is not usage]
         still_fails = reruns.fails_with(others)
         if still_fails:
@@ -113,12 +117,17 @@ def try_without_faults(
     return _trials(run, needed, [usage for usage in planned if usage.index not in remaining])
 
 
+def _planned_index(usage: Usage) -> int:
+    """Return the index of the plan's entry of which a fault is a repetition, or else its own."""
+    return (usage.first_repetition or usage).index
+
+
 def _trials(run: RunResult, needed: Collection[Usage], needless: Collection[Usage]) -> FaultTrials:
     """Extend the findings to the repetitions of triggered faults, which come with their entry."""
 
     def with_repetitions(planned: Collection[Usage]) -> list[Usage]:
         indexes = {usage.index for usage in planned}
-        return [usage for usage in run.usage if (usage.first_repetition or usage).index in indexes]
+        return [usage for usage in run.usage if _planned_index(usage) in indexes]
 
     removed = frozenset(usage.index for usage in with_repetitions(needless))
     kept = {usage.index for usage in with_repetitions(needed)}
@@ -130,31 +139,37 @@ def _trials(run: RunResult, needed: Collection[Usage], needless: Collection[Usag
 
 
 def _has_same_failure(run: RunResult, again: RunResult, kind: str) -> bool:
-    original, repeated = dict(failures(run))[kind], dict(failures(again)).get(kind)
+    original = dict(failures(run))[kind]
+    repeated = dict(failures(again)).get(kind)
     if repeated is None:
         return False
     check = next(name for name, result in run.checks if result is original)
-    monitor, shown = run.attached.get(check), original.counterexample
+    monitor = run.attached.get(check)
     if not isinstance(monitor, EventuallyAlways):
         return True
+    violated_us = original.counterexample.time_us
     # With fewer faults the deadline is earlier, and may catch a breach that the original tolerated.
-    if again.attached[check].breach_from(shown.time_us) is None:
+    if again.attached[check].breach_from(violated_us) is None:
         return False
-    breach = monitor.breach_from(shown.time_us)
+    breach = monitor.breach_from(violated_us)
     # If the complaint keeps changing, its words and nodes are arbitrary.
-    if not again.usage or breach is None or not breach.has_settled_by(shown.time_us):
+    if not again.usage or breach is None or not breach.has_settled_by(violated_us):
         return True
     # Lasting breaches overlap, and only one complaint is reported. Another node's complaint, which
     # that one hid, has faults of its own.
-    return repeated.message == original.message or repeated.counterexample.nodes == shown.nodes
+    has_same_nodes = repeated.counterexample.nodes == original.counterexample.nodes
+    return repeated.message == original.message or has_same_nodes
 
 
 class _Reruns:
     """Repeats a failed run with some of its faults, until the budget is spent."""
 
     def __init__(self, run: RunResult, kind: str, rerun: Callable[..., RunResult | None]) -> None:
-        self._run, self._kind, self._rerun = run, kind, rerun
-        self._events_left = MAX_EVENTS // (_PROGRAM_COST if run.scenario.kinds.has_programs else 1)
+        self._run = run
+        self._kind = kind
+        self._rerun = rerun
+        cost_per_event = _PROGRAM_COST if run.scenario.kinds.has_programs else 1
+        self._events_left = MAX_EVENTS // cost_per_event
         self._outcomes: dict[tuple[int, ...], bool | None] = {}
 
     def are_possible(self) -> bool:
@@ -184,7 +199,8 @@ class _Reruns:
 
         def limit_events(cluster: Cluster) -> None:
             clusters.append(cluster)
-            engine, detect_livelock = cluster.engine, cluster.engine.look
+            engine = cluster.engine
+            detect_livelock = engine.look
 
             def poll() -> None:
                 if engine.events_processed > self._events_left:

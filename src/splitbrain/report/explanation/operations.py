@@ -227,7 +227,7 @@ def _writes(op: Operation) -> dict[Any, Any]:
     if _is_transact(op):
         transaction = _Transact(*op.value)
         return {**dict.fromkeys(transaction.add), **transaction.write}
-    if op.result is False:  # a compare-and-set that did not match
+    if op.result is False:  # such as a compare-and-set that did not match
         return {}
     if op.op == "cas" and isinstance(op.value, tuple):
         return {op.key: op.value[-1]}

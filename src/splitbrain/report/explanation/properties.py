@@ -11,6 +11,7 @@ from typing import Any
 
 from splitbrain._runtime.introspection.code_names import names_read
 from splitbrain.protocols.step import field_names
+from splitbrain.report.explanation.facts import root_field
 from splitbrain.scenarios.checks.bundled import CUSTOM_INVARIANT, RAFT_CLAUSE
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.registry import CHECKS
@@ -36,8 +37,9 @@ def describe_property(name: str, monitor: Any = None) -> str:
     """Return what the check ``name`` verifies, without importing a user's code."""
     parts = CheckName.parse(name)
     check = parts.id
-    if found := [text for kind, text in _ERROR_PROPERTIES.items() if name.startswith(kind)]:
-        return found[0]
+    for prefix, error_property in _ERROR_PROPERTIES.items():
+        if name.startswith(prefix):
+            return error_property
     if name == HUNG:
         return "every handler returns, and time advances"
     text = CHECK_PROPERTIES.get(check, check)
@@ -67,5 +69,5 @@ def _describe_predicate(predicate: object, name: str) -> str:
 def fields_read(predicate: Callable[..., Any], processes: Collection[Any]) -> tuple[str, ...]:
     """Return the processes' state fields whose names an invariant's code reads."""
     names = names_read(predicate, map(type, processes))
-    fields = (field.partition(".")[0] for one in processes for field in field_names(one))
+    fields = (root_field(path) for process in processes for path in field_names(process))
     return tuple(dict.fromkeys(field for field in fields if field in names))

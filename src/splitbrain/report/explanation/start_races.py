@@ -78,12 +78,14 @@ def _suspects(run: RunResult) -> Iterator[tuple[dict[str, object], str]]:
 
 
 def _describe_boots(run: RunResult, early: str, late: str) -> str:
-    (follower,), (leader,) = run.scenario.kinds.at(early), run.scenario.kinds.at(late)
-    remedy = f"set `boot: 0s` for {leader.name}"
-    if all(issubclass(one.protocol.cls, CommandKeys) for one in (leader, follower)):
-        remedy = f"give {leader.name} `ready`, or {follower.name} a `start_delay`"
+    (early_kind,) = run.scenario.kinds.at(early)
+    (late_kind,) = run.scenario.kinds.at(late)
+    if all(issubclass(kind.protocol.cls, CommandKeys) for kind in (late_kind, early_kind)):
+        remedy = f"give {late_kind.name} `ready`, or {early_kind.name} a `start_delay`"
+    else:
+        remedy = f"set `boot: 0s` for {late_kind.name}"
     return (
-        f"This is a start-up race: {early} ({follower.name}) started before {late} "
-        f"({leader.name}). The failure repeats if {leader.name} boots last, and not if the kinds "
-        f"boot in the order listed. Make {follower.name} retry, or {remedy}"
+        f"This is a start-up race: {early} ({early_kind.name}) started before {late} "
+        f"({late_kind.name}). The failure repeats if {late_kind.name} boots last, and not if the "
+        f"kinds boot in the order listed. Make {early_kind.name} retry, or {remedy}"
     )

@@ -44,12 +44,15 @@ class StepLines:
 
 def trace_steps(steps: Collection[int], nodes: Collection[str], cluster: Cluster) -> None:
     """Prepare a recorded run to fill in `StepLines` for ``steps``, which happen on ``nodes``."""
-    cluster.get_or_create_shared_state(StepLines).by_step = {number: {} for number in steps}
-    for name in (name for name in nodes if name in cluster.nodes):
+    cluster.get_or_create_shared_state(StepLines).by_step = {step_id: {} for step_id in steps}
+    for name in nodes:
+        if name not in cluster.nodes:
+            continue
         context = cluster.instrument_node(name)
         listener = context.listener
         # Change the context's class in place, because the plan's faults already refer to it.
-        context.__class__, context.listener = _TracingContext, listener
+        context.__class__ = _TracingContext
+        context.listener = listener  # through the new class's `__setattr__`
 
 
 def _is_bundled(line: SourceLine) -> bool:
@@ -67,7 +70,8 @@ class _TracingContext(InstrumentedContext):
     def run(self, event: Event, cause: int, index: int) -> None:
         assert self._recorder is not None
         wanted = self.node.cluster.get_or_create_shared_state(StepLines).by_step
-        if (lines := wanted.get(self._recorder.next_id)) is None:
+        lines = wanted.get(self._recorder.next_id)
+        if lines is None:
             return super().run(event, cause, index)
         previous = sys.gettrace()
         sys.settrace(_Tracer(self, lines).on_call)
@@ -87,11 +91,15 @@ class _Tracer:
     """
 
     def __init__(self, context: _TracingContext, lines: Lines) -> None:
-        self._context, self._process, self._lines = context, context.node.process, lines
-        self._values, self._effects = flatten_snapshot(self._process, snapshot(self._process)), 0
+        self._context = context
+        self._process = context.node.process
+        self._lines = lines
+        # The fields' values and the number of effects, as far as they have been attributed.
+        self._values = flatten_snapshot(self._process, snapshot(self._process))
+        self._effect_count = 0
         self._stack: list[_Call] = []
-        self._own: SourceLine | None = None
-        self._count = 0
+        self._last_user_line: SourceLine | None = None
+        self._line_count = 0
 
     def on_call(self, frame: FrameType, kind: str, _: object) -> Callable[..., Any] | None:
         if not is_user_frame(frame, self._process):
@@ -108,16 +116,17 @@ class _Tracer:
         # From Python 3.12 on, each round of a comprehension repeats the `line` event. Skip those.
         if kind != "line" or frame.f_lineno != call.line.line:
             self._attribute()
-            self._count += 1
+            self._line_count += 1
         if kind == "line":
             call.line = call.line._replace(line=frame.f_lineno)
-            self._own = self._own if _is_bundled(call.line) else call.line
+            if not _is_bundled(call.line):
+                self._last_user_line = call.line
         elif kind == "return":
             # If the handler calls `super()`, the innermost definition is the first to return.
             if call.line.function == self._stack[0].line.function:
                 self._lines.setdefault(None, self._acting_line())
             self._stack.pop()
-        if self._count > _MAX_LINES:
+        if self._line_count > _MAX_LINES:
             self._lines.clear()
             sys.settrace(None)
         return self._on_line
@@ -130,20 +139,26 @@ class _Tracer:
                 appended = [*new][-1:] if isinstance(new, tuple | Log) else []
                 self._lines[name] = self._acting_line(new, *appended)
         effects = self._context._effects
-        for index in range(self._effects, len(effects)):
+        for index in range(self._effect_count, len(effects)):
             sent = [self._context._last] if isinstance(effects[index], SendEffect) else []
             self._lines[index] = self._acting_line(*sent)
-        self._values, self._effects = values, len(effects)
+        self._values = values
+        self._effect_count = len(effects)
 
     def _acting_line(self, *values: object) -> SourceLine:
         calls = [*self._stack]
         while len(calls) > 1 and _only_passes_on(calls[-1], calls[0], values):
             calls.pop()
         line = calls[-1].line
-        return (self._own or line) if _is_bundled(line) else line
+        if _is_bundled(line) and self._last_user_line:
+            return self._last_user_line
+        return line
 
 
 def _only_passes_on(call: _Call, handler: _Call, values: Collection[object]) -> bool:
     """Return whether a call was given one of ``values``, other than as a part of the event."""
-    given = (one for one in call.arguments if all(one is not other for other in handler.arguments))
-    return any(argument is value for argument in given for value in values)
+    for argument in call.arguments:
+        is_part_of_event = any(argument is given for given in handler.arguments)
+        if not is_part_of_event and any(argument is value for value in values):
+            return True
+    return False

@@ -49,25 +49,29 @@ class StoredCheck(Struct):
 
 def recover_violation(stored: StoredCheck, events: LazyEvents) -> tuple[Violated, list[Operation]]:
     """Rebuild a stored violation, and return it with the client history if it concerns one."""
-    at, check = stored.counterexample, CheckName.parse(stored.check).id
-    assert at is not None
-    known = tuple(n for n in at.event_ids if 0 <= n < len(events))
-    shown = Counterexample(at.nodes, at.time_us, known, at.explanation)
+    cited = stored.counterexample
+    assert cited is not None
+    event_ids = tuple(event_id for event_id in cited.event_ids if 0 <= event_id < len(events))
+    counterexample = Counterexample(cited.nodes, cited.time_us, event_ids, cited.explanation)
+    check = CheckName.parse(stored.check).id
     rules = CHECKS[check].obligations if check in CHECKS else ()
-    rule = next((one for one in rules if one.id == stored.rule), Obligation(stored.rule))
+    rule = next((rule for rule in rules if rule.id == stored.rule), Obligation(stored.rule))
+
     history: list[Operation] = []
     if check in (*models_for_history_kind("operations"), "atomic-transactions", "maelstrom"):
         # A trace has only the JSON form of values, which a user's model may not fit.
         with suppress(ModelError, HistoryError, TypeError, ValueError, KeyError):
             history = _history(events)
             # In case the recheck fails, cite the last node's operation that ended at the violation.
-            last = [one for one in history if (one.end, one.client) == (at.time_us, *at.nodes[-1:])]
-            shown = replace(shown, operations=tuple(last[-1:]))
-            shown = _recheck(stored.check, history, shown) or shown
+            last_node = cited.nodes[-1] if cited.nodes else None
+            ended = [op for op in history if op.end == cited.time_us and op.client == last_node]
+            counterexample = replace(counterexample, operations=tuple(ended[-1:]))
+            counterexample = _recheck(stored.check, history, counterexample) or counterexample
     # Keep only the first line of the reason. The others quote operations or a program's output.
-    found = Evidence().violate(rule, without_title(rule, stored.why).partition("\n")[0])
-    assert isinstance(found, Violated)
-    return replace(found, counterexample=shown), history
+    first_line, _, _ = without_title(rule, stored.why).partition("\n")
+    violation = Evidence().violate(rule, first_line)
+    assert isinstance(violation, Violated)
+    return replace(violation, counterexample=counterexample), history
 
 
 def _recheck(check: str, history: list[Operation], stored: Counterexample) -> Counterexample | None:
@@ -77,7 +81,7 @@ def _recheck(check: str, history: list[Operation], stored: Counterexample) -> Co
     failure = None
     if check in ("linearizable", "atomic-transactions", "maelstrom[lin-kv]"):
         model = TRANSACTIONS if check == "atomic-transactions" else None
-        transactions = [one for one in history if one.op == "transact"]
+        transactions = [op for op in history if op.op == "transact"]
         analysis = analyse_history(transactions if model else history, model, _BUDGET)
         result, failure = analysis.result, analysis.failure
     elif check in models_for_history_kind("operations"):
@@ -88,20 +92,29 @@ def _recheck(check: str, history: list[Operation], stored: Counterexample) -> Co
         return None
     if not isinstance(result, Violated):
         return None
-    found = result.counterexample
-    if found.time_us != stored.time_us or not {*found.nodes} & {*stored.nodes}:
+    rechecked = result.counterexample
+    if rechecked.time_us != stored.time_us or set(rechecked.nodes).isdisjoint(stored.nodes):
         return None
-    return found if failure is None else narrow(found, failure, history)
+    return rechecked if failure is None else narrow(rechecked, failure, history)
 
 
 def _history(events: LazyEvents) -> list[Operation]:
     history = []
-    for one in trace_operations(events.naming(("operation", "reply"))):
-        call = traced_call_to_op_key_value(
-            {name: _frozen(part) for name, part in dict(one.call).items()}
+    for traced in trace_operations(events.naming(("operation", "reply"))):
+        call = {name: _frozen(part) for name, part in dict(traced.call).items()}
+        op, key, value = traced_call_to_op_key_value(call)
+        operation = Operation(
+            id=traced.id,
+            client=traced.client,
+            start=traced.start_us,
+            end=traced.end_us,
+            kind=traced.outcome or "info",
+            op=op,
+            key=key,
+            value=value,
+            result=_frozen(traced.value) if traced.outcome == "ok" else None,
         )
-        kind, result = one.outcome or "info", _frozen(one.value) if one.outcome == "ok" else None
-        history.append(Operation(one.id, one.client, one.start_us, one.end_us, kind, *call, result))
+        history.append(operation)
     return history
 
 

@@ -16,28 +16,33 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.programs.host.inspection.thread_reports import ThreadReports, ThreadStack
 
-_MAX_NODES, _MAX_THREADS, _MAX_FRAMES, _MAX_RACES = 3, 12, 4, 3
+_MAX_NODES = 3
+_MAX_THREADS = 12
+_MAX_FRAMES = 4
+_MAX_RACES = 3
 
 
 def with_threads(explanation: Explanation, run: RunResult) -> Explanation:
     """Add what the rerun that located the steps has recorded about threads."""
-    if (reports := thread_reports(run)) is None:
+    reports = thread_reports(run)
+    if reports is None:
         return explanation
-    notes = *_races(reports, explanation.time_us), *_stacks(reports, idle=False)
-    idle = tuple(_stacks(reports, idle=True))
-    return replace(explanation, notes=(*explanation.notes, *notes), idle_threads=idle)
+    races = _races(reports, explanation.time_us)
+    notes = (*explanation.notes, *races, *_stacks(reports, idle=False))
+    idle_threads = tuple(_stacks(reports, idle=True))
+    return replace(explanation, notes=notes, idle_threads=idle_threads)
 
 
 def _races(reports: ThreadReports, until_us: int) -> Iterator[str]:
-    latest = {one.line: one for one in reports.overtakings if one.time_us <= until_us}
+    last_by_line = {race.line: race for race in reports.overtakings if race.time_us <= until_us}
     rows = [
         [
-            format_timestamp(one.time_us),
-            one.node,
-            f"{one.line.file}:{one.line.line}",
-            f"{one.overtaker} overtook {one.preempted}",
+            format_timestamp(race.time_us),
+            race.node,
+            f"{race.line.file}:{race.line.line}",
+            f"{race.overtaker} overtook {race.preempted}",
         ]
-        for one in sorted(latest.values())[-_MAX_RACES:]
+        for race in sorted(last_by_line.values())[-_MAX_RACES:]
     ]
     if rows:
         title = "Possible races, where a thread was preempted before a line that another then ran:"
@@ -45,22 +50,24 @@ def _races(reports: ThreadReports, until_us: int) -> Iterator[str]:
 
 
 def _stacks(reports: ThreadReports, idle: bool) -> Iterator[str]:
-    nodes = []
-    for node, (step, stacks) in reports.stacks.items():
-        if found := [one for one in stacks if one.is_idle == idle]:
-            nodes.append((step, node, found))
+    """Yield a table of idle or of other threads, for each of the nodes that ran last."""
+    snapshots = []
+    for node, (step_id, all_stacks) in reports.stacks.items():
+        if stacks := [stack for stack in all_stacks if stack.is_idle == idle]:
+            snapshots.append((step_id, node, stacks))
     title = "Idle threads" if idle else "Threads"
-    for step, node, found in sorted(nodes)[-_MAX_NODES:]:
-        shown = sorted(found, key=lambda one: not one.lines)[:_MAX_THREADS]
-        lines = [f"{title} of {node} after step #{step}:", *columns(list(map(_row, shown)), ())]
-        if omitted := len(found) - len(shown):
+    for step_id, node, stacks in sorted(snapshots)[-_MAX_NODES:]:
+        in_users_code_first = sorted(stacks, key=lambda stack: not stack.lines)
+        rows = [_row(stack) for stack in in_users_code_first[:_MAX_THREADS]]
+        lines = [f"{title} of {node} after step #{step_id}:", *columns(rows, ())]
+        if omitted := len(stacks) - len(rows):
             lines.append(f"  and {omitted} other stacks")
         yield "\n".join(lines)
 
 
 def _row(stack: ThreadStack) -> list[str]:
     name = f"{stack.name} and {stack.others} more" if stack.others else stack.name
-    frames = [f"{one.file}:{one.line} {one.function}" for one in stack.lines]
-    if len(frames) > _MAX_FRAMES:
-        frames[1 : 1 - _MAX_FRAMES] = ["…"]
+    frames = [f"{frame.file}:{frame.line} {frame.function}" for frame in stack.lines]
+    if len(frames) > _MAX_FRAMES:  # keep the outermost, and the innermost ones
+        frames = [frames[0], "…", *frames[-(_MAX_FRAMES - 1) :]]
     return [name, stack.waits_for, " > ".join(frames) or "in a library"]

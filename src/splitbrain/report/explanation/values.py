@@ -46,7 +46,7 @@ class Phrase(NamedTuple):
     @classmethod
     def of(cls, value: Any, width: int, subject: Subject) -> Phrase:
         """Format a value in each of the three ways."""
-        return cls(*(format_payload(value, width, subject, one) for one in get_args(Detail)))
+        return cls(*(format_payload(value, width, subject, detail) for detail in get_args(Detail)))
 
     @classmethod
     def join(cls, parts: Iterable[Phrase | str], joint: str = "") -> Phrase:
@@ -57,7 +57,8 @@ class Phrase(NamedTuple):
 
 def format_payload(value: Any, width: int, subject: Subject, detail: Detail = "full") -> str:
     """Format a value in about ``width`` characters, keeping what concerns ``subject``."""
-    value, fit = payload(value) or value, partial(_fit, subject=subject, detail=detail)
+    value = payload(value) or value
+    fit = partial(_fit, subject=subject, detail=detail)
     if type_name(value) == PACKET:
         return _quote(_fit_typed_message(value["text"], width) or fit(value["text"], width))
     match own_type(value), value:
@@ -101,12 +102,17 @@ def _quote(text: str) -> str:
 
 def compound_ids(value: Any) -> list[tuple[str, Any]]:
     """Return the fields of an object that are flat lists or objects, such as a transaction id."""
-    return [
-        (name, part)
-        for name, part in (value.items() if type_name(value) else ())
-        if isinstance(part, list | dict) and part
-        if not any(isinstance(one, list | dict) for one in _items(part))
-    ]
+    if not type_name(value):
+        return []
+    return [(name, part) for name, part in value.items() if _is_flat_collection(part)]
+
+
+def _is_flat_collection(value: Any) -> bool:
+    """Return whether a value is a list or an object that has items, all of them scalars."""
+    if not isinstance(value, list | dict) or not value:
+        return False
+    items = value.values() if isinstance(value, dict) else value
+    return not any(isinstance(item, list | dict) for item in items)
 
 
 def without_fields(value: Any, fields: list[tuple[str, Any]]) -> Any:
@@ -115,12 +121,12 @@ def without_fields(value: Any, fields: list[tuple[str, Any]]) -> Any:
         return [without_fields(part, fields) for part in value]
     if not isinstance(value, dict):
         return value
-    kept = (item for item in value.items() if "$" not in value or item not in fields)
-    return {name: without_fields(part, fields) for name, part in kept}
-
-
-def _items(value: list[Any] | dict[str, Any]) -> Iterable[Any]:
-    return value.values() if isinstance(value, dict) else value
+    is_object = "$" in value
+    return {
+        name: without_fields(part, fields)
+        for name, part in value.items()
+        if not (is_object and (name, part) in fields)
+    }
 
 
 def concerns(value: Any, subject: Subject, name: str = "") -> float:
@@ -128,45 +134,95 @@ def concerns(value: Any, subject: Subject, name: str = "") -> float:
     return max((subject.get(fact, 0) for fact in facts_in(value, name)), default=0)
 
 
+class _Part(NamedTuple):
+    """A field of an object, an entry of a map, or an item of a list."""
+
+    key: str
+    label: str  # what precedes the value, such as ``term=``
+    value: Any
+
+
 def _fit(value: Any, width: int, subject: Subject, detail: Detail) -> str:
+    """Format a value, leaving out its least important parts until it fits."""
     if not isinstance(value, dict | list):
-        text = one_line(format_value(value)) or "''"
-        return text if len(text) <= width else f"{text[: width // 2]}…{text[-width // 2 + 1 :]}"
+        return _fit_scalar(value, width)
     name = type_name(value)
     if isinstance(value, list):
-        opening, closing, parts = "[", "]", [("", "", part) for part in value]
+        opening, closing = "[", "]"
+        parts = [_Part("", "", item) for item in value]
+    elif name:
+        opening = f"{name}("
+        closing = ")"
+        parts = _fields(value, detail)
+        if not parts:
+            return name
     else:
-        opening, closing, joint = (f"{name}(", ")", "=") if name else ("{", "}", ": ")
-        parts = [(k, k + joint, v) for k, v in value.items() if not name or (k != "$" and v != "")]
-    if name and detail != "full":
-        parts = [part for part in parts if detail == "flat" and _is_scalar(part[2])]
-    if name and not parts:
-        return name
+        opening, closing = "{", "}"
+        parts = [_Part(key, f"{key}: ", entry) for key, entry in value.items()]
 
-    def is_kept(n: int) -> bool:
-        """Never omit a number or a flag: it is short, and the handler may have branched on it."""
-        return bool(name) and isinstance(parts[n][2], int | float)
-
-    def priority(n: int) -> tuple[bool, float, bool, int]:
-        """Keep an object's first fields, and a collection's last items, which are the newest."""
-        key, _, part = parts[n]
-        weights = (subject.get(fact, 0) for fact in facts_in(part if name else [key, part], key))
-        about = math.fsum(weight for weight in weights if weight > INCIDENTAL)
-        return not is_kept(n), -about, not part, n if name else -n
-
-    room, texts = width - len(opening) - 1, dict[int, str]()
-    for n in sorted(range(len(parts)), key=priority):
-        _, label, part = parts[n]
-        share = room * 3 // 4 if len(parts) > len(texts) + 1 else room
-        text = one_line(label) + _fit(_unwrap(part), max(_MIN_WIDTH, share), subject, detail)
-        if len(text) <= room + _MIN_WIDTH // 2 or is_kept(n) or all(map(is_kept, texts)):
-            texts[n], room = text, room - len(text) - 2
-        elif not name:
-            break
-    shown = [texts[n] for n in sorted(texts)]
+    room = width - len(opening) - len(closing)
+    texts = _fit_parts(parts, room, subject, detail, is_object=bool(name))
+    shown = [texts[index] for index in sorted(texts)]
     if len(shown) < len(parts):
-        shown.insert(len(shown) if name or 0 in texts else 0, "…")
+        if name or 0 in texts:
+            shown.append("…")
+        else:
+            shown.insert(0, "…")
     return f"{opening}{', '.join(shown)}{closing}"
+
+
+def _fit_scalar(value: Any, width: int) -> str:
+    text = one_line(format_value(value)) or "''"
+    if len(text) <= width:
+        return text
+    return f"{text[: width // 2]}…{text[-width // 2 + 1 :]}"
+
+
+def _fields(value: dict[str, Any], detail: Detail) -> list[_Part]:
+    """Return the fields of an object that a level of detail shows."""
+    if detail == "bare":
+        return []
+    return [
+        _Part(name, f"{name}=", part)
+        for name, part in value.items()
+        if name != "$" and part != "" and (detail == "full" or _is_scalar(part))
+    ]
+
+
+def _fit_parts(
+    parts: list[_Part], room: int, subject: Subject, detail: Detail, *, is_object: bool
+) -> dict[int, str]:
+    """Format the most important parts that fit into ``room``, and return them by their index."""
+
+    def is_required(index: int) -> bool:
+        """Never omit a number or a flag: it is short, and the handler may have branched on it."""
+        return is_object and isinstance(parts[index].value, int | float)
+
+    def priority(index: int) -> tuple[bool, float, bool, int]:
+        """Keep an object's first fields, and a collection's last items, which are the newest."""
+        key, _, value = parts[index]
+        facts = facts_in(value if is_object else [key, value], key)
+        weights = (subject.get(fact, 0) for fact in facts)
+        relevance = math.fsum(weight for weight in weights if weight > INCIDENTAL)
+        is_empty = not value
+        position = index if is_object else -index
+        return not is_required(index), -relevance, is_empty, position
+
+    texts: dict[int, str] = {}
+    for index in sorted(range(len(parts)), key=priority):
+        part = parts[index]
+        is_last = len(texts) == len(parts) - 1
+        share = room if is_last else room * 3 // 4
+        value_text = _fit(_unwrap(part.value), max(_MIN_WIDTH, share), subject, detail)
+        text = one_line(part.label) + value_text
+        nearly_fits = len(text) <= room + _MIN_WIDTH // 2
+        is_first_optional = all(map(is_required, texts))
+        if nearly_fits or is_required(index) or is_first_optional:
+            texts[index] = text
+            room -= len(text) + len(", ")
+        elif not is_object:
+            break
+    return texts
 
 
 def _is_scalar(value: Any) -> bool:
@@ -176,9 +232,13 @@ def _is_scalar(value: Any) -> bool:
 
 def _unwrap(value: Any) -> Any:
     """Reduce a nested request to its command, and a wrapper to the value that it holds."""
-    if (name := own_type(value)) in ("Request", "Signed"):
-        return value["command" if name == "Request" else "value"]
-    if type_name(value) and len(value) == 2 and not compound_ids(value):
+    name = own_type(value)
+    if name == "Request":
+        return value["command"]
+    if name == "Signed":
+        return value["value"]
+    has_one_field = type_name(value) and len(value) == 2  # the other key is "$"
+    if has_one_field and not compound_ids(value):
         (only,) = (part for field, part in value.items() if field != "$")
         return only if isinstance(only, list | dict) else value
     return value
