@@ -7,7 +7,7 @@ variables.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import combinations
+from itertools import combinations, product
 from typing import Any, NamedTuple
 
 from splitbrain.protocols import canonical
@@ -43,6 +43,14 @@ class EnvironmentTable:
     """Assigns integer ids to `Environment` values, and caches how each step changes them.
 
     An environment holds the fault budgets, network partition and history variables of a state.
+
+    Attributes:
+        sides: The possible partitions, which `Environment.side` indexes.
+        remembered: A table for each history variable of the properties.
+        known: The environments, by id.
+        hashes: The hash of each environment, by id.
+        side: The partition of each environment, by id.
+        moves_possible: Whether the model allows partitions.
     """
 
     def __init__(self, model: Model, steps: list[Step], names: Sequence[NodeId]) -> None:
@@ -52,52 +60,60 @@ class EnvironmentTable:
         self.names = names
         self._byzantine = model.byzantine
         self.remembered = [HistoryTable(memory) for memory in model.history_variables]
-        self._entries: dict[int, StepEntries] = {}
         self.known: list[Environment] = []
         self.hashes: list[int] = []
         self.side: list[int] = []
-        self._numbers: dict[bytes, int] = {}
-        self._after: dict[tuple[int, int], int] = {}
-        self._moves: dict[int, list[tuple[int, int]]] = {}
         self.moves_possible = model.partitions > 0
-        left: tuple[int, ...] = (model.crashes, model.drops, model.duplicates, model.partitions)
+        self._ids_by_encoding: dict[bytes, int] = {}
+        self._entries_by_step: dict[int, StepEntries] = {}
+        self._successor_ids: dict[tuple[int, int], int] = {}  # by environment id and step id
+        self._partition_transitions: dict[int, list[tuple[int, int]]] = {}  # by environment id
+        budgets = (model.crashes, model.drops, model.duplicates, model.partitions)
         assert (CRASH, DROP, DUPLICATE, PARTITION) == (0, 1, 2, 3)
-        self.intern(Environment(left, 0, model.history, (0,) * len(self.remembered)))
+        empty_histories = (0,) * len(self.remembered)
+        self.intern(Environment(budgets, 0, model.history, empty_histories))
 
     def intern(self, world: Environment) -> int:
         """Return the id of an environment state, assigning one if it is new."""
-        key = canonical.encode(tuple(world))
-        found = self._numbers.get(key)
-        if found is None:
-            found = self._numbers[key] = len(self.known)
+        encoding = canonical.encode(tuple(world))
+        environment_id = self._ids_by_encoding.get(encoding)
+        if environment_id is None:
+            environment_id = len(self.known)
+            self._ids_by_encoding[encoding] = environment_id
             self.known.append(world)
-            recorded = (
-                r.hashes[n] for r, n in zip(self.remembered, world.history_ids, strict=True)
-            )
-            self.hashes.append(hash_to_int128("world", *world[:3], *recorded))
+            self.hashes.append(self._hash(world))
             self.side.append(world.side)
-        return found
+        return environment_id
+
+    def _hash(self, environment: Environment) -> int:
+        # The ids of histories depend on the order of discovery, so their hashes stand in for them.
+        history_hashes = [
+            table.hashes[history_id]
+            for table, history_id in zip(self.remembered, environment.history_ids, strict=True)
+        ]
+        return hash_to_int128(
+            "world", environment.left, environment.side, environment.history, *history_hashes
+        )
 
     def id_after_step(self, number: int, step: int) -> int:
-        """Return the id of the fault budgets, partition and history (`Environment`) after a step.
+        """Return the id of the environment that a step leads to from the one with id ``number``.
 
         Return -1 if the step is a fault that would exceed the model's fault budget.
         """
-        found = self._after.get((number, step))
-        if found is None:
-            found = self._after[number, step] = self._compute_successor(number, step)
-        return found
+        successor_id = self._successor_ids.get((number, step))
+        if successor_id is None:
+            successor_id = self._compute_successor(self.known[number], step)
+            self._successor_ids[number, step] = successor_id
+        return successor_id
 
-    def _compute_successor(self, number: int, step: int) -> int:
-        world, cost = self.known[number], self.steps[step].cost
-        if cost != FREE:
-            left = world.left
-            if not left[cost]:
+    def _compute_successor(self, environment: Environment, step_id: int) -> int:
+        step = self.steps[step_id]
+        if step.cost != FREE:
+            if not environment.left[step.cost]:
                 return -1
-            world = world._replace(left=(*left[:cost], left[cost] - 1, *left[cost + 1 :]))
-        return self.intern(
-            self._record_step(world, self.steps[step], self.history_entries_for_step(step))
-        )
+            environment = _spend_fault(environment, step.cost)
+        entries = self.history_entries_for_step(step_id)
+        return self.intern(self._record_step(environment, step, entries))
 
     # -- histories ----------------------------------------------------------------------------
 
@@ -105,25 +121,33 @@ class EnvironmentTable:
         """Record a node's startup step in the history variables, and return the new environment."""
         return self._record_step(world, step, self._compute_step_history_entries(step))
 
-    def _record_step(self, world: Environment, step: Step, recorded: StepEntries) -> Environment:
+    def _record_step(
+        self, environment: Environment, step: Step, entries: StepEntries
+    ) -> Environment:
         if self.model.record is not None and step.node not in self._byzantine:
-            world = world._replace(history=self.model.record(world.history, step))
-        if recorded:
-            new = zip(self.remembered, world.history_ids, recorded, strict=True)
-            world = world._replace(
-                history_ids=tuple(one.id_after_append(n, entries) for one, n, entries in new)
+            history = self.model.record(environment.history, step)
+            environment = environment._replace(history=history)
+        if entries:
+            variables = zip(self.remembered, environment.history_ids, entries, strict=True)
+            history_ids = tuple(
+                table.id_after_append(history_id, entry_ids)
+                for table, history_id, entry_ids in variables
             )
-        return world
+            environment = environment._replace(history_ids=history_ids)
+        return environment
 
     def _compute_step_history_entries(self, step: Step) -> StepEntries:
-        found = tuple(one.entry_ids_for_step(step) for one in self.remembered)
-        if step.node in self._byzantine:
-            both = zip(self.remembered, found, strict=True)
-            found = tuple(
-                tuple(n for n in recorded if not _is_learned_value_observation(one.entries[n]))
-                for one, recorded in both
-            )
-        return found if any(found) else ()
+        entries = []
+        for table in self.remembered:
+            entry_ids = table.entry_ids_for_step(step)
+            if step.node in self._byzantine:  # what it claims to have learned does not count
+                entry_ids = tuple(
+                    entry_id
+                    for entry_id in entry_ids
+                    if not _is_learned_value_observation(table.entries[entry_id])
+                )
+            entries.append(entry_ids)
+        return tuple(entries) if any(entries) else ()
 
     def may_update_history(self, step: int) -> bool:
         """Return whether a step may update a history variable of the model or of a property."""
@@ -133,60 +157,70 @@ class EnvironmentTable:
         """Return the entries that a step adds to each history variable."""
         if not self.remembered:
             return ()
-        found = self._entries.get(step)
-        if found is None:
-            found = self._entries[step] = self._compute_step_history_entries(self.steps[step])
-        return found
+        entries = self._entries_by_step.get(step)
+        if entries is None:
+            entries = self._compute_step_history_entries(self.steps[step])
+            self._entries_by_step[step] = entries
+        return entries
 
     def step_order_affects_history(self, a: int, b: int) -> bool:
         """Return whether any history variable depends on the order of two steps."""
-        return bool(self.remembered) and any(
-            one.entry_order_matters(x, y)
-            for one, xs, ys in zip(
-                self.remembered,
-                self.history_entries_for_step(a),
-                self.history_entries_for_step(b),
-                strict=False,
-            )
-            for x in xs
-            for y in ys
+        if not self.remembered:
+            return False
+        variables = zip(
+            self.remembered,
+            self.history_entries_for_step(a),
+            self.history_entries_for_step(b),
+            strict=False,  # a step that adds no entry at all has ()
         )
+        for table, entries_of_a, entries_of_b in variables:
+            for entry_of_a, entry_of_b in product(entries_of_a, entries_of_b):
+                if table.entry_order_matters(entry_of_a, entry_of_b):
+                    return True
+        return False
 
     # -- partitions ---------------------------------------------------------------------------
 
     def partition_transitions(self, number: int) -> list[tuple[int, int]]:
-        """List the enabled steps that create or heal a network partition.
+        """List the steps that create or heal a partition in the environment with id ``number``.
 
         Each item pairs the step's id with the id of the resulting `Environment`.
         """
-        found = self._moves.get(number)
-        if found is None:
-            found = self._moves[number] = self._build_partition_transitions(number)
-        return found
+        transitions = self._partition_transitions.get(number)
+        if transitions is None:
+            transitions = self._build_partition_transitions(self.known[number])
+            self._partition_transitions[number] = transitions
+        return transitions
 
-    def _build_partition_transitions(self, number: int) -> list[tuple[int, int]]:
-        world = self.known[number]
-        if world.side:
-            return [self._add_partition_transition(world._replace(side=0), "heal", ())]
-        left = world.left[PARTITION]
-        if not left:
+    def _build_partition_transitions(self, environment: Environment) -> list[tuple[int, int]]:
+        if environment.side:
+            healed = environment._replace(side=0)
+            return [self._add_partition_transition(healed, "heal", ())]
+        if not environment.left[PARTITION]:
             return []
-        spent = (*world.left[:PARTITION], left - 1)
-        return [
-            self._add_partition_transition(
-                world._replace(left=spent, side=side), "partition", self._nodes_on_side(side)
-            )
-            for side in range(1, len(self.sides))
-        ]
+        transitions = []
+        for side in range(1, len(self.sides)):
+            partitioned = _spend_fault(environment, PARTITION)._replace(side=side)
+            group = self._nodes_on_side(side)
+            transitions.append(self._add_partition_transition(partitioned, "partition", group))
+        return transitions
 
     def _nodes_on_side(self, side: int) -> tuple[NodeId, ...]:
         return tuple(self.names[slot] for slot in sorted(self.sides[side]))
 
     def _add_partition_transition(
-        self, world: Environment, kind: str, group: tuple[NodeId, ...]
+        self, successor: Environment, kind: str, group: tuple[NodeId, ...]
     ) -> tuple[int, int]:
+        step_id = len(self.steps)
         self.steps.append(Step(kind, "", None, side=group))
-        return len(self.steps) - 1, self.intern(world)
+        return step_id, self.intern(successor)
+
+
+def _spend_fault(environment: Environment, fault: int) -> Environment:
+    """Deduct one fault from its budget. ``fault`` is CRASH, DROP, DUPLICATE or PARTITION."""
+    budgets = list(environment.left)
+    budgets[fault] -= 1
+    return environment._replace(left=tuple(budgets))
 
 
 def _is_learned_value_observation(entry: Entry) -> bool:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from splitbrain._user_warnings import warn_user
 from splitbrain.sim.check.predicates import (
@@ -56,155 +56,198 @@ class PropertyChecker:
 
     It records the first state that violates each invariant or satisfies each reachability property.
     With ``continues``, it also looks for states from which the execution never ends.
+
+    Attributes:
+        found: By property, the first state that violates it or, for reachability, satisfies it.
+        violated: The names of the violated properties, in the order of discovery.
+        endless: By ``at_end`` property, a state from which no continuation ends up satisfying it.
+        counts: By property, how often it was evaluated.
+        evaluated_histories: The property and the history's hash, for each evaluation of a history.
+        gaps: The evidence that histories lacked or supplied.
+        whole_steps: Whether there are step invariants, so that every transition needs a check.
     """
 
     def __init__(self, space: StateSpace, *, continues: bool = False) -> None:
         self.space = space
-        self.found: dict[str, Discovery] = {}
         properties = space.model.properties
-        self._always = [p for p in properties if p.kind == "always" and p.memory is None]
-        memories = space.model.history_variables
-        self._history_properties = [
-            (p, memories.index(p.memory)) for p in properties if p.memory is not None
+        self._node_invariants = [prop for prop in properties if prop.kind == "each"]
+        self._step_invariants = [prop for prop in properties if prop.kind == "step"]
+        self._global_invariants = [
+            prop for prop in properties if prop.kind == "always" and prop.memory is None
         ]
-        self._checked_worlds: set[int] = set()  # environments already checked
-        self._histories: set[tuple[int, int]] = set()  # memory and history
-        self._each = [p for p in properties if p.kind == "each"]
-        self._steps = [p for p in properties if p.kind == "step"]
-        self._sometimes = [p for p in properties if p.kind in ("sometimes", "witness")]
-        self._held: set[int] = set()  # local states that the ``each`` properties hold in
+        # Each of these comes with the index of the history variable that it reads.
+        self._history_properties = [
+            (prop, space.model.history_variables.index(prop.memory))
+            for prop in properties
+            if prop.memory is not None
+        ]
+        # A property leaves these two lists once the state that decides it is found.
+        self._unreached = [prop for prop in properties if prop.kind in ("sometimes", "witness")]
+        self._must_settle = [prop for prop in properties if prop.at_end and continues]
+        self._continuations = Continuations(space) if self._must_settle else None
+
+        self.found: dict[str, Discovery] = {}
         self.violated: list[str] = []
-        self._ending = [p for p in properties if p.at_end and continues]
-        self._continuations = Continuations(space) if self._ending else None
-        self.endless: dict[str, Discovery] = {}  # by property, a state that never settles
-        self.evaluated_histories: list[tuple[str, int]] = []  # property and hash
-        self._broken = False
-        self._read = NODES  # how much of the state the predicates have read so far
-        self._passed: set[Any] = set()  # those parts, for states that passed
-        self.counts = {p.name: 0 for p in properties}
+        self.endless: dict[str, Discovery] = {}
+        self.counts = {prop.name: 0 for prop in properties}
+        self.evaluated_histories: list[tuple[str, int]] = []
         self.gaps: set[Gap] = set()
-        self.whole_steps = bool(self._steps)
+        self.whole_steps = bool(self._step_invariants)
+        self._has_violation = False
+
+        # Many states have parts in common, and each part is checked only once.
+        self._passed_local_ids: set[int] = set()
+        self._checked_environment_ids: set[int] = set()
+        self._checked_histories: set[tuple[int, int]] = set()  # (index of the variable, history id)
+        self._extent_read = NODES  # how much of a state the global predicates have read so far
+        self._passed_parts: set[object] = set()  # that much of each state that passed them
 
     @property
     def verified_local_states(self) -> set[int]:
         """The ids of the single-node states already known to satisfy the per-node invariants."""
-        return {n for n in self._held if self.space.locals.ghosts[n] is not None}
+        return {
+            local_id
+            for local_id in self._passed_local_ids
+            if self._process_in(local_id) is not None
+        }
+
+    def _process_in(self, local_id: int) -> object | None:
+        """Return a process that is in the given local state, or None if the node is down."""
+        process: object | None = self.space.locals.ghosts[local_id]
+        return process
 
     def has_violation(self) -> bool:
         """Return whether an invariant violation has been found."""
-        return self._broken
+        return self._has_violation
 
-    def _record_violation(self, one: Property, found: Discovery) -> None:
+    def _record_violation(self, prop: Property, discovery: Discovery) -> None:
         """Record a violation, keeping only the first for each property."""
-        self._broken = True
-        if one.name not in self.found:
-            self.found[one.name] = found
-            self.violated.append(one.name)
+        self._has_violation = True
+        if prop.name not in self.found:
+            self.found[prop.name] = discovery
+            self.violated.append(prop.name)
 
     @property
     def has_nothing_to_check(self) -> bool:
         """Whether no state properties remain to be checked."""
-        return not (self._always or self._each or self._sometimes or self._history_properties)
+        return not (
+            self._global_invariants
+            or self._node_invariants
+            or self._unreached
+            or self._history_properties
+        )
 
     def check_state(self, code: EncodedState) -> bool:
         """Evaluate the properties in a state; return whether any invariant has been violated."""
-        if self._each:
-            self._check_per_node_invariants(code)
-        if self._history_properties and code[3] not in self._checked_worlds:
-            self._checked_worlds.add(code[3])
-            self._check_histories(code)
-        if self._always or self._sometimes:
+        _, local_ids, _, environment_id = code
+        if self._node_invariants:
+            self._check_per_node_invariants(code, local_ids)
+        if self._history_properties and environment_id not in self._checked_environment_ids:
+            self._checked_environment_ids.add(environment_id)
+            self._check_histories(code, environment_id)
+        if self._global_invariants or self._unreached:
             self._check_global_invariants(code)
-        if self._ending and not self._broken:
+        if self._must_settle and not self._has_violation:
             self._check_termination(code)
-        return self._broken
+        return self._has_violation
 
     def _check_termination(self, code: EncodedState) -> None:
         assert self._continuations is not None
         if State(self.space, code).over:
             return
-        for one in tuple(self._ending):
-            if not self._continuations.settles(one, code):
-                self.endless[one.name] = Discovery(code, NEVER_ENDS)
-                self.gaps.add(Gap(one.name, NEVER_ENDS, refuted=False))
-                self._ending.remove(one)
+        for prop in tuple(self._must_settle):
+            if not self._continuations.settles(prop, code):
+                self.endless[prop.name] = Discovery(code, NEVER_ENDS)
+                self.gaps.add(Gap(prop.name, NEVER_ENDS, refuted=False))
+                self._must_settle.remove(prop)
 
-    def _check_per_node_invariants(self, code: EncodedState) -> None:
-        for number in code[1]:
-            if number in self._held:
+    def _check_per_node_invariants(self, code: EncodedState, local_ids: tuple[int, ...]) -> None:
+        for local_id in local_ids:
+            if local_id in self._passed_local_ids:
                 continue
-            process = self.space.locals.ghosts[number]
-            for one in self._each if process is not None else ():
-                self.counts[one.name] += 1
-                why = evaluate_predicate(one.predicate, process)
-                if why is not None:
-                    node = self.space.names[self.space.locals.known[number].slot]
-                    self._record_violation(one, Discovery(code, f"at {node}: {why}"))
-                    return
-            self._held.add(number)
+            process = self._process_in(local_id)
+            if process is not None:
+                for prop in self._node_invariants:
+                    self.counts[prop.name] += 1
+                    why = evaluate_predicate(prop.predicate, process)
+                    if why is not None:
+                        node = self.space.names[self.space.locals.known[local_id].slot]
+                        self._record_violation(prop, Discovery(code, f"at {node}: {why}"))
+                        return
+            self._passed_local_ids.add(local_id)
 
-    def _check_histories(self, code: EncodedState) -> None:
-        worlds = self.space.worlds
-        histories = worlds.known[code[3]].history_ids
-        fresh = [p for p in enumerate(histories) if p not in self._histories]
-        self._histories.update(fresh)
-        for one, place in self._history_properties:
-            if (place, histories[place]) not in fresh:
-                continue
-            self._check_history(one, code, worlds.remembered[place], histories[place])
+    def _check_histories(self, code: EncodedState, environment_id: int) -> None:
+        """Check each history property whose history variable has a value not seen before."""
+        environments = self.space.worlds
+        history_ids = environments.known[environment_id].history_ids
+        unchecked = set(enumerate(history_ids)) - self._checked_histories
+        self._checked_histories.update(unchecked)
+        for prop, variable_index in self._history_properties:
+            history_id = history_ids[variable_index]
+            if (variable_index, history_id) in unchecked:
+                table = environments.remembered[variable_index]
+                self._check_history(prop, code, table, history_id)
 
     def _check_history(
-        self, one: Property, code: EncodedState, table: HistoryTable, history: int
+        self, prop: Property, code: EncodedState, table: HistoryTable, history_id: int
     ) -> None:
-        memory, entries = table.memory, table.entries_of(history)
-        if memory.gaps is not None:
-            self.gaps.update(Gap(one.name, *gap) for gap in memory.gaps(entries))
-        if not memory.ready(entries):
+        variable = table.memory
+        entries = table.entries_of(history_id)
+        if variable.gaps is not None:
+            self.gaps.update(Gap(prop.name, *gap) for gap in variable.gaps(entries))
+        if not variable.ready(entries):
             return
         try:
-            answer = one.predicate(entries)
+            answer = prop.predicate(entries)
         except AssertionError as error:
             answer = describe_failed_assertion(error)
         if isinstance(answer, Unknown):
-            self.gaps.add(Gap(one.name, answer.why, refuted=False, vacuous=answer.vacuous))
+            self.gaps.add(Gap(prop.name, answer.why, refuted=False, vacuous=answer.vacuous))
             return
-        self.counts[one.name] += 1
-        self.evaluated_histories.append((one.name, table.hashes[history]))
+        self.counts[prop.name] += 1
+        self.evaluated_histories.append((prop.name, table.hashes[history_id]))
         if isinstance(answer, Violated):
             explanation = answer.counterexample.explanation or answer.why
-            self._record_violation(one, Discovery(code, explanation, rule=answer.obligation))
-        elif (why := failure_message_or_none(answer, one.predicate)) is not None:
-            self._record_violation(one, Discovery(code, why))
+            self._record_violation(prop, Discovery(code, explanation, rule=answer.obligation))
+            return
+        why = failure_message_or_none(answer, prop.predicate)
+        if why is not None:
+            self._record_violation(prop, Discovery(code, why))
 
     def _check_global_invariants(self, code: EncodedState) -> None:
-        """Check the cluster-wide invariants in a state.
+        """Check the cluster-wide invariants and the reachability properties in a state.
 
         The check is skipped if an earlier state passed and was identical in every part that the
-        invariants read.
+        predicates read. Once they have read the messages, that is the whole state.
         """
-        key: Any = code[1] if self._read == NODES else (code[1], code[3])
-        if self._read < MESSAGES and key in self._passed:
+        _, local_ids, _, environment_id = code
+        parts_read: object = (
+            local_ids if self._extent_read == NODES else (local_ids, environment_id)
+        )
+        if self._extent_read < MESSAGES and parts_read in self._passed_parts:
             return
+
         state = State(self.space, code)
-        for one in self._always:
-            if one.at_end and not state.over:
+        for prop in self._global_invariants:
+            if prop.at_end and not state.over:
                 continue
-            self.counts[one.name] += 1
-            why = evaluate_predicate(one.predicate, state)
+            self.counts[prop.name] += 1
+            why = evaluate_predicate(prop.predicate, state)
             if why is not None:
-                self._record_violation(one, Discovery(code, why))
-        for one in tuple(self._sometimes):
-            self.counts[one.name] += 1
-            if _satisfies_reachability(one, state):
-                self.found[one.name] = Discovery(code, "")
-                self._sometimes.remove(one)
-        if state.read > self._read:
-            self._read = state.read
-            self._passed.clear()
-        elif not self._broken:
-            if len(self._passed) >= _MAX_CACHED:
-                self._passed.clear()
-            self._passed.add(key)
+                self._record_violation(prop, Discovery(code, why))
+        for prop in tuple(self._unreached):
+            self.counts[prop.name] += 1
+            if _satisfies_reachability(prop, state):
+                self.found[prop.name] = Discovery(code, "")
+                self._unreached.remove(prop)
+
+        if state.read > self._extent_read:  # the remembered parts no longer decide the result
+            self._extent_read = state.read
+            self._passed_parts.clear()
+        elif not self._has_violation:
+            if len(self._passed_parts) >= _MAX_CACHED:
+                self._passed_parts.clear()
+            self._passed_parts.add(parts_read)
 
     def check_step_invariants(
         self, code: EncodedState, moves: Iterable[tuple[int, EncodedState]] | None = None
@@ -214,28 +257,30 @@ class PropertyChecker:
         ``moves`` lists the transitions to check; by default, all transitions out of the state.
         """
         before = State(self.space, code)
-        for step, after in self.space.steps_and_successors(code) if moves is None else moves:
-            then = State(self.space, after)
-            for one in self._steps:
-                self.counts[one.name] += 1
-                why = evaluate_predicate(one.predicate, before, then, self.space.steps[step])
+        if moves is None:
+            moves = self.space.steps_and_successors(code)
+        for step_id, successor in moves:
+            after = State(self.space, successor)
+            for prop in self._step_invariants:
+                self.counts[prop.name] += 1
+                why = evaluate_predicate(prop.predicate, before, after, self.space.steps[step_id])
                 if why is not None:
-                    self._record_violation(one, Discovery(code, why, step, after))
-        return self._broken
+                    self._record_violation(prop, Discovery(code, why, step_id, successor))
+        return self._has_violation
 
 
-def _satisfies_reachability(one: Property, state: State) -> bool:
+def _satisfies_reachability(prop: Property, state: State) -> bool:
     """Return whether a state satisfies a reachability (``sometimes`` or ``witness``) predicate.
 
     A predicate that returns a string causes a warning, because the string could be a failure
     message (meaning false) or a node id (meaning true).
     """
-    answer = one.predicate(state)
-    if answer and type(answer) is str:
+    answer = prop.predicate(state)
+    if not answer:
+        return False
+    if type(answer) is str:
         warn_user(
-            f"the predicate of {one.kind}({one.name!r}) returned {answer!r}, which counts as true; "
-            "return a bool, and test a failure message with `is None`"
+            f"the predicate of {prop.kind}({prop.name!r}) returned {answer!r}, which counts as "
+            "true; return a bool, and test a failure message with `is None`"
         )
-    return bool(answer) and (
-        isinstance(answer, str) or failure_message_or_none(answer, one.predicate) is None
-    )
+    return isinstance(answer, str) or failure_message_or_none(answer, prop.predicate) is None

@@ -19,7 +19,7 @@ from splitbrain.protocols.step import Send
 from splitbrain.sim.check.predicates import evaluate_predicate
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.explore.state import State
-from splitbrain.sim.explore.state_space import EncodedState, StateSpace
+from splitbrain.sim.explore.state_space import EncodedState, Move, StateSpace
 from splitbrain.sim.explore.steps import FREE
 
 _MAX_LOOKAHEAD_STATES = 2000
@@ -44,73 +44,114 @@ class Continuations:
         )
         for slot in range(len(searched.names)):  # on_start may derive parameters, which states omit
             next(self._space.locals.startup_transitions(slot))
-        self._locals: list[int] = []  # maps the search's ids to those of our own state space
-        self._messages: list[int] = []
-        self._worlds: list[int] = []
-        self._good: dict[str, set[int]] = {}  # by property, the states known to settle
+        # These three lists map the search's ids to those of our own state space.
+        self._local_ids: list[int] = []
+        self._message_ids: list[int] = []
+        self._environment_ids: list[int] = []
+        self._settling: dict[str, set[int]] = {}  # by property, the states known to settle
 
-    def settles(self, one: Property, searched: EncodedState) -> bool:
+    def settles(self, prop: Property, searched: EncodedState) -> bool:
         """Return whether a state of the search can come to rest with the property satisfied."""
-        start, good = self._translate(searched), self._good.setdefault(one.name, set())
+        start = self._translate(searched)
+        start_fingerprint, _, _, _ = start
+        settling = self._settling.setdefault(prop.name, set())
         self._space.locals.budget = self._searched.locals.budget
-        parents, queue = {start[0]: -1}, deque([start])
+        parents: dict[int, int | None] = {start_fingerprint: None}
+        queue = deque([start])
         while queue and len(parents) < _MAX_LOOKAHEAD_STATES:
             code = queue.popleft()
-            if code[0] in good or self._rests_satisfied(one, code):
-                here = code[0]
-                while here >= 0:
-                    good.add(here)
-                    here = parents[here]
+            fingerprint, _, _, _ = code
+            if fingerprint in settling or self._rests_satisfied(prop, code):
+                # Every state on the path to this one settles too.
+                ancestor: int | None = fingerprint
+                while ancestor is not None:
+                    settling.add(ancestor)
+                    ancestor = parents[ancestor]
                 return True
             self._space.locals.budget.check_time()
-            for after in self._successors(code):
-                if after[0] not in parents:
-                    parents[after[0]] = code[0]
-                    queue.append(after)
+            for successor in self._successors(code):
+                successor_fingerprint, _, _, _ = successor
+                if successor_fingerprint not in parents:
+                    parents[successor_fingerprint] = fingerprint
+                    queue.append(successor)
         return False
 
     def _translate(self, code: EncodedState) -> EncodedState:
-        theirs, ours = self._searched, self._space
-        for local in theirs.locals.known[len(self._locals) :]:
-            self._locals.append(ours.locals.intern(local._replace(fired=0)))
-        for src, dst, message in theirs.known_envelopes[len(self._messages) :]:
-            sender = ours.names.index(src)
-            self._messages.append(ours.outcomes.intern_message(sender, Send(dst, message)))
-        for world in theirs.worlds.known[len(self._worlds) :]:
-            self._worlds.append(ours.worlds.intern(world._replace(history_ids=())))
-        numbers = tuple([self._locals[number] for number in code[1]])
-        net = tuple([self._messages[number] for number in code[2]])
-        return ours.encode_state(numbers, net, self._worlds[code[3]])
+        """Encode a state of the search with the ids of our own state space."""
+        self._map_new_ids()
+        _, local_ids, message_ids, environment_id = code
+        return self._space.encode_state(
+            tuple([self._local_ids[local_id] for local_id in local_ids]),
+            tuple([self._message_ids[message_id] for message_id in message_ids]),
+            self._environment_ids[environment_id],
+        )
 
-    def _rests_satisfied(self, one: Property, code: EncodedState) -> bool:
+    def _map_new_ids(self) -> None:
+        """Assign our own ids to whatever the search has discovered since the last call."""
+        theirs, ours = self._searched, self._space
+        for local in theirs.locals.known[len(self._local_ids) :]:
+            self._local_ids.append(ours.locals.intern(local._replace(fired=0)))
+        for src, dst, message in theirs.known_envelopes[len(self._message_ids) :]:
+            sender = ours.names.index(src)
+            self._message_ids.append(ours.outcomes.intern_message(sender, Send(dst, message)))
+        for environment in theirs.worlds.known[len(self._environment_ids) :]:
+            self._environment_ids.append(ours.worlds.intern(environment._replace(history_ids=())))
+
+    def _rests_satisfied(self, prop: Property, code: EncodedState) -> bool:
         state = State(self._space, code)
         if not state.idle:
             return False
         try:
-            return evaluate_predicate(one.predicate, state) is None
+            return evaluate_predicate(prop.predicate, state) is None
         except Exception:  # the predicate was written for final states, and this may not be one
             return False
 
     def _successors(self, code: EncodedState) -> Iterator[EncodedState]:
-        """Yield the outcomes of the oldest message, else of a call or recovery, else of timers."""
+        """Yield the outcomes of the oldest message, else of a call or recovery, else of timers.
+
+        In the last case, a partition may also heal.
+        """
         space = self._space
         try:
             enabled = space.enabled_transitions(code)
         except ProtocolError:  # the search itself reports the errors that are within its bounds
             return
-        moves = [
-            (slot, place, outcome)
-            for slot, place, outcomes in enabled
-            for outcome in outcomes
-            if space.steps[outcome[4]].cost == FREE
-        ]
-        urgent = [move for move in moves if move[1] >= 0] or [
-            move for move in moves if space.steps[move[2][4]].kind != "timeout"
-        ]
-        for move in [move for move in urgent if move[:2] == urgent[0][:2]] or moves:
-            after = space.apply_transition(code, move)
-            assert after is not None
-            yield after
-        if not urgent and space.worlds.side[code[3]]:
-            [(_, healed)] = space.worlds.partition_transitions(code[3])
-            yield space.encode_state(code[1], code[2], healed)
+        deliveries: list[Move] = []
+        calls_and_recoveries: list[Move] = []
+        timeouts: list[Move] = []
+        for node, message_index, outcomes in enabled:
+            for outcome in outcomes:
+                _, _, _, _, step_id, _, _ = outcome
+                step = space.steps[step_id]
+                if step.cost != FREE:
+                    continue
+                move = (node, message_index, outcome)
+                if message_index >= 0:
+                    deliveries.append(move)
+                elif step.kind == "timeout":
+                    timeouts.append(move)
+                else:
+                    calls_and_recoveries.append(move)
+
+        urgent = deliveries or calls_and_recoveries
+        moves = _moves_of_first_event(urgent) if urgent else timeouts
+        for move in moves:
+            successor = space.apply_transition(code, move)
+            assert successor is not None
+            yield successor
+
+        _, local_ids, message_ids, environment_id = code
+        is_partitioned = space.worlds.side[environment_id] != 0
+        if is_partitioned and not urgent:
+            [(_, healed_id)] = space.worlds.partition_transitions(environment_id)
+            yield space.encode_state(local_ids, message_ids, healed_id)
+
+
+def _moves_of_first_event(moves: list[Move]) -> list[Move]:
+    """Return the moves that have the same node and message as the first one."""
+    first_node, first_message_index, _ = moves[0]
+    return [
+        (node, message_index, outcome)
+        for node, message_index, outcome in moves
+        if node == first_node and message_index == first_message_index
+    ]
