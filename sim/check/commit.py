@@ -18,7 +18,7 @@ Coordinators must emit ``Began(tx, participants)`` and ``Counted(tx, participant
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, Literal, NamedTuple
@@ -96,6 +96,22 @@ class Doubt(NamedTuple):
         return None if self.decision is None else self.decision.at_us
 
 
+class Decision(NamedTuple):
+    """A node's decision to commit or abort, in the trace event ``event``, which may be -1."""
+
+    at_us: int
+    node: str
+    commit: bool
+    event: int
+
+
+class NoVote(NamedTuple):
+    """A no vote: how often the participant had crashed before it, and its trace event."""
+
+    crashes: int
+    event: int
+
+
 @dataclass(slots=True)
 class Transaction:
     """The votes and decisions of one transaction; ``decided`` lists every decision in order."""
@@ -107,11 +123,11 @@ class Transaction:
     yes: dict[str, int] = field(default_factory=dict)  # participant → when it first voted yes
     no: dict[str, int] = field(default_factory=dict)
     counted: dict[str, int] = field(default_factory=dict)
-    decided: list[tuple[int, str, bool, int]] = field(default_factory=list)
+    decided: list[Decision] = field(default_factory=list)
     # participant → length of ``decided`` when it last recovered in doubt
     recovered: dict[str, int] = field(default_factory=dict)
-    # participant → its number of crashes and the event, at a no vote that it has not forgotten
-    refused: dict[str, tuple[int, int]] = field(default_factory=dict)
+    # participant → its no vote, unless it has forgotten it
+    refused: dict[str, NoVote] = field(default_factory=dict)
     counted_in: list[int] = field(default_factory=list)  # trace events, before the first decision
     began_event: int = -1
     steps: list[TransactionStep] = field(default_factory=list)
@@ -122,10 +138,12 @@ class Transaction:
 
         A no vote alone decides nothing, because a crash may erase it.
         """
-        commits = {commit for decided_us, _, commit, _ in self.decided if decided_us <= at_us}
-        if len(commits) == 1:
-            return "committed" if True in commits else "aborted"
-        return "split" if commits else "undecided"
+        outcomes = {decision.commit for decision in self.decided if decision.at_us <= at_us}
+        if not outcomes:
+            return "undecided"
+        if len(outcomes) > 1:
+            return "split"
+        return "committed" if True in outcomes else "aborted"
 
     @property
     def outcome(self) -> bool | None:
@@ -133,25 +151,32 @@ class Transaction:
 
         It is True for commit, False for abort, and None if no node has decided.
         """
-        return self.decided[0][2] if self.decided else None
+        return self.decided[0].commit if self.decided else None
 
     def record_vote(self, node: str, yes: bool, at_us: int, event: int, crashes: int) -> None:
         """Record a vote that ``node`` cast after the given number of crashes."""
-        (self.yes if yes else self.no).setdefault(node, at_us)
-        if not yes and not self.decided:
-            self.refused[node] = crashes, event
-        elif yes and self.refused.get(node, (crashes,))[0] < crashes:
-            # Presumed abort does not force a no vote, so a crash may erase it (R* §3.1).
-            del self.refused[node]
+        if yes:
+            self.yes.setdefault(node, at_us)
+            if node in self.refused and self.refused[node].crashes < crashes:
+                # Presumed abort does not force a no vote, so a crash may erase it (R* §3.1).
+                del self.refused[node]
+        else:
+            self.no.setdefault(node, at_us)
+            if not self.decided:
+                self.refused[node] = NoVote(crashes, event)
 
     def decided_us(self, node: str) -> int | None:
         """Return when ``node`` first decided, or None if it never did."""
-        return next((at for at, who, _, _ in self.decided if who == node), None)
+        return _first_decision_us(self.decided, node)
 
     def durably_decided_us(self, node: str) -> int | None:
         """Return when ``node`` decided, ignoring decisions that it lost in a crash."""
-        kept = self.decided[self.recovered.get(node, 0) :]
-        return next((at for at, who, _, _ in kept if who == node), None)
+        since_recovery = self.decided[self.recovered.get(node, 0) :]
+        return _first_decision_us(since_recovery, node)
+
+
+def _first_decision_us(decisions: Iterable[Decision], node: str) -> int | None:
+    return next((decision.at_us for decision in decisions if decision.node == node), None)
 
 
 def format_tx_id(tx: Any) -> str:
@@ -186,41 +211,64 @@ def collect_transactions(
     Decisions of Byzantine nodes (``byzantine``) are ignored; their transactions and votes count.
     Without ``needs_began``, a vote or a decision also begins a transaction; its coordinator is "".
     """
-    found: dict[Any, Transaction] = {}
+    transactions: dict[Any, Transaction] = {}
     crashes: Counter[str] = Counter()
-    # A coordinator may emit its own vote before Began, in the same step.
-    begun_first = sorted(observations, key=lambda record: kind_of(record[2]) != "Began")
-    for at, node, observation, event in begun_first:
-        kind, tx = kind_of(observation), field_of(observation, "tx")
-        one: Any = observation
-        if not needs_began and tx not in found and kind in ("Voted", "InDoubt", "Decided"):
-            found[tx] = Transaction(tx, "", (), at, began_event=event)
+    for at_us, node, observation, event in _with_beginnings_first(observations):
+        kind = kind_of(observation)
+        tx = field_of(observation, "tx")
+        if not needs_began and tx not in transactions and kind in ("Voted", "InDoubt", "Decided"):
+            transactions[tx] = Transaction(tx, "", (), at_us, began_event=event)
         if kind == "Began":
-            nodes = one.participants
-            ordered = sorted(nodes) if isinstance(nodes, frozenset) else nodes
-            found.setdefault(tx, Transaction(tx, node, tuple(ordered), at, began_event=event))
+            begun = Transaction(tx, node, _participants_of(observation), at_us, began_event=event)
+            transactions.setdefault(tx, begun)
         elif observation is NodeEvent.CRASH:
             crashes[node] += 1
-        elif tx not in found:
+        elif kind == "Decided" and node in byzantine:
             continue
-        elif kind in ("Voted", "InDoubt"):
-            yes = kind == "InDoubt" or bool(parse_vote_or_decision(one.yes))
-            found[tx].record_vote(node, yes, at, event, crashes[node])
-            act: Act = "yes" if yes else "no"
-            if kind == "InDoubt":
-                act = "recovered"
-                found[tx].recovered[node] = len(found[tx].decided)
-            found[tx].steps.append(TransactionStep(at, node, act, event))
-        elif kind == "Counted":
-            found[tx].counted.setdefault(one.participant, at)
-            if event >= 0 and not found[tx].decided:
-                found[tx].counted_in.append(event)
-        elif kind == "Decided" and node not in byzantine:
-            commit = bool(parse_vote_or_decision(one.commit))
-            found[tx].decided.append((at, node, commit, event))
-            act = "commit" if commit else "abort"
-            found[tx].steps.append(TransactionStep(at, node, act, event))
-    return found
+        elif tx in transactions:
+            _record_observation(transactions[tx], observation, node, at_us, event, crashes[node])
+    return transactions
+
+
+def _with_beginnings_first(observations: Iterable[ObservationRecord]) -> list[ObservationRecord]:
+    """Move each Began to the front: a coordinator may emit its own vote before it, in one step."""
+    beginnings = []
+    others = []
+    for record in observations:
+        _, _, observation, _ = record
+        if kind_of(observation) == "Began":
+            beginnings.append(record)
+        else:
+            others.append(record)
+    return beginnings + others
+
+
+def _participants_of(began: Any) -> tuple[str, ...]:
+    nodes = began.participants
+    return tuple(sorted(nodes) if isinstance(nodes, frozenset) else nodes)
+
+
+def _record_observation(
+    transaction: Transaction, observation: Any, node: str, at_us: int, event: int, crashes: int
+) -> None:
+    """Record what ``node`` emitted about a transaction after the given number of crashes."""
+    kind = kind_of(observation)
+    if kind == "Voted":
+        yes = bool(parse_vote_or_decision(observation.yes))
+        transaction.record_vote(node, yes, at_us, event, crashes)
+        transaction.steps.append(TransactionStep(at_us, node, "yes" if yes else "no", event))
+    elif kind == "InDoubt":  # only a participant that has voted yes can be in doubt
+        transaction.record_vote(node, True, at_us, event, crashes)
+        transaction.recovered[node] = len(transaction.decided)
+        transaction.steps.append(TransactionStep(at_us, node, "recovered", event))
+    elif kind == "Counted":
+        transaction.counted.setdefault(observation.participant, at_us)
+        if event >= 0 and not transaction.decided:
+            transaction.counted_in.append(event)
+    elif kind == "Decided":
+        commit = bool(parse_vote_or_decision(observation.commit))
+        transaction.decided.append(Decision(at_us, node, commit, event))
+        transaction.steps.append(TransactionStep(at_us, node, _decision_name(commit), event))
 
 
 def check_commit_properties(
@@ -253,25 +301,18 @@ def check_commit_properties(
         evidence: The caller's evidence, if it has findings of its own.
     """
     evidence = evidence or Evidence(*OBLIGATIONS)
-    decided = [one for one in found.values() if one.decided]
+    decided = [transaction for transaction in found.values() if transaction.decided]
     evidence.count(DECISIONS, len(decided))
-    for one in decided:
-        stands = crashes_known or failure_free
-        refused = {p: vote for p, vote in one.refused.items() if stands or p not in one.yes}
-        for rule, why, at, nodes, events in _safety_violations(
-            evidence, one, refused, failure_free
-        ):
-            detail, summary = _with_tx(why, one), ""
-            if one.outcome and (refused or _without_yes(one)):
-                # The commit is the wrong decision, so show the votes on which it was based.
-                commit = one.decided[0][3]
-                causes = {*one.counted_in, *(event for _, event in refused.values()), *events}
-                events = (*sorted(causes - {commit}), commit)
-                if rule is AC1:
-                    against = ", ".join(sorted({*refused, *_without_yes(one)}))
-                    summary = f"{detail}; {against} had not voted yes before the commit"
-            return evidence.violate(rule, detail, nodes, at, events, keys=[one.tx], summary=summary)
-    committed = sum(one.outcome is True for one in decided)
+    for transaction in decided:
+        no_votes = {
+            participant: vote
+            for participant, vote in transaction.refused.items()
+            if crashes_known or failure_free or participant not in transaction.yes
+        }
+        violation = _find_safety_violation(evidence, transaction, no_votes, failure_free)
+        if violation is not None:
+            return _report_violation(evidence, violation, transaction, no_votes)
+    committed = sum(transaction.outcome is True for transaction in decided)
     facts: dict[str, object] = {
         "transactions": len(found),
         "committed": committed,
@@ -291,54 +332,128 @@ def check_commit_properties(
     return evidence.verdict(summary, facts)
 
 
-def _with_tx(why: str, one: Transaction) -> str:
-    return f"{why} (transaction {one.name or format_tx_id(one.tx)})"
+def _with_tx(why: str, transaction: Transaction) -> str:
+    return f"{why} (transaction {transaction.name or format_tx_id(transaction.tx)})"
 
 
-def _without_yes(one: Transaction) -> list[str]:
-    """Return the participants that had not voted yes by the first decision."""
-    first_us = one.decided[0][0]
-    return [p for p in one.participants if one.yes.get(p, first_us + 1) > first_us]
+def _missing_at_first_decision(transaction: Transaction, times_us: Mapping[str, int]) -> list[str]:
+    """Return the participants that lack a time, or whose time is after the first decision."""
+    first_us = transaction.decided[0].at_us
+    return [
+        participant
+        for participant in transaction.participants
+        if participant not in times_us or times_us[participant] > first_us
+    ]
 
 
-def _decision_name(commit: bool) -> str:
+def _decision_name(commit: bool) -> Act:
     return "commit" if commit else "abort"
 
 
-def _safety_violations(
-    evidence: Evidence, one: Transaction, refused: Mapping[str, tuple[int, int]], failure_free: bool
-) -> Iterator[tuple[Obligation, str, int, tuple[str, ...], tuple[int, ...]]]:
-    """Count the instances of AC1 to AC4; yield violations as (rule, why, time, nodes, events)."""
-    first_us, first, outcome, first_event = one.decided[0]
-    deciders = len({node for _, node, _, _ in one.decided})
-    evidence.count(AC1, deciders - 1)
-    evidence.count(AC2, len(one.decided) - deciders)
-    for at, node, commit, event in one.decided:
-        if commit != outcome and node != first:
+class _Violation(NamedTuple):
+    rule: Obligation
+    why: str
+    at_us: int
+    nodes: tuple[str, ...]
+    events: tuple[int, ...]
+
+
+def _find_safety_violation(
+    evidence: Evidence, transaction: Transaction, no_votes: Mapping[str, NoVote], failure_free: bool
+) -> _Violation | None:
+    """Check AC1 to AC4 in that order, and count their instances, up to the first violation."""
+    violation = _check_agreement(evidence, transaction)
+    if violation is None and transaction.outcome:
+        violation = _check_commit_was_unanimous(evidence, transaction, no_votes)
+    if violation is None and failure_free:
+        violation = _check_non_triviality(evidence, transaction)
+    return violation
+
+
+def _check_agreement(evidence: Evidence, transaction: Transaction) -> _Violation | None:
+    """Check AC1 and AC2, by comparing every decision with the first."""
+    first = transaction.decided[0]
+    deciders = {decision.node for decision in transaction.decided}
+    evidence.count(AC1, len(deciders) - 1)
+    evidence.count(AC2, len(transaction.decided) - len(deciders))
+    contrary = [decision for decision in transaction.decided if decision.commit != first.commit]
+    if not contrary:
+        return None
+    outcome = _decision_name(first.commit)
+    opposite = _decision_name(not first.commit)
+    for other in contrary:
+        if other.node != first.node:
             why = (
-                f"{first} decided {_decision_name(outcome)} at {format_duration(first_us)}, "
-                f"{node} decided {_decision_name(commit)} at {format_duration(at)}"
+                f"{first.node} decided {outcome} at {format_duration(first.at_us)}, "
+                f"{other.node} decided {opposite} at {format_duration(other.at_us)}"
             )
-            yield AC1, why, at, (first, node), (first_event, event)
-    for at, node, commit, event in one.decided:
-        if commit != outcome:  # by AC1, this is the node that decided first
-            why = f"{node} decided {_decision_name(outcome)} and then {_decision_name(commit)}"
-            yield AC2, why, at, (node,), (first_event, event)
-    if outcome:
-        evidence.count(AC3, int(bool(one.participants)))
-        if without := _without_yes(one):
-            why = f"{first} decided commit, but {', '.join(without)} had not voted yes"
-            yield AC3, why, first_us, (first, *without), (first_event,)
-        if against := sorted(refused):  # even if Began does not list them
-            why = f"{first} decided commit, but {', '.join(against)} had voted no"
-            yield AC3, why, first_us, (first, *against), (first_event,)
+            nodes = (first.node, other.node)
+            return _Violation(AC1, why, other.at_us, nodes, (first.event, other.event))
+    reversal = contrary[0]  # since AC1 holds, it is by the node that decided first
+    why = f"{reversal.node} decided {outcome} and then {opposite}"
+    return _Violation(AC2, why, reversal.at_us, (reversal.node,), (first.event, reversal.event))
+
+
+def _check_commit_was_unanimous(
+    evidence: Evidence, transaction: Transaction, no_votes: Mapping[str, NoVote]
+) -> _Violation | None:
+    """Check AC3 on a transaction whose first decision is commit."""
+    first = transaction.decided[0]
+    evidence.count(AC3, 1 if transaction.participants else 0)
+    without_yes = _missing_at_first_decision(transaction, transaction.yes)
+    if without_yes:
+        why = f"{first.node} decided commit, but {', '.join(without_yes)} had not voted yes"
+        return _Violation(AC3, why, first.at_us, (first.node, *without_yes), (first.event,))
+    against = sorted(no_votes)  # even if Began does not list them
+    if against:
+        why = f"{first.node} decided commit, but {', '.join(against)} had voted no"
+        return _Violation(AC3, why, first.at_us, (first.node, *against), (first.event,))
+    return None
+
+
+def _check_non_triviality(evidence: Evidence, transaction: Transaction) -> _Violation | None:
+    """Check AC4 on a transaction of a run without failures."""
+    if transaction.no:
+        return None
+    first = transaction.decided[0]
     # A vote that arrives after the first decision counts as a failure, and so permits an abort.
-    arrived = all(one.counted.get(p, first_us + 1) <= first_us for p in one.participants)
-    if failure_free and not one.no and (outcome or arrived):
-        evidence.count(AC4)
-        if not outcome:
-            why = f"{first} decided abort, although all had voted yes and nothing had failed"
-            yield AC4, why, first_us, (first,), (first_event,)
+    if not first.commit and _missing_at_first_decision(transaction, transaction.counted):
+        return None
+    evidence.count(AC4)
+    if first.commit:
+        return None
+    why = f"{first.node} decided abort, although all had voted yes and nothing had failed"
+    return _Violation(AC4, why, first.at_us, (first.node,), (first.event,))
+
+
+def _report_violation(
+    evidence: Evidence,
+    violation: _Violation,
+    transaction: Transaction,
+    no_votes: Mapping[str, NoVote],
+) -> Result:
+    detail = _with_tx(violation.why, transaction)
+    summary = ""
+    events = violation.events
+    dissenters = {*no_votes, *_missing_at_first_decision(transaction, transaction.yes)}
+    if transaction.outcome and dissenters:
+        # The commit is the wrong decision, so show the votes on which it was based.
+        commit_event = transaction.decided[0].event
+        no_vote_events = [vote.event for vote in no_votes.values()]
+        causes = {*transaction.counted_in, *no_vote_events, *violation.events}
+        events = (*sorted(causes - {commit_event}), commit_event)
+        if violation.rule is AC1:
+            against = ", ".join(sorted(dissenters))
+            summary = f"{detail}; {against} had not voted yes before the commit"
+    return evidence.violate(
+        violation.rule,
+        detail,
+        violation.nodes,
+        violation.at_us,
+        events,
+        keys=[transaction.tx],
+        summary=summary,
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -352,84 +467,108 @@ class _Survivors:
     may_block: MayBlock
     never_crashed: Container[str]
 
-    def nodes_required_to_decide(self, one: Transaction) -> list[str]:
-        nodes = dict.fromkeys((*one.yes, one.coordinator))
+    def nodes_required_to_decide(self, transaction: Transaction) -> list[str]:
+        nodes = dict.fromkeys((*transaction.yes, transaction.coordinator))
         return [node for node in nodes if node not in self.down]
 
-    def have_decided(self, one: Transaction) -> bool:
-        required = self.nodes_required_to_decide(one)
-        return bool(required) and None not in map(one.durably_decided_us, required)
+    def have_decided(self, transaction: Transaction) -> bool:
+        required = self.nodes_required_to_decide(transaction)
+        if not required:
+            return False
+        return all(transaction.durably_decided_us(node) is not None for node in required)
 
-    def down_among(self, one: Transaction) -> frozenset[str]:
-        return frozenset(self.down).intersection((one.coordinator, *one.participants))
+    def down_among(self, transaction: Transaction) -> frozenset[str]:
+        nodes = (transaction.coordinator, *transaction.participants)
+        return frozenset(self.down).intersection(nodes)
 
-    def may_have_forgotten(self, one: Transaction, node: str) -> bool:
-        return node not in one.yes and node not in self.never_crashed
+    def may_have_forgotten(self, transaction: Transaction, node: str) -> bool:
+        return node not in transaction.yes and node not in self.never_crashed
 
-    def is_allowed_to_block(self, one: Transaction) -> bool:
-        up = [node for node in one.participants if node not in self.down]
-        uncertain = all(node in one.yes and one.durably_decided_us(node) is None for node in up)
-        orphaned = one.coordinator in self.down
+    def is_allowed_to_block(self, transaction: Transaction) -> bool:
+        coordinator = transaction.coordinator
+        is_coordinator_down = coordinator in self.down
         if self.may_block == "coordinator-down":
-            return orphaned
+            return is_coordinator_down
+        up = [node for node in transaction.participants if node not in self.down]
+        are_all_uncertain = all(
+            node in transaction.yes and transaction.durably_decided_us(node) is None for node in up
+        )
         if self.may_block == "all-uncertain":
-            return orphaned and uncertain
-        if self.may_block == "total-failure" and uncertain and set(up) <= one.recovered.keys():
-            return orphaned or (
-                len(up) < len(one.participants)
-                and one.coordinator not in self.never_crashed
-                and one.durably_decided_us(one.coordinator) is None
+            return is_coordinator_down and are_all_uncertain
+        have_all_crashed = all(node in transaction.recovered for node in up)
+        if self.may_block == "total-failure" and are_all_uncertain and have_all_crashed:
+            is_a_participant_down = len(up) < len(transaction.participants)
+            has_coordinator_crashed_undecided = (
+                coordinator not in self.never_crashed
+                and transaction.durably_decided_us(coordinator) is None
+            )
+            return is_coordinator_down or (
+                is_a_participant_down and has_coordinator_crashed_undecided
             )
         return False
 
 
+class _PendingDecision(NamedTuple):
+    """A decision whose deadline lies after the end of the run."""
+
+    transaction: Transaction
+    node: str
+    due_us: int
+
+
 def _check_termination(
     evidence: Evidence,
-    found: Mapping[Any, Transaction],
+    transactions: Mapping[Any, Transaction],
     stable_us: int,
     bound_us: int,
     end_us: int,
     survivors: _Survivors,
 ) -> int:
     """Check AC5, and return the longest time that a decision took."""
-    slowest, has_reached_deadline = 0, False
-    pending: list[tuple[int, str, Transaction]] = []
-    for one in found.values():
-        start = max(one.began_us, stable_us)
-        due_us, may_block = start + bound_us, survivors.is_allowed_to_block(one)
-        for node in survivors.nodes_required_to_decide(one):
-            at = one.durably_decided_us(node)
-            if at is not None and at <= due_us:  # a decision is final, so the run may end first
-                evidence.count(AC5)
-                slowest = max(slowest, at - start)
-                has_reached_deadline |= due_us <= end_us and not may_block
-            elif may_block or survivors.may_have_forgotten(one, node):
+    slowest_us = 0
+    has_reached_deadline = False
+    pending: list[_PendingDecision] = []
+    for transaction in transactions.values():
+        start_us = max(transaction.began_us, stable_us)
+        due_us = start_us + bound_us
+        may_block = survivors.is_allowed_to_block(transaction)
+        for node in survivors.nodes_required_to_decide(transaction):
+            decided_us = transaction.durably_decided_us(node)
+            if decided_us is not None and decided_us <= due_us:
+                evidence.count(AC5)  # a decision is final, so the run may end before the deadline
+                slowest_us = max(slowest_us, decided_us - start_us)
+                if due_us <= end_us and not may_block:
+                    has_reached_deadline = True
+            elif may_block or survivors.may_have_forgotten(transaction, node):
                 continue
             elif survivors.down and survivors.may_block == "any-crash":
-                evidence.undecided(AC5, _describe_missing_promise(one, node, survivors.down))
+                why = _describe_missing_promise(transaction, node, survivors.down)
+                evidence.undecided(AC5, why)
             elif due_us > end_us:
-                pending.append((due_us, node, one))
+                pending.append(_PendingDecision(transaction, node, due_us))
             else:
                 why = f"{node} had not decided {format_duration(bound_us)} after the failures"
-                evidence.violate(AC5, _with_tx(why, one), (node,), due_us, keys=[one.tx])
+                detail = _with_tx(why, transaction)
+                evidence.violate(AC5, detail, (node,), due_us, keys=[transaction.tx])
     # Under steady load, every run ends with some transactions in progress. They are not owed once
     # the deadline of an earlier one has passed, and with it that of all from before the faults. But
     # the faults may affect them too, unless one that began under the same conditions was decided.
-    decided_despite = {
-        survivors.down_among(one)
-        for one in found.values()
-        if one.began_us >= stable_us and survivors.have_decided(one)
+    tolerated_outages = {
+        survivors.down_among(transaction)
+        for transaction in transactions.values()
+        if transaction.began_us >= stable_us and survivors.have_decided(transaction)
     }
-    for due_us, node, one in pending:
-        if has_reached_deadline and any(survivors.down_among(one) <= d for d in decided_despite):
+    for transaction, node, due_us in pending:
+        down = survivors.down_among(transaction)
+        if has_reached_deadline and any(down.issubset(outage) for outage in tolerated_outages):
             continue
         why = f"the run ended before {format_duration(due_us)}, by when {node} must have decided"
-        evidence.undecided(AC5, AC5.render(_with_tx(why, one)), due_us=due_us)
-    return slowest
+        evidence.undecided(AC5, AC5.render(_with_tx(why, transaction)), due_us=due_us)
+    return slowest_us
 
 
-def _describe_missing_promise(one: Transaction, node: str, down: Sequence[str]) -> str:
-    why = _with_tx(f"{node} did not decide in time while {_are_down(down)}", one)
+def _describe_missing_promise(transaction: Transaction, node: str, down: Sequence[str]) -> str:
+    why = _with_tx(f"{node} did not decide in time while {_are_down(down)}", transaction)
     return (
         f"AC5 cannot be checked: {why}, and no promise says whether it may wait; set the check's "
         "`may_block: coordinator-down` or another condition, or end the crash with `for`"
@@ -441,13 +580,16 @@ def _are_down(nodes: Sequence[str]) -> str:
 
 
 def _describe_blocking(
-    evidence: Evidence, found: Mapping[Any, Transaction], survivors: _Survivors
+    evidence: Evidence, transactions: Mapping[Any, Transaction], survivors: _Survivors
 ) -> str:
     """Count the transactions that block as the protocol allows, and describe them if any do."""
     in_doubt: dict[str, None] = {}
-    for one in filter(survivors.is_allowed_to_block, found.values()):
-        up = [node for node in one.yes if node not in survivors.down]
-        if waiting := [node for node in up if one.durably_decided_us(node) is None]:
+    for transaction in transactions.values():
+        if not survivors.is_allowed_to_block(transaction):
+            continue
+        up = [node for node in transaction.yes if node not in survivors.down]
+        waiting = [node for node in up if transaction.durably_decided_us(node) is None]
+        if waiting:
             evidence.count(BLOCKING)
             in_doubt |= dict.fromkeys(sorted(waiting))
     if not in_doubt:
@@ -463,18 +605,19 @@ def _describe_blocking(
 def collect_doubts(found: Mapping[Any, Transaction]) -> list[Doubt]:
     """Return the periods of doubt, sorted by start. Downtime counts, because locks stay held."""
     doubts: list[Doubt] = []
-    for one in found.values():
-        waiting: dict[str, TransactionStep] = {}
+    for transaction in found.values():
+        waiting: dict[str, TransactionStep] = {}  # by node, the step that began its doubt
         decided: set[str] = set()
-        for step in one.steps:
+        for step in transaction.steps:
             if step.is_decision:
                 decided.add(step.node)
                 if step.node in waiting:
-                    doubts.append(Doubt(one.tx, waiting.pop(step.node), step))
+                    doubts.append(Doubt(transaction.tx, waiting.pop(step.node), step))
             elif step.act == "recovered" or (step.act == "yes" and step.node not in decided):
                 waiting.setdefault(step.node, step)
-        doubts += (Doubt(one.tx, start, None) for start in waiting.values())
-    return sorted(doubts, key=lambda one: (one.start.at_us, format_tx_id(one.tx), one.start.node))
+        doubts += (Doubt(transaction.tx, start, None) for start in waiting.values())
+    doubts.sort(key=lambda doubt: (doubt.start.at_us, format_tx_id(doubt.tx), doubt.start.node))
+    return doubts
 
 
 def in_doubt_periods(
@@ -482,7 +625,7 @@ def in_doubt_periods(
 ) -> list[tuple[Any, str, int, int | None]]:
     """Return the `collect_doubts` as (transaction, participant, start µs, end µs or None)."""
     return [
-        (one.tx, one.start.node, one.start.at_us, one.until_us)
-        for one in collect_doubts(found)
-        if one.start.at_us <= end_us
+        (doubt.tx, doubt.start.node, doubt.start.at_us, doubt.until_us)
+        for doubt in collect_doubts(found)
+        if doubt.start.at_us <= end_us
     ]
