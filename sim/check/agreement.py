@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Container, Iterable, Mapping
 from copy import copy
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.protocols.contract import field_of, has_role, kind_of
 from splitbrain.sim.check.evidence import Evidence
@@ -74,10 +74,31 @@ _ACCEPTORS = (
 )
 
 
+class _AcceptorState(NamedTuple):
+    """The ballot that an acceptor has promised, and its ``(ballot, proposal)`` or None."""
+
+    ballot: Any
+    accepted: Any
+
+
+class _Learning(NamedTuple):
+    """A server's report that it has learned the chosen value."""
+
+    at_us: int
+    node: str
+    value: Any
+    event: int
+
+
 class AcceptorMonitor:
     """Monitors Paxos acceptors, recording the value that each accepts in each ballot.
 
     It also checks that an acceptor's promised ballot never decreases, and that it keeps its value.
+
+    Attributes:
+        broken: The first violation, if any.
+        names: The acceptors.
+        servers: The number of acceptors, or 0 if majorities cannot be counted.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -92,12 +113,15 @@ class AcceptorMonitor:
         self._learners: set[str] = set()
         self.names: set[str] = set()
         self.servers = 0
-        self._collects: dict[type, bool] = {}  # class → whether `promised` is not a ballot
-        # (server, field) → (ballot, accepted); ballots read from different fields do not compare
-        self._last: dict[tuple[str, str], tuple[Any, Any]] = {}
-        self._holders: dict[tuple[str, str], Any] = {}  # (server, field) → process, unless None
-        # A Byzantine node may have accepted anything, so majorities cannot be determined.
-        for node in () if cluster.byzantine else cluster.nodes.values():
+        # class → whether its `promised` holds the promises that it received, and not a ballot
+        self._collects_promises: dict[type, bool] = {}
+        # by server and ballot field, because ballots read from different fields do not compare
+        self._last_states: dict[tuple[str, str], _AcceptorState] = {}
+        # (server, field) → the process in which the field last had a value other than None
+        self._holders: dict[tuple[str, str], Any] = {}
+        if cluster.byzantine:
+            return  # such a node may have accepted anything, so majorities cannot be determined
+        for node in cluster.nodes.values():
             if is_acceptor(node.process):
                 self.servers += 1
                 self.names.add(node.id)
@@ -122,13 +146,11 @@ class AcceptorMonitor:
         """Check a Paxos acceptor's promised ballot and accepted value once they are on disk."""
         process, event = node.process, node.step_cause
         field = self._promised_ballot_field_name(process)
-        ballot, accepted = getattr(process, field, None), process.accepted
+        state = _AcceptorState(getattr(process, field, None), process.accepted)
         decided = field_of(process, "is_decided", False)
         erased = [name for name in (field, "accepted") if self._was_erased_by_crash(node, name)]
         node.when_durable(
-            lambda: self._check_promise_and_acceptance(
-                node, event, field, ballot, accepted, decided, erased
-            )
+            lambda: self._check_promise_and_acceptance(node, event, field, state, decided, erased)
         )
 
     def _was_erased_by_crash(self, node: Node, field: str) -> bool:
@@ -148,66 +170,63 @@ class AcceptorMonitor:
     def _promised_ballot_field_name(self, process: Any) -> str:
         """Name the promised ballot. Beside ``promised``, ``ballot`` is usually the proposer's."""
         promised = field_of(process, "promised", frozenset())
-        cls, accepted = type(process), process.accepted
+        cls = type(process)
+        accepted = process.accepted
         # The answer is remembered, because a tuple is ambiguous until a value is accepted under it.
         if promised and isinstance(accepted, tuple) and accepted[:1] == (promised,):
-            self._collects[cls] = False
+            self._collects_promises[cls] = False
         elif _holds_received_promises(promised):
-            self._collects.setdefault(cls, True)
-        return "ballot" if self._collects.get(cls) else "promised"
+            self._collects_promises.setdefault(cls, True)
+        return "ballot" if self._collects_promises.get(cls) else "promised"
 
     def _check_promise_and_acceptance(
         self,
         node: Node,
         event: int,
         field: str,
-        ballot: Any,
-        accepted: Any,
+        state: _AcceptorState,
         decided: bool,
         erased: Container[str],
     ) -> None:
         """Record the node's accepted value, and check that its promised ballot did not decrease."""
-        before = self._last.get((node.id, field))
+        ballot, accepted = state
+        before = self._last_states.get((node.id, field), _AcceptorState(None, None))
 
         def must_keep(name: str) -> bool:
             # An acceptor that knows the result may retire, but a crash is no retirement.
             return not decided and (name in erased or node.id not in self._learners)
 
-        if ballot is None and before is not None and before[0] not in (None, ()):
-            ballot = before[0]  # the promise still binds the node
+        if ballot is None and before.ballot not in (None, ()):
+            ballot = before.ballot  # the promise still binds the node
             if self.servers and must_keep(field):
-                self._violate(
-                    _PROMISES,
-                    node,
-                    event,
-                    f"went back from ballot {ballot} to None",
-                    field,
-                    [ballot],
-                )
+                what = f"went back from ballot {ballot} to None"
+                self._violate(_PROMISES, node, event, what, field, [ballot])
         if self.servers and not _is_acceptor_state(ballot, accepted):
             self.servers = 0  # majorities cannot be counted without this acceptor
             self.needs += f"; {node.id} had {field}={ballot!r} and accepted={accepted!r}"
         if not self.servers:
             return
-        self._last[node.id, field] = (ballot, accepted)
-        if before is not None and before[0] is not None and before[0] != ballot and not decided:
+        self._last_states[node.id, field] = _AcceptorState(ballot, accepted)
+        if before.ballot is not None and before.ballot != ballot and not decided:
             self.evidence.count(_PROMISES)
-            if _has_ballot_decreased(before[0], ballot):
-                what = f"went back from ballot {before[0]} to {ballot}"
-                self._violate(_PROMISES, node, event, what, field, [before[0], ballot])
-        if accepted is None and before and before[1] is not None and must_keep("accepted"):
-            what = f"forgot the value that it accepted in ballot {before[1][0]}"
-            self._violate(_PROMISES, node, event, what, "accepted", [before[1][0]])
-        if accepted is not None and (before is None or accepted is not before[1]):
+            if _has_ballot_decreased(before.ballot, ballot):
+                what = f"went back from ballot {before.ballot} to {ballot}"
+                self._violate(_PROMISES, node, event, what, field, [before.ballot, ballot])
+        if accepted is None and before.accepted is not None and must_keep("accepted"):
+            accepted_ballot, _ = before.accepted
+            what = f"forgot the value that it accepted in ballot {accepted_ballot}"
+            self._violate(_PROMISES, node, event, what, "accepted", [accepted_ballot])
+        if accepted is not None and accepted is not before.accepted:
             self._record_acceptance(node, event, *accepted)
         self._record_first_learning()
 
     def _record_acceptance(self, node: Node, event: int, ballot: Any, proposal: Any) -> None:
         votes = self.votes.setdefault(ballot, {})
-        votes[node.id] = accepted = _proposed_value(proposal)
+        accepted = _proposed_value(proposal)
+        votes[node.id] = accepted
         if event >= 0:
             self._accepted_in[ballot, node.id] = event
-        self.evidence.count(_ONE_VALUE, int(len(votes) > 1))
+        self.evidence.count(_ONE_VALUE, 1 if len(votes) > 1 else 0)
         other = next((name for name, value in votes.items() if value != accepted), None)
         if other is not None:
             what = f"and {other} accepted different values in ballot {ballot}"
@@ -215,7 +234,9 @@ class AcceptorMonitor:
         elif len(votes) > self.servers // 2:
             self.chosen.setdefault(accepted, ballot)
             if len(self.chosen) > 1:
-                both = " and ".join(f"{value!r} in {b}" for value, b in self.chosen.items())
+                both = " and ".join(
+                    f"{value!r} in {chosen_in}" for value, chosen_in in self.chosen.items()
+                )
                 what = f"completes a second majority: the chosen values are {both}"
                 self._violate(_ONE_VALUE, node, event, what, "accepted", [*self.chosen.values()])
 
@@ -229,21 +250,29 @@ class AcceptorMonitor:
         ballots: list[Any],
         *others: str,
     ) -> None:
-        if self.broken is None:
-            nodes, now = (*others, node.id), self.cluster.now
-            votes = {(b, n): v for b in ballots for n, v in self.votes.get(b, {}).items()}
-            earlier = {self._accepted_in.get(vote, -1) for vote in votes if rule is _ONE_VALUE}
-            found = self.evidence.violate(
-                rule,
-                f"{node.id} {what}",
-                nodes,
-                now,
-                (*sorted(earlier - {event}), event),
-                fields=[field],
-                keys=ballots,
-                values=votes.values(),
-            )
-            self.broken = found if isinstance(found, Violated) else None
+        """Record a violation by ``node`` that concerns ``ballots``, unless there already is one."""
+        if self.broken is not None:
+            return
+        votes = {
+            (ballot, server): value
+            for ballot in ballots
+            for server, value in self.votes.get(ballot, {}).items()
+        }
+        earlier_events: list[int] = []
+        if rule is _ONE_VALUE:
+            acceptances = {self._accepted_in.get(vote, -1) for vote in votes}
+            earlier_events = sorted(acceptances - {event})
+        result = self.evidence.violate(
+            rule,
+            f"{node.id} {what}",
+            (*others, node.id),
+            self.cluster.now,
+            (*earlier_events, event),
+            fields=[field],
+            keys=ballots,
+            values=votes.values(),
+        )
+        self.broken = result if isinstance(result, Violated) else None
 
 
 def is_acceptor(process: Any) -> bool:
@@ -258,14 +287,17 @@ def read_acceptance(process: Any) -> tuple[Any, Any] | None:
     accepted = field_of(process, "accepted")
     if accepted is None or not any(_is_acceptor_state(ballot, accepted) for ballot in ballots):
         return None
-    return accepted[0], _proposed_value(accepted[1])
+    accepted_ballot, proposal = accepted
+    return accepted_ballot, _proposed_value(proposal)
 
 
 def _holds_received_promises(promised: Any) -> bool:
     """Distinguish the promises that a proposer has received from a ballot such as (round, node)."""
     if isinstance(promised, tuple) and promised:
         first = promised[0]
-        return not isinstance(first, int | float) and all(type(p) is type(first) for p in promised)
+        if isinstance(first, int | float):
+            return False
+        return all(type(item) is type(first) for item in promised)
     return isinstance(promised, (frozenset, Mapping))
 
 
@@ -307,38 +339,40 @@ def check_agreement_and_validity(
             or a majority of acceptors to compare the first learner with.
         chosen: The values that majorities accepted, for a caller that has no ``acceptors``.
     """
-    records = [(kind_of(record[2]), *record) for record in observations]
+    records = list(observations)
     evidence = Evidence(_LEARNING, _VALIDITY, _AGREEMENT)
     if acceptors is not None:
         for rule in (_PROMISES, _ONE_VALUE):
             evidence.count(rule, acceptors.evidence[rule])
-    reports_proposals = "Proposed" in emits or any(record[0] == "Proposed" for record in records)
+    reports_proposals = "Proposed" in emits or any(
+        kind_of(observation) == "Proposed" for _, _, observation, _ in records
+    )
     proposed: dict[Any, None] = {}
-    first: tuple[int, str, Any, int] | None = None
+    first: _Learning | None = None
     learners: set[str] = set()
-    for kind, at, node, observation, event in records:
+    for at_us, node, observation, event in records:
+        kind = kind_of(observation)
         value = getattr(observation, "value", None)
         if kind == "Proposed":
             proposed[value] = None
         if kind not in LEARNED or node in byzantine:
             continue
-        evidence.count(_LEARNING, int(node not in learners))
-        learners.add(node)
+        if node not in learners:
+            evidence.count(_LEARNING)
+            learners.add(node)
         if reports_proposals:
             evidence.count(_VALIDITY)
             if value not in proposed:
                 why = f"{node} chose {value!r}, which nobody proposed"
-                return evidence.violate(_VALIDITY, why, (node,), at, (event,), values=[value])
+                return evidence.violate(_VALIDITY, why, (node,), at_us, (event,), values=[value])
+        learning = _Learning(at_us, node, value, event)
         if first is None:
-            first = (at, node, value, event)
+            first = learning
             continue
-        evidence.count(_AGREEMENT, int(node != first[1]))
-        if first[2] != value:
-            why = f"{first[1]} chose {first[2]!r}, {node} chose {value!r}"
-            nodes, events, values = (first[1], node), (first[3], event), (first[2], value)
-            return evidence.violate(
-                _AGREEMENT, why, nodes, at, events, fields=["accepted"], values=values
-            )
+        if node != first.node:
+            evidence.count(_AGREEMENT)
+        if first.value != value:
+            return _report_disagreement(evidence, first, learning)
     if acceptors is not None and acceptors.broken is not None:
         evidence.include(acceptors.broken, acceptors.broken.obligation or _PROMISES)
         return evidence.verdict()
@@ -347,35 +381,46 @@ def check_agreement_and_validity(
     if not reports_proposals:
         needs = "ctx.observe(Proposed(value)), or @sb.contract(emits='Proposed') if it is emitted"
         evidence.undecided(_VALIDITY, f"validity cannot be checked: expected {needs}", needs)
-    _check_majority(evidence, acceptors, *first)
-    at, node, value, event = first
+    _check_majority(evidence, acceptors, first)
     for other in chosen:
         evidence.count(_ONE_VALUE)
-        if other not in (value, _proposed_value(value)):
-            why = f"{node} learned {value!r}, but a majority accepted {other!r}"
-            return evidence.violate(_ONE_VALUE, why, (node,), at, (event,), values=[value, other])
-    has_witnesses = acceptors is not None and acceptors.servers and acceptors.names != {node}
+        if other not in (first.value, _proposed_value(first.value)):
+            why = f"{first.node} learned {first.value!r}, but a majority accepted {other!r}"
+            values = [first.value, other]
+            return evidence.violate(
+                _ONE_VALUE, why, (first.node,), first.at_us, (first.event,), values=values
+            )
+    has_witnesses = acceptors is not None and acceptors.servers and acceptors.names != {first.node}
     if servers > 1 and not (evidence[_AGREEMENT] or has_witnesses or chosen):
-        return evidence.lacks(_AGREEMENT, _NOT_COMPARED.format(node=node))
-    facts = {"learned_by": len(learners), "proposed": len(proposed), "first_us": at}
+        return evidence.lacks(_AGREEMENT, _NOT_COMPARED.format(node=first.node))
+    facts = {"learned_by": len(learners), "proposed": len(proposed), "first_us": first.at_us}
     return evidence.verdict("one proposed value was chosen, and no other was learned", facts)
 
 
+def _report_disagreement(evidence: Evidence, first: _Learning, second: _Learning) -> Result:
+    return evidence.violate(
+        _AGREEMENT,
+        f"{first.node} chose {first.value!r}, {second.node} chose {second.value!r}",
+        (first.node, second.node),
+        second.at_us,
+        (first.event, second.event),
+        fields=["accepted"],
+        values=(first.value, second.value),
+    )
+
+
 def _check_majority(
-    evidence: Evidence,
-    acceptors: AcceptorMonitor | None,
-    at: int,
-    node: str,
-    value: Any,
-    event: int,
+    evidence: Evidence, acceptors: AcceptorMonitor | None, first: _Learning
 ) -> None:
-    """Check that a majority had accepted ``value`` when ``node`` became the first to learn it."""
+    """Check that a majority had accepted the value by the time that it was first learned."""
     if acceptors is None or not acceptors.servers:
         evidence.skip(_MAJORITY, _ACCEPTORS if acceptors is None else acceptors.needs)
         return
     evidence.count(_MAJORITY)
-    then = acceptors.chosen_when_learned
-    chosen = acceptors.chosen if then is None else then
+    chosen: Container[Any] = acceptors.chosen
+    if acceptors.chosen_when_learned is not None:
+        chosen = acceptors.chosen_when_learned
+    at_us, node, value, event = first
     if value not in chosen and _proposed_value(value) not in chosen:
         why = f"{node} learned {value!r}, but no majority had accepted it in one ballot"
-        evidence.violate(_MAJORITY, why, (node,), at, (event,), values=[value])
+        evidence.violate(_MAJORITY, why, (node,), at_us, (event,), values=[value])

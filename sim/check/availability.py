@@ -127,6 +127,11 @@ class _FaultRecord(Protocol):
 R = TypeVar("R", bound=_Record)
 
 
+class _Pause(NamedTuple):
+    from_us: int
+    until_us: float  # infinite if the client never resumes
+
+
 def discount_client_pauses(
     records: Iterable[R], lifecycle: Iterable[tuple[int, str, str]], servers: Container[str]
 ) -> list[R]:
@@ -134,23 +139,31 @@ def discount_client_pauses(
 
     Operations whose client is paused and never resumed are left out.
     """
-    pauses: dict[str, list[tuple[int, float]]] = {}
-    for at, node, what in lifecycle:
-        if what == "pause" and node not in servers:
-            pauses.setdefault(node, []).append((at, inf))
-        elif what == "resume" and node in pauses:
-            pauses[node][-1] = pauses[node][-1][0], at
+    pauses: dict[str, list[_Pause]] = {}
+    for at_us, node, kind in lifecycle:
+        if kind == "pause" and node not in servers:
+            pauses.setdefault(node, []).append(_Pause(at_us, inf))
+        elif kind == "resume" and node in pauses:
+            pauses[node][-1] = pauses[node][-1]._replace(until_us=at_us)
     counted = []
     for record in records:
-        own, end_us = pauses.get(record.node, ()), record.completed_us
-        begun = len(own) if end_us is None else bisect_left(own, (end_us,))
-        resumed_us = own[begun - 1][1] if begun else 0
+        resumed_us = _end_of_last_pause_us(pauses.get(record.node, ()), record.completed_us)
         if resumed_us <= record.invoked_us:
             counted.append(record)
         elif resumed_us != inf:
-            counted.append(later := copy(record))
-            later.invoked_us = int(resumed_us)
+            shortened = copy(record)
+            shortened.invoked_us = int(resumed_us)
+            counted.append(shortened)
     return counted
+
+
+def _end_of_last_pause_us(pauses: Sequence[_Pause], completed_us: int | None) -> float:
+    """Return the end of the last pause that began before an operation completed, or 0."""
+    if completed_us is None:
+        begun = len(pauses)
+    else:
+        begun = bisect_left(pauses, completed_us, key=lambda pause: pause.from_us)
+    return pauses[begun - 1].until_us if begun else 0
 
 
 def to_client_operations(
@@ -163,9 +176,9 @@ def to_client_operations(
     ``lifecycle`` holds the run's ``(time in µs, node, event kind)`` tuples in time order.
     """
     crashes: dict[str, list[int]] = {}
-    for at, node, what in lifecycle:
-        if what in ("crash", "leave"):
-            crashes.setdefault(node, []).append(at)
+    for at_us, node, kind in lifecycle:
+        if kind in ("crash", "leave"):
+            crashes.setdefault(node, []).append(at_us)
     return [_to_client_operation(record, crashes.get(record.node, ())) for record in records]
 
 
@@ -181,21 +194,21 @@ def _to_client_operation(record: _Record, crashes: Sequence[int]) -> ClientOpera
 
 def summarize_operations(operations: Sequence[ClientOperation]) -> dict[str, Any]:
     """Return outcome counts, failure reasons and latencies (µs), overall and by operation type."""
-    kinds: dict[str, list[ClientOperation]] = {}
-    for one in operations:
-        kinds.setdefault(one.name, []).append(one)
-    by_operation = {name: _outcome_metrics(kinds[name]) for name in sorted(kinds)}
+    by_name: dict[str, list[ClientOperation]] = {}
+    for operation in operations:
+        by_name.setdefault(operation.name, []).append(operation)
+    by_operation = {name: _outcome_metrics(by_name[name]) for name in sorted(by_name)}
     return {**_outcome_metrics(operations), "by_operation": by_operation}
 
 
 def _outcome_metrics(operations: Sequence[ClientOperation]) -> dict[str, Any]:
     counts: dict[str, int] = dict.fromkeys(KINDS, 0)
     reasons: dict[str, dict[str, int]] = {"fail": {}, "info": {}}
-    for one in operations:
-        counts[one.kind] += 1
-        if one.kind in reasons:
-            of_kind = reasons[one.kind]
-            of_kind[one.reason] = of_kind.get(one.reason, 0) + 1
+    for operation in operations:
+        counts[operation.kind] += 1
+        if operation.kind in reasons:
+            reason_counts = reasons[operation.kind]
+            reason_counts[operation.reason] = reason_counts.get(operation.reason, 0) + 1
     return {**counts, "latency_us": latency_percentiles(operations), "reasons": reasons}
 
 
@@ -208,15 +221,17 @@ def latency_percentiles(operations: Iterable[ClientOperation]) -> dict[str, floa
 
     A percentile is None if there are too few samples to distinguish it from the maximum.
     """
-    answered = (one for one in operations if one.kind == "ok")
-    values = [one.latency_us for one in answered if one.latency_us is not None]
-    figures = percentiles(values, (50, 90, 99, 99.9))
-    needed = PERCENTILE_SAMPLES.values()
-    kept = [p if len(values) >= least else None for p, least in zip(figures, needed, strict=True)]
-    return {
-        **dict(zip(PERCENTILE_SAMPLES, kept, strict=True)),
-        "max": max(values, default=None),
-    }
+    latencies = [
+        operation.latency_us
+        for operation in operations
+        if operation.kind == "ok" and operation.latency_us is not None
+    ]
+    values = percentiles(latencies, (50, 90, 99, 99.9))
+    summary: dict[str, float | None] = {}
+    for (name, samples_needed), value in zip(PERCENTILE_SAMPLES.items(), values, strict=True):
+        summary[name] = value if len(latencies) >= samples_needed else None
+    summary["max"] = max(latencies, default=None)
+    return summary
 
 
 # -- gaps ---------------------------------------------------------------------------------------
@@ -239,17 +254,22 @@ def find_outages(
     Without ``threshold_us``, the limit is derived from this run's latencies, and if possible from
     those before ``first_fault_us``.
     """
-    every = gaps_between_successes(operations, end_us)
-    threshold = threshold_us
-    if threshold is None:
-        threshold = _outage_threshold_us(operations, first_fault_us)
-    last_call = max((one.invoked_us for one in operations), default=0)
-    windows = tuple(g for g in every if g.length_us > threshold and g.from_us <= last_call)
-    first = min((one.invoked_us for one in operations), default=0)
-    last = max((one.end_us(end_us) for one in operations), default=0)
-    longest = max((gap.length_us for gap in every), default=0)
-    idle = _idle_times_us(operations, end_us, windows)
-    return Unavailability(windows, threshold, longest, last - first, idle)
+    gaps = gaps_between_successes(operations, end_us)
+    if threshold_us is None:
+        threshold_us = _outage_threshold_us(operations, first_fault_us)
+    first_call_us = min((operation.invoked_us for operation in operations), default=0)
+    last_call_us = max((operation.invoked_us for operation in operations), default=0)
+    last_end_us = max((operation.end_us(end_us) for operation in operations), default=0)
+    windows = tuple(
+        gap for gap in gaps if gap.length_us > threshold_us and gap.from_us <= last_call_us
+    )
+    return Unavailability(
+        windows,
+        threshold_us,
+        longest_gap_us=max((gap.length_us for gap in gaps), default=0),
+        asked_us=last_end_us - first_call_us,
+        idle_us=_idle_times_us(operations, end_us, windows),
+    )
 
 
 def _idle_times_us(
@@ -259,13 +279,17 @@ def _idle_times_us(
 
     A window begins and ends with a pending operation, so an idle period lies wholly inside it.
     """
-    idle, starts, busy_us = [0] * len(windows), [gap.from_us for gap in windows], 0
-    for invoked_us, ended_us in sorted((one.invoked_us, one.end_us(end_us)) for one in operations):
-        number = bisect_right(starts, busy_us) - 1
-        if busy_us < invoked_us and number >= 0 and invoked_us <= windows[number].to_us:
-            idle[number] += invoked_us - busy_us
-        busy_us = max(busy_us, ended_us)
-    return tuple(idle)
+    idle_us = [0] * len(windows)
+    window_starts = [window.from_us for window in windows]
+    spans = sorted((operation.invoked_us, operation.end_us(end_us)) for operation in operations)
+    busy_until_us = 0
+    for invoked_us, ended_us in spans:
+        if busy_until_us < invoked_us:  # nothing was pending in between
+            index = bisect_right(window_starts, busy_until_us) - 1
+            if index >= 0 and invoked_us <= windows[index].to_us:
+                idle_us[index] += invoked_us - busy_until_us
+        busy_until_us = max(busy_until_us, ended_us)
+    return tuple(idle_us)
 
 
 def _outage_threshold_us(operations: Sequence[ClientOperation], fault_us: int | None) -> int:
@@ -275,11 +299,17 @@ def _outage_threshold_us(operations: Sequence[ClientOperation], fault_us: int | 
     the baseline is the time from the first success, which ends start-up, to the first fault.
     Return 0 if no operation succeeded.
     """
-    served = [one for one in operations if one.kind == "ok" and one.completed_us is not None]
-    ready_us = min((one.end_us(0) for one in served), default=0)
-    every = _latencies_by_type(served)
+    served = [
+        operation
+        for operation in operations
+        if operation.kind == "ok" and operation.completed_us is not None
+    ]
+    ready_us = min((operation.end_us(0) for operation in served), default=0)
+    whole_run = _latencies_by_type(served)
     baseline = _latencies_by_type(
-        one for one in served if ready_us <= one.invoked_us and one.end_us(0) < (fault_us or 0)
+        operation
+        for operation in served
+        if ready_us <= operation.invoked_us and operation.end_us(0) < (fault_us or 0)
     )
     has_baseline = sum(map(len, baseline.values())) >= _MIN_BASELINE_SAMPLES
 
@@ -290,21 +320,21 @@ def _outage_threshold_us(operations: Sequence[ClientOperation], fault_us: int | 
         # A few samples give only a rough median, so use it only as a cap on the whole run's median,
         # which a fault may have raised.
         if before and has_baseline:
-            return min(_median(before), _median(every[name]))
-        return _median(every[name])
+            return min(_median(before), _median(whole_run[name]))
+        return _median(whole_run[name])
 
-    well_sampled = [name for name, values in every.items() if len(values) >= MIN_LATENCY_SAMPLES]
+    well_sampled = [name for name in whole_run if len(whole_run[name]) >= MIN_LATENCY_SAMPLES]
     if well_sampled:
         return round(OUTAGE_LATENCY_FACTOR * max(map(typical_us, well_sampled)))
     # Among a few operations, one that a fault delayed may well be the median of its type.
-    medians = map(_median, (baseline or every).values())
+    medians = map(_median, (baseline or whole_run).values())
     return round(OUTAGE_LATENCY_FACTOR * max(medians, default=0.0))
 
 
 def _latencies_by_type(served: Iterable[ClientOperation]) -> dict[str, list[int]]:
     latencies: dict[str, list[int]] = {}
-    for one in served:
-        latencies.setdefault(one.name, []).append(one.latency_us or 0)
+    for operation in served:
+        latencies.setdefault(operation.name, []).append(operation.latency_us or 0)
     return latencies
 
 
@@ -316,22 +346,28 @@ def gaps_between_successes(operations: Sequence[ClientOperation], end_us: int) -
     """Return all gaps between successful operations in time order; the run ends at ``end_us``."""
     if not operations:
         return []
-    starts = sorted(one.invoked_us for one in operations)
-    ends = sorted(one.end_us(end_us) for one in operations)
-    oks = sorted({one.completed_us or 0 for one in operations if one.kind == "ok"})
-    silences = []
-    for before, after in pairwise([-1, *oks, max(ends)]):
-        start = _next_time_with_pending_op(starts, ends, before)
-        if start is not None and start < after:
-            # `over` counts the operations that had ended when the gap began.
-            over = bisect_right(ends, start) if start == before else bisect_left(ends, start)
-            silences.append(Gap(start, after, bisect_left(starts, after) - over))
-    return silences
+    starts = sorted(operation.invoked_us for operation in operations)
+    ends = sorted(operation.end_us(end_us) for operation in operations)
+    successes = {operation.completed_us or 0 for operation in operations if operation.kind == "ok"}
+    boundaries = [-1, *sorted(successes), max(ends)]  # -1 is before the run begins
+    gaps = []
+    for previous_us, to_us in pairwise(boundaries):
+        from_us = _next_time_with_pending_op(starts, ends, previous_us)
+        if from_us is None or from_us >= to_us:
+            continue
+        if from_us == previous_us:  # the gap begins with a success, which is no longer pending
+            ended_before = bisect_right(ends, from_us)
+        else:
+            ended_before = bisect_left(ends, from_us)
+        invoked = bisect_left(starts, to_us)
+        gaps.append(Gap(from_us, to_us, waiting=invoked - ended_before))
+    return gaps
 
 
 def _next_time_with_pending_op(starts: Sequence[int], ends: Sequence[int], at: int) -> int | None:
     """Return the first time at or after ``at`` when an operation is pending, or None."""
-    so_far = bisect_right(starts, at)
-    if so_far > bisect_right(ends, at):
+    invoked = bisect_right(starts, at)
+    ended = bisect_right(ends, at)
+    if invoked > ended:
         return at
-    return starts[so_far] if so_far < len(starts) else None
+    return starts[invoked] if invoked < len(starts) else None

@@ -72,44 +72,61 @@ def events_with_predecessors(
 
     The predecessors are the node's previous event and, for a receive, the matching send.
     """
-    known: dict[tuple[str, int], CausalEvent] = {}
-    last: dict[str, CausalEvent] = {}
-    for at, node, seen, event in observations:
-        if kind_of(seen) == "Stamped":
-            sent = known.get(seen.heard) if seen.heard else None
-            before = tuple(one for one in (last.get(node), sent) if one is not None)
-            past: dict[str, int] = {}
-            for one in before:
-                past |= {name: max(n, past.get(name, 0)) for name, n in one.past.items()}
-            past[node] = past.get(node, 0) + 1
-            latest_us = max(0, field_of(seen, "physical_us", 0), *(one.latest_us for one in before))
-            now = CausalEvent(at, node, seen, event, past, latest_us)
-            yield now, before
-            known[node, seen.event] = last[node] = now
+    by_node_and_number: dict[tuple[str, int], CausalEvent] = {}
+    last_of_node: dict[str, CausalEvent] = {}
+    for at_us, node, stamp, trace_id in observations:
+        if kind_of(stamp) != "Stamped":
+            continue
+        previous = last_of_node.get(node)
+        send = by_node_and_number.get(stamp.heard) if stamp.heard else None
+        predecessors = tuple(cause for cause in (previous, send) if cause is not None)
+        past = _merge_causal_pasts(predecessors)
+        past[node] = past.get(node, 0) + 1
+        physical_us = field_of(stamp, "physical_us", 0)
+        latest_us = max(0, physical_us, *(cause.latest_us for cause in predecessors))
+        event = CausalEvent(at_us, node, stamp, trace_id, past, latest_us)
+        yield event, predecessors
+        by_node_and_number[node, stamp.event] = event
+        last_of_node[node] = event
+
+
+def _merge_causal_pasts(events: Iterable[CausalEvent]) -> dict[str, int]:
+    past: dict[str, int] = {}
+    for event in events:
+        for node, count in event.past.items():
+            past[node] = max(count, past.get(node, 0))
+    return past
 
 
 def check_clock_condition(observations: Iterable[ObservationRecord]) -> Result:
     """Check the logical clocks of every event against the happened-before relation."""
-    evidence, events = Evidence(*OBLIGATIONS), 0
-    for now, before in events_with_predecessors(observations):
-        events += 1
-        clocks = [clock for clock in _CLOCKS if field_of(now.seen, clock.id) is not None]
+    evidence = Evidence(*OBLIGATIONS)
+    event_count = 0
+    for event, predecessors in events_with_predecessors(observations):
+        event_count += 1
+        clocks = [clock for clock in _CLOCKS if field_of(event.seen, clock.id) is not None]
         if not clocks:
             why = "a Stamped observation has no clock; add `lamport`, `vector` or `hybrid`"
             evidence.undecided(MESSAGES, why)
-        if (heard := now.seen.heard) and heard not in {
-            (one.node, one.seen.event) for one in before
-        }:
-            why = f"{now} heard event {heard[1]} of {heard[0]}, which no earlier Stamped reports"
+        heard = event.seen.heard
+        if heard and heard not in {(cause.node, cause.seen.event) for cause in predecessors}:
+            sender = heard[0]
+            number = heard[1]
+            why = f"{event} heard event {number} of {sender}, which no earlier Stamped reports"
             evidence.undecided(MESSAGES, why)
         for clock in clocks:
             evidence.count(clock)
-        evidence.count(MESSAGES, int(any(one.node != now.node for one in before)))
-        for clock, why in _clock_violations(now, before):
-            nodes = dict.fromkeys(one.node for one in (*before, now))
-            return evidence.violate(clock, why, nodes, now.at_us, (e.id for e in (*before, now)))
-    facts = {"events": events, "messages": evidence[MESSAGES]}
-    return evidence.verdict(f"all clocks are correct at each of {events:,} events", facts)
+        if any(cause.node != event.node for cause in predecessors):
+            evidence.count(MESSAGES)
+        violation = next(_clock_violations(event, predecessors), None)
+        if violation is not None:
+            clock, why = violation
+            witnesses = (*predecessors, event)
+            nodes = dict.fromkeys(witness.node for witness in witnesses)
+            trace_ids = [witness.id for witness in witnesses]
+            return evidence.violate(clock, why, nodes, event.at_us, trace_ids)
+    facts = {"events": event_count, "messages": evidence[MESSAGES]}
+    return evidence.verdict(f"all clocks are correct at each of {event_count:,} events", facts)
 
 
 def clock_metrics(observations: Iterable[ObservationRecord]) -> dict[str, Any]:
@@ -119,43 +136,51 @@ def clock_metrics(observations: Iterable[ObservationRecord]) -> dict[str, Any]:
     nodes that are concurrent. ``ahead_us`` is the furthest that a hybrid clock ran ahead of its
     node's physical clock.
     """
-    events = [now for now, _ in events_with_predecessors(observations)]
-    apart = [(a, b) for a, b in combinations(events, 2) if a.node != b.node]
-    # a was emitted first, so b cannot precede it
-    concurrent = sum(not b.causally_follows(a) for a, b in apart)
-    hybrid = [
-        one.seen.hybrid.l - one.seen.physical_us for one in events if field_of(one.seen, "hybrid")
+    events = [event for event, _ in events_with_predecessors(observations)]
+    pairs = [
+        (earlier, later) for earlier, later in combinations(events, 2) if earlier.node != later.node
     ]
+    # The event that was emitted later cannot precede the other, so one direction suffices.
+    concurrent = sum(not later.causally_follows(earlier) for earlier, later in pairs)
+    stamps = [event.seen for event in events]
+    leads_us = [stamp.hybrid.l - stamp.physical_us for stamp in stamps if field_of(stamp, "hybrid")]
     return {
         "events": len(events),
-        "concurrent": round(concurrent / len(apart), 4) if apart else None,
-        "ahead_us": max(hybrid, default=None),
+        "concurrent": round(concurrent / len(pairs), 4) if pairs else None,
+        "ahead_us": max(leads_us, default=None),
     }
 
 
 def _clock_violations(
-    now: CausalEvent, before: tuple[CausalEvent, ...]
+    event: CausalEvent, predecessors: tuple[CausalEvent, ...]
 ) -> Iterator[tuple[Obligation, str]]:
     """Yield each clock of an event that contradicts its causal predecessors, with a message."""
-    lamport, vector, hybrid = (field_of(now.seen, clock.id) for clock in _CLOCKS)
-    for one in before if lamport is not None else ():
-        if (earlier := field_of(one.seen, "lamport")) is not None and earlier >= lamport:
-            cause = f"{one}, which happened before it, has {earlier}"
-            yield LAMPORT, f"{now} has Lamport time {lamport}, but {cause}"
-    counts = {} if vector is None else dict(getattr(vector, "counts", vector))
-    if vector is not None and {node: n for node, n in counts.items() if n} != now.past:
-        expected = _format_vector(now.past)
-        yield VECTOR, f"{now} has the vector clock {_format_vector(counts)}, not {expected}"
-    if hybrid is None:
-        return
-    for one in before:
-        earlier = field_of(one.seen, "hybrid")
-        if earlier is not None and (earlier.l, earlier.c) >= (hybrid.l, hybrid.c):
-            cause = f"{one}, which happened before it, has {earlier.l}.{earlier.c}"
-            yield HYBRID, f"{now} has the hybrid time {hybrid.l}.{hybrid.c}, but {cause}"
-    if hybrid.l != now.latest_us:
-        highest = f"the highest physical time in its causal past is {now.latest_us}"
-        yield HYBRID, f"{now} has the hybrid time {hybrid.l}, but {highest}"
+    lamport = field_of(event.seen, "lamport")
+    if lamport is not None:
+        for predecessor in predecessors:
+            earlier = field_of(predecessor.seen, "lamport")
+            if earlier is not None and earlier >= lamport:
+                cause = f"{predecessor}, which happened before it, has {earlier}"
+                yield LAMPORT, f"{event} has Lamport time {lamport}, but {cause}"
+
+    vector = field_of(event.seen, "vector")
+    if vector is not None:
+        counts = dict(getattr(vector, "counts", vector))
+        nonzero_counts = {node: count for node, count in counts.items() if count}
+        if nonzero_counts != event.past:
+            expected = _format_vector(event.past)
+            yield VECTOR, f"{event} has the vector clock {_format_vector(counts)}, not {expected}"
+
+    hybrid = field_of(event.seen, "hybrid")
+    if hybrid is not None:
+        for predecessor in predecessors:
+            earlier = field_of(predecessor.seen, "hybrid")
+            if earlier is not None and (earlier.l, earlier.c) >= (hybrid.l, hybrid.c):
+                cause = f"{predecessor}, which happened before it, has {earlier.l}.{earlier.c}"
+                yield HYBRID, f"{event} has the hybrid time {hybrid.l}.{hybrid.c}, but {cause}"
+        if hybrid.l != event.latest_us:
+            highest = f"the highest physical time in its causal past is {event.latest_us}"
+            yield HYBRID, f"{event} has the hybrid time {hybrid.l}, but {highest}"
 
 
 def _format_vector(counts: Mapping[str, int]) -> str:

@@ -20,7 +20,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import TypeAlias
+from typing import NamedTuple, TypeAlias
 
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
@@ -165,13 +165,15 @@ def check_eventual_weak_accuracy(
 
 def check_perfect_detector(records: Sequence[PairRecord], bound_us: int) -> Result:
     """Check for a perfect failure detector (class P): strong completeness and strong accuracy."""
-    complete, accurate = _completeness_check(bound_us, None), _accuracy_check(bound_us)
+    complete = _completeness_check(bound_us, None)
+    accurate = _accuracy_check(bound_us)
     return _evaluate(records, {STRONG_COMPLETENESS: complete, STRONG_ACCURACY: accurate})
 
 
 def check_strong_detector(records: Sequence[PairRecord], bound_us: int) -> Result:
     """Check for a strong failure detector (class S): strong completeness and weak accuracy."""
-    complete, accurate = _completeness_check(bound_us, None), _accuracy_check(bound_us)
+    complete = _completeness_check(bound_us, None)
+    accurate = _accuracy_check(bound_us)
     return _evaluate(records, {STRONG_COMPLETENESS: complete, WEAK_ACCURACY: accurate})
 
 
@@ -225,7 +227,8 @@ def _completeness_check(bound_us: int, stable_from_us: int | None) -> _RunChecke
     def check_run(records: Sequence[PairRecord]) -> list[_PairResult]:
         results = _check_pairs(check_pair, records)
         for orphan in find_orphans(records):
-            record, crash = orphan.records[0], orphan.crash_us
+            record = orphan.records[0]
+            crash = orphan.crash_us
             stable = crash if stable_from_us is None else stable_from_us
             due = max(max(crash, stable) + bound_us, orphan.since_us, record.start_us)
             if due > record.end_us:
@@ -275,8 +278,10 @@ def _check_despite_pauses(
     Returns None, which leaves the pair untested, if the monitor never resumes.
     """
     later_us = _deadline_after_pauses_us(record, due_us, bound_us)
-    if later_us is None and record.monitor_pauses[-1][0] <= due_us - bound_us:
-        return None  # it was paused throughout, so it can be right only by chance
+    if later_us is None:
+        paused_us, _ = record.monitor_pauses[-1]
+        if paused_us <= due_us - bound_us:
+            return None  # it was paused throughout, so it can be right only by chance
     result = check(due_us)
     if later_us == due_us or isinstance(result, _PairHeld):
         return result
@@ -289,13 +294,15 @@ def _deadline_after_pauses_us(record: PairRecord, due_us: int, bound_us: int) ->
     The bound starts anew after the first pause. Later ones only stop its clock, or else a monitor
     that pauses regularly would never have to suspect anyone.
     """
-    start_us, is_first = due_us - bound_us, True
+    start_us = due_us - bound_us
+    is_first = True
     for paused_us, resumed_us in record.monitor_pauses:
         if paused_us > due_us or resumed_us <= start_us:
             continue
         if resumed_us > record.end_us:
             return None
-        due_us = resumed_us + (bound_us if is_first else due_us - paused_us)
+        remaining_us = bound_us if is_first else due_us - paused_us
+        due_us = resumed_us + remaining_us
         is_first = False
     return due_us
 
@@ -317,11 +324,11 @@ def _check_output_after_deadline(
     wrong = record.find_first_output_equal_to(not suspected, due_us, record.end_us)
     if wrong is None:
         return _PairHeld(record, record.end_us - due_us)
-    earlier = [one.time_us for one in record.suspicion_changes() if one.time_us <= due_us]
+    earlier = [change.time_us for change in record.suspicion_changes() if change.time_us <= due_us]
     if wrong.time_us == due_us and suspected and earlier and earlier[-1] >= since_us:
         did = f"trusted it again at {shown(earlier[-1])}, and did not suspect it at"
     elif wrong.time_us == due_us:
-        did = f"{'did not yet suspect' if suspected else 'still suspected'} it at"
+        did = "did not yet suspect it at" if suspected else "still suspected it at"
     else:
         verb = "stopped suspecting" if suspected else "began to suspect"
         did = f"{verb} it at {shown(wrong.time_us)}, after"
@@ -333,7 +340,8 @@ def _accuracy_check(bound_us: int) -> _RunChecker:
     _require_nonnegative_bound(bound_us)
 
     def check_run(records: Sequence[PairRecord]) -> list[_PairResult]:
-        longest_us = max((us for one in records for us in _times_to_trust(one)), default=0)
+        delays_us = [delay_us for record in records for delay_us in _times_to_trust(record)]
+        longest_us = max(delays_us, default=0)
         return _check_pairs(partial(_check_accuracy, bound_us, longest_us), records)
 
     return check_run
@@ -347,48 +355,73 @@ def _first_trust(record: PairRecord, stretch: Stretch) -> Change | None:
 def _times_to_trust(record: PairRecord) -> Iterator[int]:
     """Yield how long after each boot the monitor trusted its target, if it did."""
     for stretch in record.both_up_intervals():
-        if (trust := _first_trust(record, stretch)) is not None:
+        trust = _first_trust(record, stretch)
+        if trust is not None:
             yield trust.time_us - stretch.start_us
 
 
 def _check_accuracy(bound_us: int, longest_us: int, record: PairRecord) -> _PairResult | None:
     """Check one pair. ``longest_us`` is the longest of the detector's `_times_to_trust`."""
-    monitor, target, mistakes = record.monitor, record.target, record.mistakes()
-    watched, pending = 0, None
+    mistakes = record.mistakes()
+    watched_us = 0
+    pending: _Pending | None = None
     for stretch in record.both_up_intervals():
-        start, last = stretch.start_us, record.last_instant_us(stretch)
-        due = start + bound_us
-        tolerated_until = start if stretch.after == "start" else due
-        wrong = next((one for one in mistakes if tolerated_until <= one.time_us <= last), None)
-        lingering = None
-        trust_due = _deadline_after_pauses_us(record, due, bound_us)
-        if bound_us and trust_due is not None and trust_due <= last:
-            lingering = record.find_first_output_equal_to(True, trust_due, trust_due)
-        if wrong is not None and (lingering is None or wrong.time_us <= due):
-            what = f"{monitor} suspected {target} at {shown(wrong.time_us)} while both were up"
-            return _PairViolation(record, wrong, what)
-        if lingering is not None:
-            what = (
-                f"{monitor} still suspected {target} at {shown(lingering.time_us)}, although both "
-                f"had been up since {shown(start)}"
-            )
-            return _PairViolation(record, lingering, what)
+        trust_due_us = _deadline_after_pauses_us(record, stretch.start_us + bound_us, bound_us)
+        violation = _find_wrong_suspicion(record, stretch, mistakes, bound_us, trust_due_us)
+        if violation is not None:
+            return violation
         trust = _first_trust(record, stretch)
+        last_us = record.last_instant_us(stretch)
         # A crash makes the suspicion right again. That excuses it only if the crash came sooner
         # than this detector has elsewhere taken to trust a node.
-        is_cut_short = last < record.end_us and stretch.end_us - start <= longest_us
+        is_cut_short = last_us < record.end_us and stretch.end_us - stretch.start_us <= longest_us
         if trust is not None:
-            watched += stretch.end_us - trust.time_us
-        elif last == record.end_us and bound_us:
-            pending = None if trust_due is None else _Pending(record, trust_due)
-        elif not (bound_us or is_cut_short):
-            why = (
-                f"{monitor} never stopped suspecting {target}, although both were up from "
-                f"{shown(start)} to {shown(stretch.end_us)}; set `bound` to limit how long a "
-                "suspicion may linger after a boot, and run for at least that long after it"
-            )
-            pending = _Pending(record, record.end_us, why)
-    return pending or (_PairHeld(record, watched) if watched else None)
+            watched_us += stretch.end_us - trust.time_us
+        elif bound_us and last_us == record.end_us:
+            pending = None if trust_due_us is None else _Pending(record, trust_due_us)
+        elif not bound_us and not is_cut_short:
+            pending = _Pending(record, record.end_us, _describe_endless_suspicion(record, stretch))
+    if pending is not None:
+        return pending
+    return _PairHeld(record, watched_us) if watched_us else None
+
+
+def _find_wrong_suspicion(
+    record: PairRecord,
+    stretch: Stretch,
+    mistakes: Sequence[Change],
+    bound_us: int,
+    trust_due_us: int | None,
+) -> _PairViolation | None:
+    """Find a mistake in a stretch, or a suspicion that still lingers at ``trust_due_us``."""
+    monitor, target = record.monitor, record.target
+    last_us = record.last_instant_us(stretch)
+    due_us = stretch.start_us + bound_us
+    tolerated_until_us = stretch.start_us if stretch.after == "start" else due_us
+    mistake = next(
+        (change for change in mistakes if tolerated_until_us <= change.time_us <= last_us), None
+    )
+    lingering = None
+    if bound_us and trust_due_us is not None and trust_due_us <= last_us:
+        lingering = record.find_first_output_equal_to(True, trust_due_us, trust_due_us)
+    if mistake is not None and (lingering is None or mistake.time_us <= due_us):
+        what = f"{monitor} suspected {target} at {shown(mistake.time_us)} while both were up"
+        return _PairViolation(record, mistake, what)
+    if lingering is not None:
+        what = (
+            f"{monitor} still suspected {target} at {shown(lingering.time_us)}, although both "
+            f"had been up since {shown(stretch.start_us)}"
+        )
+        return _PairViolation(record, lingering, what)
+    return None
+
+
+def _describe_endless_suspicion(record: PairRecord, stretch: Stretch) -> str:
+    return (
+        f"{record.monitor} never stopped suspecting {record.target}, although both were up from "
+        f"{shown(stretch.start_us)} to {shown(stretch.end_us)}; set `bound` to limit how long a "
+        "suspicion may linger after a boot, and run for at least that long after it"
+    )
 
 
 def _booted_us(record: PairRecord, stretch: Stretch) -> int:
@@ -412,15 +445,18 @@ def _require_nonnegative_bound(bound_us: int) -> None:
 
 
 def _evaluate(records: Sequence[PairRecord], rules: Mapping[Obligation, _RunChecker]) -> Result:
-    evidence, summaries = Evidence(*rules), []
+    evidence = Evidence(*rules)
+    summaries = []
     facts: dict[str, object] = {}
     for rule, check_run in rules.items():
+        results = check_run(records)
         if rule in (WEAK_ACCURACY, EVENTUAL_WEAK_ACCURACY):
-            summaries.append(_require_some_target(evidence, facts, rule, check_run(records)))
+            summary = _require_some_target(evidence, facts, rule, results)
         else:
-            summaries.append(_require_every_case(evidence, facts, rule, check_run(records)))
-    held = (text for rule, text in zip(rules, summaries, strict=True) if evidence[rule])
-    return evidence.verdict("; ".join(held), facts if len(rules) == 1 else ())
+            summary = _require_every_case(evidence, facts, rule, results)
+        if evidence[rule]:
+            summaries.append(summary)
+    return evidence.verdict("; ".join(summaries), facts if len(rules) == 1 else ())
 
 
 def _results_by_target(results: Iterable[_PairResult]) -> list[list[_PairResult]]:
@@ -435,7 +471,7 @@ def _combine_requiring_any(answers: Sequence[_PairResult]) -> _PairResult:
 
     Prefer a pair that satisfied it, then an inconclusive pair, then the latest violation.
     """
-    return max(answers, key=lambda a: (_severity_rank(a), _pair_result_tiebreak_key(a)))
+    return max(answers, key=_worst_first)
 
 
 def _combine_requiring_all(answers: Sequence[_PairResult]) -> _PairResult:
@@ -444,17 +480,22 @@ def _combine_requiring_all(answers: Sequence[_PairResult]) -> _PairResult:
     Prefer the first violation, then an inconclusive pair, then the pair observed for the shortest
     time.
     """
-    return min(answers, key=lambda a: (_severity_rank(a), _pair_result_tiebreak_key(a)))
+    return min(answers, key=_worst_first)
 
 
-def _severity_rank(answer: _PairResult) -> int:
-    return 0 if isinstance(answer, _PairViolation) else 1 if isinstance(answer, _Pending) else 2
+class _Rank(NamedTuple):
+    """Orders the results of pairs by their kind, and those of one kind by a time."""
+
+    kind: int
+    time_us: int
 
 
-def _pair_result_tiebreak_key(answer: _PairResult) -> int:
-    if isinstance(answer, _PairHeld):
-        return answer.watched_us
-    return answer.change.time_us if isinstance(answer, _PairViolation) else -answer.due_us
+def _worst_first(answer: _PairResult) -> _Rank:
+    if isinstance(answer, _PairViolation):
+        return _Rank(0, answer.change.time_us)
+    if isinstance(answer, _Pending):
+        return _Rank(1, -answer.due_us)
+    return _Rank(2, answer.watched_us)
 
 
 def _require_every_case(
@@ -465,15 +506,17 @@ def _require_every_case(
 ) -> str:
     """Record a property that every pair, or every target, must satisfy; describe a pass."""
     if rule is WEAK_COMPLETENESS:
-        by_target = _results_by_target(results)
-        unit, answers = "target", [_combine_requiring_any(answers) for answers in by_target]
+        unit = "target"
+        answers = [_combine_requiring_any(of_target) for of_target in _results_by_target(results)]
     else:
-        unit, answers = "pair", results
+        unit = "pair"
+        answers = results
     evidence.count(rule, sum(not isinstance(answer, _Pending) for answer in answers))
     if answers:
         worst = _combine_requiring_all(answers)
         _record_failure(evidence, rule, worst, answers, unit)
-        facts |= {f"{unit}s": len(answers), "shortest_watch_us": _pair_result_tiebreak_key(worst)}
+        facts[f"{unit}s"] = len(answers)
+        facts["shortest_watch_us"] = _worst_first(worst).time_us  # only a pass shows the facts
     return f"{rule.title} held for all {len(answers)} {unit}s"
 
 
@@ -484,13 +527,14 @@ def _require_some_target(
     results: list[_PairResult],
 ) -> str:
     """Record weak accuracy, for which one unsuspected correct node suffices; describe a pass."""
-    correct = [one for one in results if one.record.permanent_crash_us() is None]
-    targets = [_combine_requiring_all(one) for one in _results_by_target(correct)]
+    correct = [result for result in results if result.record.permanent_crash_us() is None]
+    targets = [_combine_requiring_all(of_target) for of_target in _results_by_target(correct)]
     if not targets:
         return ""
     best = _combine_requiring_any(targets)
-    facts["unsuspected"] = kept = [t.record.target for t in targets if isinstance(t, _PairHeld)]
-    evidence.count(rule, len(kept))
+    unsuspected = [result.record.target for result in targets if isinstance(result, _PairHeld)]
+    facts["unsuspected"] = unsuspected
+    evidence.count(rule, len(unsuspected))
     prefix = f"all {len(targets)} correct targets; the last: "
     _record_failure(evidence, rule, best, targets, "target", prefix)
     return f"{rule.title} held: {best.record.target} was not suspected"
@@ -506,7 +550,8 @@ def _record_failure(
 ) -> None:
     """Record the result that decides a property, unless it held."""
     if isinstance(decisive, _PairViolation):
-        record, (at_us, _, event), what = decisive.record, decisive.change, decisive.what
+        record, what = decisive.record, decisive.what
+        at_us, _, event = decisive.change
         nodes = (record.monitor, record.target)
         evidence.violate(
             rule, prefix + what, nodes, at_us, (event,), explanation=what, keys=[record.target]

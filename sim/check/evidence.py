@@ -108,11 +108,12 @@ class Evidence:
             summary: What happened, with the actual values. If given, the explanation shows it in
                 place of ``detail``.
         """
-        why, ids = obligation.render(detail), tuple(event for event in events if event >= 0)
+        why = obligation.render(detail)
+        event_ids = tuple(event for event in events if event >= 0)
         witness = Counterexample(
             tuple(nodes),
             time_us,
-            ids,
+            event_ids,
             explanation or why,
             _as_operations(operations),
             tuple(roles),
@@ -121,7 +122,8 @@ class Evidence:
             tuple(map(to_trace_form, values)),
             summary,
         )
-        self.count(obligation, int(not self[obligation]))
+        if not self[obligation]:  # the violation is an instance, even if the check counted none
+            self.count(obligation)
         self._keep_earliest(Violated(why, witness, obligation=obligation, detail=detail))
         return self.verdict()
 
@@ -177,7 +179,7 @@ class Evidence:
             self._keep_earliest(result)
         elif isinstance(result, Unknown) and self._undecided is None:
             self._undecided = result
-        self.count(obligation, int(not isinstance(result, Unknown)))
+        self.count(obligation, 0 if isinstance(result, Unknown) else 1)
 
     def verdict(self, summary: str = "", facts: Facts = ()) -> Result:
         """Derive the verdict from everything that was recorded.
@@ -192,9 +194,9 @@ class Evidence:
         """
         counts = tuple(Evaluated(*pair) for pair in self._counts.items())
         skipped = tuple(Skipped(*pair) for pair in self._skipped.items())
-        missing = [one for one, count in counts if one.required and not count]
-        if any(one.standalone and count for one, count in counts):
-            missing = [one for one in missing if not one.standalone]
+        missing = [rule for rule, count in counts if rule.required and not count]
+        if any(rule.standalone and count for rule, count in counts):
+            missing = [rule for rule in missing if not rule.standalone]
         result: Result
         if self._violation is not None:
             result = self._violation
@@ -205,14 +207,16 @@ class Evidence:
         elif not any(self._counts.values()):
             result = Unknown("nothing was checked", vacuous=True)
         else:
-            why = summary or ", ".join(str(one) for one in counts if one.instances)
+            why = summary or ", ".join(
+                str(evaluated) for evaluated in counts if evaluated.instances
+            )
             return Ok(why, facts, evaluated=counts, skipped=skipped)
         return replace(result, evaluated=counts, skipped=skipped)
 
-    def _keep_earliest(self, found: Violated) -> None:
+    def _keep_earliest(self, violation: Violated) -> None:
         kept = self._violation
-        if kept is None or found.counterexample.time_us < kept.counterexample.time_us:
-            self._violation = found
+        if kept is None or violation.counterexample.time_us < kept.counterexample.time_us:
+            self._violation = violation
 
 
 CHECKS_HOLD = Obligation("checks", "checks", if_none="nothing was checked")
@@ -229,23 +233,25 @@ def combine_results(results: Iterable[Result]) -> Result:
     if len(given) == 1:
         return given[0]
     evidence = Evidence(CHECKS_HOLD)
-    for one in given:
-        evidence.include(one, CHECKS_HOLD)
-    whys = list(dict.fromkeys(one.why for one in given))
-    facts = {"checks": len(given), "whys": whys[:_MAX_EVIDENCE_REASONS]}
-    result = evidence.verdict(f"all {len(given)} checks hold", facts)
-    alike = [one.why for one in given if one.verdict == result.verdict]
-    share = f"{len(alike)} of {len(given)} checks {result.verdict}"
-    if isinstance(result, Violated):
-        return replace(result, why=f"{share}; earliest: {result.message}", detail=result.happened)
-    if isinstance(result, Unknown) and given:
-        return replace(result, why=f"{share}: {_join_reasons(list(dict.fromkeys(alike)))}")
-    return result
+    for result in given:
+        evidence.include(result, CHECKS_HOLD)
+    distinct_whys = list(dict.fromkeys(result.why for result in given))
+    facts = {"checks": len(given), "whys": distinct_whys[:_MAX_EVIDENCE_REASONS]}
+    combined = evidence.verdict(f"all {len(given)} checks hold", facts)
+    reasons = [result.why for result in given if result.verdict == combined.verdict]
+    share = f"{len(reasons)} of {len(given)} checks {combined.verdict}"
+    if isinstance(combined, Violated):
+        why = f"{share}; earliest: {combined.message}"
+        return replace(combined, why=why, detail=combined.happened)
+    if isinstance(combined, Unknown) and given:
+        distinct_reasons = list(dict.fromkeys(reasons))
+        return replace(combined, why=f"{share}: {_join_reasons(distinct_reasons)}")
+    return combined
 
 
 def untested_required_rules(result: Result) -> list[Obligation]:
     """Return the required rules that apply to a check which held without testing them."""
-    skipped = {one.invariant for one in result.skipped}
+    skipped = {skip.invariant for skip in result.skipped}
     untested = result.not_tested if result.verdict == "ok" else ()
     return [rule for rule in untested if rule.required and rule.id not in skipped]
 
@@ -255,7 +261,7 @@ def to_trace_form(value: object) -> Any:
     if isinstance(value, list | tuple):
         return [*map(to_trace_form, value)]
     if isinstance(value, Mapping):
-        return {to_json_key(key): to_trace_form(one) for key, one in value.items()}
+        return {to_json_key(key): to_trace_form(item) for key, item in value.items()}
     try:
         return to_json_data(frozenset(value) if isinstance(value, set) else value)
     except TypeError:  # a repr may contain an address, which differs between runs
@@ -272,9 +278,16 @@ def format_trace_value(value: object) -> str:
 def _as_operations(given: Iterable[Any]) -> tuple[Operation, ...]:
     from splitbrain.sim.history.from_simulation import as_history
 
-    return tuple(as_history([one]).operations[0] if hasattr(one, "call") else one for one in given)
+    operations = []
+    for operation in given:
+        if hasattr(operation, "call"):  # the simulator's `OperationRecord`
+            operations.append(as_history([operation]).operations[0])
+        else:
+            operations.append(operation)
+    return tuple(operations)
 
 
 def _join_reasons(reasons: list[str]) -> str:
-    more = len(reasons) - _MAX_LISTED_REASONS
-    return join_clauses(reasons[:_MAX_LISTED_REASONS]) + (f"; and {more} more" if more > 0 else "")
+    listed = join_clauses(reasons[:_MAX_LISTED_REASONS])
+    omitted = len(reasons) - _MAX_LISTED_REASONS
+    return f"{listed}; and {omitted} more" if omitted > 0 else listed

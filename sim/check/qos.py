@@ -49,8 +49,9 @@ Confidence intervals
 
 from __future__ import annotations
 
+import math
 import random
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, fields
 from typing import Literal, TypeAlias
 
@@ -95,9 +96,9 @@ class Metric:
 
     def to_json(self) -> dict[str, object]:
         """Return the metric as a JSON-serializable dict."""
-        shown: dict[str, object] = {f.name: getattr(self, f.name) for f in fields(self)}
-        shown["interval"] = self.interval.to_json() if self.interval else None
-        return shown
+        data: dict[str, object] = {field.name: getattr(self, field.name) for field in fields(self)}
+        data["interval"] = self.interval.to_json() if self.interval else None
+        return data
 
 
 @dataclass(frozen=True, slots=True)
@@ -132,8 +133,11 @@ class QosSummary:
 
     def to_json(self) -> dict[str, object]:
         """Return the summary as a JSON-serializable dict."""
-        values = ((f.name, getattr(self, f.name)) for f in fields(self))
-        return {name: v.to_json() if isinstance(v, Metric) else v for name, v in values}
+        data: dict[str, object] = {}
+        for field in fields(self):
+            value = getattr(self, field.name)
+            data[field.name] = value.to_json() if isinstance(value, Metric) else value
+        return data
 
 
 def summarise_pair_qos(
@@ -160,29 +164,31 @@ def summarise_pooled_qos(
     """
     records = list(records)
     units = _samples_by_independent_group(records, by)
-    every = [one for unit in units for one in unit]
-    estimator = _Estimator(units, level, rng, in_time=by == "pair")
-    undetected = sum(len(one.undetected_us) for one in every)
-    interrupted = sum(one.interrupted for one in every)
-    orphans = sum(one.crash_us >= one.records[0].start_us for one in find_orphans(records))
-    open_mistakes = sum(one.open_mistakes for one in every)
+    pairs = [pair for unit in units for pair in unit]
+    estimator = _Estimator(units, level, rng, may_batch=by == "pair")
+    orphans = sum(orphan.crash_us >= orphan.records[0].start_us for orphan in find_orphans(records))
+    undetected = sum(len(pair.undetected_us) for pair in pairs) + orphans
+    interrupted = sum(pair.interrupted for pair in pairs)
+    open_mistakes = sum(pair.open_mistakes for pair in pairs)
+    open_recoveries = sum(pair.open_recoveries for pair in pairs)
+    # The estimates share `rng`, so their order determines the bootstrap intervals.
     rate = estimator.estimate_mistake_rate()
     return QosSummary(
-        pairs=len(every),
-        observed_us=sum(one.observed_us for one in every),
-        mistakes=sum(one.mistakes for one in every),
-        undetected=undetected + orphans,
-        missed_downs=sum(one.missed_downs for one in every),
+        pairs=len(pairs),
+        observed_us=sum(pair.observed_us for pair in pairs),
+        mistakes=sum(pair.mistakes for pair in pairs),
+        undetected=undetected,
+        missed_downs=sum(pair.missed_downs for pair in pairs),
         unfinished=open_mistakes,
-        t_d=estimator.estimate_mean("t_d_us", undetected + orphans + interrupted),
+        t_d=estimator.estimate_mean(lambda pair: pair.t_d_us, censored=undetected + interrupted),
         t_mr=estimator.estimate_recurrence(rate),
-        t_m=estimator.estimate_mean("mistakes_us", open_mistakes),
+        t_m=estimator.estimate_mean(lambda pair: pair.mistakes_us, censored=open_mistakes),
         t_g=estimator.estimate_good_period(),
         t_fg=estimator.estimate_forward_good_period(),
-        t_r=estimator.estimate_mean("t_r_us", sum(one.open_recoveries for one in every)),
+        t_r=estimator.estimate_mean(lambda pair: pair.t_r_us, censored=open_recoveries),
         mistake_rate_per_s=rate,
         p_a=estimator.estimate_query_accuracy(),
-        inherited_us=sum(one.suspected_us - sum(one.mistakes_us) for one in every),
+        inherited_us=sum(pair.suspected_us - sum(pair.mistakes_us) for pair in pairs),
         interrupted=interrupted,
     )
 
@@ -194,8 +200,13 @@ def _samples_by_independent_group(
         raise ValueError(f"`by` must be 'pair', 'target' or 'run', got {by!r}")
     units: dict[object, list[Observations]] = {}
     for index, record in enumerate(records):
-        target = (record.run, record.target)
-        key: object = index if by == "pair" else target if by == "target" else record.run
+        key: object
+        if by == "pair":
+            key = index
+        elif by == "target":
+            key = (record.run, record.target)
+        else:
+            key = record.run
         units.setdefault(key, []).append(extract_qos_samples(record))
     return list(units.values())
 
@@ -203,8 +214,11 @@ def _samples_by_independent_group(
 class _Estimator:
     """Estimates failure-detector QoS ratios, with confidence intervals.
 
-    The intervals are computed from groups of samples that are statistically independent, such as
-    separate runs.
+    Each metric is a ratio of two sums over `Terms`. The intervals are computed from groups of terms
+    that are statistically independent, such as separate runs.
+
+    ``units`` holds the samples of each monitor-target pair, grouped by independent unit. With
+    ``may_batch``, each unit is a single series in time, which may be cut into batches.
     """
 
     def __init__(
@@ -213,104 +227,113 @@ class _Estimator:
         level: float,
         rng: random.Random | None,
         *,
-        in_time: bool,
+        may_batch: bool,
     ) -> None:
-        self.units, self.level, self.rng = units, level, rng
-        self.every = [one for unit in units for one in unit]
-        self.in_time = in_time  # a unit is one series in time, which may be cut into batches
+        self.units = units
+        self.pairs = [pair for unit in units for pair in unit]
+        self.mistakes = sum(pair.mistakes for pair in self.pairs)
+        self.level = level
+        self.rng = rng
+        self.may_batch = may_batch
 
-    def estimate_mean(self, name: str, censored: int = 0) -> Metric | None:
-        series = [[(v, 1) for one in unit for v in getattr(one, name)] for unit in self.units]
-        samples = [value for terms in series for value, _ in terms]
+    def estimate_mean(
+        self, samples_of: Callable[[Observations], Sequence[int]], *, censored: int
+    ) -> Metric | None:
+        samples = [sample for pair in self.pairs for sample in samples_of(pair)]
         if not samples:
             return None
-        value = sum(samples) / len(samples)
-        interval = self._confidence_interval(self._sum_by_group(series))
-        return Metric(len(samples), value, interval, censored, min(samples), max(samples))
+        mean = sum(samples) / len(samples)
+        series = self._terms_by_unit(lambda pair: [(sample, 1) for sample in samples_of(pair)])
+        interval = self._confidence_interval(series)
+        return Metric(len(samples), mean, interval, censored, min(samples), max(samples))
 
     def estimate_recurrence(self, rate: Metric | None) -> Metric | None:
         if rate is None or not rate.n:
             return None
         return self._time_per_mistake(
-            sum(one.observed_us for one in self.every),
+            sum(pair.observed_us for pair in self.pairs),
             _scale_interval(rate.interval, 1 / _SECOND) if rate.n >= MIN_UNITS else None,
-            complete=[us for one in self.every for us in one.t_mr_us],
-            censored=sum(one.stretches for one in self.every),
+            complete=[period_us for pair in self.pairs for period_us in pair.t_mr_us],
+            censored=sum(pair.stretches for pair in self.pairs),
         )
 
     def estimate_good_period(self) -> Metric | None:
-        if not self._mistake_count():
+        if not self.mistakes:
             return None
-        series = [[(p[2], p[1] - p[0]) for one in unit for p in one.pieces] for unit in self.units]
-        groups = self._sum_by_group(series)
+        series = self._terms_by_unit(_mistakes_per_trusted_time)
         return self._time_per_mistake(
-            sum(one.observed_us - one.suspected_us for one in self.every),
-            self._confidence_interval(groups, self._count_groups_with_mistakes()),
-            complete=[us for one in self.every for us in one.t_g_us],
-            censored=sum(len(one.open_good_us) for one in self.every),
+            sum(pair.observed_us - pair.suspected_us for pair in self.pairs),
+            self._interval_if_enough_mistakes(series),
+            complete=[period_us for pair in self.pairs for period_us in pair.t_g_us],
+            censored=sum(len(pair.open_good_us) for pair in self.pairs),
         )
 
     def _time_per_mistake(
         self, total_us: int, per_us: Interval | None, *, complete: Sequence[int], censored: int
     ) -> Metric:
         """Divide ``total_us`` by the mistakes. ``per_us`` is the interval of the reciprocal."""
-        n, interval = self._mistake_count(), None
+        interval = None
         if per_us is not None and per_us.low > 0:
             interval = Interval(1 / per_us.high, 1 / per_us.low, per_us.level, per_us.method)
-        extremes = min(complete, default=None), max(complete, default=None)
-        return Metric(n, total_us / n, interval, censored, *extremes)
+        return Metric(
+            self.mistakes,
+            total_us / self.mistakes,
+            interval,
+            censored,
+            smallest=min(complete, default=None),
+            largest=max(complete, default=None),
+        )
 
     def estimate_forward_good_period(self) -> Metric | None:
-        # Averaged over the trusted time, T_FG = (Σ g²/2 + T_FG · Σ censored g) / Σ g. Solving for
-        # T_FG leaves the censored periods in the numerator only.
-        series = [[term for one in unit for term in _forward_terms(one)] for unit in self.units]
+        series = self._terms_by_unit(_forward_good_period_terms)
         value = _pooled_ratio_of_sums(series)
         if value is None:
             return None
         # A unit without a mistake has no denominator, but dropping it would shift the interval.
-        whole = all(any(x for _, x in terms) for terms in series)
-        interval = self._confidence_interval(self._sum_by_group(series)) if whole else None
-        censored = sum(len(one.open_good_us) for one in self.every)
-        return Metric(self._mistake_count(), value, interval, censored)
+        interval = None
+        if all(_has_denominator(terms) for terms in series):
+            interval = self._confidence_interval(series)
+        censored = sum(len(pair.open_good_us) for pair in self.pairs)
+        return Metric(self.mistakes, value, interval, censored)
 
     def estimate_query_accuracy(self) -> Metric | None:
-        series = [[p[:2] for one in unit for p in one.pieces] for unit in self.units]
-        suspected = _pooled_ratio_of_sums(series)
-        if suspected is None:
+        series = self._terms_by_unit(_suspected_per_observed_time)
+        suspected_share = _pooled_ratio_of_sums(series)
+        if suspected_share is None:
             return None
-        interval = self._confidence_interval(
-            self._sum_by_group(series), self._count_groups_with_mistakes()
-        )
-        return Metric(self._mistake_count(), 1 - suspected, _complement_interval(interval))
+        interval = self._interval_if_enough_mistakes(series)
+        return Metric(self.mistakes, 1 - suspected_share, _complement_interval(interval))
 
     def estimate_mistake_rate(self) -> Metric | None:
-        series = [[(p[2], p[1]) for one in unit for p in one.pieces] for unit in self.units]
-        rate = _pooled_ratio_of_sums(series)
-        if rate is None:
+        series = self._terms_by_unit(_mistakes_per_observed_time)
+        rate_per_us = _pooled_ratio_of_sums(series)
+        if rate_per_us is None:
             return None
-        mistakes, observed_us = self._mistake_count(), sum(x for terms in series for _, x in terms)
-        if mistakes < MIN_UNITS:
-            interval = poisson_rate_interval(mistakes, observed_us, level=self.level)
+        if self.mistakes < MIN_UNITS:
+            observed_us = sum(length_us for terms in series for _, length_us in terms)
+            interval = poisson_rate_interval(self.mistakes, observed_us, level=self.level)
         else:
-            interval = self._confidence_interval(
-                self._sum_by_group(series), self._count_groups_with_mistakes()
-            )
-        return Metric(mistakes, rate * _SECOND, _scale_interval(interval, _SECOND))
+            interval = self._interval_if_enough_mistakes(series)
+        return Metric(self.mistakes, rate_per_us * _SECOND, _scale_interval(interval, _SECOND))
 
-    def _mistake_count(self) -> int:
-        return sum(one.mistakes for one in self.every)
+    def _terms_by_unit(self, terms_of: Callable[[Observations], Terms]) -> list[Terms]:
+        return [[term for pair in unit for term in terms_of(pair)] for unit in self.units]
 
-    def _count_groups_with_mistakes(self) -> int:
-        """Count the independent sample groups (such as runs) that contain a false suspicion."""
-        rate = [[(p[2], p[1]) for one in unit for p in one.pieces] for unit in self.units]
-        return sum(mistakes > 0 for mistakes, _ in self._sum_by_group(rate))
-
-    def _confidence_interval(self, groups: Terms, informative: int = MIN_UNITS) -> Interval | None:
-        if len(groups) < MIN_UNITS or informative < MIN_UNITS:
+    def _interval_if_enough_mistakes(self, series: Sequence[Terms]) -> Interval | None:
+        """Return the confidence interval, unless too few independent groups contain a mistake."""
+        groups = self._sum_by_group(self._terms_by_unit(_mistakes_per_observed_time))
+        groups_with_mistakes = sum(mistakes > 0 for mistakes, _ in groups)
+        if groups_with_mistakes < MIN_UNITS:
             return None
-        delta = ratio_interval(groups, level=self.level)
-        if self.rng is None or delta is None or len(groups) > MAX_RESAMPLED:
-            return delta
+        return self._confidence_interval(series)
+
+    def _confidence_interval(self, series: Sequence[Terms]) -> Interval | None:
+        groups = self._sum_by_group(series)
+        if len(groups) < MIN_UNITS:
+            return None
+        delta_interval = ratio_interval(groups, level=self.level)
+        if self.rng is None or delta_interval is None or len(groups) > MAX_RESAMPLED:
+            return delta_interval
         return bootstrap_interval(groups, _ratio_of_sums, self.rng, level=self.level)
 
     def _sum_by_group(self, series: Sequence[Terms]) -> Terms:
@@ -318,48 +341,76 @@ class _Estimator:
 
         If there are too few groups, sum batches of samples instead.
         """
-        units = [terms for terms in series if any(x for _, x in terms)]
-        if len(units) >= MIN_UNITS or not self.in_time:
-            return [_sum_pairs(terms) for terms in units]
-        size = max(MIN_BATCH, -(-sum(map(len, units)) // MAX_BATCHES))
-        batches = [batch for terms in units for batch in _split_into_batches(terms, size)]
-        return [group for group in map(_sum_pairs, batches) if group[1]]
+        units = [terms for terms in series if _has_denominator(terms)]
+        if len(units) >= MIN_UNITS or not self.may_batch:
+            return [_sum_terms(terms) for terms in units]
+        term_count = sum(len(terms) for terms in units)
+        size = max(MIN_BATCH, math.ceil(term_count / MAX_BATCHES))
+        sums = [_sum_terms(batch) for terms in units for batch in _split_into_batches(terms, size)]
+        return [(numerator, denominator) for numerator, denominator in sums if denominator]
 
 
-def _forward_terms(one: Observations) -> Terms:
-    ended = [(g * g, 2 * g) for g in (*one.first_good_us, *one.t_g_us)]
-    return ended + [(g * g, 0) for g in one.open_good_us]
+def _mistakes_per_observed_time(pair: Observations) -> Terms:
+    return [(mistakes, length_us) for _, length_us, mistakes in pair.pieces]
+
+
+def _mistakes_per_trusted_time(pair: Observations) -> Terms:
+    return [
+        (mistakes, length_us - suspected_us) for suspected_us, length_us, mistakes in pair.pieces
+    ]
+
+
+def _suspected_per_observed_time(pair: Observations) -> Terms:
+    return [(suspected_us, length_us) for suspected_us, length_us, _ in pair.pieces]
+
+
+def _forward_good_period_terms(pair: Observations) -> Terms:
+    # Averaged over the trusted time, T_FG = (Σ g²/2 + T_FG · Σ censored g) / Σ g, where g is a good
+    # period. Solving for T_FG leaves the censored periods in the numerator only.
+    ended = [(good_us**2, 2 * good_us) for good_us in (*pair.first_good_us, *pair.t_g_us)]
+    censored = [(good_us**2, 0) for good_us in pair.open_good_us]
+    return ended + censored
+
+
+def _has_denominator(terms: Terms) -> bool:
+    return any(denominator for _, denominator in terms)
+
+
+def _sum_terms(terms: Sequence[tuple[int, int]]) -> tuple[int, int]:
+    numerators = sum(numerator for numerator, _ in terms)
+    denominators = sum(denominator for _, denominator in terms)
+    return numerators, denominators
 
 
 def _ratio_of_sums(terms: Sequence[tuple[int, int]]) -> float:
-    return sum(y for y, _ in terms) / sum(x for _, x in terms)
+    numerator, denominator = _sum_terms(terms)
+    return numerator / denominator
 
 
 def _pooled_ratio_of_sums(series: Sequence[Terms]) -> float | None:
     terms = [term for unit in series for term in unit]
-    return _ratio_of_sums(terms) if any(x for _, x in terms) else None
+    return _ratio_of_sums(terms) if _has_denominator(terms) else None
 
 
 def _split_into_batches(terms: Terms, size: int) -> list[Terms]:
     """Split ``terms`` into batches of ``size``, adding the remainder to the last batch."""
     count = max(1, len(terms) // size)
-    ends = [size * (i + 1) for i in range(count - 1)] + [len(terms)]
-    return [terms[size * i : end] for i, end in enumerate(ends)]
-
-
-def _sum_pairs(terms: Terms) -> tuple[int, int]:
-    return sum(y for y, _ in terms), sum(x for _, x in terms)
+    last_start = size * (count - 1)
+    batches = [terms[start : start + size] for start in range(0, last_start, size)]
+    return [*batches, terms[last_start:]]
 
 
 def _complement_interval(interval: Interval | None) -> Interval | None:
     if interval is None:
         return None
-    low, high = max(0.0, 1 - interval.high), min(1.0, 1 - interval.low)
+    low = max(0.0, 1 - interval.high)
+    high = min(1.0, 1 - interval.low)
     return Interval(low, high, interval.level, interval.method)
 
 
 def _scale_interval(interval: Interval | None, factor: float) -> Interval | None:
     if interval is None:
         return None
-    low, high = max(0.0, interval.low * factor), interval.high * factor
+    low = max(0.0, interval.low * factor)
+    high = interval.high * factor
     return Interval(low, high, interval.level, interval.method)

@@ -57,7 +57,8 @@ RETENTION = Obligation(
 )
 OBLIGATIONS = (MATCHING, SAFETY, COMPLETENESS, RETENTION)
 _UNREAD_SNAPSHOTS = "not tested: snapshots, and entries that are compacted before they are read"
-_COLUMNS, _AGREEING_COLUMNS = 5, 1
+_COLUMNS = 5  # log indexes in the table that explains a conflict
+_AGREEING_COLUMNS = 1  # those of them that precede the conflict
 
 
 class Reading(NamedTuple):
@@ -136,20 +137,24 @@ def find_early_removals(readings: Iterable[Reading]) -> list[tuple[int, str, int
         The time of each such reading in µs, its node, and the lowest possible term.
     """
     latest: dict[str, Reading] = {}
-    found = []
+    removals = []
     for now in readings:
-        before, latest[now.node] = latest.get(now.node, now), now
+        before = latest.get(now.node, now)
+        latest[now.node] = now
         term = _lowest_term(before, now)
         if term < now.term and first_changed_index(before, now) <= before.log.last_index:
-            found.append((now.at_us, now.node, term))
-    return found
+            removals.append((now.at_us, now.node, term))
+    return removals
 
 
 class _Conflict(Exception):
     """Two readings, the earlier one first, that violate a rule at an index."""
 
     def __init__(self, rule: Obligation, what: str, index: int, *readings: Reading) -> None:
-        self.rule, self.what, self.index, self.readings = rule, what, index, readings
+        self.rule = rule
+        self.what = what
+        self.index = index
+        self.readings = readings
 
 
 class _Loss(NamedTuple):
@@ -161,6 +166,8 @@ class _Loss(NamedTuple):
 
 
 class _Checker:
+    """Compares each reading with the earlier ones, and keeps those that later ones need."""
+
     def __init__(self) -> None:
         self._latest: dict[str, Reading] = {}
         self._holders: dict[tuple[int, int], Reading] = {}  # by an entry's index and term
@@ -178,7 +185,8 @@ class _Checker:
 
     def add(self, now: Reading) -> None:
         """Raise `_Conflict` if a reading contradicts an earlier one."""
-        before, log = self._latest.get(now.node), now.log
+        before = self._latest.get(now.node)
+        log = now.log
         self._latest[now.node] = now
         self.has_snapshots |= log.first > 1
         self._last_compacted = max(self._last_compacted, log.first - 1)
@@ -187,20 +195,28 @@ class _Checker:
             self._check_matching(now, index)
         if before is not None:
             self._check_compacted_commits(before, now)
-        # A committed entry needs a check if it has changed, or if it was not committed before.
-        unchecked = changed if before is None else min(changed, before.commit_index + 1)
-        commit_index = min(now.commit_index, log.last_index)
-        for index in range(max(unchecked, log.first), commit_index + 1):
-            self._check_safety(now, index)
+        self._check_new_commits(before, now, changed)
         if now.leads:
-            self._leaders[now.node, now.term] = now
-            # A new leader's whole log is checked, and after that only what changes.
-            was_leading = before is not None and before.leads and before.term == now.term
-            for index in range(changed if was_leading else 1, self._last_committed + 1):
-                if index in self._committers:
-                    self._check_completeness(now, index)
+            self._check_leader(before, now, changed)
         if before is not None:
             self._check_removals(before, now, changed)
+
+    def _check_new_commits(self, before: Reading | None, now: Reading, changed: int) -> None:
+        """Check the committed entries that have changed, or were not committed before."""
+        unchecked = changed if before is None else min(changed, before.commit_index + 1)
+        first = max(unchecked, now.log.first)
+        last = min(now.commit_index, now.log.last_index)
+        for index in range(first, last + 1):
+            self._check_safety(now, index)
+
+    def _check_leader(self, before: Reading | None, now: Reading, changed: int) -> None:
+        """Check a new leader's whole log for completeness, and after that only what changes."""
+        self._leaders[now.node, now.term] = now
+        was_leading = before is not None and before.leads and before.term == now.term
+        first = changed if was_leading else 1
+        for index in range(first, self._last_committed + 1):
+            if index in self._committers:
+                self._check_completeness(now, index)
 
     def why_unclear(self) -> str:
         """Describe a removal of a committed entry that may or may not be a bug, or return ""."""
@@ -242,7 +258,8 @@ class _Checker:
             has_new_snapshot=bool(now.log) and now.log.first > before.log.first,
             is_emptied=is_emptied,
         )
-        if (committer := self._committers.get(index)) is None:
+        committer = self._committers.get(index)
+        if committer is None:
             self._doubt_unread_commit(loss, removal)
             return
         kind = classify_removal(removal, Commit(committer.log[index].term, committer.term))
@@ -312,7 +329,8 @@ class _Checker:
         entry = now.log[index]
         holder = self._holders.setdefault((index, entry.term), now)
         for at in (index, index - 1):
-            theirs, ours = entry_at(holder.log, at), entry_at(now.log, at)
+            theirs = entry_at(holder.log, at)
+            ours = entry_at(now.log, at)
             if theirs and ours and theirs != ours:
                 what = (
                     f"{now.node} has {_describe(ours)} at index {at}, where {holder.node} had "
@@ -330,12 +348,14 @@ class _Checker:
 
     def _check_safety(self, now: Reading, index: int) -> None:
         """Compare a committed entry with the first one that any node committed at its index."""
-        committer, entry = self._committers.setdefault(index, now), now.log[index]
+        committer = self._committers.setdefault(index, now)
+        entry = now.log[index]
         if entry != committer.log[index]:
-            what = f"{now.node} has committed {_describe(entry)} at index {index}, where "
-            raise _Conflict(
-                SAFETY, what + _describe_commit(committer, index), index, committer, now
+            what = (
+                f"{now.node} has committed {_describe(entry)} at index {index}, "
+                f"where {_describe_commit(committer, index)}"
             )
+            raise _Conflict(SAFETY, what, index, committer, now)
         if committer is now:
             self._last_committed = max(self._last_committed, index)
             if entry.command:
@@ -346,7 +366,8 @@ class _Checker:
     def _check_completeness(self, leader: Reading, index: int) -> None:
         """Require a leader to have the entry at ``index``, if an earlier term committed it."""
         committer = self._committers[index]
-        entry, held = committer.log[index], entry_at(leader.log, index)
+        entry = committer.log[index]
+        held = entry_at(leader.log, index)
         # No reading shows the term in which the entry was committed. The committer's term is that
         # one or a later one, so using it instead never blames a leader wrongly.
         if leader.term <= committer.term:
@@ -356,7 +377,7 @@ class _Checker:
                 f"{leader.node} leads term {leader.term} with {_describe(held)} at index {index}, "
                 f"where {_describe_commit(committer, index)}"
             )
-            pair = sorted((committer, leader), key=lambda one: one.at_us)
+            pair = sorted((committer, leader), key=lambda reading: reading.at_us)
             raise _Conflict(COMPLETENESS, what, index, *pair)
         if entry.command:
             self.successors.add((leader.node, leader.term))
@@ -373,7 +394,8 @@ def check_logs(
         doubt: Why the readings are incomplete, if they are. A violation stands nevertheless.
         why_unshared: The explanation to give if no command reached two logs.
     """
-    checker, evidence = _Checker(), Evidence(*OBLIGATIONS)
+    checker = _Checker()
+    evidence = Evidence(*OBLIGATIONS)
     try:
         for reading in readings:
             checker.add(reading)
@@ -414,31 +436,43 @@ def _time_of(reading: Reading) -> str:
 
 
 def _describe(entry: LogEntry | None) -> str:
-    return "no entry" if entry is None else f"{entry.command or 'an entry'} of term {entry.term}"
+    if entry is None:
+        return "no entry"
+    return f"{entry.command or 'an entry'} of term {entry.term}"
 
 
 def _describe_commit(committer: Reading, index: int) -> str:
-    entry, when = _describe(committer.log[index]), _time_of(committer)
-    return f"{committer.node} had committed {entry} by {when}"
+    entry = _describe(committer.log[index])
+    return f"{committer.node} had committed {entry} by {_time_of(committer)}"
 
 
 def _side_by_side(readings: tuple[Reading, ...], index: int, has_commit: bool) -> str:
     """Tabulate the logs around an index."""
-    first, last = max(1, index - _AGREEING_COLUMNS), max(one.log.last_index for one in readings)
+    first = max(1, index - _AGREEING_COLUMNS)
+    last = max(reading.log.last_index for reading in readings)
     indexes = range(first, min(first + _COLUMNS, last + 1))
     rows = [["index", *map(str, indexes), ""]]
-    for one in readings:
-        more = "…" if one.log.last_index > indexes[-1] else ""
-        label = f"{one.node} at {_time_of(one)}"
-        rows.append([label, *(_cell(one, at) for at in indexes), more])
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    lines = ("  ".join(map(str.ljust, row, widths)).rstrip() for row in rows)
+    for reading in readings:
+        label = f"{reading.node} at {_time_of(reading)}"
+        cells = [_cell(reading, shown) for shown in indexes]
+        more = "…" if reading.log.last_index > indexes[-1] else ""
+        rows.append([label, *cells, more])
     title = "The logs, as term:command" + (", with * for committed:" if has_commit else ":")
-    return "\n  ".join((title, *lines))
+    return "\n  ".join((title, *_align_columns(rows)))
+
+
+def _align_columns(rows: list[list[str]]) -> list[str]:
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    lines = []
+    for row in rows:
+        padded = [cell.ljust(width) for cell, width in zip(row, widths, strict=True)]
+        lines.append("  ".join(padded).rstrip())
+    return lines
 
 
 def _cell(reading: Reading, index: int) -> str:
-    if (entry := entry_at(reading.log, index)) is None:
+    entry = entry_at(reading.log, index)
+    if entry is None:
         return "snapshot" if index < reading.log.first else "-"
     text = f"{entry.term}:{entry.command}" if entry.command else str(entry.term)
     return f"{text}*" if index <= reading.commit_index else text

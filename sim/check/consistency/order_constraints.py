@@ -46,28 +46,31 @@ class Order:
         If ``readers`` is given, reads-from edges are added only for the read operations that it
         lists.
         """
-        self.registers, self.clocks, self._meter = registers, clocks, meter
-        self.before = [
-            [*self._direct_predecessors(n, readers is None or n in readers)]
-            for n in range(len(registers.tasks))
-        ]
+        self.registers = registers
+        self.clocks = clocks
+        self._meter = meter
+        self.before: list[list[int]] = []
+        for number in range(len(registers.tasks)):
+            with_reads_from = readers is None or number in readers
+            self.before.append(list(self._direct_predecessors(number, with_reads_from)))
         self.past = [0] * len(self.before)
-        self._new = bytearray(len(self.before))  # flags operations whose clock just changed
+        self._changed = bytearray(len(self.before))  # flags operations whose clock just changed
         self.cycle: tuple[int, ...] = ()
         self._sorted: list[int] = []  # all operations, in topological order
         self._shown_by: dict[tuple[int, int], int] = {}  # two writes → the read that orders them
         self._recompute_clocks("the causal order is not known")
 
-    def _direct_predecessors(self, number: int, reads: bool) -> Iterator[int]:
+    def _direct_predecessors(self, number: int, with_reads_from: bool) -> Iterator[int]:
         """Yield an operation's direct causal predecessors.
 
         A register's initial value counts as a predecessor of writes to that register.
         """
         registers = self.registers
-        previous, source = registers.previous[number], registers.source[number]
+        previous = registers.previous[number]
+        source = registers.source[number]  # a write is its own source
         if previous >= 0:
             yield previous
-        if source is not None and source != number and reads:
+        if source is not None and source != number and with_reads_from:
             yield source
         elif source == number and registers.tasks[number] is not None:
             yield registers.objects[number]
@@ -78,16 +81,21 @@ class Order:
         If ``total`` is true, each read is also ordered before the writes that overwrite its value.
         Raises ``BudgetExhausted``, with ``progress`` in its message, if the budget runs out.
         """
-        readers, writes = self._readers_by_write(reads), self._write_indexes() if total else []
-        source, new = self.registers.source, self._new
-        new[:] = b"\1" * len(new)
+        readers = self._readers_by_write(reads)
+        writes = self._write_indexes() if total else []
+        sources, changed = self.registers.source, self._changed
+        changed[:] = b"\1" * len(changed)  # the first round looks at every operation
         while not self.cycle:
-            asked = [read for read in reads if new[read] or new[source[read] or 0]]
-            more = [edge for read in asked for edge in self._write_write_edges(read)]
-            more += [edge for n in writes if new[n] for edge in self._read_write_edges(n, readers)]
-            if not more:
+            edges: list[tuple[int, int]] = []
+            for read in reads:
+                if changed[read] or changed[sources[read] or 0]:
+                    edges += self._write_write_edges(read)
+            for write in writes:
+                if changed[write]:
+                    edges += self._read_write_edges(write, readers)
+            if not edges:
                 return
-            for earlier, later in more:
+            for earlier, later in edges:
                 self.before[later].append(earlier)
             self._recompute_clocks(progress)
 
@@ -102,12 +110,13 @@ class Order:
 
     def _readers_by_write(self, reads: Iterable[int]) -> dict[int, list[int]]:
         """Map each write to the reads that returned its value, keeping each client's last read."""
-        last: dict[int, dict[str, int]] = {}
+        last_reads: dict[int, dict[str, int]] = {}  # by write and client
         for read in reads:
-            source, task = self.registers.source[read], self.registers.tasks[read]
+            source = self.registers.source[read]
+            task = self.registers.tasks[read]
             if source is not None and task is not None:
-                last.setdefault(source, {})[task.operation.client] = read
-        return {write: list(of.values()) for write, of in last.items()}
+                last_reads.setdefault(source, {})[task.operation.client] = read
+        return {write: list(by_client.values()) for write, by_client in last_reads.items()}
 
     def _write_write_edges(self, read: int) -> Iterator[tuple[int, int]]:
         """Yield the ordering edges between writes that ``read`` implies.
@@ -117,9 +126,9 @@ class Order:
         """
         source = self.registers.source[read]
         if source is not None:
-            which = self.registers.objects[read]
+            register = self.registers.objects[read]
             for write in self.clocks.latest_write_per_client(
-                self.past[read], which, self.past[source]
+                self.past[read], register, self.past[source]
             ):
                 self._shown_by[write, source] = read
                 yield write, source
@@ -128,11 +137,13 @@ class Order:
         self, write: int, readers: dict[int, list[int]]
     ) -> Iterator[tuple[int, int]]:
         """Yield edges that order a read before ``write`` if the read returned an older value."""
-        past, which = self.past[write], self.registers.objects[write]
-        earlier = [
-            *self.clocks.latest_write_per_client(past - (1 << self.clocks.shift[write]), which)
-        ]
-        for source in earlier or [which]:
+        past = self.past[write]
+        register = self.registers.objects[write]
+        past_without_write = past - (1 << self.clocks.shift[write])
+        overwritten = list(self.clocks.latest_write_per_client(past_without_write, register))
+        if not overwritten:
+            overwritten = [register]  # a register has the number of its initial value
+        for source in overwritten:
             for read in readers.get(source, ()):
                 if not self.clocks.is_in_causal_past(past, read):
                     yield read, write
@@ -142,9 +153,10 @@ class Order:
 
         Such a write is ordered before ``read``, but after the write whose value ``read`` returned.
         """
-        source, which = self.registers.source[read], self.registers.objects[read]
+        source = self.registers.source[read]
+        register = self.registers.objects[read]
         assert source is not None
-        for write in self.clocks.latest_write_per_client(self.past[read], which):
+        for write in self.clocks.latest_write_per_client(self.past[read], register):
             if write != source and self.clocks.is_in_causal_past(self.past[write], source):
                 return write
         return None
@@ -153,7 +165,8 @@ class Order:
         self, rule: Obligation, why: str, read: int, newer: int
     ) -> Finding:
         """Build the violation for a stale read that missed the ``newer`` write."""
-        registers, source = self.registers, self.registers.source[read]
+        registers = self.registers
+        source = registers.source[read]
         assert source is not None
         text = (
             f"{registers.describe_operation(read)}, though its client must have observed "
@@ -161,8 +174,8 @@ class Order:
         )
         if registers.tasks[source] is not None:
             text += f", which came after {registers.describe_operation(source)}"
-        found = registers.build_finding(rule, why, [source, newer, read], text)
-        return registers.name_missed_write(found, newer, read)
+        finding = registers.build_finding(rule, why, [source, newer, read], text)
+        return registers.name_missed_write(finding, newer, read)
 
     def build_cycle_violation(self, rule: Obligation, why: str) -> Finding:
         """Build a violation that describes the ordering cycle, abbreviating a long cycle."""
@@ -178,16 +191,13 @@ class Order:
         The text names the read that forces this operation to precede the next operation in the
         cycle.
         """
-        number, following = self.cycle[at], self.cycle[(at + 1) % len(self.cycle)]
-        name, read = (
-            self.registers.describe_operation(number),
-            self._shown_by.get((number, following)),
-        )
-        return (
-            name
-            if read is None
-            else f"{name} (or {self.registers.describe_operation(read)} would see it)"
-        )
+        number = self.cycle[at]
+        following = self.cycle[(at + 1) % len(self.cycle)]
+        name = self.registers.describe_operation(number)
+        read = self._shown_by.get((number, following))
+        if read is None:
+            return name
+        return f"{name} (or {self.registers.describe_operation(read)} would see it)"
 
     def _recompute_clocks(self, progress: str) -> None:
         """Recompute every operation's vector clock in topological order."""
@@ -195,52 +205,59 @@ class Order:
         self._meter.spend(1 + len(before) // _OPERATIONS_PER_STEP, progress)
         if not self._sort_topologically():
             return
-        merged, new = clocks.merge_pair, self._new
+        merge, changed = clocks.merge_pair, self._changed
         for number in self._sorted:
             clock = clocks.program_order_clock(number)
-            for one in before[number]:
-                clock = merged(clock, past[one])
-            new[number] = clock != past[number]
+            for predecessor in before[number]:
+                clock = merge(clock, past[predecessor])
+            changed[number] = clock != past[number]
             past[number] = clock
 
     def _sort_topologically(self) -> bool:
         """Sort the operations topologically; on a cycle, record it and return False."""
         before = self.before
-        waits = [len(earlier) for earlier in before]
-        after: list[list[int]] = [[] for _ in before]
-        for number, earlier in enumerate(before):
-            for one in earlier:
-                after[one].append(number)
-        ready = [number for number, count in enumerate(waits) if not count]
-        for number in ready:
-            for one in after[number]:
-                waits[one] -= 1
-                if not waits[one]:
-                    ready.append(one)
-        self._sorted = ready
-        if len(ready) < len(before):
-            self.cycle = self._find_short_cycle([n for n, count in enumerate(waits) if count])
+        successors: list[list[int]] = [[] for _ in before]
+        for number, predecessors in enumerate(before):
+            for predecessor in predecessors:
+                successors[predecessor].append(number)
+        # Kahn's algorithm: an operation is placed once none of its predecessors is missing.
+        missing = [len(predecessors) for predecessors in before]
+        placed = [number for number, count in enumerate(missing) if not count]
+        for number in placed:  # the list grows during the loop
+            for successor in successors[number]:
+                missing[successor] -= 1
+                if not missing[successor]:
+                    placed.append(successor)
+        self._sorted = placed
+        if len(placed) < len(before):
+            unplaced = {number for number, count in enumerate(missing) if count}
+            start = self._find_operation_on_cycle(unplaced)
+            self.cycle = self._find_shortest_cycle(start, unplaced)
         return not self.cycle
 
-    def _find_short_cycle(self, left: Sequence[int]) -> tuple[int, ...]:
-        """Find a short cycle of ordering constraints after the topological sort has failed."""
-        among, number = set(left), left[0]
-        walked: dict[int, int] = {}
-        while number not in walked:  # walk backwards until an operation repeats
-            walked[number] = len(walked)
-            number = next(one for one in self.before[number] if one in among)
-        came_from = {number: -1}
-        queue = [number]
-        for later in queue:  # breadth-first search for the shortest cycle through it
-            for one in self.before[later]:
-                if one == number:
+    def _find_operation_on_cycle(self, unplaced: set[int]) -> int:
+        """Walk backwards among the operations that could not be sorted, until one repeats."""
+        number = min(unplaced)
+        visited: set[int] = set()
+        while number not in visited:
+            visited.add(number)
+            number = next(earlier for earlier in self.before[number] if earlier in unplaced)
+        return number
+
+    def _find_shortest_cycle(self, start: int, unplaced: set[int]) -> tuple[int, ...]:
+        """Search backwards from ``start``, breadth first, and return a cycle that ends with it."""
+        next_towards_start: dict[int, int] = {}
+        queue = [start]
+        for later in queue:  # the list grows during the loop
+            for earlier in self.before[later]:
+                if earlier == start:
                     cycle = [later]
-                    while came_from[cycle[-1]] >= 0:
-                        cycle.append(came_from[cycle[-1]])
+                    while cycle[-1] != start:
+                        cycle.append(next_towards_start[cycle[-1]])
                     return tuple(cycle)
-                if one in among and one not in came_from:
-                    came_from[one] = later
-                    queue.append(one)
+                if earlier in unplaced and earlier not in next_towards_start:
+                    next_towards_start[earlier] = later
+                    queue.append(earlier)
         raise AssertionError(
             "internal error: the search for an ordering cycle never returned to its start"
         )
