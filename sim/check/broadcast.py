@@ -85,23 +85,27 @@ class Step(NamedTuple):
 
 
 def _violate(evidence: Evidence, rule: Obligation, why: str, step: Step, *others: Step) -> Result:
-    nodes = dict.fromkeys(one.node for one in (step, *others) if not one.sent or one is step)
-    events = (one.event for one in (*others, step))
-    values = (one.message.content for one in (*others, step))
+    other_receivers = [other.node for other in others if not other.sent]
+    nodes = dict.fromkeys((step.node, *other_receivers))
+    witnesses = (*others, step)
+    events = [witness.event for witness in witnesses]
+    values = [witness.message.content for witness in witnesses]
     return evidence.violate(rule, f"{step.node} {why}", nodes, step.at_us, events, values=values)
 
 
 def extract_sends_and_deliveries(observations: Iterable[ObservationRecord]) -> list[Step]:
     """Extract the broadcast sends and deliveries from a run's observations, in order."""
-    found = []
-    for at, node, observation, event in observations:
-        one: Any = observation
-        if kind_of(observation) == "Sent":
-            found.append(Step(at, node, True, Message(node, one.number, one.content), event))
-        elif kind_of(observation) == "Delivered":
-            message = Message(one.sender, one.number, one.content)
-            found.append(Step(at, node, False, message, event))
-    return found
+    steps = []
+    observation: Any
+    for at_us, node, observation, event in observations:
+        kind = kind_of(observation)
+        if kind == "Sent":
+            message = Message(node, observation.number, observation.content)
+            steps.append(Step(at_us, node, sent=True, message=message, event=event))
+        elif kind == "Delivered":
+            message = Message(observation.sender, observation.number, observation.content)
+            steps.append(Step(at_us, node, sent=False, message=message, event=event))
+    return steps
 
 
 def _has_ambiguous_sends(evidence: Evidence, rule: Obligation, steps: Sequence[Step]) -> bool:
@@ -110,7 +114,8 @@ def _has_ambiguous_sends(evidence: Evidence, rule: Obligation, steps: Sequence[S
     Equal messages are indistinguishable, so even an apparent violation then proves nothing.
     """
     sent = [step.message for step in steps if step.sent]
-    for (sender, number), count in Counter(message[:2] for message in sent).items():
+    sends_per_number = Counter((message.sender, message.number) for message in sent)
+    for (sender, number), count in sends_per_number.items():
         if count > 1:
             why = f"{sender} emitted Sent with number {number} more than once"
             fix = "emit it once per message, and number messages with a durable counter"
@@ -133,7 +138,8 @@ def check_integrity(steps: Sequence[Step], *, evidence: Evidence | None = None) 
         if step.message not in sent:
             why = f"delivers {step.message}, which was never sent with that content"
             return _violate(evidence, NO_CREATION, why, step)
-        if (first := delivered.setdefault((step.node, step.message), step)) is not step:
+        first = delivered.setdefault((step.node, step.message), step)
+        if first is not step:
             return _violate(evidence, NO_DUPLICATION, f"delivers {step.message} again", step, first)
     evidence.count(NO_DUPLICATION, len(delivered))
     facts = {"sent": len(sent), "delivered": len(delivered)}
@@ -158,7 +164,9 @@ def check_all_correct_deliver(
     evidence = evidence or Evidence(ALL_DELIVER)
     if _has_ambiguous_sends(evidence, ALL_DELIVER, steps):
         return evidence.verdict()
-    correct = {node for node in nodes if not any(to > end_us for _, to in downs.get(node, ()))}
+    correct = {
+        node for node in nodes if all(until_us <= end_us for _, until_us in downs.get(node, ()))
+    }
     sent_at: dict[Message, int] = {}
     deliveries: dict[Message, dict[str, int]] = {}
     required: dict[Message, int] = {}  # → the event in which a correct node first had it
@@ -173,11 +181,11 @@ def check_all_correct_deliver(
     for message, event in required.items():
         start_us = min(max(sent_at.get(message, 0), stable_us), end_us)
         due = delivery_deadlines(nodes, start_us, bound_us, end_us, downs)
-        have = deliveries[message]
+        delivered_at = deliveries[message]
         check_deadlines(
             evidence,
             ALL_DELIVER,
-            have,
+            delivered_at,
             due,
             start_us,
             end_us,
@@ -214,33 +222,33 @@ def _check_delivery_order(steps: Sequence[Step], *, causal: bool) -> Result:
     if _has_ambiguous_sends(evidence, rule, steps):
         return evidence.verdict()
     sent: dict[str, list[Step]] = {}
-    # Vector clocks of each message (causes) and each node (known). A count per sender suffices: a
-    # predecessor of a message also precedes its sender's later messages.
-    causes: dict[Message, dict[str, int]] = {}
-    known: dict[str, dict[str, int]] = {}
+    # The predecessors of each message, and of each node's next one, are vector clocks. A count per
+    # sender suffices: a predecessor of a message also precedes its sender's later messages.
+    message_clocks: dict[Message, dict[str, int]] = {}
+    node_clocks: dict[str, dict[str, int]] = {}
     delivered: dict[str, set[Message]] = {}
     checked: Counter[tuple[str, str]] = Counter()  # (node, sender) → length of delivered prefix
     for step in steps:
-        message, now = step.message, known.setdefault(step.node, {})
+        message = step.message
+        node_clock = node_clocks.setdefault(step.node, {})
         if step.sent:
             sent.setdefault(step.node, []).append(step)
-            causes[message] = dict(now)
-            now[step.node] = len(sent[step.node])
+            message_clocks[message] = dict(node_clock)
+            node_clock[step.node] = len(sent[step.node])
             continue
-        here = delivered.setdefault(step.node, set())
-        evidence.count(rule, int(step.node != message.sender and bool(causes.get(message))))
-        for sender, count in causes.get(message, {}).items():
+        delivered_here = delivered.setdefault(step.node, set())
+        message_clock = message_clocks.get(message, {})
+        if message_clock and step.node != message.sender:
+            evidence.count(rule)
+        for sender, count in message_clock.items():
             for cause in sent[sender][checked[step.node, sender] : count]:
-                if cause.message not in here:
+                if cause.message not in delivered_here:
                     why = f"delivers {message} before {cause.message}"
                     return _violate(evidence, rule, why, step, cause)
                 checked[step.node, sender] += 1
-            if causal:
-                now[sender] = max(count, now.get(sender, 0))
-        here.add(message)
-        if causal and message in causes:
-            place = causes[message].get(message.sender, 0) + 1
-            now[message.sender] = max(place, now.get(message.sender, 0))
+        delivered_here.add(message)
+        if causal and message in message_clocks:
+            _merge_delivery(node_clock, message.sender, message_clock)
     count = sum(map(len, delivered.values()))
     if sent and (unmatched := _unmatched_messages(steps)):
         why = f"no Sent matches the Delivered of {next(iter(unmatched))} by number and content"
@@ -250,24 +258,34 @@ def _check_delivery_order(steps: Sequence[Step], *, causal: bool) -> Result:
     return evidence.verdict(why, {"deliveries": count})
 
 
+def _merge_delivery(
+    node_clock: dict[str, int], sender: str, message_clock: Mapping[str, int]
+) -> None:
+    """Add a delivered message and its predecessors to a node's vector clock."""
+    including_message = {**message_clock, sender: message_clock.get(sender, 0) + 1}
+    for node, count in including_message.items():
+        node_clock[node] = max(count, node_clock.get(node, 0))
+
+
 def check_total_order(steps: Sequence[Step]) -> Result:
     """Check that any two nodes deliver any two messages in the same order."""
     orders: dict[str, dict[Message, Step]] = {}
     for step in steps:
         if not step.sent:
             orders.setdefault(step.node, {}).setdefault(step.message, step)
-    evidence, unmatched = Evidence(TOTAL_ORDER), _unmatched_messages(steps)
+    evidence = Evidence(TOTAL_ORDER)
+    unmatched = _unmatched_messages(steps)
     if _has_ambiguous_sends(evidence, TOTAL_ORDER, steps):
         return evidence.verdict()
-    for one, other in combinations(orders.values(), 2):
-        if unmatched and (why := _describe_renamed_message(one, other, unmatched)):
+    for order, other_order in combinations(orders.values(), 2):
+        if unmatched and (why := _describe_renamed_message(order, other_order, unmatched)):
             evidence.undecided(TOTAL_ORDER, why)
-        places = {message: place for place, message in enumerate(other)}
-        common = [step for message, step in one.items() if message in places]
-        evidence.count(TOTAL_ORDER, len(common[1:]))
+        other_positions = {message: position for position, message in enumerate(other_order)}
+        common = [step for message, step in order.items() if message in other_order]
+        evidence.count(TOTAL_ORDER, max(0, len(common) - 1))
         for earlier, later in pairwise(common):
-            if places[earlier.message] > places[later.message]:
-                there = other[later.message]
+            if other_positions[earlier.message] > other_positions[later.message]:
+                there = other_order[later.message]
                 why = (
                     f"delivers {earlier.message} before {later.message}, but {there.node} delivers "
                     "them in the opposite order"
@@ -278,19 +296,21 @@ def check_total_order(steps: Sequence[Step]) -> Result:
 
 
 def _describe_renamed_message(
-    one: Mapping[Message, Step], other: Mapping[Message, Step], unmatched: Container[Message]
+    order: Mapping[Message, Step], other: Mapping[Message, Step], unmatched: Container[Message]
 ) -> str:
     """Describe deliveries at two nodes that may be of one message, and so escape the comparison.
 
     Each occurs at only one of the nodes, at least one matches no ``Sent``, and they share either
     their content or their sender and number. A node that merely lags behind has no such delivery.
     """
-    for here, there in ((one, other), (other, one)):
+    for here, there in ((order, other), (other, order)):
         only_there = [step for message, step in there.items() if message not in here]
         by_content = {step.message.content: step for step in only_there}
-        by_number = {step.message[:2]: step for step in only_there}
+        by_number = {(step.message.sender, step.message.number): step for step in only_there}
         for message, step in here.items():
-            alike = by_content.get(message.content) or by_number.get(message[:2])
+            same_content = by_content.get(message.content)
+            same_number = by_number.get((message.sender, message.number))
+            alike = same_content or same_number
             if alike and message in unmatched and message not in there:
                 return (
                     f"{step.node} delivers {message}, which no Sent matches and which may be the "

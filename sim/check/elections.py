@@ -27,7 +27,8 @@ The kind may also be ``crash`` or ``leave``, which keeps these in the order of e
 Lifecycle = tuple[int, str, str]
 """A node lifecycle event: ``(time in µs, node, kind)``, such as ``crash`` or ``leave``."""
 
-BECAME, STEPPED = "BecameLeader", "SteppedDown"
+BECAME = "BecameLeader"
+STEPPED = "SteppedDown"
 TERM_FIELDS = ("current_term", "term", "ballot", "view")
 _GONE = {"crash": "crashed", "leave": "left"}
 
@@ -60,7 +61,7 @@ class Elections:
     @property
     def highest_term(self) -> int:
         """The last term that a server reached, whether or not it had a leader."""
-        return max([self.final_term, *(one.term for one in self.leaderships)])
+        return max([self.final_term, *(tenure.term for tenure in self.leaderships)])
 
     @property
     def leaderless_intervals(self) -> list[Span]:
@@ -74,16 +75,18 @@ class Elections:
         for (start, end), leading in self._constant_leader_intervals():
             if len(leading) < 2:
                 continue
-            if spans and spans[-1] == ((spans[-1][0][0], start), leading):
-                spans[-1] = ((spans[-1][0][0], end), leading)
-            else:
-                spans.append(((start, end), leading))
+            if spans:
+                (previous_start, previous_end), previous_leading = spans[-1]
+                if previous_end == start and previous_leading == leading:
+                    spans[-1] = ((previous_start, end), leading)
+                    continue
+            spans.append(((start, end), leading))
         return spans
 
     @property
     def leaderless_term_count(self) -> int:
         """The number of terms up to `highest_term` in which no leader was elected."""
-        terms = {one.term for one in self.leaderships if one.term}  # views begin at 0
+        terms = {tenure.term for tenure in self.leaderships if tenure.term}  # views begin at 0
         return self.highest_term - len(terms)
 
     def tenures_during(self, start_us: int, end_us: int | None = None) -> list[Leadership]:
@@ -91,13 +94,17 @@ class Elections:
 
         Without ``end_us``, return the tenures that include the instant ``start_us``.
         """
-        last = start_us if end_us is None else end_us
-        return [one for one in self.leaderships if one.from_us <= last and start_us <= one.to_us]
+        last_us = start_us if end_us is None else end_us
+        return [
+            tenure
+            for tenure in self.leaderships
+            if tenure.from_us <= last_us and start_us <= tenure.to_us
+        ]
 
     def to_json(self) -> dict[str, Any]:
         """Return the election metrics as a JSON-serializable dict, with times in µs."""
         spans, several = self.leaderless_intervals, self.multi_leader_intervals
-        leaderless = {end: end - start for start, end in spans}
+        leaderless = {end: end - start for start, end in spans}  # each span's length, by its end
         return {
             "elected": len(self.leaderships),
             "highest_term": self.highest_term,
@@ -110,26 +117,30 @@ class Elections:
             "several_leaders": {
                 "total_us": sum(end - start for (start, end), _ in several),
                 "spans": [
-                    {"from_us": start, "to_us": end, "nodes": [one.node for one in leading]}
+                    {"from_us": start, "to_us": end, "nodes": [tenure.node for tenure in leading]}
                     for (start, end), leading in several
                 ],
             },
             "leaderships": [
-                {**one._asdict(), "leaderless_before_us": leaderless.get(one.from_us, 0)}
-                for one in self.leaderships
+                {**tenure._asdict(), "leaderless_before_us": leaderless.get(tenure.from_us, 0)}
+                for tenure in self.leaderships
             ],
         }
 
     def _constant_leader_intervals(self) -> list[tuple[Span, tuple[Leadership, ...]]]:
         """Split the run into intervals during which the set of leaders is constant."""
         edges = {0, self.end_us}
-        for one in self.leaderships:
-            edges |= {one.from_us, one.to_us}
-        times = sorted(edges)
-        return [
-            ((a, b), tuple(x for x in self.leaderships if x.from_us <= a and b <= x.to_us))
-            for a, b in pairwise(times)
-        ]
+        for tenure in self.leaderships:
+            edges |= {tenure.from_us, tenure.to_us}
+        intervals = []
+        for start, end in pairwise(sorted(edges)):
+            leading = tuple(
+                tenure
+                for tenure in self.leaderships
+                if tenure.from_us <= start and end <= tenure.to_us
+            )
+            intervals.append(((start, end), leading))
+        return intervals
 
 
 def term_or_ballot_of(holder: object) -> int:
@@ -144,11 +155,14 @@ def term_or_ballot_of(holder: object) -> int:
 
 def extract_leader_events(observations: Iterable[tuple[int, str, Any, int]]) -> list[LeaderEvent]:
     """Extract ``BecameLeader``, ``SteppedDown``, crashes and departures from a run's stream."""
-    return [
-        (at, node, seen.value if seen in STOPS else kind_of(seen), term_or_ballot_of(seen))
-        for at, node, seen, _ in observations
-        if kind_of(seen) in (BECAME, STEPPED) or seen in STOPS
-    ]
+    events: list[LeaderEvent] = []
+    for at_us, node, observation, _ in observations:
+        kind = kind_of(observation)
+        if observation in STOPS:
+            events.append((at_us, node, observation.value, term_or_ballot_of(observation)))
+        elif kind in (BECAME, STEPPED):
+            events.append((at_us, node, kind, term_or_ballot_of(observation)))
+    return events
 
 
 def choose_leader_events(
@@ -156,9 +170,10 @@ def choose_leader_events(
 ) -> list[LeaderEvent]:
     """Return the more complete of two accounts of a run's leaders, preferring the observed one."""
     emitted = [kind for _, _, kind, _ in observed if kind in (BECAME, STEPPED)]
-    changes = sum(kind in (BECAME, STEPPED) for _, _, kind, _ in by_role)
-    is_complete = len(set(emitted)) == 2 or (bool(emitted) and changes <= len(emitted))
-    return observed if is_complete else by_role
+    role_changes = sum(kind in (BECAME, STEPPED) for _, _, kind, _ in by_role)
+    emits_both_kinds = BECAME in emitted and STEPPED in emitted
+    emits_every_change = bool(emitted) and len(emitted) >= role_changes
+    return observed if emits_both_kinds or emits_every_change else by_role
 
 
 def summarize_elections(
@@ -169,24 +184,27 @@ def summarize_elections(
     ``role_changes`` (leader events) and ``lifecycle`` must be in time order. Crashing or leaving
     ends a leader's tenure; pausing does not.
     """
-    led = leader_tenures(list(role_changes), list(lifecycle), end_us)
-    return Elections(tuple(led), end_us) if led else None
+    tenures = leader_tenures(list(role_changes), list(lifecycle), end_us)
+    return Elections(tuple(tenures), end_us) if tenures else None
 
 
 def leader_tenures(
     role_changes: Sequence[LeaderEvent], lifecycle: Sequence[Lifecycle], end_us: int
 ) -> list[Leadership]:
     """Return every leader's tenure, sorted by start time."""
-    events = [(at, node, kind, term) for at, node, kind, term in role_changes]
-    events += [(at, node, what, 0) for at, node, what in lifecycle if what in _GONE]
-    done: list[Leadership] = []
-    leading: dict[str, tuple[int, int]] = {}  # node → term, since when
-    for at, node, kind, term in sorted(events, key=lambda event: event[0]):
-        # SteppedDown may carry the leader's own term, the one that deposed it, or none.
-        if node in leading and (kind != STEPPED or not 0 < term < leading[node][0]):
-            led, since = leading.pop(node)
-            done.append(Leadership(led, node, since, at, _GONE.get(kind, "stepped down")))
+    events = list(role_changes)
+    events += [(at_us, node, kind, 0) for at_us, node, kind in lifecycle if kind in _GONE]
+    events.sort(key=lambda event: event[0])  # by time only, so that ties keep their order
+    tenures: list[Leadership] = []
+    current: dict[str, Leadership] = {}  # by node; each lasts until the end unless it is cut short
+    for at_us, node, kind, term in events:
+        if node in current:
+            # SteppedDown may carry the leader's own term, the one that deposed it, or none.
+            is_about_earlier_tenure = kind == STEPPED and 0 < term < current[node].term
+            if not is_about_earlier_tenure:
+                ended = _GONE.get(kind, "stepped down")
+                tenures.append(current.pop(node)._replace(to_us=at_us, ended=ended))
         if kind == BECAME:
-            leading[node] = (term, at)
-    done += [Leadership(term, node, since, end_us) for node, (term, since) in leading.items()]
-    return sorted(done, key=lambda one: (one.from_us, one.term))
+            current[node] = Leadership(term, node, at_us, end_us)
+    tenures += current.values()
+    return sorted(tenures, key=lambda tenure: (tenure.from_us, tenure.term))

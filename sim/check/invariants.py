@@ -75,7 +75,8 @@ class ClusterState:
         operations: Sequence[OperationRecord] = (),
         kinds: Mapping[str, Sequence[NodeId]] | None = None,
     ) -> None:
-        self._operations, self._kinds = operations, kinds or {}
+        self._operations = operations
+        self._kinds = kinds or {}
         self._nodes = {node.id: node for node in nodes}
         # Whether any of the predicate's reads came back empty (`_missed`), and whether any returned
         # something (`_received`). If they all came back empty, the predicate holds vacuously.
@@ -94,21 +95,21 @@ class ClusterState:
 
         While the node is down, read them from its disk.
         """
-        now = self._nodes[node]
+        host = self._nodes[node]
         self._received = self._has_read_durable = True
-        if now.disk is not None and now.up:
-            self._unsynced[node] = bool(now.disk.unsynced or now.disk.acknowledged)
-        if now.up or now.disk is None or now.held is None:
-            return durable_state(now.process)
+        if host.disk is not None and host.up:
+            self._unsynced[node] = bool(host.disk.unsynced or host.disk.acknowledged)
+        if host.up or host.disk is None or host.held is None:
+            return durable_state(host.process)
         return self.stored(node)  # a fault may have changed the disk since the crash
 
     def stored(self, node: NodeId) -> dict[str, Any]:
         """Return the durable fields on a node's disk by name, without the unsynced changes."""
-        now = self._nodes[node]
+        host = self._nodes[node]
         self._received = self._has_read_durable = True
-        if now.disk is None:  # every write is durable at once
-            return durable_state(now.process)
-        return durable_state(recovered(now.process, now.disk.stored))
+        if host.disk is None:  # every write is durable at once
+            return durable_state(host.process)
+        return durable_state(recovered(host.process, host.disk.stored))
 
     @property
     def operations(self) -> Sequence[OperationRecord]:
@@ -117,10 +118,10 @@ class ClusterState:
 
     def __getitem__(self, node: NodeId) -> Any:
         """Return a node's process, or None while the node is down."""
-        now = self._nodes[node]
-        if now.up:
+        host = self._nodes[node]
+        if host.up:
             self._received = True
-            return now.process
+            return host.process
         self._missed = True
         return None
 
@@ -151,12 +152,13 @@ class ClusterState:
         self._received = True
         return self._nodes[node].local_time()
 
-    def _hand_over(self, found: S) -> S:
-        if found:
+    def _hand_over(self, items: S) -> S:
+        """Return the result of a read to the predicate, and note whether it was empty."""
+        if items:
             self._received = True
         else:
             self._missed = True
-        return found
+        return items
 
 
 Predicate = Callable[[ClusterState], Any]
@@ -310,22 +312,27 @@ class PredicateCheck:
         if not self._startup_errors.is_failing:
             self._restarting.clear()
             return self._last_answer
-        state._missed, state._received = True, False  # so this evaluation does not count
-        if self._restarting:  # try again as if these nodes were still down, to check the others
-            nodes: Any = [
-                SimpleNamespace(
-                    id=name, up=False, local_time=node.local_time, process=node.process, disk=None
-                )
-                if name in self._restarting
-                else node
-                for name, node in state._nodes.items()
-            ]
-            others = ClusterState(tuple(nodes), state._operations, state._kinds)
-            others.memory = state.memory
+        # Make this evaluation vacuous, so that it does not count.
+        state._missed = True
+        state._received = False
+        if self._restarting:  # try again without these nodes, to check the others
+            others = self._state_with_restarting_nodes_down()
             with suppress(Exception):
                 self._last_answer = self._call_on(others)
                 state._missed, state._received = others._missed, others._received
         return self._last_answer
+
+    def _state_with_restarting_nodes_down(self) -> ClusterState:
+        state = self.present
+        nodes: dict[NodeId, Any] = dict(state._nodes)
+        for name, node in state._nodes.items():
+            if name in self._restarting:
+                nodes[name] = SimpleNamespace(
+                    id=name, up=False, local_time=node.local_time, process=node.process, disk=None
+                )
+        others = ClusterState(tuple(nodes.values()), state._operations, state._kinds)
+        others.memory = state.memory
+        return others
 
     def _call_on(self, state: ClusterState) -> str | None:
         call = partial(evaluate_predicate, self.predicate, state, warn=self.cluster.warn)
@@ -362,9 +369,11 @@ class PredicateCheck:
 
     def _evidence(self, from_us: int, rule: Obligation = INVARIANT) -> Evidence:
         """Count the evaluations from ``from_us`` on."""
-        evidence, apps = Evidence(), self._apps
+        evidence = Evidence()
+        apps = self._apps
+        nodes = self.present._nodes
         # Steps before this check was created are unknown. Without handlers, boot is all there is.
-        if self._from_boot and any(one.spec.has_handlers for one in self.present._nodes.values()):
+        if self._from_boot and any(node.spec.has_handlers for node in nodes.values()):
             evidence.count(ACTIVITY, max(0, self._steps_after_boot - apps.delayed_boots))
         evidence.count(rule, len(self._evaluations) - bisect_left(self._evaluations, from_us))
         if self._real_clock.problem:
@@ -385,11 +394,14 @@ class PredicateCheck:
         if self._evaluations and not self._has_read and uses_names:
             text = f"the invariant never read the state ({definition(self.predicate)})"
             warn_user(text)
-        nodes = self.present._nodes
         # Warn of a node without `app` only if another node of its class has assigned one.
         specs_with_app = [node.spec for name, node in nodes.items() if name in apps.assigned]
         unassigned = (apps.read & apps.booted) - apps.assigned
-        lacking = [n for n in nodes if n in unassigned and nodes[n].spec in specs_with_app]
+        lacking = [
+            name
+            for name, node in nodes.items()
+            if name in unassigned and node.spec in specs_with_app
+        ]
         if lacking:
             text = f"an invariant reads `app`, but {', '.join(lacking)} never assigned `node.app`"
             warn_user(text)
@@ -491,7 +503,8 @@ class EventuallyAlways(PredicateCheck):
         self.breaches: list[_ViolationPeriod] = []
 
     def _after_change(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
-        why, now = self.evaluate_predicate(), self.cluster.engine.now
+        why = self.evaluate_predicate()
+        now = self.cluster.engine.now
         if self._was_excused:  # no evidence either way, so it neither starts nor ends a period
             return
         lasting = bool(self.breaches) and self.breaches[-1].until_us is None
@@ -500,16 +513,17 @@ class EventuallyAlways(PredicateCheck):
         elif why is not None and lasting:
             breach = self.breaches[-1]
             if why != breach.complaint:
-                breach.complaint, breach.complaint_start = why, _Change(now, nodes, events)
+                breach.complaint = why
+                breach.complaint_start = _Change(now, nodes, events)
         elif why is not None:
             change = _Change(now, nodes, events)
             self.breaches.append(_ViolationPeriod(change, why, change))
 
     def breach_from(self, at_us: int) -> _ViolationPeriod | None:
         """Return the first period in which the predicate was false at a time or later."""
-        for one in self.breaches:
-            if one.until_us is None or one.until_us >= at_us:
-                return one
+        for breach in self.breaches:
+            if breach.until_us is None or breach.until_us >= at_us:
+                return breach
         return None
 
     def result(self, due_us: int, rule: Obligation = _EVENTUAL_INVARIANT) -> Result:
@@ -522,19 +536,19 @@ class EventuallyAlways(PredicateCheck):
             )
         self._after_change((), ())  # there may have been no step since the deadline
         evidence = self._evidence(due_us, rule)
-        for one in self.breaches:
-            if one.until_us is None or one.until_us > due_us:
-                until = "the end" if one.until_us is None else shown(one.until_us)
+        for breach in self.breaches:
+            if breach.until_us is None or breach.until_us > due_us:
+                until = "the end" if breach.until_us is None else shown(breach.until_us)
                 times = (
                     f"the property must hold from {shown(due_us)} on, and did not from "
-                    f"{shown(one.from_us)} to {until}"
+                    f"{shown(breach.from_us)} to {until}"
                 )
-                at_us = max(one.from_us, due_us)
-                change = one.complaint_start if one.has_settled_by(at_us) else one.start
+                at_us = max(breach.from_us, due_us)
+                change = breach.complaint_start if breach.has_settled_by(at_us) else breach.start
                 return evidence.violate(
-                    rule, one.complaint, change.nodes, at_us, change.events, explanation=times
+                    rule, breach.complaint, change.nodes, at_us, change.events, explanation=times
                 )
-        since_us = max((one.until_us or 0 for one in self.breaches), default=0)
+        since_us = max((breach.until_us or 0 for breach in self.breaches), default=0)
         summary = f"the property held from {shown(since_us)} until the end"
         return evidence.verdict(summary, {"since_us": since_us})
 

@@ -99,25 +99,30 @@ def explore(
             run.search.canonical = Symmetry(run.space).canonical_fingerprint
         return run.execute(reduction=reduction)
 
-    found = search(model, time_s, continues=False)
-    ending = tuple(
-        p for p in model.properties if p.at_end and found.results[p.name].verdict == "ok"
+    bounded = search(model, time_s, continues=False)
+    passed_at_end = tuple(
+        prop
+        for prop in model.properties
+        if prop.at_end and bounded.results[prop.name].verdict == "ok"
     )
-    if not ending:
-        return found
+    if not passed_at_end:
+        return bounded
     # Continuing every state is slow and can only withdraw a pass, so it has a search of its own.
-    left_s = None if time_s is None else round(max(time_s - found.time_s, 0), 1)
-    return _merge(found, search(model.but(properties=ending), left_s, continues=True))
+    left_s = None if time_s is None else round(max(time_s - bounded.time_s, 0), 1)
+    continued = search(model.but(properties=passed_at_end), left_s, continues=True)
+    return _merge(bounded, continued)
 
 
-def _merge(found: Exploration, continued: Exploration) -> Exploration:
+def _merge(bounded: Exploration, continued: Exploration) -> Exploration:
     """Withdraw the passes that the search for endless executions did not confirm."""
-    withdrawn = {name: one for name, one in continued.results.items() if one.verdict != "ok"}
+    withdrawn = {
+        name: result for name, result in continued.results.items() if result.verdict != "ok"
+    }
     return replace(
-        found,
-        results={**found.results, **withdrawn},
-        paths={**found.paths, **continued.paths},
-        time_s=found.time_s + continued.time_s,
+        bounded,
+        results={**bounded.results, **withdrawn},
+        paths={**bounded.paths, **continued.paths},
+        time_s=bounded.time_s + continued.time_s,
         exhausted=continued.exhausted,
         why_not_exhausted=continued.why_not_exhausted,
         interrupted=continued.interrupted,
@@ -180,14 +185,17 @@ class _Run:
         except BudgetExhausted as spent:
             self.search.why_not = str(spent)
         except KeyboardInterrupt:
-            self.search.why_not, self.interrupted = "interrupted", True
+            self.search.why_not = "interrupted"
+            self.interrupted = True
         self.space.locals.budget = Budget()  # reconstructing a path must not time out
         if self.checker.has_violation():
             broken = ", ".join(self.checker.violated)
             self.search.why_not = f"the search stopped at a violation of: {broken}"
         search = self._statistics()
         paths: dict[str, Path] = {}
-        results = {p.name: self._property_result(p, search, paths) for p in self.model.properties}
+        results = {
+            prop.name: self._property_result(prop, search, paths) for prop in self.model.properties
+        }
         return replace(search, results=results, paths=paths)
 
     def _search(self) -> None:
@@ -199,12 +207,12 @@ class _Run:
             run_random_walks(self.search, self.walks)
         elif self.strategy == "pct":
             run_pct_search(self.search, self.walks)
+        elif self.strategy == "dfs":
+            depth_first_search(self.search)
+        elif self.strategy == "iddfs":
+            iterative_deepening_search(self.search)
         else:
-            {
-                "bfs": breadth_first_search,
-                "dfs": depth_first_search,
-                "iddfs": iterative_deepening_search,
-            }[self.strategy](self.search)
+            breadth_first_search(self.search)
 
     def _statistics(self) -> Exploration:
         """Return the search statistics as an `Exploration` without verdicts."""
@@ -247,54 +255,57 @@ class _Run:
     # -- verdicts -----------------------------------------------------------------------------
 
     def _property_result(
-        self, one: Property, search: Exploration, paths: dict[str, Path]
+        self, prop: Property, search: Exploration, paths: dict[str, Path]
     ) -> Result:
+        """Return a property's verdict. If a path shows it, add that to ``paths``."""
         checker = self.checker
-        found, count = checker.found.get(one.name), checker.counts[one.name]
-        if one.kind == "eventually" and search.exhausted:
-            result = self._check_liveness(one, paths)
+        if prop.kind == "eventually" and search.exhausted:
+            result = self._check_liveness(prop, paths)
             idle = has_handlers(self.model) and not search.handled
             return verdict_when_idle() if idle and result.verdict == "ok" else result
-        if found is not None:
-            path = paths[one.name] = self._reconstruct_path_to_discovery(one.name, found)
-            if one.kind in ("sometimes", "witness"):
+        count = checker.counts[prop.name]
+        discovery = checker.found.get(prop.name)
+        if discovery is not None:
+            path = self._reconstruct_path_to_discovery(prop.name, discovery)
+            paths[prop.name] = path
+            if prop.kind in ("sometimes", "witness"):
                 return verdict_for_reached_goal(len(path.steps))
-            rule = (found.rule or obligation_of(one))._replace(title=one.name)
-            detail = f"{found.why}, after {len(path.steps)} steps"
-            return verdict_for_counterexample(rule, detail, path, 0 if found.rule else count)
-        if self.reduction and not one.stable and search.exhausted:
+            rule = (discovery.rule or obligation_of(prop))._replace(title=prop.name)
+            detail = f"{discovery.why}, after {len(path.steps)} steps"
+            return verdict_for_counterexample(rule, detail, path, 0 if discovery.rule else count)
+        if self.reduction and not prop.stable and search.exhausted:
             return verdict_when_unsupported(
-                one,
+                prop,
                 "partial-order reduction checks only stable and per-node properties (a "
                 "stable property stays violated once it is violated); turn the reduction "
                 "off to check this property",
             )
-        if one.name in checker.endless and search.exhausted:
-            endless = checker.endless[one.name]
-            paths[one.name] = self._reconstruct_path_to_discovery(one.name, endless)
-        return verdict_when_nothing_found(one, count, self.model, search, checker.gaps)
+        if prop.name in checker.endless and search.exhausted:
+            endless = checker.endless[prop.name]
+            paths[prop.name] = self._reconstruct_path_to_discovery(prop.name, endless)
+        return verdict_when_nothing_found(prop, count, self.model, search, checker.gaps)
 
-    def _reconstruct_path_to_discovery(self, name: str, found: Discovery) -> Path:
+    def _reconstruct_path_to_discovery(self, name: str, discovery: Discovery) -> Path:
         if name in self.walks.trails:
             return path_from_encoded_states(self.space, self.walks.trails[name])
         fingerprints = fingerprints_on_path_to(
-            self.search.parents, self.search.fingerprint(found.code)
+            self.search.parents, self.search.fingerprint(discovery.code)
         )
         states = path_from_fingerprints(self.space, fingerprints, self.search.canonical)
-        if found.step is not None and found.after is not None:
-            states.append((found.step, found.after))
+        if discovery.step is not None and discovery.after is not None:
+            states.append((discovery.step, discovery.after))
         return path_from_encoded_states(self.space, states)
 
-    def _check_liveness(self, one: Property, paths: dict[str, Path]) -> Result:
+    def _check_liveness(self, prop: Property, paths: dict[str, Path]) -> Result:
         from splitbrain.sim.explore.liveness import check_liveness
 
         if self.search.canonical is not None or self.model.view is not None or self.reduction:
             return verdict_when_unsupported(
-                one,
+                prop,
                 "liveness cannot be checked with symmetry reduction, partial-order "
                 "reduction or a view that ignores fields",
             )
-        result, path = check_liveness(self.space, one)
+        result, path = check_liveness(self.space, prop)
         if path is not None:
-            paths[one.name] = path
+            paths[prop.name] = path
         return result

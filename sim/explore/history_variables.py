@@ -43,11 +43,12 @@ def executed_effects(step: Step) -> Iterator[Effect]:
     if step.escaped is None:
         yield from step.effects
         return
-    left = 0
+    sends = 0
     for effect in step.effects:
-        left += isinstance(effect, Send)
-        out = isinstance(effect, Send | Reply) and left <= step.escaped
-        if out or isinstance(effect, Observe):
+        if isinstance(effect, Send):
+            sends += 1
+        has_escaped = isinstance(effect, Send | Reply) and sends <= step.escaped
+        if has_escaped or isinstance(effect, Observe):
             yield effect
 
 
@@ -96,11 +97,11 @@ class HistoryTable:
         self.entries: list[Entry] = []
         self.hashes: list[int] = []  # of the histories
         self._digests: list[bytes] = []  # of the entries
-        self._entries: dict[bytes, int] = {}
-        self._histories: list[tuple[int, ...]] = []
-        self._numbers: dict[tuple[int, ...], int] = {}
-        self._after: dict[tuple[int, tuple[int, ...]], int] = {}
-        self._ordered: dict[tuple[int, int], bool] = {}
+        self._entry_ids: dict[bytes, int] = {}  # by digest
+        self._histories: list[tuple[int, ...]] = []  # each as its entry ids
+        self._history_ids: dict[tuple[int, ...], int] = {}
+        self._id_after_append: dict[tuple[int, tuple[int, ...]], int] = {}
+        self._order_matters: dict[tuple[int, int], bool] = {}
         self.intern(())
 
     def entry_ids_for_step(self, step: Step) -> tuple[int, ...]:
@@ -109,29 +110,33 @@ class HistoryTable:
 
     def _intern_entry(self, entry: Entry) -> int:
         digest = hash_to_16_bytes(entry)
-        found = self._entries.get(digest)
-        if found is None:
-            found = self._entries[digest] = len(self.entries)
+        entry_id = self._entry_ids.get(digest)
+        if entry_id is None:
+            entry_id = len(self.entries)
+            self._entry_ids[digest] = entry_id
             self.entries.append(entry)
             self._digests.append(digest)
-        return found
+        return entry_id
 
     def entries_of(self, number: int) -> Entries:
         """Return the events of the history with the given id, in canonical order."""
-        return tuple(self.entries[n] for n in self._histories[number])
+        return tuple(self.entries[entry_id] for entry_id in self._histories[number])
 
     def hash_of_entries(self, entries: Iterable[Entry]) -> int:
         """Return the hash of the history formed by appending these entries in order."""
-        return self.hashes[self.id_after_append(0, tuple(map(self._intern_entry, entries)))]
+        entry_ids = tuple(map(self._intern_entry, entries))
+        return self.hashes[self.id_after_append(0, entry_ids)]
 
     def intern(self, history: tuple[int, ...]) -> int:
         """Return the id of a history, which is given as its entry ids in canonical order."""
-        found = self._numbers.get(history)
-        if found is None:
-            found = self._numbers[history] = len(self._histories)
+        history_id = self._history_ids.get(history)
+        if history_id is None:
+            history_id = len(self._histories)
+            self._history_ids[history] = history_id
             self._histories.append(history)
-            self.hashes.append(hash_to_int128("told", *(self._digests[n] for n in history)))
-        return found
+            digests = [self._digests[entry_id] for entry_id in history]
+            self.hashes.append(hash_to_int128("told", *digests))
+        return history_id
 
     def id_after_append(self, number: int, new: tuple[int, ...]) -> int:
         """Return the id of the history that results from appending the ``new`` entries.
@@ -141,22 +146,25 @@ class HistoryTable:
         """
         if not new:
             return number
-        found = self._after.get((number, new))
-        if found is None:
+        history_id = self._id_after_append.get((number, new))
+        if history_id is None:
             history = self._histories[number]
-            for entry in new:
-                if entry not in history and self._should_record(entry, history):
-                    place = self._insertion_index(entry, history)
-                    history = (*history[:place], entry, *history[place:])
-            found = self._after[number, new] = self.intern(history)
-        return found
+            for entry_id in new:
+                if entry_id not in history and self._should_record(entry_id, history):
+                    index = self._insertion_index(entry_id, history)
+                    history = (*history[:index], entry_id, *history[index:])
+            history_id = self.intern(history)
+            self._id_after_append[number, new] = history_id
+        return history_id
 
     def _should_record(self, new: int, history: tuple[int, ...]) -> bool:
+        """Return False for a reply, unless the history has its call and no reply to that yet."""
         entry = self.entries[new]
         if entry.kind != "reply":
             return True
-        known = (self.entries[n] for n in history)
-        return [e.kind for e in known if e.id == entry.id and e.node == entry.node] == ["call"]
+        recorded = (self.entries[entry_id] for entry_id in history)
+        kinds = [old.kind for old in recorded if old.id == entry.id and old.node == entry.node]
+        return kinds == ["call"]
 
     def _insertion_index(self, new: int, history: tuple[int, ...]) -> int:
         """Return the index at which to insert an event to keep the history in canonical order.
@@ -168,14 +176,15 @@ class HistoryTable:
         start = len(history)
         while start and not self.entry_order_matters(history[start - 1], new):
             start -= 1
-        greater = (
-            n for n in range(start, len(history)) if self._digests[history[n]] > self._digests[new]
-        )
-        return next(greater, len(history))
+        for index in range(start, len(history)):
+            if self._digests[history[index]] > self._digests[new]:
+                return index
+        return len(history)
 
     def entry_order_matters(self, a: int, b: int) -> bool:
         """Return whether swapping two history entries could affect the property being checked."""
-        found = self._ordered.get((a, b))
-        if found is None:
-            found = self._ordered[a, b] = self.memory.ordered(self.entries[a], self.entries[b])
-        return found
+        matters = self._order_matters.get((a, b))
+        if matters is None:
+            matters = self.memory.ordered(self.entries[a], self.entries[b])
+            self._order_matters[a, b] = matters
+        return matters

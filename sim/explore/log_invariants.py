@@ -54,7 +54,8 @@ class LogHistory:
     """A history variable with the leaders and committed entries so far.
 
     ``leaders`` maps term → leader. ``committed`` maps index → (entry's term, command, earliest term
-    in which it was committed). ``problem`` describes the first violation, or is "".
+    in which it was committed); it is a plain tuple because it is hashed into each state's
+    fingerprint. ``problem`` describes the first violation, or is "".
     """
 
     leaders: Map[int, NodeId] = field(default_factory=Map)
@@ -115,48 +116,64 @@ def _unreadable_state_error(process: Any, why: str) -> FieldError:
 
 
 def _raft_servers(state: State) -> list[tuple[NodeId, Any]]:
-    return [(n, raft) for n, process in state.items() if (raft := _raft_state(process)) is not None]
+    servers = []
+    for node, process in state.items():
+        raft = _raft_state(process)
+        if raft is not None:
+            servers.append((node, raft))
+    return servers
 
 
 def with_log_invariants(model: Model) -> Model:
     """Return the model with the replicated-log invariants and their history variable added."""
-    others = [p for p in model.nodes.values() if not has_replicated_log(p)]
-    raft = len(others) < len(model.nodes)
+    others = [process for process in model.nodes.values() if not has_replicated_log(process)]
+    has_raft = len(others) < len(model.nodes)
     model = model.but(properties=(*model.properties, *_machine_properties(model)))
-    if any(has_chosen_log(process, beside_raft=raft) for process in others):
-        chosen: tuple[Property, ...] = (
-            always("one value a place", _check_chosen_values_agree),
-            _chosen_is_final_property(),
-            witness(
-                "something is chosen", lambda state: any(map(len, _logs_of_chosen_values(state)))
-            ),
-        )
-        if _count_servers(model, lambda process: has_role(process, "chosen")) > 1:
-            chosen += (witness("two servers learn a value", _is_learned_twice),)
-        model = model.but(properties=(*model.properties, *chosen))
-        if not raft:
+    if any(has_chosen_log(process, beside_raft=has_raft) for process in others):
+        model = model.but(properties=(*model.properties, *_slot_properties(model)))
+        if not has_raft:
             return model
-    properties: tuple[Property, ...] = (
+    return model.but(
+        history=LogHistory(),
+        record=_update_log_history,
+        history_commutes=True,
+        properties=(*model.properties, *_raft_properties(model)),
+    )
+
+
+def _slot_properties(model: Model) -> list[Property]:
+    """Return the properties of a protocol that decides each slot independently."""
+    properties = [
+        always("one value a place", _check_chosen_values_agree),
+        _chosen_is_final_property(),
+        witness("something is chosen", lambda state: any(map(len, _logs_of_chosen_values(state)))),
+    ]
+    if _count_servers(model, lambda process: has_role(process, "chosen")) > 1:
+        properties.append(witness("two servers learn a value", _is_learned_twice))
+    return properties
+
+
+def _raft_properties(model: Model) -> list[Property]:
+    properties = [
         always("one leader a term, one entry an index", _recorded_violation, stable=True),
         always("leader completeness", _check_leader_completeness),
         always("log matching", _check_log_matching),
         each("bounds of the log", _check_index_bounds),
         witness("somebody leads", lambda state: bool(state.history.leaders)),
-    )
-    if _has_writes(model) and _count_servers(model, has_replicated_log) > 1:
-        properties += (witness("a committed entry is on two servers", _is_commit_replicated),)
-    elif _has_writes(model):
-        properties += (witness("something is committed", lambda s: bool(s.history.committed)),)
-    return model.but(
-        history=LogHistory(),
-        record=_update_log_history,
-        history_commutes=True,
-        properties=(*model.properties, *properties),
-    )
+    ]
+    if not _has_writes(model):
+        return properties
+    if _count_servers(model, has_replicated_log) > 1:
+        commit = witness("a committed entry is on two servers", _is_commit_replicated)
+    else:
+        commit = witness("something is committed", lambda state: bool(state.history.committed))
+    return [*properties, commit]
 
 
 def _count_servers(model: Model, is_server: Callable[[Any], bool]) -> int:
-    return sum(is_server(p) for node, p in model.nodes.items() if node not in model.byzantine)
+    return sum(
+        is_server(process) for node, process in model.nodes.items() if node not in model.byzantine
+    )
 
 
 def _is_learned_twice(state: State) -> bool:
@@ -164,43 +181,44 @@ def _is_learned_twice(state: State) -> bool:
 
 
 def _is_commit_replicated(state: State) -> bool:
-    return any(
-        sum(_term_at(server.log, index) in (term, None) for _, server in _raft_servers(state)) > 1
-        for index, (term, _, _) in state.history.committed.items()
-    )
+    for index, (term, _, _) in state.history.committed.items():
+        holders = [node for node, raft in _raft_servers(state) if _has_entry(raft.log, index, term)]
+        if len(holders) > 1:
+            return True
+    return False
 
 
 def _has_writes(model: Model) -> bool:
     """Return whether a client may write. Otherwise the model is one of elections or reads."""
-    machines = [p.machine for p in model.nodes.values() if has_role(p, "machine")]
+    machines = [process.machine for process in model.nodes.values() if has_role(process, "machine")]
     calls = (call for calls in model.operations.values() for call in calls)
     return any(all(may_write(call, machine) for machine in machines) for call in calls)
 
 
-def _applied_states(processes: Iterable[Any]) -> list[tuple[int, Any]]:
-    """Return ``last_applied`` and ``machine`` of the servers that have them."""
+def _servers_with_indexed_machine(processes: Iterable[Any]) -> list[Any]:
+    """Return the servers that have a comparable ``machine``, and ``last_applied`` as its index."""
     return [
-        (p.last_applied, p.machine)
-        for p in processes
-        if has_role(p, "machine") and has_role(p, "last_applied")
-        if type(p.last_applied) is int and is_comparable(p.machine)
+        process
+        for process in processes
+        if has_role(process, "machine") and has_role(process, "last_applied")
+        if type(process.last_applied) is int and is_comparable(process.machine)
     ]
 
 
 def _machine_properties(model: Model) -> tuple[Property, ...]:
     def compare_machines(state: State) -> str | None:
-        for (index, one), (place, other) in combinations(_applied_states(state.processes), 2):
-            if index == place and one != other:
-                return f"two servers have different state machines at index {index}"
+        for server, other in combinations(_servers_with_indexed_machine(state.processes), 2):
+            if server.last_applied == other.last_applied and server.machine != other.machine:
+                return f"two servers have different state machines at index {server.last_applied}"
         return None
 
     def is_changed(state: State) -> bool:  # the first server to apply a write differs from the rest
-        pairs = combinations(_applied_states(state.processes), 2)
-        return any(one != other for (_, one), (_, other) in pairs)
+        pairs = combinations(_servers_with_indexed_machine(state.processes), 2)
+        return any(server.machine != other.machine for server, other in pairs)
 
     if _count_servers(model, _has_unindexed_machine) > 1 and _has_writes(model):
         return (_unindexed_machine_property(),)
-    if len(_applied_states(model.nodes.values())) < 2 or not _has_writes(model):
+    if len(_servers_with_indexed_machine(model.nodes.values())) < 2 or not _has_writes(model):
         return ()
     return always(EQUAL_STATES, compare_machines), witness("a state machine changes", is_changed)
 
@@ -218,24 +236,32 @@ def _unindexed_machine_property() -> Property:
     """Compare state machines by commit index, as a run does. A difference is inconclusive."""
 
     def read_machine(step: Step) -> Iterator[Entry]:
-        if _has_unindexed_machine(process := step.after):
+        process = step.after
+        if _has_unindexed_machine(process):
             raft = _raft_state(process)
             commit = raft.commit_index if raft else count_chosen_slots(process.chosen)
             yield Entry("observation", step.node, MachineAtCommit(commit, process.machine))
 
     def find_doubt(entries: Entries) -> Unknown | None:
-        record, evidence = MachineRecord(), Evidence()
+        record = MachineRecord()
+        evidence = Evidence()
         for entry in entries:
             record.record_unindexed(entry.node, entry.what.commit, entry.what.machine)
         record.report(evidence, MACHINES, 2, ())
-        return found if isinstance(found := evidence.verdict(), Unknown) else None
+        verdict = evidence.verdict()
+        return verdict if isinstance(verdict, Unknown) else None
 
-    memory = HistoryVariable(read_machine, lambda a, b: a.node == b.node, bool, "no server ran")
+    memory = HistoryVariable(
+        read=read_machine,
+        ordered=lambda entry, other: entry.node == other.node,
+        ready=bool,
+        missing="no server ran",
+    )
     return always(EQUAL_STATES, find_doubt, stable=True, memory=memory)
 
 
 def _logs_of_chosen_values(state: State) -> list[Any]:
-    learners: list[Any] = [p for p in state.processes if has_role(p, "chosen")]
+    learners: list[Any] = [process for process in state.processes if has_role(process, "chosen")]
     for process in learners:
         if not isinstance(process.chosen, Log):
             given = type(process.chosen).__name__
@@ -246,10 +272,10 @@ def _logs_of_chosen_values(state: State) -> list[Any]:
 
 
 def _check_chosen_values_agree(state: State) -> str | None:
-    for one, other in combinations(_logs_of_chosen_values(state), 2):
-        place = one.shared_prefix(other) + 1
-        if place <= min(one.last_index, other.last_index):
-            return f"{one[place]} and {other[place]} were chosen for slot {place}"
+    for log, other in combinations(_logs_of_chosen_values(state), 2):
+        slot = log.shared_prefix(other) + 1
+        if slot <= min(log.last_index, other.last_index):
+            return f"{log[slot]} and {other[slot]} were chosen for slot {slot}"
     return None
 
 
@@ -257,7 +283,8 @@ def _chosen_is_final_property() -> Property:
     """Compare slots across time, since a crash hides or erases the values that a node learned."""
 
     def newly_chosen_entries(step: Step) -> Iterator[Entry]:
-        old, new = (field_of(process, "chosen") for process in (step.before, step.after))
+        old = field_of(step.before, "chosen")
+        new = field_of(step.after, "chosen")
         if isinstance(new, Log) and new is not old:
             kept = new.shared_prefix(old) if isinstance(old, Log) else 0
             for slot in range(max(kept + 1, new.first), new.last_index + 1):
@@ -271,7 +298,12 @@ def _chosen_is_final_property() -> Property:
                 return f"{first[slot]} and {value} were chosen for slot {slot}"
         return None
 
-    memory = HistoryVariable(newly_chosen_entries, lambda a, b: False, bool, "no value was chosen")
+    memory = HistoryVariable(
+        read=newly_chosen_entries,
+        ordered=lambda entry, other: False,
+        ready=bool,
+        missing="no value was chosen",
+    )
     return always("chosen values are final", find_violation, stable=True, memory=memory)
 
 
@@ -294,8 +326,8 @@ def _record_leader(history: LogHistory, term: int, node: NodeId) -> LogHistory:
     if known is None:
         return replace(history, leaders=history.leaders.set(term, node))
     if known != node and not history.problem:
-        a, b = sorted((known, node))
-        return replace(history, problem=f"election safety (§5.2): {a} and {b} led term {term}")
+        leaders = " and ".join(sorted((known, node)))
+        return replace(history, problem=f"election safety (§5.2): {leaders} led term {term}")
     return history
 
 
@@ -304,12 +336,14 @@ def _record_commits(history: LogHistory, process: Any) -> LogHistory:
     for index in range(log.first, min(process.commit_index, log.last_index) + 1):
         entry = log[index]
         known = committed.get(index)
-        if known is not None and known[:2] != (entry.term, entry.command):
-            why = f"state machine safety (§5.4.3): two entries were committed at index {index}"
-            return replace(history, problem=history.problem or why)
-        first = process.current_term if known is None else min(known[2], process.current_term)
-        if known is None or first != known[2]:
-            committed = committed.set(index, (entry.term, entry.command, first))
+        if known is not None:
+            entry_term, command, commit_term = known
+            if (entry_term, command) != (entry.term, entry.command):
+                why = f"state machine safety (§5.4.3): two entries were committed at index {index}"
+                return replace(history, problem=history.problem or why)
+            if commit_term <= process.current_term:
+                continue  # keep the earliest term
+        committed = committed.set(index, (entry.term, entry.command, process.current_term))
     return replace(history, committed=committed) if committed is not history.committed else history
 
 
@@ -322,13 +356,18 @@ def _check_leader_completeness(state: State) -> str | None:
     for node, process in _raft_servers(state):
         if process.role.name != "LEADER":
             continue
-        for index, (term, _, first) in state.history.committed.items():
-            if process.current_term > first and _term_at(process.log, index) not in (term, None):
+        for index, (term, _, commit_term) in state.history.committed.items():
+            if process.current_term > commit_term and not _has_entry(process.log, index, term):
                 return (
                     f"{node} leads term {process.current_term} without the committed entry at "
                     f"index {index}"
                 )
     return None
+
+
+def _has_entry(log: Any, index: int, term: int) -> bool:
+    """Return whether a log has an entry of ``term`` at ``index``, or has compacted that index."""
+    return _term_at(log, index) in (term, None)
 
 
 def _term_at(log: Any, index: int) -> int | None:
@@ -340,27 +379,33 @@ def _term_at(log: Any, index: int) -> int | None:
 
 def _check_log_matching(state: State) -> str | None:
     """Check that logs with the same term at an index are identical up to it (Raft §5.3)."""
-    for (a, one), (b, other) in combinations(_raft_servers(state), 2):
-        if (index := _find_log_matching_conflict(one.log, other.log)) is not None:
-            return f"the logs of {a} and {b} agree at {index + 1} but not at {index}"
+    for (node, server), (other_node, other) in combinations(_raft_servers(state), 2):
+        index = _find_log_matching_conflict(server.log, other.log)
+        if index is not None:
+            return f"the logs of {node} and {other_node} agree at {index + 1} but not at {index}"
     return None
 
 
-def _find_log_matching_conflict(one: Any, other: Any) -> int | None:
-    agreed = False
-    for index in range(min(one.last_index, other.last_index), max(one.first, other.first) - 1, -1):
-        a, b = one[index], other[index]
-        if agreed and (a.term, a.command) != (b.term, b.command):
+def _find_log_matching_conflict(log: Any, other_log: Any) -> int | None:
+    """Return the highest index with different entries at or below one with equal terms."""
+    first = max(log.first, other_log.first)
+    last = min(log.last_index, other_log.last_index)
+    must_match = False
+    for index in reversed(range(first, last + 1)):
+        entry = log[index]
+        other = other_log[index]
+        if must_match and (entry.term, entry.command) != (other.term, other.command):
             return index
-        if a.term == b.term:
-            if a.command != b.command:
+        if entry.term == other.term:
+            if entry.command != other.command:
                 return index
-            agreed = True
+            must_match = True
     return None
 
 
 def _check_index_bounds(process: Any) -> str | None:
-    if (process := _raft_state(process)) is None:
+    process = _raft_state(process)
+    if process is None:
         return None
     log, commit = process.log, process.commit_index
     if commit > log.last_index:

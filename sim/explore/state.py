@@ -7,9 +7,11 @@ from typing import TYPE_CHECKING, Any, NoReturn
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.predicates import Pairs, nodes_of_kind
-from splitbrain.sim.explore.steps import Envelope
+from splitbrain.sim.explore.steps import CRASH, Envelope
 
 if TYPE_CHECKING:
+    from splitbrain.sim.explore.fault_state import Environment
+    from splitbrain.sim.explore.local_states import LocalState
     from splitbrain.sim.explore.state_space import EncodedState, StateSpace
 
 
@@ -26,23 +28,34 @@ class State:
     invariant that uses only these can therefore be both model-checked and simulated.
     """
 
-    __slots__ = ("_code", "_space", "read")
+    __slots__ = ("_environment_id", "_local_ids", "_message_ids", "_space", "read")
 
     def __init__(self, space: StateSpace, code: EncodedState) -> None:
-        self._space, self._code = space, code
+        self._space = space
+        _, self._local_ids, self._message_ids, self._environment_id = code
         self.read = NODES  # the parts read so far; the predicate's result depends only on these
 
     def __getitem__(self, node: NodeId) -> Any:
         """Return a node's process, or None while the node is down."""
-        return self._space.locals.ghosts[self._code[1][self._space.names.index(node)]]
+        local_id = self._local_ids[self._space.names.index(node)]
+        return self._space.locals.ghosts[local_id]
+
+    def _local_state(self, node: NodeId) -> LocalState:
+        local_id = self._local_ids[self._space.names.index(node)]
+        return self._space.locals.known[local_id]
+
+    def _read_environment(self) -> Environment:
+        """Return the state's environment, and note that the predicate depends on it."""
+        self.read = max(self.read, WORLD)
+        return self._space.worlds.known[self._environment_id]
 
     @property
     def processes(self) -> list[Any]:
         """The processes of the live, non-Byzantine nodes, in node order."""
-        ghosts = self._space.locals.ghosts
         if self._space.model.twins:
             return [process for _, process in self.items()]
-        return [ghosts[n] for n in self._code[1] if ghosts[n] is not None]
+        by_id = self._space.locals.ghosts
+        return [by_id[local_id] for local_id in self._local_ids if by_id[local_id] is not None]
 
     def values(self) -> list[Any]:
         """Return ``processes``, like the ``values()`` of a dictionary."""
@@ -55,11 +68,12 @@ class State:
 
     def items(self) -> Pairs:
         """Return ``(node id, process)`` for the live, non-Byzantine nodes."""
-        ghosts, byzantine = self._space.locals.ghosts, self._space.model.byzantine
+        processes_by_id = self._space.locals.ghosts
+        byzantine = self._space.model.byzantine
         return Pairs(
-            (node, ghosts[number])
-            for node, number in zip(self._space.names, self._code[1], strict=True)
-            if ghosts[number] is not None and node not in byzantine
+            (node, processes_by_id[local_id])
+            for node, local_id in zip(self._space.names, self._local_ids, strict=True)
+            if processes_by_id[local_id] is not None and node not in byzantine
         )
 
     @property
@@ -72,7 +86,7 @@ class State:
         """Return a node's durable fields, which are available even while it is down."""
         from splitbrain.protocols.step import durable_state
 
-        local = self._space.locals.known[self._code[1][self._space.names.index(node)]]
+        local = self._local_state(node)
         if local.state is None:
             return dict(local.images[0])
         return durable_state(self[node])
@@ -85,13 +99,12 @@ class State:
     def messages(self) -> list[Envelope]:
         """The messages in flight, in the order they were sent."""
         self.read = MESSAGES
-        return [self._space.known_envelopes[e] for e in self._code[2]]
+        return [self._space.known_envelopes[message_id] for message_id in self._message_ids]
 
     @property
     def history(self) -> Any:
         """The current value of the history variable, as computed by ``Model.record``."""
-        self.read = max(self.read, WORLD)
-        return self._space.worlds.known[self._code[3]].history
+        return self._read_environment().history
 
     @property
     def operations(self) -> NoReturn:
@@ -122,44 +135,41 @@ class State:
     @property
     def crashes_left(self) -> int:
         """How many more crashes the model allows in this execution."""
-        self.read = max(self.read, WORLD)
-        return self._space.worlds.known[self._code[3]].left[0]
+        return self._read_environment().left[CRASH]
 
     @property
     def partition(self) -> tuple[NodeId, ...]:
         """The nodes on one side of the current partition, or () if there is none."""
-        self.read = max(self.read, WORLD)
-        worlds = self._space.worlds
-        side = worlds.sides[worlds.known[self._code[3]].side]
+        side = self._space.worlds.sides[self._read_environment().side]
         return tuple(self._space.names[slot] for slot in sorted(side))
 
     @property
     def over(self) -> bool:
         """Whether the state is terminal: no message, timer, call or recovery is pending."""
         known = self._space.locals.known
-        return self.idle and not any(known[number].timers for number in self._code[1])
+        return self.idle and not any(known[local_id].timers for local_id in self._local_ids)
 
     @property
     def idle(self) -> bool:
         """Whether only timers are pending: no message, call or recovery."""
         self.read = MESSAGES
-        if self._code[2]:
+        if self._message_ids:
             return False
         model, known = self._space.model, self._space.locals.known
-        for node, number in zip(self._space.names, self._code[1], strict=True):
-            local = known[number]
-            if local.state is None and not model.recovery:
-                continue
-            calls_left = local.waiting < 0 and local.called < len(model.operations.get(node, ()))
-            if local.state is None or calls_left:
+        for node, local_id in zip(self._space.names, self._local_ids, strict=True):
+            local = known[local_id]
+            is_down = local.state is None
+            if is_down and model.recovery:
+                return False
+            has_calls_left = local.called < len(model.operations.get(node, ()))
+            if not is_down and local.waiting < 0 and has_calls_left:
                 return False
         return True
 
     def waiting(self, node: NodeId) -> bool:
         """Return whether the node has a pending client operation."""
-        local = self._space.locals.known[self._code[1][self._space.names.index(node)]]
-        return local.waiting >= 0
+        return self._local_state(node).waiting >= 0
 
     def called(self, node: NodeId) -> int:
         """Return how many operations have been invoked at the node."""
-        return self._space.locals.known[self._code[1][self._space.names.index(node)]].called
+        return self._local_state(node).called

@@ -61,7 +61,8 @@ class ConsistencyAnalysis:
         self.history, self.model, self.budget = history, model, budget
         self.event_times_ns = history.event_times_ns if within is None else ()
         self.unit = "us" if self.event_times_ns else history.unit
-        within = within_us if within is None else within
+        if within is None:
+            within = within_us
         self.within = WITHIN[self.unit] if within is None else within
         self._verdicts: dict[str, Result] = {}
 
@@ -76,12 +77,13 @@ class ConsistencyAnalysis:
         result.
         """
         if name not in self._verdicts:
-            for one in MODELS[name].first:
-                self.verdict(one)
-            follows = self._implied_verdict(name)
-            self._verdicts[name] = (
-                import_consistency_checker(name)(self) if follows is None else follows
-            )
+            for prerequisite in MODELS[name].first:
+                self.verdict(prerequisite)
+            verdict = self._implied_verdict(name)
+            if verdict is None:
+                checker = import_consistency_checker(name)
+                verdict = checker(self)
+            self._verdicts[name] = verdict
         return self._verdicts[name]
 
     def check_model_or_stronger(self, name: str) -> Result:
@@ -92,9 +94,10 @@ class ConsistencyAnalysis:
         """
         verdict = self.verdict(name)
         if isinstance(verdict, Unknown) and not (verdict.vacuous or MODELS[name].shown):
-            for one in reversed([*stronger_models(name)]):
-                self.verdict(one)
-                if (proof := self._verdict_from_stronger_model(name)) is not None:
+            for stronger in reversed(list(stronger_models(name))):
+                self.verdict(stronger)
+                proof = self._verdict_from_stronger_model(name)
+                if proof is not None:
                     return proof
         return verdict
 
@@ -103,13 +106,12 @@ class ConsistencyAnalysis:
 
         Return None if they do not determine it.
         """
-        if (
-            not MODELS[name].shown
-            and (proof := self._verdict_from_stronger_model(name)) is not None
-        ):
-            return proof
-        for one in weaker_models(name):
-            breach = self._verdicts.get(one)
+        if not MODELS[name].shown:
+            proof = self._verdict_from_stronger_model(name)
+            if proof is not None:
+                return proof
+        for weaker in weaker_models(name):
+            breach = self._verdicts.get(weaker)
             if isinstance(breach, Violated):
                 title = f"not {MODELS[name].title}"
                 return Finding.of(breach).under(title, title).record(copy_activity(breach))
@@ -117,37 +119,49 @@ class ConsistencyAnalysis:
 
     def _verdict_from_stronger_model(self, name: str) -> Result | None:
         """Return a model's verdict if the history is known to satisfy a stronger one, else None."""
-        for one in stronger_models(name):
-            verdict = self._verdicts.get(one)
-            if is_consistent(verdict) and not (
-                one == "linearizable" and self._has_back_to_back_operations
-            ):
-                why = f"{MODELS[name].title}: the history is also {MODELS[one].title}"
-                facts = verdict.evidence if isinstance(verdict, Ok) else ()
-                return self.new_evidence(name).verdict(why, facts)
+        for stronger in stronger_models(name):
+            verdict = self._verdicts.get(stronger)
+            if not is_consistent(verdict):
+                continue
+            if stronger == "linearizable" and self._has_back_to_back_operations:
+                continue
+            why = f"{MODELS[name].title}: the history is also {MODELS[stronger].title}"
+            facts = verdict.evidence if isinstance(verdict, Ok) else ()
+            return self.new_evidence(name).verdict(why, facts)
         return None
 
     def new_evidence(self, name: str) -> Evidence:
         """Start a model's evidence with the history's activity and, if it has any, its premises."""
-        known = next((one for one in self._verdicts.values() if OBSERVED.id in one.counts), None)
-        evidence = (
-            measure_activity(self.possibly_applied_operations, self.model, self.history)
-            if known is None
-            else copy_activity(known)
-        )
-        if name in ("read-your-writes", "monotonic-reads") and (register := self.model.register):
-            with suppress(UncheckableHistory):
-                programs, write = self.operations_in_program_order, name == "read-your-writes"
-                count = count_reads_after_own(programs, register, write=write)
-                evidence.count(MODELS[name].rule, count)
-        elif (rule := VISIBILITY_RULES.get(name)) is not None:
-            with suppress(UncheckableHistory):
-                registers = self._history_as_registers
-                clients = operations_by_client(registers, lost=True).values()
-                if len(clients) * len(registers.tasks) <= self.budget.steps:  # the worst case
-                    reads = {required.read for own in clients for required in rule(registers, own)}
-                    evidence.count(MODELS[name].rule, len(reads))
+        evidence = self._evidence_of_activity()
+        with suppress(UncheckableHistory):
+            premises = self._count_premises(name)
+            if premises is not None:
+                evidence.count(MODELS[name].rule, premises)
         return evidence
+
+    def _evidence_of_activity(self) -> Evidence:
+        """Measure the history's activity, or copy it from a verdict that already has it."""
+        for verdict in self._verdicts.values():
+            if OBSERVED.id in verdict.counts:
+                return copy_activity(verdict)
+        return measure_activity(self.possibly_applied_operations, self.model, self.history)
+
+    def _count_premises(self, name: str) -> int | None:
+        """Count the reads that a model constrains; return None if they are not counted."""
+        register = self.model.register
+        if name in ("read-your-writes", "monotonic-reads") and register:
+            programs = self.operations_in_program_order
+            return count_reads_after_own(programs, register, write=name == "read-your-writes")
+        rule = VISIBILITY_RULES.get(name)
+        if rule is None:
+            return None
+        registers = self._history_as_registers
+        clients = operations_by_client(registers, lost=True).values()
+        worst_case_steps = len(clients) * len(registers.tasks)
+        if worst_case_steps > self.budget.steps:
+            return None
+        reads = {required.read for client in clients for required in rule(registers, client)}
+        return len(reads)
 
     def new_budget_meter(self) -> BudgetMeter:
         """Create a meter that tracks the steps and time spent checking one consistency model."""
@@ -192,16 +206,17 @@ class ConsistencyAnalysis:
 
         The verdict is Unknown if a read cannot be matched to a unique write or the budget runs out.
         """
-        evidence, meter = self.new_evidence(name), self.new_budget_meter()
+        evidence = self.new_evidence(name)
+        meter = self.new_budget_meter()
         try:
             if not self.operations_in_program_order.completed_count:
                 return evidence.verdict()
             registers = self._history_as_registers
-            found = breach(registers, meter)
+            finding = breach(registers, meter)
         except (UncheckableHistory, BudgetExhausted) as why:
             return evidence.undecided(MODELS[name].rule, str(why))
-        if found is not None:
-            return found.record(evidence)
+        if finding is not None:
+            return finding.record(evidence)
         facts = {
             "returned": registers.programs.completed_count,
             "clients": len(operations_by_client(registers)),

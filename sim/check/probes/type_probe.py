@@ -60,10 +60,10 @@ def _analyze(function: FunctionType, classes: tuple[type, ...]) -> _Analysis:
         and can_fail(source.tree, ())
         and not can_fail(source.tree, impossible)
     )
-    found = (
-        _Comparison(source.key_of(one), source.quote(one), operands[one]) for one in impossible
+    comparisons = tuple(
+        _Comparison(source.key_of(node), source.quote(node), operands[node]) for node in impossible
     )
-    return _Analysis(tuple(found), are_fatal)
+    return _Analysis(comparisons, are_fatal)
 
 
 _cached_analysis = lru_cache(maxsize=256)(_analyze)
@@ -101,30 +101,34 @@ class TypeProbe:
         if self._analysis != _analyze(self._predicate, self._classes):
             return {}  # a global variable that the predicate reads has been assigned since
         self.inspect(history)
-        satisfied, unrelated = [], {}
+        satisfied: list[str] = []
+        unrelated: dict[str, str] = {}
         for key, quote, operands in self._analysis.comparisons:
-            left, right = self._seen_class(operands.left), self._seen_class(operands.right)
+            left = self._seen_class(operands.left)
+            right = self._seen_class(operands.right)
             if not self._mistyped.isdisjoint(operands.fields):
                 satisfied.append(key)
             elif left is not None and right is not None:
                 types = describe_types(left, right)
                 unrelated[key] = f"{quote} only compared unrelated types, {types}"
-        found: dict[str, Any] = {"satisfied": satisfied, "unrelated": unrelated}
+        findings: dict[str, Any] = {"satisfied": satisfied, "unrelated": unrelated}
         if self._analysis.are_fatal and unrelated and not satisfied:
             # The first is reported. The others are listed because any run may still clear one.
-            unseen = [one.key for one in self._analysis.comparisons if one.key not in unrelated]
-            found["cannot_fail"] = [*unrelated, *unseen]
-        return {name: value for name, value in found.items() if value}
+            keys = [comparison.key for comparison in self._analysis.comparisons]
+            unseen = [key for key in keys if key not in unrelated]
+            findings["cannot_fail"] = [*unrelated, *unseen]
+        return {name: value for name, value in findings.items() if value}
 
     def _seen_class(self, types: Types) -> type | None:
         """Return the class of an operand, unless the run had no value for it but None."""
-        for one in types:
-            if one.cls is not NoneType and (not one.origin or one.origin in self._seen):
-                return one.cls
+        for declared in types:
+            has_had_value = not declared.origin or declared.origin in self._seen
+            if has_had_value and declared.cls is not NoneType:
+                return declared.cls
         return None
 
     def _has_any_type(self, value: object, types: Types) -> bool:
-        return any(self._has_type(value, one) for one in types)
+        return any(self._has_type(value, declared) for declared in types)
 
     def _has_type(self, value: Any, declared: Type) -> bool:
         if declared.cls is object:

@@ -59,64 +59,85 @@ class MembershipEvidence:
     """
 
     def __init__(self, servers: Collection[str], known: ClusterRecord) -> None:
-        self._servers, self._known = frozenset(servers), known
+        self._servers = frozenset(servers)
+        self._known = known
         self.at_boot: dict[str, dict[str, Any]] = {}
 
     def find_field(self, supporters: frozenset[str]) -> str | None:
         """Return a field that would make ``supporters`` a majority, at boot or now, or "log"."""
-        named = {*self._servers_named_in_log()}
-        logged = {server for server, _ in named}
-        votes = self._known.votes.values()
-        candidates = {candidate for term in votes for candidate in term.values()} - logged
-        for node, at_boot in self.at_boot.items():
+        mentions = set(self._servers_named_in_log())
+        named_servers = {server for server, _ in mentions}
+        candidates = {
+            candidate for votes in self._known.votes.values() for candidate in votes.values()
+        }
+        unnamed_candidates = candidates - named_servers
+        for node in self.at_boot:
             process = self._known.nodes[node].process
             for name, value in read_other_attributes(process).items():
-                initial = [*self._server_sets(at_boot.get(name))]
-                current = [*self._server_sets(value)]
-                if not initial:
-                    is_durable = name in spec_of(type(process)).durable
-                    current = [
-                        one
-                        for one in current
-                        if not (one <= candidates or self._is_tally(node, one, is_durable))
-                    ]
-                if any(self._explains(supporters, node, one) for one in (*initial, *current)):
+                server_sets = self._possible_memberships(node, name, value, unnamed_candidates)
+                if any(self._explains(supporters, node, held) for held in server_sets):
                     return name
         # An entry that names a server may change a configuration that no field shows. An ordinary
         # command may name its leader, as the server that must reply, so that name counts only if
         # the leader's removal would explain the majority.
-        names_others = any(server != self._known.leaders.get(term) for server, term in named)
-        remaining = self._servers - (logged - supporters)
+        names_others = any(server != self._known.leaders.get(term) for server, term in mentions)
+        remaining = self._servers - (named_servers - supporters)
         return "log" if names_others or 2 * len(supporters) > len(remaining) else None
 
+    def _possible_memberships(
+        self, node: str, name: str, value: Any, candidates: set[str]
+    ) -> list[frozenset[str]]:
+        """Return the sets of servers in a node's field, unless elections account for them."""
+        initial = list(self._server_sets(self.at_boot[node].get(name)))
+        current = list(self._server_sets(value))
+        if initial:
+            return initial + current
+        is_durable = name in spec_of(type(self._known.nodes[node].process)).durable
+        return [
+            held
+            for held in current
+            if not held.issubset(candidates) and not self._is_tally(node, held, is_durable)
+        ]
+
     def _explains(self, supporters: frozenset[str], node: str, held: frozenset[str]) -> bool:
+        """Return whether some reading of a set that ``node`` holds gives a majority."""
+        if held | {node} == self._servers:
+            return False
+        # The set may list the voters, the node's peers, or the servers that do not vote.
         readings = (held, held | {node}, self._servers - held)
-        return held | {node} != self._servers and any(
-            2 * len(supporters & voters) > len(voters) for voters in readings
-        )
+        return any(2 * len(supporters & voters) > len(voters) for voters in readings)
 
     def _is_tally(self, node: str, held: frozenset[str], is_durable: bool) -> bool:
         if not is_durable and node in self._known.leaders.values():
             return True
-        terms = self._known.votes.values()
-        return any(all(votes.get(one) == node for one in held - {node}) for votes in terms)
+        for votes in self._known.votes.values():  # of one term
+            if all(votes.get(voter) == node for voter in held - {node}):
+                return True
+        return False
 
     def _servers_named_in_log(self) -> Iterator[tuple[str, int]]:
         """Yield each server that a log entry names, with the entry's term."""
         for entries in self._known.places.values():
             for term, (entry, _) in entries.items():
-                parts = _walk(getattr(entry, "source", None))
-                yield from ((p, term) for p in parts if isinstance(p, str) and p in self._servers)
+                for part in _walk(getattr(entry, "source", None)):
+                    if self._is_server(part):
+                        yield part, term
+
+    def _is_server(self, value: object) -> bool:
+        return isinstance(value, str) and value in self._servers
 
     def _server_sets(self, value: Any) -> Iterator[frozenset[str]]:
+        """Yield the non-empty sets of servers that a value contains, at any depth."""
         for part in _walk(value):
             if not isinstance(part, tuple | frozenset | Mapping) or not part:
                 continue
-            if all(isinstance(one, str) and one in self._servers for one in part):
-                yield frozenset(part)
-                for status in part.values() if isinstance(part, Mapping) else ():
+            if not all(self._is_server(item) for item in part):
+                continue
+            yield frozenset(part)
+            if isinstance(part, Mapping):
+                for status in part.values():
                     if isinstance(status, bool | str | Enum):  # such as voter or learner
-                        yield frozenset(one for one in part if part[one] == status)  # type: ignore[index]
+                        yield frozenset(server for server in part if part[server] == status)
 
 
 def find_offset_field(process: Any, old: Log[Any], new: Log[Any], commit: int) -> str | None:
@@ -134,18 +155,27 @@ def find_offset_field(process: Any, old: Log[Any], new: Log[Any], commit: int) -
     for name, value in read_other_attributes(process).items():
         if name not in spec.fields or value == spec.defaults[name]:
             continue
-        numbers = [part for part in _walk(value, depth=1) if type(part) is int]
-        numbers += [len(value)] if isinstance(value, tuple | Log) else []
-        # The field may hold the last index dropped or the first one kept, counted from 0 or 1.
-        for dropped in (number + base for number in numbers for base in (-1, 0, 1)):
+        for dropped in _possible_offsets(value):
             if not 0 < dropped <= commit <= dropped + len(entries):
                 continue
-            if kept := tuple(old[dropped + 1 :]):
-                if kept in (entries[: len(kept)], entries[1 : len(kept) + 1]):  # after a sentinel
+            kept = tuple(old[dropped + 1 :])
+            if kept:
+                at_start = entries[: len(kept)]
+                after_sentinel = entries[1 : len(kept) + 1]
+                if kept in (at_start, after_sentinel):
                     return name
             elif not new.shared_prefix(old) and (name in spec.durable or not is_log_durable):
                 return name  # no entry confirms the offset, but it is stored with the log
     return None
+
+
+def _possible_offsets(value: Any) -> list[int]:
+    """Return the numbers of dropped entries that a field's value may stand for."""
+    numbers = [part for part in _walk(value, depth=1) if type(part) is int]
+    if isinstance(value, tuple | Log):
+        numbers.append(len(value))
+    # The field may hold the last index dropped or the first one kept, counted from 0 or 1.
+    return [number + correction for number in numbers for correction in (-1, 0, 1)]
 
 
 def _walk(value: Any, depth: int = _MAX_DEPTH) -> Iterator[Any]:
@@ -157,6 +187,7 @@ def _walk(value: Any, depth: int = _MAX_DEPTH) -> Iterator[Any]:
     elif isinstance(value, tuple | frozenset):
         parts = value
     elif is_dataclass(value) and not isinstance(value, type):
-        parts = [getattr(value, one.name) for one in fields(value)]
-    for part in parts if depth else ():
-        yield from _walk(part, depth - 1)
+        parts = [getattr(value, field.name) for field in fields(value)]
+    if depth:
+        for part in parts:
+            yield from _walk(part, depth - 1)

@@ -77,7 +77,7 @@ class _ClassRules:
     def __init__(self, process: Any, rules: Sequence[Rule]) -> None:
         names = {*spec_of(type(process)).declared, *NEEDS}
         self.rules = tuple(rule for rule in rules if names.issuperset(rule.needs))
-        self.selected: dict[tuple[bool, ...], tuple[Rule, ...]] = {}
+        self._rules_by_change: dict[tuple[bool, ...], tuple[Rule, ...]] = {}
 
     def rules_affected_by_change(
         self, before: tuple[Any, ...], after: tuple[Any, ...]
@@ -86,32 +86,33 @@ class _ClassRules:
 
         ``before`` and ``after`` are the node's field values before and after a step.
         """
-        pattern = tuple(map(is_not, before[1:], after[1:]))
-        selected = self.selected.get(pattern)
-        if selected is None:
-            changed = set(compress(ATTRIBUTES, pattern))
-            selected = tuple(rule for rule in self.rules if not changed.isdisjoint(rule.about))
-            self.selected[pattern] = selected
-        return selected
+        # There is one flag for each of `ATTRIBUTES`; the values begin with the process itself.
+        change_flags = tuple(map(is_not, before[1:], after[1:]))
+        affected = self._rules_by_change.get(change_flags)
+        if affected is None:
+            changed = set(compress(ATTRIBUTES, change_flags))
+            affected = tuple(rule for rule in self.rules if not changed.isdisjoint(rule.about))
+            self._rules_by_change[change_flags] = affected
+        return affected
 
 
-_CLASS_RULES: dict[
-    tuple[type, tuple[Rule, ...]], _ClassRules
-] = {}  # by class and rules, for all clusters
+_CLASS_RULES: dict[tuple[type, tuple[Rule, ...]], _ClassRules] = {}
+"""A cache that all clusters share, keyed by the process class and the rules to check."""
 
-
-_read = attrgetter(*ATTRIBUTES)
+_read_attributes = attrgetter(*ATTRIBUTES)
 
 
 class _NodeMonitor:
     """Monitors one node, keeping its field values as of its last step."""
 
-    __slots__ = ("ask", "fast", "kind", "known", "steps", "unsynced", "values")
+    __slots__ = ("class_rules", "fast", "known", "run_rules", "steps", "unsynced", "values")
 
     def __init__(
-        self, kind: _ClassRules, known: ClusterRecord, ask: RuleRunner, *, fast: bool
+        self, class_rules: _ClassRules, known: ClusterRecord, run_rules: RuleRunner, *, fast: bool
     ) -> None:
-        self.kind, self.known, self.ask = kind, known, ask
+        self.class_rules = class_rules
+        self.known = known
+        self.run_rules = run_rules
         self.fast = fast  # whether the fast path applies
         self.steps = 0
         self.values: Values = (None,) * len(State._fields)
@@ -123,44 +124,49 @@ class _NodeMonitor:
         The full check is skipped if no monitored field changed, or if the fast path shows that the
         step is valid.
 
-        This is a hot path, so the loop over `ATTRIBUTES` is unrolled and fields are compared by
-        identity: a field holds the same object until it is assigned.
+        This is a hot path, so the values are plain tuples in the order of `State`, and the loop
+        over `ATTRIBUTES` is unrolled. Fields are compared by identity: a field holds the same
+        object until it is assigned.
         """
         self.steps += 1
-        p, has_disk = node.process, node.disk is not None
+        process = node.process
+        has_disk = node.disk is not None
         before: Values = self.unsynced if has_disk else self.values
         (
-            process, commit, number, term, vote, role, log, applied, snapshot, leader, match,
-            following, configurations, acked, lease, configuration, machine, sessions, handed_over,
+            previous_process, commit_index, round_number, term, voted_for, role, log, last_applied,
+            snapshot, leader, match_index, next_index, configurations, acked, lease_from_us,
+            configuration, machine, sessions, handed_over,
         ) = before  # fmt: skip
+        # A routine step changes none of these fields.
         if (
             self.fast
-            and p is process
-            and p.role is role
-            and p.current_term is term
-            and p.leader is leader
-            and p.voted_for is vote
-            and p.snapshot is snapshot
-            and p.configurations is configurations
-            and p.configuration is configuration
-            and p.handed_over is handed_over
+            and process is previous_process
+            and process.role is role
+            and process.current_term is term
+            and process.leader is leader
+            and process.voted_for is voted_for
+            and process.snapshot is snapshot
+            and process.configurations is configurations
+            and process.configuration is configuration
+            and process.handed_over is handed_over
         ):
             if (
-                p.log is log
-                and p.commit_index is commit
-                and p.last_applied is applied
-                and p.match_index is match
-                and p.acked is acked
-                and p.round is number
-                and p.next_index is following
-                and p.lease_from_us is lease
-                and (not has_disk or (p.machine is machine and p.sessions is sessions))
+                process.log is log
+                and process.commit_index is commit_index
+                and process.last_applied is last_applied
+                and process.match_index is match_index
+                and process.acked is acked
+                and process.round is round_number
+                and process.next_index is next_index
+                and process.lease_from_us is lease_from_us
+                and (not has_disk or (process.machine is machine and process.sessions is sessions))
             ):
-                return
+                return  # nothing has changed
             now = (
-                p, p.commit_index, p.round, term, vote, role, p.log, p.last_applied, snapshot,
-                leader, p.match_index, p.next_index, configurations, p.acked, p.lease_from_us,
-                configuration, p.machine, p.sessions, handed_over,
+                process, process.commit_index, process.round, term, voted_for, role, process.log,
+                process.last_applied, snapshot, leader, process.match_index, process.next_index,
+                configurations, process.acked, process.lease_from_us, configuration,
+                process.machine, process.sessions, handed_over,
             )  # fmt: skip
             if has_disk:
                 self._when_durable(self._check_routine_step, node, now)
@@ -168,14 +174,16 @@ class _NodeMonitor:
             if passes_fast_path(self.known, node.id, before, now, node.step_cause):
                 self.values = self.known.latest[node.id] = now
                 return
-        if has_disk:
-            now = (p, *_read(p))
-            if (p.role is not role or p.current_term != term) and p.role._name_ == "LEADER":
-                election = Step(node, None, State(*now), self.known, node.step_cause)
-                self.known.unsynced_elections[p.current_term, node.id] = election
-            self._when_durable(self._check_affected_rules, node, now)
-        else:
-            self._check_affected_rules(node, (p, *_read(p)), node.step_cause)
+
+        now = (process, *_read_attributes(process))
+        if not has_disk:
+            self._check_affected_rules(node, now, node.step_cause)
+            return
+        has_new_role_or_term = process.role is not role or process.current_term != term
+        if has_new_role_or_term and process.role._name_ == "LEADER":
+            election = Step(node, None, State(*now), self.known, node.step_cause)
+            self.known.unsynced_elections[process.current_term, node.id] = election
+        self._when_durable(self._check_affected_rules, node, now)
 
     def _when_durable(self, check: Callable[..., None], node: Node, now: Values) -> None:
         """Check a step once its writes are durable, since a crash before then would undo it."""
@@ -193,14 +201,16 @@ class _NodeMonitor:
     def _check_affected_rules(self, node: Node, now: Values, event: int) -> None:
         """Check the log invariants that depend on a field changed by the node's step."""
         before = self.values
-        if now[0] is not before[0]:
-            selected = self.kind.rules
+        is_new_process = now[0] is not before[0]  # as after a boot or a recovery
+        if is_new_process:
+            rules = self.class_rules.rules
         elif now == before:
             return
         else:
-            selected = self.kind.rules_affected_by_change(before, now)
+            rules = self.class_rules.rules_affected_by_change(before, now)
         self.values = now
-        self.ask(node, now, selected, event)  # even without rules: the final comparison needs `now`
+        # Even if no rule is affected, this records `now`, which the final comparison needs.
+        self.run_rules(node, now, rules, event)
 
 
 class _AdaptedMonitor(_NodeMonitor):
@@ -212,7 +222,8 @@ class _AdaptedMonitor(_NodeMonitor):
     def after_step(self, node: Node) -> None:
         """Check the log invariants once this node's step is durable."""
         self.steps += 1
-        if (now := self.read(node)) is not None:
+        now = self.read(node)
+        if now is not None:
             event = node.step_cause
             node.when_durable(lambda: self._check_affected_rules(node, now, event))
 
@@ -236,6 +247,13 @@ class _Failure(NamedTuple):
     entries: tuple[Any, ...]
 
 
+class _Obstacle(NamedTuple):
+    """Why no rule could be evaluated, and what the rules need."""
+
+    why: str
+    needs: str
+
+
 class ReplicatedLogInvariants:
     """Checks the Raft invariants on a cluster's nodes and keeps the first violation."""
 
@@ -250,7 +268,7 @@ class ReplicatedLogInvariants:
         self._watched: list[_NodeMonitor] = []
         self._adapters: dict[str, RaftAdapter] = {}
         self._entries: dict[tuple[int, int], Any] = {}
-        self._unreadable: tuple[str, str] | None = None  # why, and what the rules need
+        self._unreadable: _Obstacle | None = None
         self._servers = [
             name for name, node in cluster.nodes.items() if not missing_raft_fields(node)
         ]
@@ -263,8 +281,8 @@ class ReplicatedLogInvariants:
         key = (type(node.process), self.rules)
         if key not in _CLASS_RULES:
             _CLASS_RULES[key] = _ClassRules(node.process, self.rules)
-        adapted = needs_adapter(type(node.process))
-        monitor = (_AdaptedMonitor if adapted else _NodeMonitor)(
+        monitor_class = _AdaptedMonitor if needs_adapter(type(node.process)) else _NodeMonitor
+        monitor = monitor_class(
             _CLASS_RULES[key], self.known, self._run_rules, fast=self.rules == RULES
         )
         if isinstance(monitor, _AdaptedMonitor):
@@ -281,7 +299,8 @@ class ReplicatedLogInvariants:
             try:
                 return self._adapters[node.id].read_state(node.process)
             except UnreadableStateError as error:
-                self._unreadable = f"cannot read the state of {node.id}: {error}", error.needs
+                why = f"cannot read the state of {node.id}: {error}"
+                self._unreadable = _Obstacle(why, error.needs)
         return None
 
     @property
@@ -293,37 +312,46 @@ class ReplicatedLogInvariants:
     def broken(self) -> Violated | None:
         """The first violation so far."""
         first = self._first_failure()
-        found = first and _violate(Evidence(), first.rule.obligation, first)
-        return found if isinstance(found, Violated) else None
+        if first is None:
+            return None
+        result = _violate(Evidence(), first.rule.obligation, first)
+        return result if isinstance(result, Violated) else None
 
     @property
     def rule(self) -> Rule | None:
         """The rule that was violated first."""
-        return first.rule if (first := self._first_failure()) else None
+        first = self._first_failure()
+        return None if first is None else first.rule
 
     @property
     def index(self) -> int | None:
         """The log index that the first violation concerns, if any."""
-        return first.log_index if (first := self._first_failure()) else None
+        first = self._first_failure()
+        return None if first is None else first.log_index
 
     @property
     def states(self) -> dict[str, State]:
         """The latest state of each node, or its state at the first violation if one occurred."""
-        return first.states if (first := self._first_failure()) else self.known.latest_states
+        first = self._first_failure()
+        return self.known.latest_states if first is None else first.states
 
     def _first_failure(self) -> _Failure | None:
         if self._doubtful is not None and self._voters_field is None:
             self._voters_field = self._membership.find_field(self._doubtful.supporters)
-        return self._failure if self._voters_field else self._doubtful or self._failure
+        if self._doubtful is None or self._voters_field:  # such a field excuses the doubtful one
+            return self._failure
+        return self._doubtful
 
     def _run_rules(self, node: Node, now: Values, selected: tuple[Rule, ...], event: int) -> None:
         if self._failure is not None:
             return
         known = self.known
-        earlier, known.latest[node.id] = known.latest.get(node.id), now
+        earlier = known.latest.get(node.id)
+        known.latest[node.id] = now
         before = None if earlier is None else State(*earlier)
         step = Step(node, before, State(*now), known, event)
-        unmet = adapter.unmet if (adapter := self._adapters.get(node.id)) else None
+        adapter = self._adapters.get(node.id)
+        unmet = None if adapter is None else adapter.unmet  # needs that this server does not meet
         if unmet and self._doubtful:
             unmet = unmet | {"members"}
         if unmet and "last_applied" in unmet and "machine" not in unmet:
@@ -338,32 +366,15 @@ class ReplicatedLogInvariants:
 
     def _record_failure(self, rule: Rule, what: str, step: Step) -> bool:
         """Record that a rule failed, and return whether that ends the check."""
-        node, now, states = step.node.id, self.cluster.engine.now, self.known.latest_states
         for name, adapter in self._adapters.items():
             if adapter.offset_field is not None:
-                why = (
-                    f"cannot read the state of {name}: {describe_sliced_log(adapter.offset_field)}"
-                )
-                self._unreadable = why, NEEDS["compaction"]
+                problem = describe_sliced_log(adapter.offset_field)
+                why = f"cannot read the state of {name}: {problem}"
+                self._unreadable = _Obstacle(why, NEEDS["compaction"])
                 return True
-        witnesses = [*filter(None, [step.other]), (node, step.event)]
-        nodes, events = zip(*witnesses, strict=True)
-        nodes, supporters = tuple(dict.fromkeys(nodes)), frozenset(step.supporters)
-        index, log = step.index, step.now.log
-        if index in self.known.committed and step.entry == self.known.committed[index]:
-            events = (self.known.find_first_commit(index), *events)
-        own = log[index] if index in range(log.first, log.last_index + 1) else None
-        # An adapter's entry wraps the one that the trace shows.
-        entries = tuple(
-            getattr(e, "source", e) if node in self._adapters else e
-            for e in (step.entry, own)
-            if e is not None
-        )
-        failure = _Failure(
-            rule, f"{node} {what}", nodes, now, events, index, states, supporters, entries
-        )
+        failure = self._build_failure(rule, what, step)
         is_declared = declaration_of(type(step.now.process)).membership is not None
-        if "members" in rule.needs and node in self._adapters and not is_declared:
+        if "members" in rule.needs and step.node.id in self._adapters and not is_declared:
             self._doubtful = self._doubtful or failure
             self._first_failure()  # look for the voters now, since they may change back
             step.index = None  # the remaining rules share the step
@@ -373,11 +384,43 @@ class ReplicatedLogInvariants:
             watched.fast = False
         return True
 
+    def _build_failure(self, rule: Rule, what: str, step: Step) -> _Failure:
+        node = step.node.id
+        witnesses = [(node, step.event)]
+        if step.other:
+            witnesses.insert(0, step.other)
+        nodes = tuple(dict.fromkeys(witness for witness, _ in witnesses))
+        events = tuple(event for _, event in witnesses)
+        index = step.index
+        if index in self.known.committed and step.entry == self.known.committed[index]:
+            events = (self.known.find_first_commit(index), *events)
+        return _Failure(
+            rule=rule,
+            detail=f"{node} {what}",
+            nodes=nodes,
+            time_us=self.cluster.engine.now,
+            events=events,
+            log_index=index,
+            states=self.known.latest_states,
+            supporters=frozenset(step.supporters),
+            entries=self._disputed_entries(step),
+        )
+
+    def _disputed_entries(self, step: Step) -> tuple[Any, ...]:
+        """Return the entry that a failed rule names, and the node's own entry at that index."""
+        log = step.now.log
+        own = log[step.index] if step.index in range(log.first, log.last_index + 1) else None
+        entries = [entry for entry in (step.entry, own) if entry is not None]
+        if step.node.id in self._adapters:  # an adapter's entry wraps the one that the trace shows
+            entries = [getattr(entry, "source", entry) for entry in entries]
+        return tuple(entries)
+
     def _compare_final_states(self, rule: Rule) -> MachineRecord:
         """Check that the servers which end at the same applied index have equal states."""
         final = self.known.machines.start_final_comparison()
         for name, state in self.known.latest_states.items():
-            node, adapter = self.cluster.nodes[name], self._adapters.get(name)
+            node = self.cluster.nodes[name]
+            adapter = self._adapters.get(name)
             if self._failure or (adapter and not adapter.unmet.isdisjoint(rule.needs)):
                 continue
             step = Step(node, None, state, self.known, node.step_cause)
@@ -389,37 +432,30 @@ class ReplicatedLogInvariants:
         """Return the verdict after the run has ended."""
         evidence = self._collect_evidence()
         skipped = len(self._skipped_rules())
-        rules = max((len(watched.kind.rules) for watched in self._watched), default=0) - skipped
+        applicable = max((len(watched.class_rules.rules) for watched in self._watched), default=0)
         named = sum(bool(rule.source) for rule in self.rules)
         which = f"all {named - skipped} evaluated" if skipped else "all"
-        facts = {"steps": self.steps, "committed": self.known.highest}
-        more = {"terms": len(self.known.leaders), "rules": rules}
-        return evidence.verdict(f"{which} invariants of the replicated log held", facts | more)
+        facts = {
+            "steps": self.steps,
+            "committed": self.known.highest,
+            "terms": len(self.known.leaders),
+            "rules": applicable - skipped,
+        }
+        return evidence.verdict(f"{which} invariants of the replicated log held", facts)
 
     def _collect_evidence(self) -> Evidence:
         evidence = Evidence()
         evidence.count(COMMITTED, self.known.highest)
-        skipped, obligations = self._skipped_rules(), {}
-        applicable = {rule for watched in self._watched for rule in watched.kind.rules}
-        for rule in self.rules:
-            obligation, instances = rule.obligation, rule.premise.count_in(self.known.tally)
-            if rule.name == STATE_MACHINE_SAFETY and not self._has_compared_commits(skipped):
-                obligation, instances = obligation._replace(if_none=_NOT_REPLICATED), 0
-            is_evaluated = rule.source and rule in applicable and rule not in skipped
-            if rule.name == EQUAL_STATES:
-                machines = self._compare_final_states(rule)
-                if is_evaluated and not self._find_obstacle():  # which explains the verdict better
-                    servers, history = len(self._watched), self.cluster.history
-                    obligation = machines.report(evidence, obligation, servers, history)
-            elif is_evaluated:
-                evidence.count(obligation, instances)
-            obligations[rule] = obligation
-        if (first := self._first_failure()) is not None:
+        skipped = self._skipped_rules()
+        obligations = self._count_instances(evidence, skipped)
+        first = self._first_failure()
+        if first is not None:
             _violate(evidence, obligations[first.rule], first)
         elif (obstacle := self._find_obstacle()) is not None:
-            why, needs = obstacle
-            evidence.undecided(READABLE, why)
-            skipped = {rule: needs for rule in self.rules if rule.source and needs}
+            evidence.undecided(READABLE, obstacle.why)
+            skipped = {}
+            if obstacle.needs:
+                skipped = {rule: obstacle.needs for rule in self.rules if rule.source}
         elif self._doubtful is not None:
             why = (
                 f"{self._doubtful.detail}, but `{self._voters_field}` suggests that not all "
@@ -431,6 +467,30 @@ class ReplicatedLogInvariants:
         for rule, needs in skipped.items():
             evidence.skip(rule.obligation, needs)
         return evidence
+
+    def _count_instances(
+        self, evidence: Evidence, skipped: Collection[Rule]
+    ) -> dict[Rule, Obligation]:
+        """Record how often each rule was tested, and return the obligation that stands for it."""
+        obligations = {}
+        applicable = {rule for watched in self._watched for rule in watched.class_rules.rules}
+        for rule in self.rules:
+            obligation = rule.obligation
+            instances = rule.premise.count_in(self.known.tally)
+            if rule.name == STATE_MACHINE_SAFETY and not self._has_compared_commits(skipped):
+                obligation = obligation._replace(if_none=_NOT_REPLICATED)
+                instances = 0
+            is_evaluated = rule.source and rule in applicable and rule not in skipped
+            if rule.name == EQUAL_STATES:
+                machines = self._compare_final_states(rule)
+                if is_evaluated and not self._find_obstacle():  # which explains the verdict better
+                    servers = len(self._watched)
+                    history = self.cluster.history
+                    obligation = machines.report(evidence, obligation, servers, history)
+            elif is_evaluated:
+                evidence.count(obligation, instances)
+            obligations[rule] = obligation
+        return obligations
 
     def _has_compared_commits(self, skipped: Collection[Rule]) -> bool:
         """Return whether a commit was checked against another server, or there is no other."""
@@ -446,14 +506,16 @@ class ReplicatedLogInvariants:
         unmet = {need for adapter in self._adapters.values() for need in adapter.unmet}
         if self._doubtful and self._first_failure() is not self._doubtful:
             unmet.add("members")
-        lacking = {rule: [need for need in rule.needs if need in unmet] for rule in self.rules}
-        return {
-            rule: NEEDS[needs[0]]
-            for rule, needs in lacking.items()
-            if needs and (rule.name != EQUAL_STATES or "machine" in needs)  # see `MachineRecord`
-        }
+        skipped = {}
+        for rule in self.rules:
+            lacking = [need for need in rule.needs if need in unmet]
+            if rule.name == EQUAL_STATES and "machine" not in lacking:
+                continue  # `MachineRecord` can do without the rest
+            if lacking:
+                skipped[rule] = NEEDS[lacking[0]]
+        return skipped
 
-    def _find_obstacle(self) -> tuple[str, str] | None:
+    def _find_obstacle(self) -> _Obstacle | None:
         """Return why no rule could be evaluated and what they need, or None if they could."""
         if not self._servers:
             missing = min(
@@ -461,22 +523,31 @@ class ReplicatedLogInvariants:
             )
             names = ", ".join(f"`{name}`" for name in missing)
             why = f"no node has the fields of a replicated log: nothing was checked; add {names}"
-            return why, f"{names}, as fields or properties"
+            return _Obstacle(why, f"{names}, as fields or properties")
         if not self._watched:
-            return "all nodes with a replicated log are Byzantine: nothing was checked", ""
+            why = "all nodes with a replicated log are Byzantine: nothing was checked"
+            return _Obstacle(why, needs="")
         if self._adapters and self.known.highest and not (self.known.leaders or self._unreadable):
             why = "entries were committed, but no node's `role` was ever leader"
-            return why, "a `role` named leader while a server leads"
+            return _Obstacle(why, "a `role` named leader while a server leads")
         return self._unreadable
 
 
-def _violate(evidence: Evidence, obligation: Obligation, found: _Failure) -> Result:
-    fields, keys = found.rule.about, []
-    if found.log_index is not None:
-        fields, keys = (*fields, "log"), [found.log_index]
+def _violate(evidence: Evidence, obligation: Obligation, failure: _Failure) -> Result:
+    fields = failure.rule.about
+    keys = []
+    if failure.log_index is not None:
+        fields = (*fields, "log")
+        keys = [failure.log_index]
     elif "current_term" in fields:
-        keys = [found.states[found.nodes[-1]].term]
-    where = found.nodes, found.time_us, found.events
+        keys = [failure.states[failure.nodes[-1]].term]
     return evidence.violate(
-        obligation, found.detail, *where, fields=fields, keys=keys, values=found.entries
+        obligation,
+        failure.detail,
+        failure.nodes,
+        failure.time_us,
+        failure.events,
+        fields=fields,
+        keys=keys,
+        values=failure.entries,
     )

@@ -43,7 +43,7 @@ class Graph:
     """
 
     def __init__(self, transactions: int, split: bool = False) -> None:
-        self.points = 2 if split else 1
+        self.points = 2 if split else 1  # vertices per transaction
         self.transactions = transactions
         count = transactions * self.points
         self.after: list[list[int]] = [[] for _ in range(count)]
@@ -99,8 +99,8 @@ class Graph:
         for vertex, count in enumerate(in_degree):
             if count:
                 rest.add_edges_from((vertex, later) for later in self.after[vertex])
-        found = nx.strongly_connected_components(rest)
-        return sorted(sorted(component) for component in found if len(component) > 1)
+        components = nx.strongly_connected_components(rest)
+        return sorted(sorted(component) for component in components if len(component) > 1)
 
     def shortest_cycle(self, component: list[int]) -> list[Dependency]:
         """Return the cycle with the fewest transactions in a strongly connected component."""
@@ -115,18 +115,24 @@ class Graph:
         it. In a large component the search stops early, but still returns at least one cycle.
         """
         among = frozenset(component)
-        found: list[list[Dependency]] = []
+        cycles: list[list[Dependency]] = []
         visited = 0
         for begin in component:
-            if begin < self.transactions * self.points:
-                below = len(found[-1]) if found and shortest else 0
-                cycle, edges = self._shortest_cycle_through(begin, among, below)
-                visited += edges
-                if cycle:
-                    found.append(cycle)
-                if found and (visited > _MAX_EDGE_VISITS or (shortest and len(cycle) == 2)):
-                    break
-        return found
+            if self._is_auxiliary(begin):
+                continue
+            below = len(cycles[-1]) if cycles and shortest else 0
+            cycle, edges = self._shortest_cycle_through(begin, among, below)
+            visited += edges
+            if cycle:
+                cycles.append(cycle)
+            if shortest and len(cycle) == 2:  # no cycle is shorter
+                break
+            if cycles and visited > _MAX_EDGE_VISITS:
+                break
+        return cycles
+
+    def _is_auxiliary(self, vertex: int) -> bool:
+        return vertex >= self.transactions * self.points
 
     def _shortest_cycle_through(
         self, begin: int, among: frozenset[int], below: int
@@ -136,23 +142,31 @@ class Graph:
         If ``below`` is not 0, only cycles shorter than it are considered.
         """
         distances: dict[int, int] = {begin: 0}
-        parents: dict[int, tuple[int, int]] = {}
-        queue, visited = deque([begin]), 0
+        parents: dict[int, tuple[int, int]] = {}  # vertex → its parent, and the index of that edge
+        queue = deque([begin])
+        visited = 0
         while queue:
             vertex = queue.popleft()
             if vertex == _BACK:
                 return self._trace_back_cycle(begin, parents), visited
-            for place, later in enumerate(self.after[vertex]):
+            for edge_index, later in enumerate(self.after[vertex]):
                 visited += 1
                 if later not in among:
                     continue
-                distance = distances[vertex] + (step := self._edge_weight(vertex, later))
-                later = _BACK if later == begin else later
-                if distance < distances.get(later, distance + 1) and not (
-                    below and distance >= below
-                ):
-                    distances[later], parents[later] = distance, (vertex, place)
-                    (queue.append if step else queue.appendleft)(later)
+                weight = self._edge_weight(vertex, later)
+                distance = distances[vertex] + weight
+                target = _BACK if later == begin else later
+                if target in distances and distances[target] <= distance:
+                    continue
+                if below and distance >= below:
+                    continue
+                distances[target] = distance
+                parents[target] = (vertex, edge_index)
+                # With weights of 0 and 1, this keeps the queue sorted by distance.
+                if weight:
+                    queue.append(target)
+                else:
+                    queue.appendleft(target)
         return [], visited
 
     def _edge_weight(self, vertex: int, later: int) -> int:
@@ -164,16 +178,23 @@ class Graph:
     def _trace_back_cycle(
         self, begin: int, parents: dict[int, tuple[int, int]]
     ) -> list[Dependency]:
-        path, vertex = [], _BACK
+        """Follow ``parents`` around the cycle, and join its edges into dependencies."""
+        edges = []  # the target and the label of each, last first
+        vertex = _BACK
         while vertex != begin:
-            vertex, place = parents[vertex]
-            path.append((vertex, self.after[vertex][place], self.reasons[vertex][place]))
-        found: list[Dependency] = []
-        since, why = begin // self.points, None
-        for _, later, reason in reversed(path):
-            why = why or reason
-            if later < self.transactions * self.points:
-                if later // self.points != since and why is not None:
-                    found.append(Dependency(since, later // self.points, why))
-                since, why = later // self.points, None
-        return found
+            vertex, edge_index = parents[vertex]
+            edges.append((self.after[vertex][edge_index], self.reasons[vertex][edge_index]))
+        cycle: list[Dependency] = []
+        transaction = begin // self.points
+        reason: Reason | None = None  # the first label since that transaction
+        for target, label in reversed(edges):
+            if reason is None:
+                reason = label
+            if self._is_auxiliary(target):
+                continue
+            next_transaction = target // self.points
+            if next_transaction != transaction and reason is not None:
+                cycle.append(Dependency(transaction, next_transaction, reason))
+            transaction = next_transaction
+            reason = None
+        return cycle

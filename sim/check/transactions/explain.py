@@ -29,11 +29,10 @@ def classify_cycle(versions: Versions, cycle: Sequence[Dependency], isolation: s
     """Classify and describe a dependency cycle; ``isolation`` is the weakest level it violates."""
     numbers = tuple(dependency.before for dependency in cycle)
     names = {number: f"T{place}" for place, number in enumerate(numbers, 1)}
-    lines = [
-        f"{names[d.before]} comes before {names[d.after]}: "
-        f"{_explain_dependency(versions, d, names)}"
-        for d in cycle[:_MAX_LISTED]
-    ]
+    lines = []
+    for dependency in cycle[:_MAX_LISTED]:
+        why = _explain_dependency(versions, dependency, names)
+        lines.append(f"{names[dependency.before]} comes before {names[dependency.after]}: {why}")
     if len(cycle) > _MAX_LISTED:
         lines.append(f"and so on, until T{len(cycle)} comes before T1")
     if any(dependency.reason.guess is not None for dependency in cycle):
@@ -44,72 +43,92 @@ def classify_cycle(versions: Versions, cycle: Sequence[Dependency], isolation: s
 def _anomaly_name_for_cycle(cycle: Sequence[Dependency], isolation: str) -> str:
     """Return Adya's name for a cycle, based on its anti-dependency and real-time edges."""
     kinds = [dependency.reason.kind for dependency in cycle]
+    anti_dependencies = kinds.count("rw")
     if isolation == STRICT:  # even if real time only rules out the alternative version order
-        reads = kinds.count("rw")
-        name = ("G1c" if "wr" in kinds else "G0", "G-single", "G2-item")[min(reads, 2)]
-        return f"{name}-realtime"
+        if anti_dependencies == 0:
+            return "G1c-realtime" if "wr" in kinds else "G0-realtime"
+        return "G-single-realtime" if anti_dependencies == 1 else "G2-item-realtime"
     if isolation in (UNCOMMITTED, COMMITTED):
         return "G1c" if "wr" in kinds else "G0"
     if isolation == SNAPSHOT:
-        return "G-single" if kinds.count("rw") < 2 else "G-nonadjacent"
+        return "G-single" if anti_dependencies < 2 else "G-nonadjacent"
     return "G2-item"
 
 
 def _explain_dependency(versions: Versions, dependency: Dependency, names: dict[int, str]) -> str:
     """Explain why one transaction must precede another, citing their operations."""
-    before, after, (kind, key, _) = dependency
-    first, second = names[before], names[after]
-    one, other = versions.transactions[before], versions.transactions[after]
-    if kind == "time":
-        if one.operation.client == other.operation.client != "?":
-            return f"client {one.operation.client} did {first} before {second}"
+    before, after, reason = dependency
+    first = names[before]
+    second = names[after]
+    earlier = versions.transactions[before]
+    later = versions.transactions[after]
+    if reason.kind == "time":
+        client = earlier.operation.client
+        if client == later.operation.client and client != "?":
+            return f"client {client} did {first} before {second}"
         return f"{first} had ended before {second} began"
-    name, listed = format_edn(key), versions.keys[key].listed
-    if kind == "wr":
-        read = [r.version for r in other.reads if r.key == key and r.version in one.writes[key]]
-        if listed:
-            return f"{second} read {name} with {format_edn(read[0])}, which {first} appended"
-        return f"{second} read {name} = {format_edn(read[0])}, which {first} wrote"
-    if listed and kind == "rw":
-        missed = _first_missed_element(versions, before, after, versions.keys[key])
-        return f"{first} read {name} without {missed}, which {second} appended"
-    if listed:
-        found, following = _elements_showing_order(versions, before, after, versions.keys[key])
-        return f"{second} appended {following} to {name} after {found}, which {first} appended"
-    replaced = f"overwrote with {format_edn(other.writes[key][-1])}"
-    if kind == "rw":
-        found = next(format_edn(read.version) for read in one.reads if read.key == key)
-        return f"{first} read {name} = {found}, which {second} {replaced}"
-    return f"{first} wrote {name} = {format_edn(one.writes[key][-1])}, which {second} {replaced}"
+
+    key = versions.keys[reason.key]
+    key_name = format_edn(reason.key)
+    if reason.kind == "wr":
+        versions_read = [
+            read.version
+            for read in later.reads
+            if read.key == reason.key and read.version in earlier.writes[reason.key]
+        ]
+        version = format_edn(versions_read[0])
+        if key.listed:
+            return f"{second} read {key_name} with {version}, which {first} appended"
+        return f"{second} read {key_name} = {version}, which {first} wrote"
+    if key.listed and reason.kind == "rw":
+        missed = _first_missed_element(versions, before, after, key)
+        return f"{first} read {key_name} without {missed}, which {second} appended"
+    if key.listed:
+        element, successor = _elements_showing_order(versions, before, after, key)
+        appended = f"{second} appended {successor} to {key_name}"
+        return f"{appended} after {element}, which {first} appended"
+
+    overwritten = f"which {second} overwrote with {format_edn(later.writes[reason.key][-1])}"
+    if reason.kind == "rw":
+        version = next(format_edn(read.version) for read in earlier.reads if read.key == reason.key)
+        return f"{first} read {key_name} = {version}, {overwritten}"
+    version = format_edn(earlier.writes[reason.key][-1])
+    return f"{first} wrote {key_name} = {version}, {overwritten}"
 
 
 def _elements_showing_order(
     versions: Versions, before: int, after: int, key: Key
 ) -> tuple[str, str]:
     """Return list elements whose order shows that transaction ``before`` precedes ``after``."""
-    mine, own = (versions.transactions[number].writes[key.name] for number in (before, after))
-    found = None
+    earlier_appends = versions.transactions[before].writes[key.name]
+    later_appends = versions.transactions[after].writes[key.name]
+    predecessor = None
     for element in key.elements:
-        if element in mine:
-            found = element
-        elif element in own and found is not None:
-            return format_edn(found), format_edn(element)
-    return format_edn(mine[-1] if found is None else found), _format_unread_element(key, own)
+        if element in earlier_appends:
+            predecessor = element
+        elif element in later_appends and predecessor is not None:
+            return format_edn(predecessor), format_edn(element)
+    if predecessor is None:
+        predecessor = earlier_appends[-1]
+    return format_edn(predecessor), _format_unread_element(key, later_appends)
 
 
 def _first_missed_element(versions: Versions, before: int, after: int, key: Key) -> str:
     """Return the first element that transaction ``after`` appended and ``before`` did not read."""
-    reads, own = versions.transactions[before].reads, versions.transactions[after].writes[key.name]
+    reads = versions.transactions[before].reads
+    appended = versions.transactions[after].writes[key.name]
     version = next(read.version for read in reads if read.key == key.name)
-    known = 0 if isinstance(version, InitialVersion) else key.elements.index(version) + 1
-    return next(
-        (format_edn(e) for e in key.elements[known:] if e in own), _format_unread_element(key, own)
-    )
+    length_read = 0 if isinstance(version, InitialVersion) else key.elements.index(version) + 1
+    for element in key.elements[length_read:]:
+        if element in appended:
+            return format_edn(element)
+    return _format_unread_element(key, appended)
 
 
 def _format_unread_element(key: Key, appended: Sequence[Any]) -> str:
     """Format the first appended element that no transaction read."""
-    return format_edn(next((e for e in appended if e not in key.elements), appended[0]))
+    unread = (element for element in appended if element not in key.elements)
+    return format_edn(next(unread, appended[0]))
 
 
 def format_anomaly(anomaly: Anomaly, versions: Versions, unit: str) -> str:
@@ -118,7 +137,8 @@ def format_anomaly(anomaly: Anomaly, versions: Versions, unit: str) -> str:
         f"  T{place}  {_format_transaction(versions.transactions[number].operation, unit)}"
         for place, number in enumerate(anomaly.transactions[:_MAX_LISTED], 1)
     ]
-    return "\n".join([anomaly.name, *lines, *(f"  {line}" for line in anomaly.text.split("\n"))])
+    explanation = [f"  {line}" for line in anomaly.text.split("\n")]
+    return "\n".join([anomaly.name, *lines, *explanation])
 
 
 def _format_transaction(operation: Operation, unit: str) -> str:
@@ -128,9 +148,9 @@ def _format_transaction(operation: Operation, unit: str) -> str:
         for name, key, value in operation.result or operation.value
     ]
     more = f", and {len(steps) - _MAX_LISTED} more" if len(steps) > _MAX_LISTED else ""
-    µs = " µs" if unit == "us" else ""
-    ended = {"ok": f"{operation.end}{µs}", "fail": "aborted", "info": "never returned"}
-    times = f"[{operation.start}{µs}, {ended[operation.kind]}]"
+    suffix = " µs" if unit == "us" else ""
+    ended = {"ok": f"{operation.end}{suffix}", "fail": "aborted", "info": "never returned"}
+    times = f"[{operation.start}{suffix}, {ended[operation.kind]}]"
     line = f"  line {operation.line}" if operation.line else ""
     return f"client {operation.client}: {', '.join(steps[:_MAX_LISTED])}{more}   {times}{line}"
 
@@ -138,5 +158,6 @@ def _format_transaction(operation: Operation, unit: str) -> str:
 def _format_truncated_value(value: Any) -> str:
     """Format a value, showing only the tail of a long list."""
     if isinstance(value, tuple) and len(value) > _MAX_LISTED:
-        return f"[... {format_edn(value[-_MAX_LISTED:])[1:]}"
+        tail = format_edn(value[-_MAX_LISTED:])
+        return f"[... {tail[1:]}"  # without the tail's own opening bracket
     return format_edn(value)

@@ -34,7 +34,8 @@ def seen(model: Model, *, reduction: bool) -> Seen:
         return look(code)
 
     run.checker.check_state = looks  # type: ignore[method-assign]
-    run.checker._always.append(always("anything", lambda state: True))  # so that it is asked
+    # With an invariant to check, the checker is asked about every state.
+    run.checker._global_invariants.append(always("anything", lambda state: True))
     run.checker.counts["anything"] = 0
     found = run.execute(reduction=reduction)
     assert found.exhausted
