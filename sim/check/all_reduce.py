@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from math import fsum, isfinite, isnan
-from typing import Any
+from typing import Any, NamedTuple
 
 from splitbrain.protocols.contract import kind_of
 from splitbrain.sim.check.evidence import Evidence
@@ -14,6 +14,7 @@ from splitbrain.sim.check.stream import STOPS, merge_by_time
 from splitbrain.sim.units import format_duration
 
 Record = tuple[int, str, Any, int]
+"""An emitted observation: ``(time in µs, node, observation, trace event id or -1)``."""
 _FLOAT_ERROR = 1e-9
 
 CONTRIBUTIONS = Obligation(
@@ -48,27 +49,28 @@ def check_all_reduce_results(
     """
     evidence = Evidence(*OBLIGATIONS)
     stream: list[Record] = merge_by_time(records, lifecycle)
-    inputs: dict[Any, dict[str, Any]] = {}
-    for at_us, node, seen, event in stream:
-        if kind_of(seen) == "Contributed":
-            inputs.setdefault(seen.collective, {})[node] = seen
-        elif kind_of(seen) == "Reduced":
-            given, left = (
-                inputs.get(seen.collective, {}),
-                f"{node} left collective {seen.collective}",
-            )
-            ranks = sorted(given[node].ranks) if node in given else [node]
+    inputs: dict[Any, dict[str, Any]] = {}  # collective → rank → its Contributed
+    for at_us, node, observation, event in stream:
+        if kind_of(observation) == "Contributed":
+            inputs.setdefault(observation.collective, {})[node] = observation
+        elif kind_of(observation) == "Reduced":
+            collective = observation.collective
+            contributions = inputs.get(collective, {})
+            ranks = sorted(contributions[node].ranks) if node in contributions else [node]
             evidence.count(CONTRIBUTIONS)
-            if absent := [rank for rank in ranks if rank not in given]:
-                why = f"{left} before {', '.join(absent)} contributed"
+            absent = [rank for rank in ranks if rank not in contributions]
+            if absent:
+                why = f"{node} left collective {collective} before {', '.join(absent)} contributed"
                 return evidence.violate(
-                    CONTRIBUTIONS, why, (node,), at_us, (event,), keys=[seen.collective]
+                    CONTRIBUTIONS, why, (node,), at_us, (event,), keys=[collective]
                 )
-            evidence.count(SUM, int(len(ranks) > 1 or single_node))
-            if error := _describe_wrong_result(ranks, seen.values, given):
-                joined = [e for _, _, one, e in stream if one is given.get(node)]
-                why, keys = f"{left} {error}", [seen.collective]
-                return evidence.violate(SUM, why, (node,), at_us, (*joined, event), keys=keys)
+            if len(ranks) > 1 or single_node:
+                evidence.count(SUM)
+            error = _describe_wrong_result(ranks, observation.values, contributions)
+            if error:
+                why = f"{node} left collective {collective} {error}"
+                events = (*_events_that_emitted(contributions.get(node), stream), event)
+                return evidence.violate(SUM, why, (node,), at_us, events, keys=[collective])
     if bound_us:
         _check_deadlines(evidence, stream, bound_us, end_us)
     results = evidence[CONTRIBUTIONS]
@@ -76,19 +78,24 @@ def check_all_reduce_results(
     return evidence.verdict(why, {"results": results})
 
 
+def _events_that_emitted(observation: object, stream: Iterable[Record]) -> list[int]:
+    return [event for _, _, emitted, event in stream if emitted is observation]
+
+
 def _describe_wrong_result(
     ranks: list[str], values: tuple[float, ...], inputs: dict[str, Any]
 ) -> str | None:
-    if sorted(inputs) != ranks or any(sorted(one.ranks) != ranks for one in inputs.values()):
+    contributions = inputs.values()
+    if sorted(inputs) != ranks or any(sorted(given.ranks) != ranks for given in contributions):
         return "although its contributors disagree about the ranks"
-    if any(len(one.values) != len(values) for one in inputs.values()):
+    if any(len(given.values) != len(values) for given in contributions):
         return f"with {len(values)} elements; expected as many as in each input"
     for index, value in enumerate(values):
-        terms = [one.values[index] for one in inputs.values()]
+        terms = [given.values[index] for given in contributions]
+        expected = sum(terms)
         if all(isinstance(term, int) for term in terms):
-            expected = sum(terms)
             correct = value == expected
-        elif not isfinite(expected := sum(terms)):  # an infinite tolerance would accept anything
+        elif not isfinite(expected):  # an infinite tolerance would accept anything
             correct = value == expected or (isnan(value) and isnan(expected))
         else:
             # Floating-point addition is not associative, and each algorithm has its own order.
@@ -99,51 +106,66 @@ def _describe_wrong_result(
     return None
 
 
-def _pair_inputs_with_result_times(records: Iterable[Record]) -> list[tuple[Record, int | None]]:
-    """Pair each contribution with the time of its result or of its rank's next crash, or None."""
-    waits: list[tuple[Record, int | None]] = []
+class _Wait(NamedTuple):
+    """A rank's time in a collective, from its contribution until its result or its next crash."""
+
+    node: str
+    collective: Any
+    event: int
+    entered_us: int
+    left_us: int | None = None
+
+
+def _collect_waits(records: Iterable[Record]) -> list[_Wait]:
+    waits: list[_Wait] = []
     pending: dict[str, dict[Any, list[int]]] = {}  # rank → collective → indexes into waits
-    for record in records:
-        at_us, node, seen, _ = record
+    for at_us, node, observation, event in records:
         joined = pending.setdefault(node, {})
-        if kind_of(seen) == "Contributed":
-            joined.setdefault(seen.collective, []).append(len(waits))
-            waits.append((record, None))
-        elif kind_of(seen) == "Reduced" or seen in STOPS:
-            for collective in list(joined) if seen in STOPS else (seen.collective,):
-                for index in joined.pop(collective, ()):
-                    waits[index] = (waits[index][0], at_us)
+        ended: list[Any] = []
+        if kind_of(observation) == "Contributed":
+            joined.setdefault(observation.collective, []).append(len(waits))
+            waits.append(_Wait(node, observation.collective, event, at_us))
+        elif observation in STOPS:
+            ended = list(joined)
+        elif kind_of(observation) == "Reduced":
+            ended = [observation.collective]
+        for collective in ended:
+            for index in joined.pop(collective, ()):
+                waits[index] = waits[index]._replace(left_us=at_us)
     return waits
 
 
 def _check_deadlines(evidence: Evidence, stream: list[Record], bound_us: int, end_us: int) -> None:
     hung = []
-    for record, left_us in _pair_inputs_with_result_times(stream):
-        if (end_us if left_us is None else left_us) - record[0] > bound_us:
-            hung.append(record)
-        elif left_us is not None:
+    for wait in _collect_waits(stream):
+        until_us = end_us if wait.left_us is None else wait.left_us
+        if until_us - wait.entered_us > bound_us:
+            hung.append(wait)
+        elif wait.left_us is not None:
             evidence.count(DEADLINE)
     if hung:
-        nodes = sorted({node for _, node, _, _ in hung})
+        nodes = sorted({wait.node for wait in hung})
         why = f"{', '.join(nodes)} hung in a collective for more than {format_duration(bound_us)}"
-        at_us, _, seen, event = hung[0]
-        evidence.violate(DEADLINE, why, nodes, at_us + bound_us, (event,), keys=[seen.collective])
+        first = hung[0]
+        due_us = first.entered_us + bound_us
+        evidence.violate(DEADLINE, why, nodes, due_us, (first.event,), keys=[first.collective])
 
 
 def mean_time_in_collectives(records: Iterable[Record]) -> dict[str, Any]:
     """Measure each rank's mean time in the collectives that it completed."""
     waits: dict[str, list[int]] = {}
     unfinished = 0
-    for (entered_us, node, _, _), left_us in _pair_inputs_with_result_times(records):
-        if left_us is not None:
-            waits.setdefault(node, []).append(left_us - entered_us)
+    for wait in _collect_waits(records):
+        if wait.left_us is not None:
+            waits.setdefault(wait.node, []).append(wait.left_us - wait.entered_us)
         else:
             unfinished += 1
     means = {node: sum(times) / len(times) for node, times in sorted(waits.items())}
+    do_ranks_differ = len(set(means.values())) > 1
     return {
         "completed": max(map(len, waits.values()), default=0),
         "unfinished": unfinished,
         "mean_us": mean([time for times in waits.values() for time in times]),
         "ranks": {node: {"wait_us": wait_us} for node, wait_us in means.items()},
-        "waits_least": min(means, key=means.__getitem__) if len({*means.values()}) > 1 else None,
+        "waits_least": min(means, key=lambda node: means[node]) if do_ranks_differ else None,
     }

@@ -14,6 +14,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
@@ -60,6 +61,15 @@ class TimingBounds:
     pause_guard_us: int = 0
 
 
+class _WrongOutput(NamedTuple):
+    """A monitor's output that breaks a rule in a stable period, which began at ``due_us``."""
+
+    rule: Obligation
+    record: PairRecord
+    output: Change
+    due_us: int
+
+
 def check_timely_detection(
     records: Sequence[PairRecord],
     bounds: TimingBounds,
@@ -74,43 +84,77 @@ def check_timely_detection(
         faults: When a fault other than a crash or pause may have affected any pair.
         pauses: When each node was paused.
     """
-    evidence, violations = Evidence(*OBLIGATIONS), []
+    evidence = Evidence(*OBLIGATIONS)
+    wrong_outputs: list[_WrongOutput] = []
     for record in records:
-        own, others = pauses.get(record.monitor, ()), [*faults, *pauses.get(record.target, ())]
-        for rule, periods in (
-            (DETECTION_TIME, [*_detection_periods(record, bounds, [*others, *own])]),
-            (TRUST_TIME, _trust_periods(record, bounds, others, own)),
-        ):
-            for period in periods:
-                evidence.count(rule)
-                if wrong := _find_wrong_output(record, rule, period, bounds):
-                    violations.append((wrong, rule, record, period[0]))
-            if _ends_wrong(record, rule) and all(end < record.end_us for _, end in periods):
-                _owe_correction(evidence, record, rule, bounds, [*others, *own])
-    for orphan in find_orphans(records):
-        record = orphan.records[0]
-        down = (orphan.since_us + bounds.detection_us, record.end_us)
-        for due_us, _ in _without(down, _extended(faults, bounds.detection_us))[:1]:
-            nodes, keys = (record.monitor, record.target), [record.target]
-            what = orphan.describe()
-            evidence.violate(DETECTION_TIME, what, nodes, due_us, explanation=what, keys=keys)
-    if violations:
-        wrong, rule, record, due_us = min(violations, key=lambda one: one[0].time_us)
-        state, verb = ("down", "trusted") if rule is DETECTION_TIME else ("up", "suspected")
-        what = (
-            f"{record.monitor} {verb} {record.target} at {shown(wrong.time_us)}, although "
-            f"{record.target} was {state} and the time bound had passed at {shown(due_us)}"
-        )
-        nodes, events = (record.monitor, record.target), (wrong.event_id,)
-        evidence.violate(
-            rule, what, nodes, wrong.time_us, events, explanation=what, keys=[record.target]
-        )
+        wrong_outputs += _check_pair(evidence, record, bounds, faults, pauses)
+    _check_orphans(evidence, records, bounds, faults)
+    if wrong_outputs:
+        _report_wrong_output(evidence, min(wrong_outputs, key=lambda wrong: wrong.output.time_us))
     if not evidence[DETECTION_TIME]:
         due_us = _last_detection_deadline_us(records, bounds, faults, pauses)
         if records and due_us >= records[0].end_us:
             why = f"the run ended before a crash had to be detected, at {shown(due_us)}"
             evidence.undecided(DETECTION_TIME, why, due_us=due_us)
     return evidence.verdict()
+
+
+def _check_pair(
+    evidence: Evidence,
+    record: PairRecord,
+    bounds: TimingBounds,
+    faults: Sequence[Span],
+    pauses: Mapping[str, Sequence[Span]],
+) -> list[_WrongOutput]:
+    """Count a pair's stable periods, and return the first wrong output in each."""
+    own_pauses = pauses.get(record.monitor, ())
+    other_faults = [*faults, *pauses.get(record.target, ())]
+    all_faults = [*other_faults, *own_pauses]
+    periods_by_rule = {
+        DETECTION_TIME: list(_detection_periods(record, bounds, all_faults)),
+        TRUST_TIME: _trust_periods(record, bounds, other_faults, own_pauses),
+    }
+    wrong_outputs = []
+    for rule, periods in periods_by_rule.items():
+        for start_us, end_us in periods:
+            evidence.count(rule)
+            output = _find_wrong_output(record, rule, start_us, end_us, bounds)
+            if output is not None:
+                wrong_outputs.append(_WrongOutput(rule, record, output, start_us))
+        if _ends_wrong(record, rule) and all(end < record.end_us for _, end in periods):
+            _owe_correction(evidence, record, rule, bounds, all_faults)
+    return wrong_outputs
+
+
+def _check_orphans(
+    evidence: Evidence, records: Sequence[PairRecord], bounds: TimingBounds, faults: Sequence[Span]
+) -> None:
+    """Report each crashed node that had to be detected after all its monitors were down."""
+    for orphan in find_orphans(records):
+        record = orphan.records[0]
+        overdue = (orphan.since_us + bounds.detection_us, record.end_us)
+        unexcused = _without(overdue, _extended(faults, bounds.detection_us))
+        if unexcused:
+            due_us, _ = unexcused[0]
+            nodes = (record.monitor, record.target)
+            what = orphan.describe()
+            evidence.violate(
+                DETECTION_TIME, what, nodes, due_us, explanation=what, keys=[record.target]
+            )
+
+
+def _report_wrong_output(evidence: Evidence, wrong: _WrongOutput) -> None:
+    rule, record, output, due_us = wrong
+    verb = "trusted" if rule is DETECTION_TIME else "suspected"
+    state = "down" if rule is DETECTION_TIME else "up"
+    what = (
+        f"{record.monitor} {verb} {record.target} at {shown(output.time_us)}, although "
+        f"{record.target} was {state} and the time bound had passed at {shown(due_us)}"
+    )
+    nodes = (record.monitor, record.target)
+    evidence.violate(
+        rule, what, nodes, output.time_us, [output.event_id], explanation=what, keys=[record.target]
+    )
 
 
 def _ends_wrong(record: PairRecord, rule: Obligation) -> bool:
@@ -130,7 +174,8 @@ def _owe_correction(
 ) -> None:
     """Record that the run ended while a wrong output was excused, so its correction is owed."""
     ends = [record.last_recovery_us() or 0, *(end for _, end in faults)]
-    if (crash_us := record.permanent_crash_us()) is None:
+    crash_us = record.permanent_crash_us()
+    if crash_us is None:
         due_us = max(record.observed_from_us(), *ends) + bounds.trust_us
         why = f"the run ended while {record.monitor} still suspected {record.target}, which is up"
     else:
@@ -164,10 +209,10 @@ def _detection_periods(
     excuses = _extended([*faults, *record.monitor_downs], bounds.detection_us)
     for crash_us, recovery_us in record.target_downtimes():
         down = (crash_us + bounds.detection_us, min(recovery_us, record.end_us))
-        for period in _without(down, excuses):
-            earlier = [fault for fault in faults if fault[0] < period[0]]
-            if not _may_remember_fault(record, bounds, earlier, crash_us):
-                yield period
+        for from_us, until_us in _without(down, excuses):
+            earlier_faults = [(start, end) for start, end in faults if start < from_us]
+            if not _may_remember_fault(record, bounds, earlier_faults, crash_us):
+                yield from_us, until_us
 
 
 def _may_remember_fault(
@@ -200,14 +245,15 @@ def _trust_periods(
 
 
 def _find_wrong_output(
-    record: PairRecord, rule: Obligation, period: Span, bounds: TimingBounds
+    record: PairRecord, rule: Obligation, start: int, end: int, bounds: TimingBounds
 ) -> Change | None:
-    start, last = period[0], period[1] - 1
+    """Return the first output that breaks ``rule`` from ``start`` until just before ``end``."""
+    last = end - 1
     if rule is DETECTION_TIME:
         return record.find_first_output_equal_to(False, start, last)
     while mistake := record.find_first_output_equal_to(True, start, last):
         correction = record.find_first_output_equal_to(False, mistake.time_us, last)
-        start = period[1] if correction is None else correction.time_us
+        start = end if correction is None else correction.time_us
         if start - mistake.time_us >= bounds.max_mistake_us:
             return mistake
         if correction is None:
@@ -221,7 +267,9 @@ def _extended(spans: Sequence[Span], by_us: int) -> list[Span]:
 
 def _without(whole: Span, holes: Sequence[Span]) -> list[Span]:
     """Return the non-empty parts of ``whole`` that no hole covers."""
-    (at, until), parts = whole, []
+    at, until = whole
+    parts = []
+    # The empty hole at the end closes the last part.
     for start, end in sorted([*holes, (until, until)]):
         if at < min(start, until):
             parts.append((at, min(start, until)))

@@ -85,8 +85,12 @@ class Evaluated(NamedTuple):
 
     def to_json(self) -> dict[str, object]:
         """Return the count as a JSON-serializable dict."""
-        one = self.obligation
-        return {"rule": one.id, "count": self.instances, "unit": one.unit, "required": one.required}
+        return {
+            "rule": self.obligation.id,
+            "count": self.instances,
+            "unit": self.obligation.unit,
+            "required": self.obligation.required,
+        }
 
 
 class Skipped(NamedTuple):
@@ -123,8 +127,8 @@ class _ResultBase:
     def _to_json(self, why: str, **more: object) -> dict[str, object]:
         optional = {
             "rule": self.rule,
-            "evaluated": [one.to_json() for one in self.evaluated],
-            "skipped": [one._asdict() for one in self.skipped],
+            "evaluated": [count.to_json() for count in self.evaluated],
+            "skipped": [skip._asdict() for skip in self.skipped],
         }
         present = {key: value for key, value in optional.items() if value}
         return {"verdict": self.verdict, "why": why, **more, **present}
@@ -135,7 +139,7 @@ class _ResultBase:
             return other == self.verdict
         if type(other) is not type(self):
             return NotImplemented
-        names = (one.name for one in fields(self) if one.compare)
+        names = (declared.name for declared in fields(self) if declared.compare)
         return all(getattr(self, name) == getattr(other, name) for name in names)
 
     def __hash__(self) -> int:
@@ -153,13 +157,14 @@ class _ResultBase:
         """Render the result as HTML for notebooks."""
         from splitbrain.sim import notebook_html as html
 
-        shown = getattr(self, "counterexample", None)
-        more = "" if shown is None else shown._repr_html_()
         why = str(getattr(self, "why", ""))
-        return (
-            html.render_key_value_table({"verdict": html.format_verdict(self.verdict), "why": why})
-            + more
+        table = html.render_key_value_table(
+            {"verdict": html.format_verdict(self.verdict), "why": why}
         )
+        counterexample = getattr(self, "counterexample", None)
+        if counterexample is not None:
+            table += counterexample._repr_html_()
+        return table
 
 
 @dataclass(frozen=True, slots=True)
@@ -243,8 +248,10 @@ class Ok(_ResultBase):
     def to_json(self) -> dict[str, object]:
         """Return the result as a JSON-serializable dict."""
         facts = {name: _tuples_to_lists(value) for name, value in dict(self.evidence).items()}
-        untested = {"not_tested": [one.id for one in self.not_tested]} if self.not_tested else {}
-        return self._to_json(self.why, evidence=facts, **untested)
+        untested = [rule.id for rule in self.not_tested]
+        if untested:
+            return self._to_json(self.why, evidence=facts, not_tested=untested)
+        return self._to_json(self.why, evidence=facts)
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -264,11 +271,9 @@ class Violated(_ResultBase):
     @property
     def message(self) -> str:
         """The rule's title and what happened, without a summary of other checks."""
-        return (
-            self.obligation.render(self.detail)
-            if self.obligation and self.detail
-            else self.happened
-        )
+        if self.obligation and self.detail:
+            return self.obligation.render(self.detail)
+        return self.happened
 
     def to_json(self) -> dict[str, object]:
         """Return the result as a JSON-serializable dict."""
@@ -303,11 +308,12 @@ def _unpickle(result: Any, state: list[Any]) -> None:
     """Restore a result. Earlier releases pickled the positional fields, and then ``skipped``."""
     if isinstance(state[0], str):
         count = len(result.__match_args__)
-        result.__init__(*state[:count], skipped=next(iter(state[count:]), ()))
+        skipped = state[count] if len(state) > count else ()
+        result.__init__(*state[:count], skipped=skipped)
     else:
-        added = [one.default for one in fields(result)[len(state) :]]
-        for one, value in zip(fields(result), [*state, *added], strict=True):
-            object.__setattr__(result, one.name, value)
+        defaults = [added.default for added in fields(result)[len(state) :]]
+        for declared, value in zip(fields(result), [*state, *defaults], strict=True):
+            object.__setattr__(result, declared.name, value)
 
 
 for _cls in (Ok, Violated, Unknown):

@@ -49,16 +49,15 @@ class _Graph:
 def check_liveness(space: StateSpace, one: Property) -> tuple[Result, Path | None]:
     """Check an ``eventually`` property; return the verdict and a counterexample, if any."""
     graph = _graph_of_unsatisfied_states(space, one)
-    rule, count = obligation_of(one), len(graph.codes) + len(graph.satisfying)
+    rule = obligation_of(one)
+    count = len(graph.codes) + len(graph.satisfying)
     if graph.ends is not None:
         path = path_from_encoded_states(space, _path_to(graph, graph.ends))
         why = f"an execution ends after {len(path.steps)} steps without satisfying it"
         return verdict_for_counterexample(rule, why, path, count), path
     for component in _strongly_connected_components(graph):
         if _has_cycle(graph, component, fair=one.fair):
-            start = min(
-                component, key=lambda fp: (len(fingerprints_on_path_to(graph.parents, fp)), fp)
-            )
+            start = _shallowest_state(graph, component)
             states = _path_to(graph, start)
             loop = len(states) - 1
             states += _shortest_cycle(graph, component, start)
@@ -71,49 +70,61 @@ def check_liveness(space: StateSpace, one: Property) -> tuple[Result, Path | Non
     return evidence.verdict("every execution eventually satisfies the property", facts), None
 
 
-def _graph_of_unsatisfied_states(space: StateSpace, one: Property) -> _Graph:
+def _shallowest_state(graph: _Graph, component: list[int]) -> int:
+    """Return the state that is nearest to an initial one; the least fingerprint breaks ties."""
+    return min(
+        sorted(component), key=lambda state: len(fingerprints_on_path_to(graph.parents, state))
+    )
+
+
+def _graph_of_unsatisfied_states(space: StateSpace, prop: Property) -> _Graph:
     graph = _Graph()
     level = []
     for code in space.initial_states():
-        if _is_unsatisfied(space, one, code):
-            graph.parents[code[0]] = -1
+        fingerprint, _, _, _ = code
+        if _is_unsatisfied(space, prop, code):
+            graph.parents[fingerprint] = -1
             level.append(code)
         else:
-            graph.satisfying.add(code[0])
+            graph.satisfying.add(fingerprint)
     while level:
         following: list[EncodedState] = []
         for code in level:
-            following += _expand_state(space, one, graph, code)
+            following += _expand_state(space, prop, graph, code)
         level = following
     return graph
 
 
-def _is_unsatisfied(space: StateSpace, one: Property, code: EncodedState) -> bool:
-    return evaluate_predicate(one.predicate, State(space, code)) is not None
+def _is_unsatisfied(space: StateSpace, prop: Property, code: EncodedState) -> bool:
+    return evaluate_predicate(prop.predicate, State(space, code)) is not None
 
 
 def _expand_state(
-    space: StateSpace, one: Property, graph: _Graph, code: EncodedState
+    space: StateSpace, prop: Property, graph: _Graph, code: EncodedState
 ) -> list[EncodedState]:
-    here = code[0]
-    graph.codes[here] = code
-    fresh, edges, enabled = [], [], []
-    for step, after in space.steps_and_successors(code):
-        name = _fairness_action_of(space.steps[step])
-        if name is not None:
-            enabled.append(name)
-        if after[0] not in graph.parents:
-            if not _is_unsatisfied(space, one, after):
-                graph.satisfying.add(after[0])
+    """Add a state and its transitions to the graph; return its new, unsatisfied successors."""
+    fingerprint, _, _, _ = code
+    graph.codes[fingerprint] = code
+    new_states = []
+    edges: list[Edge] = []
+    actions = []
+    for step, successor in space.steps_and_successors(code):
+        target, _, _, _ = successor
+        action = _fairness_action_of(space.steps[step])
+        if action is not None:
+            actions.append(action)
+        if target not in graph.parents:
+            if not _is_unsatisfied(space, prop, successor):
+                graph.satisfying.add(target)
                 continue
-            graph.parents[after[0]] = here
-            fresh.append(after)
-        edges.append((name, step, after[0]))
-    graph.edges[here] = edges
-    graph.enabled[here] = frozenset(enabled)
-    if not enabled and graph.ends is None:
-        graph.ends = here
-    return fresh
+            graph.parents[target] = fingerprint
+            new_states.append(successor)
+        edges.append((action, step, target))
+    graph.edges[fingerprint] = edges
+    graph.enabled[fingerprint] = frozenset(actions)
+    if not actions and graph.ends is None:
+        graph.ends = fingerprint
+    return new_states
 
 
 def _fairness_action_of(step: Step) -> Any:
@@ -135,20 +146,25 @@ def _path_to(graph: _Graph, fingerprint: int) -> list[tuple[int | None, EncodedS
     fingerprints = fingerprints_on_path_to(graph.parents, fingerprint)
     path: list[tuple[int | None, EncodedState]] = [(None, graph.codes[fingerprints[0]])]
     for before, after in pairwise(fingerprints):
-        step = next(step for _, step, then in graph.edges[before] if then == after)
+        step = next(step for _, step, target in graph.edges[before] if target == after)
         path.append((step, graph.codes[after]))
     return path
 
 
 def _has_cycle(graph: _Graph, component: list[int], *, fair: bool) -> bool:
     inside = set(component)
-    taken = {name for fp in component for name, _, then in graph.edges[fp] if then in inside}
-    if not any(then in inside for fp in component for _, _, then in graph.edges[fp]):
+    taken = {
+        action
+        for state in component
+        for action, _, target in graph.edges[state]
+        if target in inside
+    }
+    if not taken:  # a single state without an edge to itself
         return False
     if not fair:
         return True
-    always = frozenset.intersection(*(graph.enabled[fp] for fp in component))
-    return always <= taken
+    always_enabled = frozenset.intersection(*(graph.enabled[state] for state in component))
+    return always_enabled.issubset(taken)
 
 
 def _shortest_cycle(
@@ -156,23 +172,24 @@ def _shortest_cycle(
 ) -> list[tuple[int | None, EncodedState]]:
     """Return a shortest cycle through ``start`` within its strongly connected component."""
     inside = set(component)
-    came: dict[int, tuple[int, int]] = {}
+    reached_by: dict[int, tuple[int, int]] = {}  # state → its predecessor, and the step from it
     level = [start]
-    while start not in came:
+    while start not in reached_by:
         following = []
-        for fp in level:
-            for _, step, then in graph.edges[fp]:
-                if then in inside and then not in came:
-                    came[then] = (fp, step)
-                    following.append(then)
+        for state in level:
+            for _, step, target in graph.edges[state]:
+                if target in inside and target not in reached_by:
+                    reached_by[target] = (state, step)
+                    following.append(target)
         level = following
-    back: list[tuple[int | None, EncodedState]] = []
-    at = start
-    while not back or at != start:
-        before, step = came[at]
-        back.append((step, graph.codes[at]))
-        at = before
-    return back[::-1]
+    cycle: list[tuple[int | None, EncodedState]] = []
+    state = start
+    while not cycle or state != start:
+        predecessor, step = reached_by[state]
+        cycle.append((step, graph.codes[state]))
+        state = predecessor
+    cycle.reverse()
+    return cycle
 
 
 def _strongly_connected_components(graph: _Graph) -> list[list[int]]:
@@ -191,19 +208,20 @@ def _strongly_connected_components(graph: _Graph) -> list[list[int]]:
         on_stack.add(root)
         while work:
             here, edges = work[-1]
-            for _, _, then in edges:
-                if then not in index:
-                    index[then] = low[then] = len(index)
-                    stack.append(then)
-                    on_stack.add(then)
-                    work.append((then, iter(graph.edges[then])))
+            for _, _, target in edges:
+                if target not in index:
+                    index[target] = low[target] = len(index)
+                    stack.append(target)
+                    on_stack.add(target)
+                    work.append((target, iter(graph.edges[target])))
                     break
-                if then in on_stack:
-                    low[here] = min(low[here], index[then])
-            else:
+                if target in on_stack:
+                    low[here] = min(low[here], index[target])
+            else:  # every edge of this state has been followed
                 work.pop()
                 if work:
-                    low[work[-1][0]] = min(low[work[-1][0]], low[here])
+                    parent, _ = work[-1]
+                    low[parent] = min(low[parent], low[here])
                 if low[here] == index[here]:
                     components.append(_pop_component(stack, on_stack, here))
     return components
@@ -212,8 +230,8 @@ def _strongly_connected_components(graph: _Graph) -> list[list[int]]:
 def _pop_component(stack: list[int], on_stack: set[int], root: int) -> list[int]:
     component = []
     while True:
-        fp = stack.pop()
-        on_stack.discard(fp)
-        component.append(fp)
-        if fp == root:
+        state = stack.pop()
+        on_stack.discard(state)
+        component.append(state)
+        if state == root:
             return component

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Iterator, Mapping
-from itertools import pairwise, permutations, product
+from itertools import chain, groupby, pairwise, permutations, product
 from typing import Any
 
 from splitbrain.protocols.canonical import encode
@@ -24,13 +24,18 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import Log, Map, NodeId
 from splitbrain.sim.explore.fault_state import Environment
 from splitbrain.sim.explore.hashing import MASK, hash_to_int128
-from splitbrain.sim.explore.local_states import LocalState
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
 from splitbrain.sim.validation import FieldError
 
-_SELF, _OTHER = "\x00self", "\x00other"
+# Placeholders for node ids, with which a node's signature does not depend on any name.
+_SELF = "\x00self"
+_OTHER = "\x00other"
 Renaming = Mapping[NodeId, NodeId]
 Part = int | tuple[int]
+"""A component of a state: a local state's id, ``-1 - id`` for a message, or ``(environment id,)``.
+
+This form is cheap to build and to hash, which the search does for every component of every state.
+"""
 
 
 def rename_nodes(value: Any, names: Renaming) -> Any:
@@ -39,19 +44,22 @@ def rename_nodes(value: Any, names: Renaming) -> Any:
     if cls is str:
         return names.get(value, value)
     if cls is tuple:
-        return tuple(rename_nodes(v, names) for v in value)
+        return tuple(rename_nodes(item, names) for item in value)
     if cls is frozenset:
-        return frozenset(rename_nodes(v, names) for v in value)
+        return frozenset(rename_nodes(item, names) for item in value)
     if cls is Map:
-        pairs = [(rename_nodes(k, names), rename_nodes(v, names)) for k, v in value.raw_items()]
+        pairs = [
+            (rename_nodes(key, names), rename_nodes(item, names)) for key, item in value.raw_items()
+        ]
         result = Map(dict(pairs))
         # If several nodes map to one name, keep all their entries as a multiset.
         return result if len(result) == len(pairs) else tuple(sorted(pairs, key=encode))
     if cls is Log:
-        return Log((rename_nodes(v, names) for v in value), first=value.first)
+        return Log((rename_nodes(entry, names) for entry in value), first=value.first)
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
         fields = {
-            f.name: rename_nodes(getattr(value, f.name), names) for f in dataclasses.fields(value)
+            field.name: rename_nodes(getattr(value, field.name), names)
+            for field in dataclasses.fields(value)
         }
         return _construct_without_init(cls, fields)
     return value
@@ -74,7 +82,7 @@ class Symmetry:
         self.space = space
         self.nodes = space.model.symmetric
         self.slots = [space.names.index(node) for node in self.nodes]
-        self._fixed = [s for s in range(len(space.names)) if s not in self.slots]
+        self._fixed = [slot for slot in range(len(space.names)) if slot not in self.slots]
         self._signature_cache: dict[Part, tuple[int, ...]] = {}
         self._images: dict[tuple[NodeId, ...], dict[Part, int]] = {}
         self._check_symmetry_applies()
@@ -89,12 +97,11 @@ class Symmetry:
         if self.space.fifo or self.space.model.partitions:
             allowed = "symmetry without partitions and with messages in any order"
             raise FieldError(list(self.nodes), allowed, path=("symmetric",))
-        first, processes = self.nodes[0], self.space.model.nodes
+        first = self.nodes[0]
+        processes = self.space.model.nodes
         for other in self.nodes[1:]:
-            swap = {first: other, other: first}
-            if _class_and_parameters(processes[first], swap) != _class_and_parameters(
-                processes[other], {}
-            ):
+            swapped = _class_and_parameters(processes[first], {first: other, other: first})
+            if swapped != _class_and_parameters(processes[other], {}):
                 allowed = "nodes of one class whose parameters differ only by their ids"
                 raise FieldError([first, other], allowed, path=("symmetric",))
         # Client operations are assigned to specific nodes, which breaks the symmetry.
@@ -107,15 +114,10 @@ class Symmetry:
         """Return the canonical fingerprint shared by all states symmetric to this one."""
         signatures = self._name_independent_hashes(code)
         order = sorted(self.nodes, key=signatures.__getitem__)
-        classes: list[list[NodeId]] = []
-        for node in order:
-            if classes and signatures[classes[-1][0]] == signatures[node]:
-                classes[-1].append(node)
-            else:
-                classes.append([node])
-        orderings = [self._candidate_node_orderings(code, group) for group in classes]
+        groups = [list(group) for _, group in groupby(order, key=signatures.__getitem__)]
+        orderings = [self._candidate_node_orderings(code, group) for group in groups]
         return min(
-            self._permuted_fingerprint(code, tuple(n for group in choice for n in group))
+            self._permuted_fingerprint(code, tuple(chain.from_iterable(choice)))
             for choice in product(*orderings)
         )
 
@@ -128,13 +130,12 @@ class Symmetry:
         """
         if len(group) == 1:
             return [tuple(group)]
-        same = self._permuted_fingerprint(code, self.nodes)
-        if all(
-            self._permuted_fingerprint(code, _swap_nodes_in_ordering(self.nodes, a, b)) == same
-            for a, b in pairwise(group)
-        ):
-            return [tuple(group)]
-        return list(permutations(group))
+        unpermuted = self._permuted_fingerprint(code, self.nodes)
+        for node, neighbor in pairwise(group):
+            swapped = _swap_nodes_in_ordering(self.nodes, node, neighbor)
+            if self._permuted_fingerprint(code, swapped) != unpermuted:
+                return list(permutations(group))
+        return [tuple(group)]
 
     # -- memoized hashes of state components ------------------------------------------------------
 
@@ -144,19 +145,19 @@ class Symmetry:
         The hash covers the global state, with the ids of the other symmetric nodes made
         indistinguishable.
         """
-        columns = zip(
-            *(self._component_hashes_per_node(part) for part in self._state_components(code)),
-            strict=True,
-        )
+        rows = [self._component_hashes_per_node(part) for part in self._state_components(code)]
+        columns = zip(*rows, strict=True)  # one for each node
         return {node: sum(column) & MASK for node, column in zip(self.nodes, columns, strict=True)}
 
     def _component_hashes_per_node(self, part: Part) -> tuple[int, ...]:
-        found = self._signature_cache.get(part)
-        if found is None:
-            blind = dict.fromkeys(self.nodes, _OTHER)
-            found = tuple(self._hash_component(part, {**blind, node: _SELF}) for node in self.nodes)
-            self._signature_cache[part] = found
-        return found
+        hashes = self._signature_cache.get(part)
+        if hashes is None:
+            anonymous = dict.fromkeys(self.nodes, _OTHER)
+            hashes = tuple(
+                self._hash_component(part, {**anonymous, node: _SELF}) for node in self.nodes
+            )
+            self._signature_cache[part] = hashes
+        return hashes
 
     def _permuted_fingerprint(self, code: EncodedState, order: tuple[NodeId, ...]) -> int:
         """Return the state's fingerprint after permuting the ids of the interchangeable nodes.
@@ -174,24 +175,19 @@ class Symmetry:
         return total & MASK
 
     def _state_components(self, code: EncodedState) -> list[Part]:
-        """List the components of a global state.
-
-        Node states appear as non-negative integers, messages as negative integers, and the
-        environment as a tuple.
-        """
-        return [*code[1], *(-1 - e for e in code[2]), (code[3],)]
+        _, local_ids, message_ids, environment_id = code
+        return [*local_ids, *(-1 - message_id for message_id in message_ids), (environment_id,)]
 
     def _hash_component(self, part: Part, names: Renaming) -> int:
         if isinstance(part, tuple):
-            world = self.space.worlds.known[part[0]]
+            (environment_id,) = part
+            world = self.space.worlds.known[environment_id]
             history = rename_nodes(world.history, names)
             return hash_to_int128(
                 "world", world.left, world.side, history, *self._renamed_histories(world, names)
             )
         if part >= 0:
-            return hash_to_int128(
-                "node", *self._renamed_local_state(self.space.locals.known[part], part, names)
-            )
+            return hash_to_int128("node", *self._renamed_local_state(part, names))
         src, dst, message = self.space.known_envelopes[-1 - part]
         view = self.space.model.view
         shown = message if view is None else view(message)
@@ -202,18 +198,21 @@ class Symmetry:
 
         If several nodes are renamed to the same id, the order of the history's entries is ignored.
         """
-        exact = len({*names.values()}) == len(names)
-        for one, number in zip(self.space.worlds.remembered, world.history_ids, strict=True):
-            entries = [rename_nodes(entry, names) for entry in one.entries_of(number)]
-            yield one.hash_of_entries(entries) if exact else tuple(sorted(entries, key=encode))
+        is_one_to_one = len(set(names.values())) == len(names)
+        for table, history_id in zip(self.space.worlds.remembered, world.history_ids, strict=True):
+            entries = [rename_nodes(entry, names) for entry in table.entries_of(history_id)]
+            if is_one_to_one:
+                yield table.hash_of_entries(entries)
+            else:
+                yield tuple(sorted(entries, key=encode))
 
-    def _renamed_local_state(
-        self, local: LocalState, number: int, names: Renaming
-    ) -> tuple[Any, ...]:
+    def _renamed_local_state(self, local_id: int, names: Renaming) -> tuple[Any, ...]:
+        local = self.space.locals.known[local_id]
+        process = self.space.locals.ghosts[local_id]
         node = self.space.names[local.slot]
-        view, ghost = self.space.model.view, self.space.locals.ghosts[number]
-        state: Any = local.state if view is None or ghost is None else view(ghost)
-        timers = sorted((rename_nodes(tuple(t), names) for t in local.timers), key=encode)
+        view = self.space.model.view
+        state: Any = local.state if view is None or process is None else view(process)
+        timers = sorted((rename_nodes(tuple(timer), names) for timer in local.timers), key=encode)
         rest = (local.images, local.called, local.waiting, local.fired, local.now_us)
         return (rename_nodes(node, names), rename_nodes((state, rest), names), tuple(timers))
 
@@ -230,6 +229,6 @@ def _class_and_parameters(process: Any, names: Renaming) -> tuple[Any, ...]:
 
 
 def _sort_if_string_tuple(value: Any) -> Any:
-    if isinstance(value, tuple) and all(isinstance(v, str) for v in value):
+    if isinstance(value, tuple) and all(isinstance(item, str) for item in value):
         return tuple(sorted(value))
     return value

@@ -75,9 +75,8 @@ def check_consistency(
         """
 
         def check_alternative_history(meant: History, model: Model) -> Result:
-            return ConsistencyAnalysis(
-                meant, model, limit, within, within_us
-            ).check_model_or_stronger(name)
+            alternative = ConsistencyAnalysis(meant, model, limit, within, within_us)
+            return alternative.check_model_or_stronger(name)
 
         return downgrade_if_ambiguous(verdict, history, chosen, check_alternative_history)
 
@@ -96,16 +95,22 @@ def _pass_untested_models(verdicts: dict[str, Result]) -> dict[str, Result]:
 
     The stronger model then gives the overall verdict, and the weaker ones classify the history.
     """
-    decided, passed = {name for name, one in verdicts.items() if one.verdict != "unknown"}, {}
+    decided = {name for name, result in verdicts.items() if result.verdict != "unknown"}
+    passed = {}
     for name, result in verdicts.items():
         if lacks_premise(result) and decided.intersection(stronger_models(name)):
-            evidence, model = copy_activity(result), MODELS[name]
-            evidence.count(model.rule._replace(if_none=""), 0)
-            holding = (one for one in stronger_models(name) if is_consistent(verdicts.get(one)))
-            reasons = (f"the history is also {MODELS[one].title}" for one in holding)
-            why = next(reasons, f"holds trivially, with no {model.unit}")
-            passed[name] = evidence.verdict(f"{model.title}: {why}")
+            model = MODELS[name]
+            evidence = copy_activity(result)
+            evidence.count(model.rule._replace(if_none=""), 0)  # listed, but no longer required
+            passed[name] = evidence.verdict(f"{model.title}: {_reason_for_pass(name, verdicts)}")
     return passed
+
+
+def _reason_for_pass(name: str, verdicts: dict[str, Result]) -> str:
+    for stronger in stronger_models(name):
+        if is_consistent(verdicts.get(stronger)):
+            return f"the history is also {MODELS[stronger].title}"
+    return f"holds trivially, with no {MODELS[name].unit}"
 
 
 def _infer_non_linearizability(verdicts: dict[str, Result]) -> dict[str, Result]:
@@ -115,10 +120,10 @@ def _infer_non_linearizability(verdicts: dict[str, Result]) -> dict[str, Result]
 
     This happens only if a client invokes an operation at the instant its previous one completes.
     """
-    breaches = [verdicts[name] for name in weaker_models("linearizable") if name in verdicts]
-    breach = next((one for one in breaches if isinstance(one, Violated)), None)
+    weaker = [verdicts[name] for name in weaker_models("linearizable") if name in verdicts]
+    breach = next((result for result in weaker if isinstance(result, Violated)), None)
     if breach is not None and is_consistent(verdicts.get("linearizable")):
         why = "not linearizable: each object is linearizable alone, but no single order covers all"
-        found = Finding.of(breach)._replace(rule=MODELS["linearizable"].rule, detail=why)
-        verdicts["linearizable"] = found.record(copy_activity(breach))
+        finding = Finding.of(breach)._replace(rule=MODELS["linearizable"].rule, detail=why)
+        verdicts["linearizable"] = finding.record(copy_activity(breach))
     return verdicts

@@ -28,7 +28,7 @@ from splitbrain.sim.check.linearizable.search_input import (
     build_transition_caches,
 )
 
-_STATES = 32  # bits for the number of an object's state
+_STATE_BITS = 32  # for the number of an object's state
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,20 +54,24 @@ def pruning_hints(order: Order) -> Hints:
     tasks = registers.programs.tasks
     numbers = registers.numbers
     before: list[list[int]] = [[] for _ in tasks]
-    owes, at_first = [0] * len(tasks), [0] * len(registers.programs.keys)
-    for n, number in enumerate(numbers):
+    owes = [0] * len(tasks)
+    at_first = [0] * len(registers.programs.keys)
+    # `index` counts in `registers`, and `number` in the programs, which have no initial values.
+    for index, number in enumerate(numbers):
         if number < 0:
             continue
-        before[number] = [numbers[one] for one in order.before[n] if numbers[one] >= 0]
-        source = registers.source[n]
-        if source is None or source == n:
+        predecessors = [numbers[earlier] for earlier in order.before[index]]
+        before[number] = [predecessor for predecessor in predecessors if predecessor >= 0]
+        source = registers.source[index]
+        if source is None or source == index:
             continue
         owes[number] = -1
         if numbers[source] < 0:
             at_first[source] += 1
         else:
             owes[numbers[source]] += 1
-    return Hints(before, owes, at_first, frozenset(range(len(tasks))) - frozenset(numbers))
+    useless = frozenset(range(len(tasks))) - frozenset(numbers)
+    return Hints(before, owes, at_first, useless)
 
 
 class Search:
@@ -76,19 +80,24 @@ class Search:
     ``found`` is True if an order exists, False if none does, and None while undecided. ``best``
     records the search's furthest progress: how many completed operations it had ordered, and which
     operations were candidates to come next.
+
+    The search interleaves *lanes*, which are the results of `_sequences_to_interleave`.
     """
 
     def __init__(self, programs: Programs, model: Model, hints: Hints | None = None) -> None:
         self._tasks, self._objects = programs.tasks, programs.objects
         self._hints = hints or _empty_pruning_hints(programs)
-        self._rows = _transition_tables(programs, model)
+        self._transitions = _transition_tables(programs, model)
         self._lanes = _sequences_to_interleave(programs, self._hints.useless)
         self._define_state_encoding(len(programs.keys))
         self._placed = bytearray(len(programs.tasks))
-        self._owed = list(self._hints.at_first)
-        self._returned = self._left = programs.completed_count
+        self._reads_owed = list(self._hints.at_first)  # of each object's current value
+        self._completed_count = programs.completed_count
+        self._unplaced_count = programs.completed_count
+        # For each placed operation: the untried alternatives to it, its number, and its object's
+        # previous state. These are plain tuples, because one is pushed in every step.
         self._stack: list[tuple[Iterator[int], int, int]] = []
-        self._tries = iter(self._next_candidates())
+        self._untried = iter(self._next_candidates())
         self.steps = 0
         self.found: bool | None = None
         self.best: tuple[int, tuple[int, ...]] = (0, self._first_unordered_per_client())
@@ -97,16 +106,18 @@ class Search:
         """Define the bit layout that packs a search state into one integer.
 
         The integer holds each client's position in its program, followed by each object's state.
+        Adding a *unit* to it raises the corresponding part by one.
         """
-        self._lane_of = {n: lane for lane, of in enumerate(self._lanes) for n in of}
-        self._heads = [0] * len(self._lanes)  # the position in each lane
-        self._holds = [0] * objects  # the number of each object's state
-        self._lane_unit, shift = [], 0
+        self._lane_of = {number: index for index, lane in enumerate(self._lanes) for number in lane}
+        self._positions = [0] * len(self._lanes)
+        self._object_states = [0] * objects
+        self._lane_unit = []
+        shift = 0
         for lane in self._lanes:
             self._lane_unit.append(1 << shift)
             shift += len(lane).bit_length()
-        self._object_unit = [1 << shift + _STATES * n for n in range(objects)]
-        self._at = 0
+        self._object_unit = [1 << (shift + _STATE_BITS * index) for index in range(objects)]
+        self._configuration = 0
         self._seen = {0}
 
     def run(self, steps: int) -> bool | None:
@@ -119,9 +130,9 @@ class Search:
             if self.found is not None:
                 break
             self.steps += 1
-            if not self._left:
+            if not self._unplaced_count:
                 self.found = True
-            elif not any(self._push_operation(number) for number in self._tries):
+            elif not any(self._push_operation(number) for number in self._untried):
                 self._backtrack()
         return self.found
 
@@ -135,36 +146,40 @@ class Search:
         If a read is legal now, return only that read, since ordering it first rules nothing out.
         """
         choices = []
-        for lane, at in zip(self._lanes, self._heads, strict=True):
-            if at < len(lane) and self._is_legal_next(lane[at]):
-                if self._rows[lane[at]].eager:
-                    return [lane[at]]
-                choices.append(lane[at])
+        for lane, position in zip(self._lanes, self._positions, strict=True):
+            if position < len(lane) and self._is_legal_next(lane[position]):
+                number = lane[position]
+                if self._transitions[number].eager:
+                    return [number]
+                choices.append(number)
         return sorted(choices)
 
     def _is_legal_next(self, number: int) -> bool:
-        which, hints = self._objects[number], self._hints
-        if self._owed[which] and hints.owes[number] >= 0:
+        target = self._objects[number]
+        if self._reads_owed[target] and self._hints.owes[number] >= 0:
+            return False  # a write would overwrite a value that has yet to be read
+        if not all(self._placed[predecessor] for predecessor in self._hints.before[number]):
             return False
-        if not all(self._placed[one] for one in hints.before[number]):
-            return False
-        return self._rows[number][self._holds[which]] >= 0
+        return self._transitions[number][self._object_states[target]] >= 0
 
     def _push_operation(self, number: int) -> bool:
         """Append an operation to the order being built, unless that revisits a search state."""
-        which, lane = self._objects[number], self._lane_of[number]
-        held = self._holds[which]
-        after = self._rows[number][held]
-        at = self._at + self._lane_unit[lane] + (after - held) * self._object_unit[which]
-        if at in self._seen:
+        target = self._objects[number]
+        old_state = self._object_states[target]
+        new_state = self._transitions[number][old_state]
+        configuration = self._configuration + self._lane_unit[self._lane_of[number]]
+        configuration += (new_state - old_state) * self._object_unit[target]
+        if configuration in self._seen:
             return False
-        self._seen.add(at)
-        self._stack.append((self._tries, number, held))
-        self._update_encoded_state(number, 1, after)
-        self._at = at
-        if self._returned - self._left > self.best[0]:
-            self.best = (self._returned - self._left, self._first_unordered_per_client())
-        self._tries = iter(self._next_candidates())
+        self._seen.add(configuration)
+        self._stack.append((self._untried, number, old_state))
+        self._update_encoded_state(number, 1, new_state)
+        self._configuration = configuration
+        placed_count = self._completed_count - self._unplaced_count
+        best_count, _ = self.best
+        if placed_count > best_count:
+            self.best = (placed_count, self._first_unordered_per_client())
+        self._untried = iter(self._next_candidates())
         return True
 
     def _backtrack(self) -> None:
@@ -175,44 +190,48 @@ class Search:
         if not self._stack:
             self.found = False
             return
-        self._tries, number, held = self._stack.pop()
-        which, lane = self._objects[number], self._lane_of[number]
-        self._at -= self._lane_unit[lane]
-        self._at -= (self._holds[which] - held) * self._object_unit[which]
-        self._update_encoded_state(number, -1, held)
+        self._untried, number, old_state = self._stack.pop()
+        target = self._objects[number]
+        self._configuration -= self._lane_unit[self._lane_of[number]]
+        self._configuration -= (self._object_states[target] - old_state) * self._object_unit[target]
+        self._update_encoded_state(number, -1, old_state)
 
     def _update_encoded_state(self, number: int, direction: int, state: int) -> None:
-        which = self._objects[number]
-        self._holds[which] = state
-        self._owed[which] += direction * self._hints.owes[number]
-        self._heads[self._lane_of[number]] += direction
+        """Place an operation if ``direction`` is 1, or remove it if that is -1."""
+        target = self._objects[number]
+        self._object_states[target] = state
+        self._reads_owed[target] += direction * self._hints.owes[number]
+        self._positions[self._lane_of[number]] += direction
         self._placed[number] = direction > 0
         if self._tasks[number].end is not None:
-            self._left -= direction
+            self._unplaced_count -= direction
 
     def _first_unordered_per_client(self) -> tuple[int, ...]:
         """Return each client's first completed operation that the search has yet to order."""
         heads = [
-            lane[at] for lane, at in zip(self._lanes, self._heads, strict=True) if at < len(lane)
+            lane[position]
+            for lane, position in zip(self._lanes, self._positions, strict=True)
+            if position < len(lane)
         ]
-        return tuple(sorted(n for n in heads if self._tasks[n].end is not None))
+        return tuple(sorted(number for number in heads if self._tasks[number].end is not None))
 
 
 def _empty_pruning_hints(programs: Programs) -> Hints:
-    before = [[n] if n >= 0 else [] for n in programs.previous]
+    before = [[previous] if previous >= 0 else [] for previous in programs.previous]
     return Hints(before, [0] * len(before), [0] * len(programs.keys))
 
 
 def _transition_tables(programs: Programs, model: Model) -> list[TransitionTable]:
     """Return, for each operation, a table that maps an object's state to its next state."""
-    members: dict[int, list[int]] = {}
-    for number, which in enumerate(programs.objects):
-        members.setdefault(which, []).append(number)
-    rows: dict[int, TransitionTable] = {}
-    for numbers in members.values():
-        own = build_transition_caches([programs.tasks[n] for n in numbers], StateTable(model))
-        rows.update(zip(numbers, own, strict=True))
-    return [rows[number] for number in range(len(programs.tasks))]
+    operations_by_object: dict[int, list[int]] = {}
+    for number, target in enumerate(programs.objects):
+        operations_by_object.setdefault(target, []).append(number)
+    tables: dict[int, TransitionTable] = {}
+    for numbers in operations_by_object.values():
+        tasks = [programs.tasks[number] for number in numbers]
+        caches = build_transition_caches(tasks, StateTable(model))
+        tables.update(zip(numbers, caches, strict=True))
+    return [tables[number] for number in range(len(programs.tasks))]
 
 
 def _sequences_to_interleave(programs: Programs, useless: frozenset[int]) -> list[list[int]]:
