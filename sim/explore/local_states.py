@@ -124,13 +124,14 @@ class LocalStateTable:
     def intern(self, local: LocalState) -> int:
         """Return the id of a local state, assigning one if it is new."""
         key = hash_to_16_bytes(_local_state_as_tuples(local))
-        found = self._numbers.get(key)
-        if found is None:
-            found = self._numbers[key] = len(self.known)
+        local_id = self._numbers.get(key)
+        if local_id is None:
+            local_id = len(self.known)
+            self._numbers[key] = local_id
             self.known.append(local)
             self.ghosts.append(self.rebuild_process(local))
             self.hashes.append(self._hash(local, key))
-        return found
+        return local_id
 
     def _hash(self, local: LocalState, key: bytes) -> int:
         if self.model.view is None or local.state is None:
@@ -186,14 +187,17 @@ class LocalStateTable:
         while True:
             process = self._work[before.slot]
             restore(process, before.state)
-            for part in _parts(process) if type(event) is Start else ():
-                spec_of(type(part)).write_parameters(part, initial_parameters(part))
-            taken = _Choices(script)
+            if type(event) is Start:
+                for part in _parts(process):
+                    spec_of(type(part)).write_parameters(part, initial_parameters(part))
+            choices = _Choices(script)
             self.runs += 1
             # States omit parameters, so an assignment would leak into other executions.
             strict = STRICT_PARAMETERS.set(True)
             try:
-                effects = step(process, event, now_us=before.now_us, choose=taken, nodes=self._all)
+                effects = step(
+                    process, event, now_us=before.now_us, choose=choices, nodes=self._all
+                )
                 if type(event) is Start:
                     self._require_same_derived_parameters(process)
             except (Exception, Overrun, SystemExit) as error:
@@ -204,9 +208,9 @@ class LocalStateTable:
                 STRICT_PARAMETERS.reset(strict)
             self._refuse_early_messages(process, effects)
             if self._is_within_field_limits(process):
-                done = self._build_transition(before, process, effects, tuple(taken.chosen))
-                yield done._replace(chosen=tuple(index for index, _ in taken.taken))
-            script = taken.next_choice_sequence()
+                transition = self._build_transition(before, process, effects, tuple(choices.values))
+                yield transition._replace(chosen=tuple(choices.indexes))
+            script = choices.next_choice_sequence()
             if not script:
                 return
             self.budget.check_time()
@@ -229,7 +233,7 @@ class LocalStateTable:
                 raise FieldError("fifo", "multiset or set", path=("network",), hint=hint)
 
     def _is_within_field_limits(self, process: Any) -> bool:
-        return all(getattr(process, n, 0) <= limit for n, limit in self.model.limits.items())
+        return all(getattr(process, name, 0) <= limit for name, limit in self.model.limits.items())
 
     def _build_transition(
         self, before: LocalState, process: Any, effects: tuple[Effect, ...], chosen: tuple[Any, ...]
@@ -296,14 +300,17 @@ class _Choices:
 
     def __init__(self, script: Sequence[int]) -> None:
         self.script = script
-        self.taken: list[tuple[int, int]] = []
-        self.chosen: list[Any] = []
+        # Each call adds one item to each of these lists.
+        self.indexes: list[int] = []
+        self.values: list[Any] = []
+        self._option_counts: list[int] = []
 
     def __call__(self, options: Sequence[Any]) -> Any:
-        place = len(self.taken)
-        index = self.script[place] if place < len(self.script) else 0
-        self.taken.append((index, len(options)))
-        self.chosen.append(options[index])
+        call = len(self.indexes)
+        index = self.script[call] if call < len(self.script) else 0
+        self.indexes.append(index)
+        self._option_counts.append(len(options))
+        self.values.append(options[index])
         return options[index]
 
     def next_choice_sequence(self) -> list[int]:
@@ -311,12 +318,12 @@ class _Choices:
 
         Return [] once every combination of choices has been tried.
         """
-        taken = list(self.taken)
-        while taken and taken[-1][0] + 1 >= taken[-1][1]:
-            taken.pop()
-        if not taken:
-            return []
-        return [*(index for index, _ in taken[:-1]), taken[-1][0] + 1]
+        # Like an odometer, advance the last choice that has an option left.
+        for call in reversed(range(len(self.indexes))):
+            next_index = self.indexes[call] + 1
+            if next_index < self._option_counts[call]:
+                return [*self.indexes[:call], next_index]
+        return []
 
 
 def _local_state_as_tuples(local: LocalState) -> tuple[Any, ...]:
@@ -334,21 +341,22 @@ def _set_timer(
 ) -> tuple[PendingTimer, ...]:
     low, high = effect.after if isinstance(effect.after, tuple) else (effect.after, effect.after)
     others = _cancel_timer(timers, effect.timer)
-    after = tuple(one.timer for one in others if one.high_us <= low)
-    due = 0 if now_us is None else now_us + low
-    return tuple(
-        sorted((*others, PendingTimer(effect.timer, high, after, due)), key=_timer_sort_key)
-    )
+    earlier_timers = tuple(pending.timer for pending in others if pending.high_us <= low)
+    due_us = 0 if now_us is None else now_us + low
+    added = PendingTimer(effect.timer, high, earlier_timers, due_us)
+    return tuple(sorted((*others, added), key=_timer_sort_key))
 
 
 def _cancel_timer(timers: tuple[PendingTimer, ...], timer: Any) -> tuple[PendingTimer, ...]:
-    if not any(one.timer == timer for one in timers):
+    """Remove a timer, and release the timers that had to wait for it."""
+    if not any(pending.timer == timer for pending in timers):
         return timers
-    return tuple(
-        one._replace(after=tuple(t for t in one.after if t != timer)) if one.after else one
-        for one in timers
-        if one.timer != timer
-    )
+    remaining = []
+    for pending in timers:
+        if pending.timer != timer:
+            earlier_timers = tuple(earlier for earlier in pending.after if earlier != timer)
+            remaining.append(pending._replace(after=earlier_timers) if pending.after else pending)
+    return tuple(remaining)
 
 
 def _timer_sort_key(armed: PendingTimer) -> bytes:

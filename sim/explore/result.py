@@ -34,8 +34,8 @@ class PathStep:
     def __str__(self) -> str:
         lines = [f"{self.number:3}. {format_step(self.step)}"]
         lines += [
-            f"       {n}.{name}: {_format_truncated(a)} → {_format_truncated(b)}"
-            for n, name, a, b in self.changes
+            f"       {node}.{name}: {_format_truncated(old)} → {_format_truncated(new)}"
+            for node, name, old, new in self.changes
         ]
         lines += [f"       {text}" for text in map(_format_effect, executed_effects(self.step))]
         return "\n".join(lines)
@@ -51,10 +51,13 @@ class PathStep:
             "escaped": step.escaped,
             "choices": [to_json_data(choice) for choice in step.choices],
             "changes": [
-                {"node": n, "field": name, "old": to_json_data(a), "new": to_json_data(b)}
-                for n, name, a, b in self.changes
+                {"node": node, "field": name, "old": to_json_data(old), "new": to_json_data(new)}
+                for node, name, old, new in self.changes
             ],
-            "effects": [{"effect": type(e).__name__, **_effect_fields(e)} for e in step.effects],
+            "effects": [
+                {"effect": type(effect).__name__, **_effect_fields(effect)}
+                for effect in step.effects
+            ],
         }
 
 
@@ -152,16 +155,18 @@ class Exploration:
             evidence.skip(Obligation(name, "checks"), f"a simulation, because {why}")
             if required:
                 evidence.undecided(Obligation(name, "checks"), f"{name}: {why}")
-        names = ", ".join(dict.fromkeys(one.name for one in self.omitted))
+        names = ", ".join(dict.fromkeys(check.name for check in self.omitted))
         summary = f"{combined.why}; not checked: {names}"
         return evidence.verdict(summary, getattr(combined, "evidence", ()))
 
     def warn_if_pass_is_partial(self) -> None:
         """Warn if the verdict is a pass that has `warnings`, or omits some of the checks."""
-        for text in self.warnings if self.verdict.verdict == "ok" else ():
+        if self.verdict.verdict != "ok":
+            return
+        for text in self.warnings:
             warn_user(text)
-        if self.omitted and self.verdict.verdict == "ok":
-            reasons = "; ".join(f"{one.name} ({one.why})" for one in self.omitted)
+        if self.omitted:
+            reasons = "; ".join(f"{check.name} ({check.why})" for check in self.omitted)
             warn_user(
                 f"the model checker did not check {reasons}. Simulate the scenario too, and pass "
                 "checks=[...] with the other checks to silence this warning"
@@ -198,7 +203,7 @@ class Exploration:
             "states_per_s": round(self.states_per_s),
             "notes": list(self.notes),
             "warnings": [{"message": text} for text in self.warnings],
-            "omitted": [one._asdict() for one in self.omitted],
+            "omitted": [check._asdict() for check in self.omitted],
             **({"completed": asdict(self.completed)} if self.completed else {}),
             **self.facts,
         }
@@ -211,16 +216,20 @@ class Exploration:
         from splitbrain.sim import notebook_html as html
 
         rows = [
-            [name, html.format_verdict(one.verdict), one.why] for name, one in self.results.items()
+            [name, html.format_verdict(result.verdict), result.why]
+            for name, result in self.results.items()
         ]
-        rows += [[one.name, "not checked", one.why] for one in self.omitted]
+        rows += [[check.name, "not checked", check.why] for check in self.omitted]
         seen = "every state" if self.exhausted else f"incomplete: {self.why_not_exhausted}"
         shown = html.render_table(("property", "verdict", "why"), rows)
         shown += html.render_key_value_table(
             {"states": f"{self.unique:,}", "depth": self.depth, "seen": seen}
         )
-        shown += "".join(html.render_preformatted(f"warning: {text}") for text in self.warnings)
-        return shown + "".join(html.render_preformatted(f"{n}\n{p}") for n, p in self.paths.items())
+        for text in self.warnings:
+            shown += html.render_preformatted(f"warning: {text}")
+        for name, path in self.paths.items():
+            shown += html.render_preformatted(f"{name}\n{path}")
+        return shown
 
     def _path_json(self, name: str) -> list[dict[str, Any]] | None:
         path = self.paths.get(name)
@@ -293,12 +302,12 @@ def format_value(value: Any) -> str:
     if isinstance(value, frozenset):
         return "{" + ", ".join(map(format_value, sorted(value, key=encode))) + "}"
     if isinstance(value, Map):
-        return (
-            "{" + ", ".join(f"{format_value(k)}: {format_value(v)}" for k, v in value.items()) + "}"
-        )
+        entries = (f"{format_value(key)}: {format_value(item)}" for key, item in value.items())
+        return "{" + ", ".join(entries) + "}"
     if isinstance(value, Log):
         return "[" + ", ".join(map(format_value, value)) + "]"
     if is_dataclass(value) and not isinstance(value, type):
-        parts = (f"{f.name}={format_value(getattr(value, f.name))}" for f in fields(value))
+        names = [declared.name for declared in fields(value)]
+        parts = (f"{name}={format_value(getattr(value, name))}" for name in names)
         return f"{type(value).__name__}({', '.join(parts)})"
     return repr(value)

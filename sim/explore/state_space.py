@@ -4,6 +4,10 @@ A state is ``(fingerprint, locals, net, world)``, holding the ids of the nodes' 
 messages in flight and the environment (fault budgets, partition, history). The fingerprint is the
 sum of the parts' hashes modulo 2¹²⁸ (Bellare and Micciancio, "A New Paradigm for Collision-free
 Hashing", EUROCRYPT 1997), so a successor's fingerprint takes one addition.
+
+States, moves and outcomes are plain tuples, because the search builds or unpacks one for every
+transition, and named tuples are slower at both. Here, ``numbers`` are the ids of the local states,
+and a ``slot`` is the index of a node.
 """
 
 from __future__ import annotations
@@ -73,7 +77,8 @@ class StateSpace:
                 self.locals.budget.check_time()
             net = tuple(dict.fromkeys(net)) if self.model.network == "set" else net
             code = self.encode_state(numbers, net, self.worlds.intern(world))
-            initial.setdefault(code[0], code)
+            fingerprint, _, _, _ = code
+            initial.setdefault(fingerprint, code)
         return list(initial.values())
 
     def _add_started_node(
@@ -94,25 +99,28 @@ class StateSpace:
         """Build an encoded state, computing its fingerprint from scratch."""
         hashes = self.locals.hashes
         total = (
-            sum(hashes[n] for n in numbers) + self.worlds.hashes[world] + self._network_hash(net)
+            sum(hashes[local_id] for local_id in numbers)
+            + self.worlds.hashes[world]
+            + self._network_hash(net)
         )
         return (total & MASK, numbers, net, world)
 
     def _network_hash(self, net: tuple[int, ...]) -> int:
         """Return the in-flight messages' contribution to the fingerprint."""
         if not self.fifo:
-            return sum(self.outcomes.hashes[e] for e in net)
+            return sum(self.outcomes.hashes[message] for message in net)
         queues: dict[tuple[int, int], list[int]] = {}
-        for e in net:
-            queues.setdefault(self.outcomes.src_and_dst_indexes(e), []).append(e)
+        for message in net:
+            queues.setdefault(self.outcomes.src_and_dst_indexes(message), []).append(message)
         return sum(self._hash_of_queue(tuple(queue)) for queue in queues.values())
 
     def _hash_of_queue(self, queue: tuple[int, ...]) -> int:
-        found = self._queue_hashes.get(queue)
-        if found is None:
-            parts = tuple(self.outcomes.hashes[e] for e in queue)
-            found = self._queue_hashes[queue] = hash_to_int128("queue", parts)
-        return found
+        queue_hash = self._queue_hashes.get(queue)
+        if queue_hash is None:
+            message_hashes = tuple(self.outcomes.hashes[message] for message in queue)
+            queue_hash = hash_to_int128("queue", message_hashes)
+            self._queue_hashes[queue] = queue_hash
+        return queue_hash
 
     # -- successors ---------------------------------------------------------------------------
 
@@ -126,19 +134,20 @@ class StateSpace:
         group = self._groups[side].get(numbers)
         if group is None:
             group = self._transitions_by_node(side, numbers)
-        tables, moves = group[0], group[1].copy()
+        tables, moves_without_message = group
+        moves = moves_without_message.copy()
         dst = self.outcomes.dst
-        for place, e in enumerate(self._mask_fifo_blocked_messages(net) if self.fifo else net):
-            if e < 0:
+        deliverable = self._mask_fifo_blocked_messages(net) if self.fifo else net
+        for message_index, message in enumerate(deliverable):
+            if message < 0:
                 continue
-            slot = dst[e]
-            arriving = tables[slot].get(e)
-            if arriving is None:
-                arriving = tables[slot][e] = self.outcomes.delivery_transitions(
-                    side, numbers[slot], e
-                )
-            if arriving:
-                moves.append((slot, place, arriving))
+            slot = dst[message]
+            outcomes = tables[slot].get(message)
+            if outcomes is None:
+                outcomes = self.outcomes.delivery_transitions(side, numbers[slot], message)
+                tables[slot][message] = outcomes
+            if outcomes:
+                moves.append((slot, message_index, outcomes))
         return moves
 
     def _transitions_by_node(self, side: int, numbers: tuple[int, ...]) -> Group:
@@ -147,17 +156,18 @@ class StateSpace:
         The result is cached for this combination of node states and the network partition ``side``.
         """
         known = self.outcomes.tables[side]
-        tables, own = [], []
+        tables = []
+        moves_without_message = []
         for slot, number in enumerate(numbers):
             outcomes = self.delivery_outcomes(side, number, -1)
             tables.append(known[number])
             if outcomes:
-                own.append((slot, -1, outcomes))
+                moves_without_message.append((slot, -1, outcomes))
         groups = self._groups[side]
         if len(groups) >= _MAX_CACHED_GROUPS:
             groups.clear()
-        groups[numbers] = (tables, own)
-        return tables, own
+        groups[numbers] = (tables, moves_without_message)
+        return tables, moves_without_message
 
     def delivery_outcomes(self, side: int, number: int, envelope: int) -> list[Outcome]:
         """Return the possible outcomes when a message reaches a node.
@@ -170,10 +180,11 @@ class StateSpace:
         table = tables.get(number)
         if table is None:
             table = tables[number] = {-1: self.outcomes.local_transitions(side, number)}
-        found = table.get(envelope)
-        if found is None:
-            found = table[envelope] = self.outcomes.delivery_transitions(side, number, envelope)
-        return found
+        outcomes = table.get(envelope)
+        if outcomes is None:
+            outcomes = self.outcomes.delivery_transitions(side, number, envelope)
+            table[envelope] = outcomes
+        return outcomes
 
     def _mask_fifo_blocked_messages(self, net: tuple[int, ...]) -> list[int]:
         """Mask the in-flight messages that FIFO order does not allow to be delivered yet.
@@ -182,12 +193,12 @@ class StateSpace:
         link.
         """
         links: set[tuple[int, int]] = set()
-        first = []
-        for e in net:
-            link = self.outcomes.src_and_dst_indexes(e)
-            first.append(-1 if link in links else e)
+        deliverable = []
+        for message in net:
+            link = self.outcomes.src_and_dst_indexes(message)
+            deliverable.append(-1 if link in links else message)
             links.add(link)
-        return first
+        return deliverable
 
     def successors(self, code: EncodedState, seen: Container[int]) -> list[EncodedState]:
         """Return the successor states that are not in ``seen``, possibly with duplicates.
@@ -195,46 +206,54 @@ class StateSpace:
         This is the search's hot path; :meth:`steps_and_successors` and :meth:`apply_transition` are
         slower equivalents.
         """
-        fp, numbers, net, world = code
-        counts, max_messages, after, world_hashes = (
-            self.counts, self.model.messages, self.worlds.id_after_step, self.worlds.hashes
-        )  # fmt: skip
-        following: list[EncodedState] = []
+        fingerprint, numbers, net, world = code
+        # The loop reads locals faster than attributes.
+        is_multiset = self.counts
+        max_messages = self.model.messages
+        world_after_step = self.worlds.id_after_step
+        world_hashes = self.worlds.hashes
+        successors: list[EncodedState] = []
         generated = handled = 0
-        for slot, place, outcomes in self.enabled_transitions(code):
+        for slot, index, outcomes in self.enabled_transitions(code):
             generated += len(outcomes)
-            for number, sent, delta, consumed, step, changes, runs_handler in outcomes:
-                then = world
-                if changes:
-                    then = after(world, step)
-                    if then < 0:
+            for number, sent, delta, consumed, step, changes_world, runs_handler in outcomes:
+                next_world = world
+                if changes_world:
+                    next_world = world_after_step(world, step)
+                    if next_world < 0:  # a fault budget is spent
                         generated -= 1
                         continue
-                    delta += world_hashes[then] - world_hashes[world]
+                    delta += world_hashes[next_world] - world_hashes[world]
                 handled += runs_handler
-                if not counts and (sent or consumed):
-                    sent, change = self._network_after_step(net, place, sent, consumed)
-                    delta += change
-                new = (fp + delta) & MASK
-                if new in seen:
+                if not is_multiset and (sent or consumed):
+                    sent, network_delta = self._network_after_step(net, index, sent, consumed)
+                    delta += network_delta
+                next_fingerprint = (fingerprint + delta) & MASK
+                if next_fingerprint in seen:
                     continue
-                net2 = net[:place] + net[place + 1 :] + sent if consumed else net + sent
-                if max_messages is not None and len(net2) > max_messages and len(net2) > len(net):
+                next_net = net[:index] + net[index + 1 :] + sent if consumed else net + sent
+                if (
+                    max_messages is not None
+                    and len(next_net) > max_messages
+                    and len(next_net) > len(net)
+                ):
                     self.refused += 1
                     generated -= 1
                     handled -= runs_handler
                     continue
-                moved = numbers[:slot] + (number,) + numbers[slot + 1 :]  # noqa: RUF005 (quicker)
-                following.append((new, moved, net2, then))
+                # Concatenation is quicker than unpacking.
+                next_numbers = numbers[:slot] + (number,) + numbers[slot + 1 :]  # noqa: RUF005
+                successors.append((next_fingerprint, next_numbers, next_net, next_world))
         if self.worlds.moves_possible:
-            for _, then in self.worlds.partition_transitions(world):
+            for _, next_world in self.worlds.partition_transitions(world):
                 generated += 1
-                new = (fp + world_hashes[then] - world_hashes[world]) & MASK
-                if new not in seen:
-                    following.append((new, numbers, net, then))
+                delta = world_hashes[next_world] - world_hashes[world]
+                next_fingerprint = (fingerprint + delta) & MASK
+                if next_fingerprint not in seen:
+                    successors.append((next_fingerprint, numbers, net, next_world))
         self.generated += generated
         self.handled += handled
-        return following
+        return successors
 
     def _network_after_step(
         self, net: tuple[int, ...], place: int, sent: tuple[int, ...], consumed: bool
@@ -250,10 +269,10 @@ class StateSpace:
         hashes = self.outcomes.hashes
         change = -hashes[net[place]] if consumed else 0
         added: list[int] = []
-        for e in sent:
-            if e not in rest and e not in added:
-                added.append(e)
-                change += hashes[e]
+        for message in sent:
+            if message not in rest and message not in added:
+                added.append(message)
+                change += hashes[message]
         return tuple(added), change
 
     def steps_and_successors(self, code: EncodedState) -> Iterator[tuple[int, EncodedState]]:
@@ -262,23 +281,26 @@ class StateSpace:
             for outcome in outcomes:
                 after = self.apply_transition(code, (slot, place, outcome))
                 if after is not None:
-                    yield outcome[4], after
+                    _, _, _, _, step, _, _ = outcome
+                    yield step, after
         if self.worlds.moves_possible:
             _, numbers, net, world = code
-            for step, then in self.worlds.partition_transitions(world):
-                yield step, self.encode_state(numbers, net, then)
+            for step, next_world in self.worlds.partition_transitions(world):
+                yield step, self.encode_state(numbers, net, next_world)
 
     def apply_transition(self, code: EncodedState, move: Move) -> EncodedState | None:
         """Return the state after a transition, or None if it would exceed a bound."""
         _, numbers, net, world = code
-        slot, place, (number, sent, _, consumed, step, changes, _) = move
-        then = self.worlds.id_after_step(world, step) if changes else world
-        if then < 0:
+        slot, index, outcome = move
+        number, sent, _, consumed, step, changes_world, _ = outcome
+        next_world = self.worlds.id_after_step(world, step) if changes_world else world
+        if next_world < 0:
             return None
         if not self.counts:
-            sent = self._network_after_step(net, place, sent, consumed)[0]
-        net2 = net[:place] + net[place + 1 :] + sent if consumed else net + sent
+            sent, _ = self._network_after_step(net, index, sent, consumed)
+        next_net = net[:index] + net[index + 1 :] + sent if consumed else net + sent
         max_messages = self.model.messages
-        if max_messages is not None and len(net2) > max_messages and len(net2) > len(net):
+        if max_messages is not None and len(next_net) > max(max_messages, len(net)):
             return None
-        return self.encode_state((*numbers[:slot], number, *numbers[slot + 1 :]), net2, then)
+        next_numbers = (*numbers[:slot], number, *numbers[slot + 1 :])
+        return self.encode_state(next_numbers, next_net, next_world)

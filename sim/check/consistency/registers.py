@@ -57,26 +57,28 @@ class Registers:
         if task is not None:
             return format_operation_briefly(task)
         key = self.programs.keys[number]
-        return f"{'the register' if key is None else repr(key)} initially holding {self.initial!r}"
+        name = "the register" if key is None else repr(key)
+        return f"{name} initially holding {self.initial!r}"
 
     def build_finding(self, rule: Obligation, why: str, shown: Sequence[int], text: str) -> Finding:
         """Describe a violation with the given witness operations and explanation."""
-        tasks = [task for n in shown if (task := self.tasks[n]) is not None]
+        candidates = [self.tasks[number] for number in shown]
+        tasks = [task for task in candidates if task is not None]
         time = max(task.start if task.end is None else task.end for task in tasks)
         return Finding(rule, why, tuple(task.operation for task in tasks), text, time, text)
 
     def name_missed_write(self, found: Finding, write: int, read: int) -> Finding:
         """Note in a violation that ``read`` had to see ``write``, and returned an older value."""
-        missed, stale = self.tasks[write], self.tasks[read]
+        missed = self.tasks[write]
+        stale = self.tasks[read]
         if missed is None or stale is None or stale.operation != found.operations[-1]:
             return found
         value = missed.operation.value
-        roles = {
-            **{one: "saw that write" for one in found.operations if one.result == value},
-            missed.operation: "the write that it missed",
-            stale.operation: f"expected {format_trace_value(value)} or a later value",
-        }
-        named = tuple(roles.get(one, "") for one in found.operations)
+        witnesses = [operation for operation in found.operations if operation.result == value]
+        roles = dict.fromkeys(witnesses, "saw that write")
+        roles[missed.operation] = "the write that it missed"
+        roles[stale.operation] = f"expected {format_trace_value(value)} or a later value"
+        named = tuple(roles.get(operation, "") for operation in found.operations)
         return found.about(value, key=stale.operation.key, roles=named)._replace(summary="")
 
 
@@ -90,35 +92,43 @@ def build_register_history(programs: Programs, model: Model) -> Registers:
         UncheckableHistory: If this is not a register history, or a value is written twice.
     """
     written = _writes_by_value(programs, model)
-    objects, count = programs.objects, len(programs.keys)
-    seen = {
-        (objects[n], task.result)
-        for n, task in enumerate(programs.tasks)
+    objects = programs.objects
+    values_read = {
+        (objects[number], task.result)
+        for number, task in enumerate(programs.tasks)
         if task.end is not None and not _is_write(task, model)
     }
     kept = [
-        n
-        for n, task in enumerate(programs.tasks)
-        if task.end is not None or (objects[n], task.call.value) in seen
+        number
+        for number, task in enumerate(programs.tasks)
+        if task.end is not None or (objects[number], task.call.value) in values_read
     ]
-    new = {old: count + n for n, old in enumerate(kept)}
-    source: list[int | None] = [*range(count)]
+    # The initial values come first, so the operations get new numbers.
+    register_count = len(programs.keys)
+    initial_values = list(range(register_count))
+    renumbered = {old: new for new, old in enumerate(kept, start=register_count)}
+    source: list[int | None] = list(initial_values)
     for old in kept:
         task = programs.tasks[old]
         if _is_write(task, model):
-            source.append(new[old])
+            source.append(renumbered[old])
         elif task.result == model.initial:
             source.append(objects[old])
         else:
-            source.append(new.get(written.get((objects[old], task.result), -1)))
+            write = written.get((objects[old], task.result))
+            source.append(None if write is None else renumbered.get(write))
+    tasks: list[Task | None] = [None] * register_count
+    tasks += [programs.tasks[old] for old in kept]
+    previous = [-1] * register_count
+    previous += [renumbered.get(programs.previous[old], -1) for old in kept]
     return Registers(
-        [*(None for _ in range(count)), *(programs.tasks[old] for old in kept)],
-        source,
-        [*(-1 for _ in range(count)), *(new.get(programs.previous[old], -1) for old in kept)],
-        [*range(count), *(objects[old] for old in kept)],
-        [*(-1 for _ in range(count)), *kept],
-        programs,
-        model.initial,
+        tasks=tasks,
+        source=source,
+        previous=previous,
+        objects=initial_values + [objects[old] for old in kept],
+        numbers=[-1] * register_count + kept,
+        programs=programs,
+        initial=model.initial,
     )
 
 
@@ -144,7 +154,10 @@ def find_thin_air_read(registers: Registers, why: str) -> Finding | None:
 
 
 def _is_write(task: Task, model: Model) -> bool:
-    return model.register is not None and task.call.op == model.register[1]
+    if model.register is None:
+        return False
+    _, write_name = model.register
+    return task.call.op == write_name
 
 
 def _writes_by_value(programs: Programs, model: Model) -> dict[tuple[int, Any], int]:

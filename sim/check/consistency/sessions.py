@@ -71,93 +71,112 @@ def writes_follow_reads(analysis: ConsistencyAnalysis) -> Result:
 
 def _check_guarantee(analysis: ConsistencyAnalysis, name: str, text: str) -> Result:
     def find_violation(registers: Registers, meter: BudgetMeter) -> Finding | None:
-        why, clients = f"not {MODELS[name].title}", operations_by_client(registers, lost=True)
-        if (strange := find_thin_air_read(registers, why)) is not None:
-            return strange
-        for number, own in enumerate(clients.values()):
-            meter.spend(
-                1 + len(own) // _OPERATIONS_PER_STEP, f"{number} of {len(clients)} clients checked"
-            )
-            bad = _find_unsatisfiable_reads(registers, own, VISIBILITY_RULES[name](registers, own))
-            if bad is not None:
-                reasons = [text.format(**_describe_operations(registers, known)) for known in bad]
-                reasons = reasons or ["a client read a value before writing it"]
-                shown = [known.read for known in bad] or own
-                found = registers.build_finding(MODELS[name].rule, why, shown, "; ".join(reasons))
-                return _with_premises(found, registers, bad)
+        why = f"not {MODELS[name].title}"
+        clients = operations_by_client(registers, lost=True)
+        thin_air_read = find_thin_air_read(registers, why)
+        if thin_air_read is not None:
+            return thin_air_read
+        for checked, operations in enumerate(clients.values()):
+            steps = 1 + len(operations) // _OPERATIONS_PER_STEP
+            meter.spend(steps, f"{checked} of {len(clients)} clients checked")
+            requirements = VISIBILITY_RULES[name](registers, operations)
+            conflict = _find_unsatisfiable_reads(registers, operations, requirements)
+            if conflict is None:
+                continue
+            if conflict:
+                shown = [required.read for required in conflict]
+                reason = "; ".join(_describe(registers, required, text) for required in conflict)
+            else:  # the client's own operations form a cycle, without any requirement
+                shown = operations
+                reason = "a client read a value before writing it"
+            finding = registers.build_finding(MODELS[name].rule, why, shown, reason)
+            return _with_premises(finding, registers, conflict)
         return None
 
     return analysis.check_register_history(name, find_violation)
 
 
-def _with_premises(found: Finding, registers: Registers, bad: list[RequiredWrite]) -> Finding:
+def _with_premises(
+    finding: Finding, registers: Registers, conflict: list[RequiredWrite]
+) -> Finding:
     """Put the writes that the reads missed, and what required them, before the reads."""
-    tasks = (registers.tasks[n] for known in bad for n in (known.write, known.by))
-    premises = {task.operation: None for task in tasks if task is not None}
-    earlier = (operation for operation in premises if operation not in found.operations)
-    found = found._replace(operations=(*earlier, *found.operations))
-    return registers.name_missed_write(found, bad[0].write, bad[0].read) if len(bad) == 1 else found
+    numbers = [number for required in conflict for number in (required.write, required.by)]
+    tasks = [registers.tasks[number] for number in numbers]
+    premises = dict.fromkeys(task.operation for task in tasks if task is not None)
+    earlier = [operation for operation in premises if operation not in finding.operations]
+    finding = finding._replace(operations=(*earlier, *finding.operations))
+    if len(conflict) == 1:
+        return registers.name_missed_write(finding, conflict[0].write, conflict[0].read)
+    return finding
 
 
-def _describe_operations(registers: Registers, known: RequiredWrite) -> dict[str, str]:
-    return {name: registers.describe_operation(number) for name, number in known._asdict().items()}
+def _describe(registers: Registers, required: RequiredWrite, template: str) -> str:
+    """Fill in a template whose placeholders are the fields of `RequiredWrite`."""
+    descriptions = {
+        role: registers.describe_operation(number) for role, number in required._asdict().items()
+    }
+    return template.format(**descriptions)
 
 
 # -- existence of a version order ---------------------------------------------------------------
 
 
 def _find_unsatisfiable_reads(
-    registers: Registers, own: list[int], knowledge: Iterable[RequiredWrite]
+    registers: Registers, operations: list[int], requirements: Iterable[RequiredWrite]
 ) -> list[RequiredWrite] | None:
     """Check whether some order of writes lets a client's reads see every write they must see.
 
     Return None if so, and otherwise the requirements that contradict each other.
     """
-    pairs: dict[tuple[int, int], RequiredWrite] = {}
-    for known in knowledge:
-        answered = registers.source[known.read]
-        assert answered is not None
-        if answered != known.write:
-            pairs.setdefault((known.write, answered), known)
+    # A write that a read must see is older than the one whose value it returned.
+    required_edges: dict[tuple[int, int], RequiredWrite] = {}
+    for required in requirements:
+        source = registers.source[required.read]
+        assert source is not None
+        if source != required.write:
+            required_edges.setdefault((required.write, source), required)
+    edges = [*required_edges, *_overwrite_edges(registers, operations)]
     order: TopologicalSorter[int] = TopologicalSorter()
-    for earlier, later in [*pairs, *_overwrite_edges(registers, own)]:
-        order.add(later, earlier)
-    for earlier, later in _program_order_write_edges(
-        registers, [*pairs, *_overwrite_edges(registers, own)]
-    ):
+    for earlier, later in [*edges, *_program_order_write_edges(registers, edges)]:
         order.add(later, earlier)
     try:
         order.prepare()
     except CycleError as error:
-        return [pairs[step] for step in pairwise(error.args[1]) if step in pairs]
+        cycle = error.args[1]
+        return [required_edges[edge] for edge in pairwise(cycle) if edge in required_edges]
     return None
 
 
-def _overwrite_edges(registers: Registers, own: list[int]) -> Iterator[tuple[int, int]]:
+def _overwrite_edges(registers: Registers, operations: list[int]) -> Iterator[tuple[int, int]]:
     """Yield ordering edges for the values that a client read and then overwrote.
 
     Each edge leads from the write that was read to the client's next write to the same object.
     """
-    read: dict[int, list[int]] = {}
-    for number in own:
-        which, source = registers.objects[number], registers.source[number]
-        if source == number:
-            yield from ((earlier, number) for earlier in read.get(which, ()))
+    writes_read: dict[int, list[int]] = {}  # by register, since the client's last write to it
+    for number in operations:
+        register = registers.objects[number]
+        source = registers.source[number]
+        if source == number:  # a write
+            for earlier in writes_read.get(register, ()):
+                yield earlier, number
             if registers.is_completed(number):
-                read[which] = []
+                writes_read[register] = []
         elif source is not None:
-            read.setdefault(which, []).append(source)
+            writes_read.setdefault(register, []).append(source)
 
 
 def _program_order_write_edges(
-    registers: Registers, pairs: Iterable[tuple[int, int]]
+    registers: Registers, edges: Iterable[tuple[int, int]]
 ) -> Iterator[tuple[int, int]]:
-    """Yield program-order edges among the writes in ``pairs``, separately for each object."""
-    last: dict[tuple[int, str], int] = {}
-    for write in sorted({write for pair in pairs for write in pair}):
-        task, which = registers.tasks[write], registers.objects[write]
-        if task is not None:
-            whose = which, task.operation.client
-            yield last.get(whose, which), write
-            if task.end is not None:
-                last[whose] = write
+    """Yield program-order edges among the writes in ``edges``, separately for each object."""
+    last_writes: dict[tuple[int, str], int] = {}  # by register and client
+    for write in sorted({write for edge in edges for write in edge}):
+        task = registers.tasks[write]
+        if task is None:
+            continue
+        register = registers.objects[write]
+        initial_value = register  # a register has the number of its initial value
+        client = task.operation.client
+        yield last_writes.get((register, client), initial_value), write
+        if task.end is not None:
+            last_writes[register, client] = write

@@ -59,7 +59,8 @@ class Clocks:
         """
         count = len(registers.tasks)
         field_of_owner: dict[str | int, int] = {}
-        field_of_operation, self.place = [0] * count, [0] * count
+        field_of_operation = [0] * count
+        self.place = [0] * count
         lengths: list[int] = []  # the number of operations in each field
         for number, task in enumerate(registers.tasks):
             if task is not None:
@@ -68,7 +69,8 @@ class Clocks:
                 if field == len(lengths):
                     lengths.append(0)
                 lengths[field] += 1
-                field_of_operation[number], self.place[number] = field, lengths[field]
+                field_of_operation[number] = field
+                self.place[number] = lengths[field]
         value_bits = (max(lengths, default=0) + 1).bit_length()  # + 1 leaves room for `beyond`
         width = value_bits + 1  # with the guard bit
         if count * width * len(lengths) > _MAX_BITS:
@@ -93,7 +95,8 @@ class Clocks:
 
     def merge_all(self, clocks: Iterable[int]) -> int:
         """Return the element-wise maximum of any number of vector clocks."""
-        guards, value_bits, merged = self._guards, self._value_bits, 0
+        guards, value_bits = self._guards, self._value_bits
+        merged = 0
         for clock in clocks:  # `merge_pair`, inlined for speed
             at_least = ((merged | guards) - clock) & guards
             merged = clock ^ ((merged ^ clock) & (at_least - (at_least >> value_bits)))
@@ -121,7 +124,8 @@ class Clocks:
         """
         mask = self.mask
         for shift, places, numbers in self.writes[which]:
-            reached, known = (clock >> shift) & mask, (beyond >> shift) & mask
+            reached = (clock >> shift) & mask
+            known = (beyond >> shift) & mask
             if reached > known:
                 in_past = bisect_right(places, reached)  # the number of writes up to `reached`
                 if in_past and places[in_past - 1] > known:
@@ -131,11 +135,11 @@ class Clocks:
 def _writes_by_object(
     registers: Registers, shift: list[int], place: list[int]
 ) -> list[list[Writes]]:
-    found: list[dict[int, Writes]] = [{} for _ in registers.programs.keys]
+    by_object: list[dict[int, Writes]] = [{} for _ in registers.programs.keys]
     for number, task in enumerate(registers.tasks):
         if task is not None and registers.is_write(number):
-            by_client = found[registers.objects[number]]
+            by_client = by_object[registers.objects[number]]
             writes = by_client.setdefault(shift[number], Writes(shift[number], [], []))
             writes.places.append(place[number])
             writes.numbers.append(number)
-    return [list(by_client.values()) for by_client in found]
+    return [list(by_client.values()) for by_client in by_object]

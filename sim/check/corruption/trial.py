@@ -73,13 +73,14 @@ class Trial:
     def __init__(self, predicate: Predicate, function: FunctionType) -> None:
         self.vocabulary = Vocabulary(predicate)
         self.has_failed = False
-        self._function, self._source = function, FunctionSource.of(function)
+        self._function = function
+        self._source = FunctionSource.of(function)
         self._rng = Random(0)
         self._snapshots: list[Snapshot] = []
         self._accepted = self._errors = 0
         self._last_line = 0
         self._is_abandoned = False
-        helpers = [one for one in self.vocabulary.functions if one is not function]
+        helpers = [helper for helper in self.vocabulary.functions if helper is not function]
         is_helper_silenced = any(map(_is_silenced, helpers))
         self._is_silenced = is_helper_silenced or _is_silenced(function)
         self._unused_exits: list[Exit] = []
@@ -106,13 +107,16 @@ class Trial:
             for _ in range(sequences // 2):
                 # The calls of a sequence share their history variables. The first sees a real
                 # state, so that the others can contradict it.
-                start, memory = self._rng.choice(real), dict[Any, Any]()
+                start = self._rng.choice(real)
+                memory: dict[Any, Any] = {}
                 self._call(predicate, _CopiedState(start, memory, self.vocabulary))
                 for snapshot in self._corrupted(corrupter, start, real):
                     if self.is_over:
                         return
                     state = _CopiedState(snapshot, memory, self.vocabulary)
-                    self._accepted += self._call(predicate, state)
+                    has_held = self._call(predicate, state)
+                    if has_held:
+                        self._accepted += 1
 
     def notes(self) -> list[str]:
         """Say that the invariant never failed, or else which of its exits were never taken."""
@@ -125,7 +129,8 @@ class Trial:
             return [] if self._is_silenced else [f"{place}: this invariant never failed, {ending}"]
         if self._source is None:
             return []
-        return [f"{self._source.quote(one)} never failed, {ending}" for one in self._unused_exits]
+        quotes = [self._source.quote(unused) for unused in self._unused_exits]
+        return [f"{quote} never failed, {ending}" for quote in quotes]
 
     def _corrupted(
         self, corrupter: StateCorrupter, start: Snapshot, real: Sequence[Snapshot]
@@ -153,8 +158,9 @@ class Trial:
                 return False
         if has_failed:
             self.has_failed = True
-            line = self._last_line
-            self._unused_exits = [one for one in self._unused_exits if line not in lines_of(one)]
+            self._unused_exits = [
+                unused for unused in self._unused_exits if self._last_line not in lines_of(unused)
+            ]
         return not has_failed and (state._received or state._missed)
 
     def _evaluate(self, predicate: Predicate, state: ClusterState) -> str | None:

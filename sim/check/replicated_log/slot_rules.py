@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.protocols.contract import field_of, has_role
 from splitbrain.protocols.values import Log, Map
@@ -58,6 +58,19 @@ _NOT_COMPARED = (
 _READABLE_LOG = "`chosen` as a Log, a tuple or a Map by slot"
 
 
+class _Snapshot(NamedTuple):
+    """A process and its `FIELDS` after a step. A field that it lacks is None."""
+
+    process: Any = None
+    chosen: Any = None
+    last_applied: Any = None
+    machine: Any = None
+    sessions: Any = None
+
+
+_NEVER_SEEN = _Snapshot()
+
+
 class ChosenLogInvariants:
     """Checks after each step that nodes agree on every slot's value; keeps the first violation."""
 
@@ -71,7 +84,7 @@ class ChosenLogInvariants:
         self._values_compared = self._log_changes = 0
         self._machines = MachineRecord()
         self._applied: dict[str, tuple[int, Any]] = {}  # node → its last index and state machine
-        self._seen: dict[str, tuple[Any, ...]] = {}  # node → process and FIELDS at the last check
+        self._seen: dict[str, _Snapshot] = {}  # by node, as of its last check
         self._with_machine: set[str] = set()
         self._servers = 0
         self._lacks_log = False
@@ -79,36 +92,32 @@ class ChosenLogInvariants:
         for node in cluster.non_byzantine_nodes.values():
             if _has_chosen_slots(node):
                 self._servers += 1
-                roles = [name if has_role(node.process, name) else "" for name in FIELDS]
+                roles = frozenset(name for name in FIELDS if has_role(node.process, name))
                 add_after_step_callback(node, partial(self._after_step, roles))
 
-    def _after_step(self, roles: list[str], node: Node) -> None:
+    def _after_step(self, roles: frozenset[str], node: Node) -> None:
+        """Check a node's step once it is durable. ``roles`` are the `FIELDS` that the node has."""
         self.steps += 1
-        p = node.process
-        before = self._seen.get(node.id, (None, None))
-        progress = 2 if roles[1] else 3  # without `last_applied`, watch `machine` itself
-        if self.broken is not None or (
-            before[0] is p
-            and before[1] is p.chosen
-            and before[progress] == getattr(p, roles[progress - 1], None)
-        ):
+        process = node.process
+        before = self._seen.get(node.id, _NEVER_SEEN)
+        if self.broken is not None or _is_unchanged(before, process, roles):
             return
-        if not isinstance(p.chosen, _LOG_TYPES):
+        if not isinstance(process.chosen, _LOG_TYPES):
             self._lacks_log = True
             return
-        now = (p, *[getattr(p, name, None) for name in roles])
-        check = partial(self._check_node_state, node.id, now, node.step_cause, bool(roles[2]))
+        values = [getattr(process, name, None) if name in roles else None for name in FIELDS]
+        now = _Snapshot(process, *values)
+        check = partial(self._check_node_state, node.id, now, node.step_cause, "machine" in roles)
         if node.disk is None:
             check()
         else:
             node.when_durable(check)
 
-    def _check_node_state(
-        self, node: str, now: tuple[Any, ...], event: int, has_machine: bool
-    ) -> None:
+    def _check_node_state(self, node: str, now: _Snapshot, event: int, has_machine: bool) -> None:
         process, log, applied, machine, sessions = now
-        before, self._seen[node] = self._seen.get(node, (None, None)), now
-        self._check_slots(before[1], log, node, event, is_restart=before[0] is not process)
+        before = self._seen.get(node, _NEVER_SEEN)
+        self._seen[node] = now
+        self._check_slots(before.chosen, log, node, event, is_restart=before.process is not process)
         if not has_machine or not is_comparable(machine):
             return
         self._with_machine.add(node)
@@ -128,13 +137,15 @@ class ChosenLogInvariants:
                 why = f"has forgotten the value chosen for slot {forgotten} (§2.3)"
                 self._violate(_FINAL, why, (node,), (event,), forgotten)
         for slot, value in learned:
-            first, by, then = self._chosen.setdefault(slot, (value, node, event))
-            self._values_compared += by != node
+            first, learner, first_event = self._chosen.setdefault(slot, (value, node, event))
+            if learner != node:
+                self._values_compared += 1
             if first is not value and first != value and self.broken is None:
                 self.place = slot
                 here, there = _describe_conflicting_values(value, first)
-                why = f"learned {here} for slot {slot}, but {by} learned {there} (§2.1)"
-                self._violate(_ONE_VALUE, why, (by, node), (then, event), slot, first, value)
+                why = f"learned {here} for slot {slot}, but {learner} learned {there} (§2.1)"
+                events = (first_event, event)
+                self._violate(_ONE_VALUE, why, (learner, node), events, slot, first, value)
 
     def _compare_machines(self, record: MachineRecord, slot: int, state: Applied) -> None:
         if other := record.find_conflict(slot, state):
@@ -150,17 +161,19 @@ class ChosenLogInvariants:
         slot: int,
         *values: Any,
     ) -> None:
-        why, now = f"{nodes[-1]} {what}", self._cluster.now
+        why = f"{nodes[-1]} {what}"
+        now = self._cluster.now
         fields = ["machine" if rule is MACHINES else "chosen"]
-        found = Evidence().violate(
+        result = Evidence().violate(
             rule, why, dict.fromkeys(nodes), now, events, fields=fields, keys=[slot], values=values
         )
-        if self.broken is None and isinstance(found, Violated):
-            self.broken = found
+        if self.broken is None and isinstance(result, Violated):
+            self.broken = result
 
     def result(self) -> Result:
         """Return the verdict after the run has ended."""
-        evidence, final = Evidence(), self._machines.start_final_comparison()
+        evidence = Evidence()
+        final = self._machines.start_final_comparison()
         for node, (slot, machine) in self._applied.items():
             self._compare_machines(final, slot, Applied(node, machine))
         servers = self._servers
@@ -184,6 +197,15 @@ class ChosenLogInvariants:
         return evidence.verdict(summary, {"steps": self.steps})
 
 
+def _is_unchanged(before: _Snapshot, process: Any, roles: frozenset[str]) -> bool:
+    """Return whether a process has neither learned nor applied anything since a snapshot."""
+    if before.process is not process or before.chosen is not process.chosen:
+        return False
+    if "last_applied" in roles:
+        return bool(before.last_applied == getattr(process, "last_applied", None))
+    return "machine" not in roles or bool(before.machine == getattr(process, "machine", None))
+
+
 def _has_chosen_slots(node: Node) -> bool:
     return isinstance(field_of(node.process, "chosen"), _LOG_TYPES)
 
@@ -192,7 +214,8 @@ def count_chosen_slots(log: Any) -> int:
     """Return how many slots a value of ``chosen`` has decided, including compacted ones."""
     if isinstance(log, Log):
         return log.last_index
-    return sum(value is not None for value in (log.values() if isinstance(log, Map) else log))
+    values = log.values() if isinstance(log, Map) else log
+    return sum(value is not None for value in values)
 
 
 def _lost_and_learned_slots(old: Any, new: Any) -> tuple[int | None, Iterable[tuple[Any, Any]]]:
@@ -200,7 +223,8 @@ def _lost_and_learned_slots(old: Any, new: Any) -> tuple[int | None, Iterable[tu
     if isinstance(new, Log):
         old = old if isinstance(old, Log) else Log()
         kept = new.shared_prefix(old)
-        return kept + 1 if kept < old.last_index else None, enumerate(new[kept + 1 :], kept + 1)
+        first_lost = kept + 1 if kept < old.last_index else None
+        return first_lost, enumerate(new[kept + 1 :], start=kept + 1)
     if isinstance(new, Map):
         changed = new.changed_since(old) if isinstance(old, Map) else None
         slots = new if changed is None else sorted(changed, key=str)

@@ -12,7 +12,9 @@ from splitbrain.sim.explore.explorer import _Run, explore
 from splitbrain.sim.explore.history_properties import linearizable
 from splitbrain.sim.explore.limits import Budget
 from splitbrain.sim.explore.model import Model
-from splitbrain.sim.explore.partial_order import _PersistentSets
+from splitbrain.sim.explore.partial_order import _ReducedSearch
+from splitbrain.sim.explore.property_checker import PropertyChecker
+from splitbrain.sim.explore.search import SearchState
 from splitbrain.sim.explore.properties import always, each
 from splitbrain.sim.explore.state_space import StateSpace
 from splitbrain.sim.validation import FieldError
@@ -195,15 +197,16 @@ def test_unstable_global_invariant_is_unknown() -> None:
 def test_persistent_set_includes_potential_senders() -> None:
     """Initially the transaction manager may send an abort to any node, so all are dependent."""
     space = StateSpace(two_phase(2))
+    search = _ReducedSearch(SearchState(space, PropertyChecker(space), Budget()))
     code = space.initial_states()[0]
-    moves = [(s, p, o) for s, p, outcomes in space.enabled_transitions(code) for o in outcomes]
-    assert _PersistentSets(space).find_smallest(code, moves) == {0, 1, 2}
+    enabled = search._enabled_transitions(code)
+    assert search.persistent_sets.find_smallest(code, enabled) == {0, 1, 2}
     # Once it has aborted, nobody sends anything that matters any more: one RM is enough.
     aborted = next(
         after for step, after in space.steps_and_successors(code) if space.steps[step].node == "tm"
     )
-    moves = [(s, p, o) for s, p, outcomes in space.enabled_transitions(aborted) for o in outcomes]
-    assert _PersistentSets(space).find_smallest(aborted, moves) in ({1}, {2})
+    enabled = search._enabled_transitions(aborted)
+    assert search.persistent_sets.find_smallest(aborted, enabled) in ({1}, {2})
 
 
 @pytest.mark.parametrize(
