@@ -13,9 +13,9 @@ from splitbrain.sim.explore.history_properties import linearizable
 from splitbrain.sim.explore.limits import Budget
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.partial_order import _ReducedSearch
+from splitbrain.sim.explore.properties import always, each
 from splitbrain.sim.explore.property_checker import PropertyChecker
 from splitbrain.sim.explore.search import SearchState
-from splitbrain.sim.explore.properties import always, each
 from splitbrain.sim.explore.state_space import StateSpace
 from splitbrain.sim.validation import FieldError
 from tests.sim.explore.models.raft_election import election
