@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections import Counter
-from collections.abc import Container, Hashable, Mapping, Sequence
+from collections.abc import Callable, Container, Hashable, Mapping, Sequence
 from functools import partial
 from itertools import chain, pairwise
 from typing import TYPE_CHECKING, Any
@@ -48,33 +48,47 @@ if TYPE_CHECKING:
     from splitbrain.sim.check.result import Violated
 
 _RANKS = {"repair": 0, "fault": 1}
+_OTHER_RANK = 2
 
 
 def timeline(run: RunResult, max_lines: int = MAX_LINES) -> Timeline:
     """Return the timeline of a run, in at most ``max_lines`` entries. It ends at a violation."""
     if (Timeline, max_lines) not in run.known:
-        last = None
-        for kind, found in failures(run)[:1]:
-            at, nodes = found.counterexample.time_us, found.counterexample.nodes
-            text = (
-                f"the run stops with {kind}" if run.error else _describe_violation(run, kind, found)
-            )
-            last = Entry(at, at, "violation", text, nodes)
-        run.known[Timeline, max_lines] = _timeline(record_run(run), last, max_lines)
+        violation = _violation_entry(run)
+        run.known[Timeline, max_lines] = _timeline(record_run(run), violation, max_lines)
     result: Timeline = run.known[Timeline, max_lines]
     return result
 
 
+def _violation_entry(run: RunResult) -> Entry | None:
+    violations = failures(run)
+    if not violations:
+        return None
+    kind, violation = violations[0]
+    text = f"the run stops with {kind}" if run.error else _describe_violation(run, kind, violation)
+    at_us = violation.counterexample.time_us
+    return Entry(at_us, at_us, "violation", text, violation.counterexample.nodes)
+
+
 def stored_timeline(record: RunRecord, result: Mapping[str, Any] | None) -> Timeline:
     """Rebuild the timeline of a stored run. Only the violation's line comes from ``result``."""
-    result = result or {}
-    entries = read_part(result, "timeline", list[Entry]) or ()
-    last = next((one for one in entries if one.kind == "violation"), None)
-    if last is None:  # release 0.4 stored no timeline
-        checks = (one for one in result.get("checks", ()) if "counterexample" in one)
-        for at, check in sorted((c["counterexample"]["time_us"], c["check"]) for c in checks)[:1]:
-            last = Entry(at, at, "violation", f"{check} is violated")
-    return _timeline(record, last, MAX_LINES)
+    return _timeline(record, _stored_violation_entry(result or {}), MAX_LINES)
+
+
+def _stored_violation_entry(result: Mapping[str, Any]) -> Entry | None:
+    for entry in read_part(result, "timeline", list[Entry]) or ():
+        if entry.kind == "violation":
+            return entry
+    # Release 0.4 stored no timeline.
+    violations = [
+        (check["counterexample"]["time_us"], check["check"])
+        for check in result.get("checks", ())
+        if "counterexample" in check
+    ]
+    if not violations:
+        return None
+    at_us, name = min(violations)
+    return Entry(at_us, at_us, "violation", f"{name} is violated")
 
 
 def current_timeline(record: RunRecord, result: Mapping[str, Any] | None) -> Timeline:
@@ -96,7 +110,8 @@ def _timeline(record: RunRecord, violation: Entry | None, max_lines: int) -> Tim
 
 
 def _entry_of(facts: Sequence[Fact]) -> Entry:
-    first, causes = facts[0], tuple(cause for fact in facts for cause in fact.causes)[:MAX_LINES]
+    first = facts[0]
+    causes = tuple(cause for fact in facts for cause in fact.causes)[:MAX_LINES]
     text = first.describe(facts)
     return Entry(first.at_us, _last_us(facts), first.kind, text, nodes_of(facts), causes)
 
@@ -105,11 +120,13 @@ def _last_us(facts: Sequence[Fact]) -> int:
     return max(max(fact.at_us, fact.last_us) for fact in facts)
 
 
-def _describe_violation(run: RunResult, kind: str, found: Violated) -> str:
-    if found.obligation is None or not (found.obligation.anomaly and found.obligation.kind):
+def _describe_violation(run: RunResult, kind: str, violation: Violated) -> str:
+    if violation.obligation is None or not (
+        violation.obligation.anomaly and violation.obligation.kind
+    ):
         return f"{kind} is violated"
-    check = next(name for name, result in run.checks if result is found)
-    return f"{CheckName.parse(check).id} is violated: {found.obligation.kind}"
+    check = next(name for name, result in run.checks if result is violation)
+    return f"{CheckName.parse(check).id} is violated: {violation.obligation.kind}"
 
 
 def read_facts(
@@ -129,7 +146,8 @@ def read_facts(
     """
     is_complete = until_us is None
     until_us = record.end_us if until_us is None else until_us
-    stops, groups = find_stops(record), leaders.tenures_by_group(record)
+    stops = find_stops(record)
+    groups = leaders.tenures_by_group(record)
     transactions = Transactions(record)
     role_at = _find_roles(record, groups, transactions)
     faults = [*fault_facts(record, stops, role_at, is_detailed)]
@@ -139,7 +157,9 @@ def read_facts(
     # A report prints the table of this metric below the timeline. A page that plays a run does not.
     has_qos_table = not is_detailed and "qos" in (record.scenario.get("metrics") or ())
     suspected = [*suspicions.suspicion_facts(record, stops, counts_mistakes=not has_qos_table)]
-    has_transactions = bool(transactions.found) or record.facts.has_pending_transaction
+    has_begun_transaction = bool(transactions.by_id)
+    has_transactions = has_begun_transaction or record.facts.has_pending_transaction
+    are_operations_covered = bool(spread) or has_begun_transaction
     facts = [
         *faults,
         *leaders.election_facts(record, groups, is_detailed),
@@ -149,23 +169,32 @@ def read_facts(
         *suspected,
         *spread,
         *transactions.facts(until_us, is_detailed),
-        *operations.operation_facts(record, edges, bool(spread or transactions.found), is_detailed),
+        *operations.operation_facts(record, edges, are_operations_covered, is_detailed),
         *operations.membership_facts(record),
         *observation_facts(record.honest, has_transactions),
     ]
-    if not 0 < len(transactions.found) < MAX_LINES:  # else each outcome has its own line
-        facts += outages.outage_facts(record, starts, bool(transactions.found), is_detailed)
-    late = {  # crashes that interrupt a step, and so follow what the step did
-        (at, node)
-        for before, (at, node, seen, _) in pairwise(record.stream)
-        if seen is NodeEvent.CRASH and before[:2] == (at, node) and type(before[2]) is not NodeEvent
-    }
+    has_line_per_outcome = 0 < len(transactions.by_id) < MAX_LINES
+    if not has_line_per_outcome:
+        facts += outages.outage_facts(record, starts, has_begun_transaction, is_detailed)
     if is_over:
         facts += logs.lag_facts(record, stops)
     # Totals up to a violation would contradict the metric ``qos``, which covers the whole run.
     if is_over and is_complete and not has_qos_table:
         facts += suspicions.detector_facts(record, suspected)
-    return sorted((fact for fact in facts if fact.at_us <= until_us), key=partial(_order, late))
+    shown = [fact for fact in facts if fact.at_us <= until_us]
+    return sorted(shown, key=partial(_order, _crashes_within_steps(record)))
+
+
+def _crashes_within_steps(record: RunRecord) -> set[tuple[int, str]]:
+    """Return the time and node of each crash that interrupts a step, and so follows its effects."""
+    crashes = set()
+    for previous, (at_us, node, seen, _) in pairwise(record.stream):
+        if seen is NodeEvent.CRASH:
+            previous_us, previous_node, previous_seen, _ = previous
+            is_observation = type(previous_seen) is not NodeEvent
+            if is_observation and previous_us == at_us and previous_node == node:
+                crashes.add((at_us, node))
+    return crashes
 
 
 def fault_words(record: RunRecord) -> dict[int, str]:
@@ -177,73 +206,129 @@ def fault_words(record: RunRecord) -> dict[int, str]:
 def _find_roles(
     record: RunRecord, groups: Sequence[Sequence[Leadership]], transactions: Transactions
 ) -> RoleAt:
-    led = group_by(chain(*groups), lambda one: one.node)
-    begun = [*transactions.found.values()]
-    coordinators = {one.coordinator for one in begun}
+    tenures_by_node = group_by(chain(*groups), lambda tenure: tenure.node)
+    begun = list(transactions.by_id.values())
+    coordinators = {transaction.coordinator for transaction in begun}
     origins = progress.find_origins(record)
 
-    def role_at(node: str, at: int) -> str:
-        own = led.get(node, ())
-        if (n := bisect_right(own, at, key=lambda one: one.from_us)) and at <= own[n - 1].to_us:
+    def is_leader(node: str, at_us: int) -> bool:
+        tenures = tenures_by_node.get(node, ())
+        started = bisect_right(tenures, at_us, key=lambda tenure: tenure.from_us)
+        return started > 0 and at_us <= tenures[started - 1].to_us
+
+    def is_only_origin(node: str, at_us: int) -> bool:
+        return [origin for since_us, origin in origins[:2] if since_us <= at_us] == [node]
+
+    def is_coordinator(node: str, at_us: int) -> bool:
+        """Return whether a node coordinates all transactions, or the latest of a few."""
+        if coordinators == {node}:
+            return True
+        if len(begun) >= MAX_LINES:
+            return False
+        so_far = [transaction for transaction in begun if transaction.began_us <= at_us]
+        return bool(so_far) and so_far[-1].coordinator == node
+
+    def role_at(node: str, at_us: int) -> str:
+        if is_leader(node, at_us):
             return "leader"
-        if [origin for since, origin in origins[:2] if since <= at] == [node]:
+        if is_only_origin(node, at_us):
             return "origin"
-        latest = [one.coordinator for one in begun[:MAX_LINES] if one.began_us <= at][-1:]
-        is_latest = len(begun) < MAX_LINES and latest == [node]
-        return "coordinator" if coordinators == {node} or is_latest else ""
+        return "coordinator" if is_coordinator(node, at_us) else ""
 
     return role_at
 
 
-def _order(late: Container[tuple[int, str]], fact: Fact) -> tuple[int, int]:
-    if fact.kind in _RANKS and any((fact.at_us, node) in late for node in fact.nodes):
-        return fact.at_us, 3
-    is_instant = isinstance(fact.key, Fact) and fact.key.at_us == fact.at_us
-    return fact.at_us, 2 if is_instant else _RANKS.get(fact.kind, 2)  # a repair follows its fault
+def _order(crashes_within_steps: Container[tuple[int, str]], fact: Fact) -> tuple[int, int]:
+    """Return a sort key. At one time, repairs come first, then faults, then everything else."""
+    is_within_step = any((fact.at_us, node) in crashes_within_steps for node in fact.nodes)
+    if fact.kind in _RANKS and is_within_step:
+        return fact.at_us, _OTHER_RANK + 1
+    if isinstance(fact.key, Fact) and fact.key.at_us == fact.at_us:
+        return fact.at_us, _OTHER_RANK  # an instant repair follows its fault, which is its key
+    return fact.at_us, _RANKS.get(fact.kind, _OTHER_RANK)
 
 
 def summarize(facts: list[Fact], max_lines: int) -> list[list[Fact]]:
     """Group facts into lines, giving up the least useful detail until they fit."""
-    starts = sorted({fact.at_us for fact in facts if fact.kind in _RANKS})
-    # A topic is a (period, `describe`) pair. A merged topic gets one line; None merges all topics.
-    merged: set[Hashable] = set()
-    detectors = [fact for fact in facts if fact.kind == "detector"]
-    # Comparing detectors is the point of such a run, so each keeps its own line if there is room.
-    apart = detectors if len(detectors) <= max_lines // 3 else []
+    layout = _Layout(facts, max_lines)
+    if layout.is_too_long():  # an outcome's reason matters more than a transaction's start
+        layout.drop(lambda fact: fact.kind == "transaction" and fact.is_minor)
+    if layout.merge_longest_topics():
+        return layout.lines()
+    layout.merges_all_topics = True
+    if layout.is_too_long():
+        layout.fold_repairs()
+    if layout.is_too_long():
+        layout.drop(lambda fact: fact.is_minor)
+    if layout.is_too_long():
+        layout.merge_periods()
+    return layout.lines()[:max_lines]
 
-    def lines() -> list[list[Fact]]:
-        def line_of(fact: Fact) -> Hashable:
-            if fact in apart:
-                return fact
-            topic = bisect_right(starts, fact.at_us), fact.describe
-            key = (fact.at_us, fact.text) if fact.kind == "repair" else fact.key
-            return topic, None if topic in merged or None in merged else key
 
-        return [*group_by(facts, line_of).values()]
+class _Layout:
+    """The division of facts into lines, with the ways to make it shorter.
 
-    if len(lines()) > max_lines:  # an outcome's reason matters more than a transaction's start
-        facts = [fact for fact in facts if not (fact.kind == "transaction" and fact.is_minor)]
-    firsts = [one[0] for one in lines() if one[0] not in apart]
-    topics = Counter((bisect_right(starts, fact.at_us), fact.describe) for fact in firsts)
-    excess = len(firsts) + len(apart) - max_lines
-    for topic, count in topics.most_common():
-        if excess > 0:
-            merged.add(topic)
+    A *topic* is the facts of one period that have the same ``describe``. It has a line for each
+    key, or a single line once it is merged.
+    """
+
+    def __init__(self, facts: list[Fact], max_lines: int) -> None:
+        self.merges_all_topics = False
+        self._facts = facts
+        self._max_lines = max_lines
+        self._period_starts = sorted({fact.at_us for fact in facts if fact.kind in _RANKS})
+        self._merged_topics: set[Hashable] = set()
+        # Comparing detectors is the point of such a run, so each keeps a line if there is room.
+        detectors = [fact for fact in facts if fact.kind == "detector"]
+        self._kept_apart = detectors if len(detectors) <= max_lines // 3 else []
+
+    def lines(self) -> list[list[Fact]]:
+        return list(group_by(self._facts, self._line_of).values())
+
+    def is_too_long(self) -> bool:
+        return len(self.lines()) > self._max_lines
+
+    def _topic_of(self, fact: Fact) -> Hashable:
+        return bisect_right(self._period_starts, fact.at_us), fact.describe
+
+    def _line_of(self, fact: Fact) -> Hashable:
+        if fact in self._kept_apart:
+            return fact
+        topic = self._topic_of(fact)
+        if self.merges_all_topics or topic in self._merged_topics:
+            return topic, None
+        if fact.kind == "repair":
+            return topic, (fact.at_us, fact.text)
+        return topic, fact.key
+
+    def drop(self, is_dropped: Callable[[Fact], bool]) -> None:
+        self._facts = [fact for fact in self._facts if not is_dropped(fact)]
+
+    def merge_longest_topics(self) -> bool:
+        """Merge the topics with the most lines until all lines fit, and return whether they do."""
+        first_facts = [line[0] for line in self.lines() if line[0] not in self._kept_apart]
+        lines_by_topic = Counter(map(self._topic_of, first_facts))
+        excess = len(first_facts) + len(self._kept_apart) - self._max_lines
+        for topic, count in lines_by_topic.most_common():
+            if excess <= 0:
+                break
+            self._merged_topics.add(topic)
             excess -= count - 1
-    if excess <= 0:
-        return lines()
-    merged.add(None)
-    if len(lines()) > max_lines:
-        for repair in (fact for fact in facts if fact.kind == "repair"):
-            fold_repair(repair)
-        facts = [fact for fact in facts if fact.kind != "repair"]
-    if len(lines()) > max_lines:
-        facts = [fact for fact in facts if not fact.is_minor]
-    if len(lines()) > max_lines:
-        starts = sorted({fact.at_us for fact in facts if fact.kind == "fault"})
-        starts = starts[:: len(starts) // max_lines + 1]
-    while starts and len(lines()) > max_lines:  # merge the two shortest neighbouring periods
-        edges = [0, *starts, facts[-1].at_us]
-        lengths = [after - before for before, after in pairwise(edges)]
-        del starts[min(range(len(starts)), key=lambda n: lengths[n] + lengths[n + 1])]
-    return lines()[:max_lines]
+        return excess <= 0
+
+    def fold_repairs(self) -> None:
+        for fact in self._facts:
+            if fact.kind == "repair":
+                fold_repair(fact)
+        self.drop(lambda fact: fact.kind == "repair")
+
+    def merge_periods(self) -> None:
+        """Begin periods only at some faults, then join the shortest neighbours until lines fit."""
+        fault_times = sorted({fact.at_us for fact in self._facts if fact.kind == "fault"})
+        stride = len(fault_times) // self._max_lines + 1
+        self._period_starts = fault_times[::stride]
+        while self._period_starts and self.is_too_long():
+            edges = [0, *self._period_starts, self._facts[-1].at_us]
+            lengths = [end - start for start, end in pairwise(edges)]
+            joined_lengths = [first + second for first, second in pairwise(lengths)]
+            del self._period_starts[joined_lengths.index(min(joined_lengths))]

@@ -6,6 +6,7 @@ from bisect import bisect_left
 from collections import Counter
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import chain
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import pluralize
@@ -35,13 +36,14 @@ _CHECK_QUORUM_TIMER = "QuorumDue"
 
 def _leader_events(roles: Sequence[RoleChange]) -> Iterator[LeaderEvent]:
     leading: dict[str, int] = {}
-    for at, node, role, term, kind, *_ in roles:
-        before = leading.pop(node, None)
-        if role == "leader":
-            leading[node] = term
-            yield at, node, BECAME, term
-        elif before is not None:
-            yield at, node, kind if kind in ("crash", "leave") else STEPPED, before
+    for change in roles:
+        led_term = leading.pop(change.node, None)
+        if change.role == "leader":
+            leading[change.node] = change.term
+            yield change.at_us, change.node, BECAME, change.term
+        elif led_term is not None:
+            ending = change.kind if change.kind in ("crash", "leave") else STEPPED
+            yield change.at_us, change.node, ending, led_term
 
 
 def tenures_by_group(record: RunRecord) -> list[list[Leadership]]:
@@ -53,8 +55,10 @@ def _group_tenures(record: RunRecord) -> list[list[Leadership]]:
     facts = record.facts
     traced = record.cached(_traced_leader_events)
     tenures = facts.tenures_given(traced) if traced else facts.tenures
-    groups = group_by(tenures, lambda one: record.group_of.get(one.node)).values()
-    return [*groups] if _shows_step_downs(record) else [*map(_end_at_later_terms, groups)]
+    groups = group_by(tenures, lambda tenure: record.group_of.get(tenure.node)).values()
+    if _shows_step_downs(record):
+        return list(groups)
+    return [_end_at_later_terms(group) for group in groups]
 
 
 def _traced_leader_events(record: RunRecord) -> list[LeaderEvent]:
@@ -116,34 +120,43 @@ def leader_facts(
         undone_step_downs: When each node stepped down in steps that a crash undid, in order.
         shows_step_downs: False if a leader may have stepped down unseen.
     """
-    starts = {(one.node, one.from_us) for one in tenures}
-    causes = {(one.node, one.at_us): one for one in reversed(roles) if one.role != "leader"}
-    current: list[Leadership] = []
-    for one in tenures:
-        current = [old for old in current if old.to_us > one.from_us]
-        text = _leads(one)
-        if newer := [old for old in current if old.term > one.term]:
-            text = f"{one.node} thinks it leads, but {_leads(newer[-1])}"
-        elif shows_step_downs or one.term:  # otherwise nothing suggests that the tenures overlap
-            text += _describe_rivals(current, one.from_us, undone_step_downs or {})
-        current.append(one)
-        yield Fact(one.from_us, "leader", _describe_leaders, (one.node,), text, one, label="won")
-        is_renewed = one.to_us > one.from_us and (one.node, one.to_us) in starts
-        if one.ended == "stepped down" and not is_renewed:
-            text = f"{one.node} steps down"
-            cause = causes.get((one.node, one.to_us))
-            if cause and cause.src and cause.term > one.term > 0:
-                text += f" on seeing term {cause.term} from {cause.src}"
-            elif cause and cause.timer == _CHECK_QUORUM_TIMER:
-                text += ", having heard from no majority (CheckQuorum)"
-            yield Fact(one.to_us, "leader", _describe_leaders, (one.node,), text, one.to_us)
+    starts = {(tenure.node, tenure.from_us) for tenure in tenures}
+    demotions: dict[tuple[str, int], RoleChange] = {}
+    for change in roles:
+        if change.role != "leader":
+            demotions.setdefault((change.node, change.at_us), change)
+    rivals: list[Leadership] = []
+    for tenure in tenures:
+        nodes = (tenure.node,)
+        rivals = [rival for rival in rivals if rival.to_us > tenure.from_us]
+        text = _leads(tenure)
+        if newer := [rival for rival in rivals if rival.term > tenure.term]:
+            text = f"{tenure.node} thinks it leads, but {_leads(newer[-1])}"
+        elif shows_step_downs or tenure.term:  # otherwise nothing suggests that tenures overlap
+            text += _describe_rivals(rivals, tenure.from_us, undone_step_downs or {})
+        rivals.append(tenure)
+        yield Fact(tenure.from_us, "leader", _describe_leaders, nodes, text, tenure, label="won")
+        is_renewed = tenure.to_us > tenure.from_us and (tenure.node, tenure.to_us) in starts
+        if tenure.ended == "stepped down" and not is_renewed:
+            text = _describe_step_down(tenure, demotions.get((tenure.node, tenure.to_us)))
+            yield Fact(tenure.to_us, "leader", _describe_leaders, nodes, text, tenure.to_us)
+
+
+def _describe_step_down(tenure: Leadership, demotion: RoleChange | None) -> str:
+    text = f"{tenure.node} steps down"
+    if demotion and demotion.src and demotion.term > tenure.term > 0:
+        text += f" on seeing term {demotion.term} from {demotion.src}"
+    elif demotion and demotion.timer == _CHECK_QUORUM_TIMER:
+        text += ", having heard from no majority (CheckQuorum)"
+    return text
 
 
 def _describe_rivals(
     rivals: Sequence[Leadership], at_us: int, undone_step_downs: Mapping[str, Sequence[int]]
 ) -> str:
     """Say, as a suffix, what the nodes whose tenures go on at an election believe then."""
-    believers, followers = [], []
+    believers = []
+    followers = []
     for rival in rivals:
         times = undone_step_downs.get(rival.node, ())
         place = bisect_left(times, rival.from_us)
@@ -164,12 +177,11 @@ def _leads(tenure: Leadership) -> str:
 
 
 def _describe_leaders(facts: Sequence[Fact]) -> str:
-    if not (won := [fact for fact in facts if fact.label]):
-        return (
-            facts[0].text
-            if len(facts) == 1
-            else with_verb(nodes_of(facts), "steps down", "step down")
-        )
+    won = [fact for fact in facts if fact.label]
+    if not won:
+        if len(facts) == 1:
+            return facts[0].text
+        return with_verb(nodes_of(facts), "steps down", "step down")
     count = f"{pluralize(len(won), 'election')}; after the last, {won[-1].text}"
     return first_fitting(joined(facts), joined(won), count)
 
@@ -179,49 +191,62 @@ def election_facts(
 ) -> Iterator[Fact]:
     """Yield the candidacies in terms that nobody won, or all of them with ``is_detailed``."""
     group_of = record.group_of
-    won = {(group_of.get(one.node), one.term) for own in groups for one in own}
-    candidacies, listed = [], set()
-    for own in group_by(record.states.roles, lambda one: one.node).values():
-        for one, after in zip(own, [*own[1:], None], strict=True):
-            if one.role == "candidate" and one.term:
-                candidacies.append((one, after and after.at_us))
-            # An unfamiliar role, such as "primary", may be the protocol's name for the leader.
-            is_promoted = after is not None and after.role not in ("", "follower", *CANDIDATES)
-            if one.role == "leader" or (one.role == "candidate" and is_promoted):
-                won.add((group_of[one.node], one.term))
-    for one, until_us in candidacies:
-        fact = Fact(one.at_us, "election", _describe_failed_elections, (one.node,), data=one.term)
+    won_terms = {(group_of.get(tenure.node), tenure.term) for tenure in chain(*groups)}
+    candidacies: list[tuple[RoleChange, int | None]] = []  # each with its end, if it has one
+    for changes in group_by(record.states.roles, lambda change: change.node).values():
+        for change, following in zip(changes, [*changes[1:], None], strict=True):
+            if change.role == "candidate" and change.term:
+                candidacies.append((change, following.at_us if following else None))
+            if _has_won(change, following):
+                won_terms.add((group_of[change.node], change.term))
+    listed: set[tuple[str, int]] = set()
+    for candidacy, until_us in candidacies:
+        node, term = candidacy.node, candidacy.term
+        fact = Fact(candidacy.at_us, "election", _describe_failed_elections, (node,), data=term)
         # The roles of Byzantine nodes are not tracked, so one of them may have won the term.
-        if (group_of[one.node], one.term) not in won and not record.byzantine:
-            yield replace(fact, key=group_of[one.node], until_us=until_us, is_period=True)
+        if (group_of[node], term) not in won_terms and not record.byzantine:
+            yield replace(fact, key=group_of[node], until_us=until_us, is_period=True)
         elif is_detailed:
-            yield replace(fact, describe=_describe_candidacies, key=one.term)
+            yield replace(fact, describe=_describe_candidacies, key=term)
         else:
             continue
-        listed.add((one.node, one.term))
-    yield from _refusal_facts(record, listed) if listed else ()
+        listed.add((node, term))
+    if listed:
+        yield from _refusal_facts(record, listed)
+
+
+def _has_won(change: RoleChange, following: RoleChange | None) -> bool:
+    """Return whether a node won the term of ``change``, given its next change of role."""
+    if change.role == "leader":
+        return True
+    # An unfamiliar role, such as "primary", may be the protocol's name for the leader.
+    is_promoted = following is not None and following.role not in ("", "follower", *CANDIDATES)
+    return change.role == "candidate" and is_promoted
 
 
 def _refusal_facts(record: RunRecord, candidacies: Container[tuple[str, int]]) -> Iterator[Fact]:
     """Yield the votes that a voting rule denied to ``candidacies``, which are (node, term)."""
-    requests = {
-        event["id"]: event
-        for event in record.events_with(b'"last_log_term":')
-        if event["kind"] == "message" and isinstance(request := event["value"], dict)
-        if type(request.get("term")) is int and (event["src"], request["term"]) in candidacies
-    }
-    for number, cause in record.refusals(requests.values()).items():
-        at, nodes, causes = requests[number]["t"], (cause.node,), (cause,)
-        yield Fact(at, "election", _describe_refusals, nodes, is_minor=True, causes=causes)
+    requests = {}
+    for event in record.events_with(b'"last_log_term":'):
+        if event["kind"] != "message" or not isinstance(event["value"], dict):
+            continue
+        term = event["value"].get("term")
+        if type(term) is int and (event["src"], term) in candidacies:
+            requests[event["id"]] = event
+    for event_id, cause in record.refusals(requests.values()).items():
+        at_us = requests[event_id]["t"]
+        yield Fact(
+            at_us, "election", _describe_refusals, (cause.node,), is_minor=True, causes=(cause,)
+        )
 
 
 def _describe_refusals(facts: Sequence[Fact]) -> str:
     causes = [fact.causes[0] for fact in facts]
     clauses = []
-    for (peer, text), same in group_by(causes, lambda one: (one.peer, one.text)).items():
-        who = with_verb([*{one.node: None for one in same}], "refuses", "refuse")
+    for (peer, text), same in group_by(causes, lambda cause: (cause.peer, cause.text)).items():
+        who = with_verb([*{cause.node: None for cause in same}], "refuses", "refuse")
         clauses.append(f"{who} to vote for {peer}: {text}")
-    counts = Counter(_RULES[one.reason] for one in causes).most_common()
+    counts = Counter(_RULES[cause.reason] for cause in causes).most_common()
     counted = ", ".join(f"{rule}: {count}" for rule, count in counts)
     return first_fitting(
         "; ".join(clauses), f"{pluralize(len(causes), 'refused vote')} ({counted})"
@@ -237,5 +262,6 @@ def _describe_failed_elections(facts: Sequence[Fact]) -> str:
     if facts[0].is_ongoing:
         return _describe_candidacies(facts)
     terms = {fact.data for fact in facts}
-    who, count = with_verb(nodes_of(facts), "starts", "start"), pluralize(len(terms), "election")
+    who = with_verb(nodes_of(facts), "starts", "start")
+    count = pluralize(len(terms), "election")
     return f"{who} {count} without a winner ({format_terms([*terms])})"

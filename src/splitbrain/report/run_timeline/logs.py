@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from bisect import bisect_left
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from statistics import median
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.contract import field_of
@@ -29,93 +30,144 @@ _FAR_BEHIND = 10
 """A member is far behind by this many entries, and this many times the usual time to commit."""
 
 
+class _Advance(NamedTuple):
+    """When the first node of a group committed up to an index."""
+
+    commit_index: int
+    at_us: int
+
+
+class _CommitProgress:
+    """How the nodes of one group have committed their log.
+
+    Attributes:
+        final_index: Each node's last commit index.
+        delays_us: For each commit but the first of its index, how long after the first it came.
+    """
+
+    def __init__(self) -> None:
+        self.final_index: dict[str, int] = {}
+        self.delays_us: list[int] = []
+        self._advances: list[_Advance] = []
+
+    def add(self, at_us: int, node: str, index: int) -> None:
+        highest = self._advances[-1].commit_index if self._advances else 0
+        if index > highest:
+            self._advances.append(_Advance(index, at_us))
+        elif index > 0:
+            self.delays_us.append(at_us - self.first_committed_us(index))
+        self.final_index[node] = index
+
+    def first_committed_us(self, index: int) -> int:
+        position = bisect_left(self._advances, (index, 0))
+        return self._advances[position].at_us
+
+
 def overwrite_facts(record: RunRecord) -> Iterator[Fact]:
     """Yield each step in which a node removed entries that conflict with the sender's.
 
     A watched node may also remove committed entries of its own accord.
     """
-    steps = group_by(record.states.overwrites, lambda one: (one.at_us, one.node, one.by))
-    for (at, node, by), lost in steps.items():
-        key = by, *((one.log_index, one.term) for one in lost)
+    steps = group_by(record.states.overwrites, lambda entry: (entry.at_us, entry.node, entry.by))
+    for (at_us, node, by), lost in steps.items():
+        key = by, *((entry.log_index, entry.term) for entry in lost)
         if by == node:
             text = f"{node} removes {_name_entries(lost)} from its own log (committed)"
-            yield Fact(at, "overwrite", joined, (node,), text, key)
+            yield Fact(at_us, "overwrite", joined, (node,), text, key)
         else:
-            yield Fact(at, "overwrite", _describe_overwrites, (node,), key=key, data=lost)
-    # The paper's figure 8: why an entry on a majority could be overwritten.
-    uncommitted = (one for one in record.states.overwrites if one.is_committed is False)
-    entries = {(record.group_of[one.node], one.log_index, one.term): None for one in uncommitted}
-    for entry in entries:
-        if copy := record.states.late_copies.get(entry):
+            yield Fact(at_us, "overwrite", _describe_overwrites, (node,), key=key, data=lost)
+    yield from _late_copy_facts(record)
+
+
+def _late_copy_facts(record: RunRecord) -> Iterator[Fact]:
+    """Say why an entry on a majority could be overwritten, as in the Raft paper's figure 8."""
+    uncommitted = dict.fromkeys(
+        (record.group_of[entry.node], entry.log_index, entry.term)
+        for entry in record.states.overwrites
+        if entry.is_committed is False
+    )
+    for key in uncommitted:
+        if copy := record.states.late_copies.get(key):
+            _, index, term = key
             text = (
-                f"{copy.by} copies entry {entry[1]} to a majority, "
-                f"but in term {copy.term} cannot commit an entry of term {entry[2]}"
+                f"{copy.by} copies entry {index} to a majority, "
+                f"but in term {copy.term} cannot commit an entry of term {term}"
             )
-            yield Fact(copy.at_us, "overwrite", joined, (copy.by,), text, entry, is_minor=True)
+            yield Fact(copy.at_us, "overwrite", joined, (copy.by,), text, key, is_minor=True)
 
 
 def _describe_overwrites(facts: Sequence[Fact]) -> str:
-    lost: list[Overwrite] = [one for fact in facts for one in fact.data]
-    fates = {one.is_committed for one in lost}
-    note = " (uncommitted)" if fates == {False} else ""
-    if True in fates:
-        note = " (committed)" if fates == {True} else " (some committed)"
+    lost: list[Overwrite] = [entry for fact in facts for entry in fact.data]
+    fates = {entry.is_committed for entry in lost}
+    if fates == {False}:
+        note = " (uncommitted)"
+    elif fates == {True}:
+        note = " (committed)"
+    elif True in fates:
+        note = " (some committed)"
+    else:
+        note = ""
     where = format_nodes(nodes_of(facts))
-    count = pluralize(len({(one.log_index, one.term) for one in lost}), "entry", "entries")
-    counted = f"{format_nodes(one.by for one in lost)} overwrite"
-    if len({one.by for one in lost}) == 1:
-        counted += "s"
-    counted += f" {count} at {where}{note}"
+    count = pluralize(len({(entry.log_index, entry.term) for entry in lost}), "entry", "entries")
+    senders = [entry.by for entry in lost]
+    verb = "overwrites" if len(set(senders)) == 1 else "overwrite"
+    counted = f"{format_nodes(senders)} {verb} {count} at {where}{note}"
     if len({fact.key for fact in facts}) > 1:
         return counted
-    first, last = facts[0].data[0], facts[0].data[-1]
+    entries = facts[0].data  # the same at every node
+    last = entries[-1]
     if fates == {False} and 2 * last.copies > last.servers:
         note = f" (uncommitted, but on {last.copies} of {last.servers} nodes)"
-    which = _name_entries(facts[0].data)
-    return first_fitting(f"{first.by} overwrites {which} at {where}{note}", counted)
+    named = f"{entries[0].by} overwrites {_name_entries(entries)} at {where}{note}"
+    return first_fitting(named, counted)
 
 
 def _name_entries(lost: Sequence[Overwrite]) -> str:
     """Name the entries that one step removed, by their indexes and terms."""
     first, last = lost[0].log_index, lost[-1].log_index
     which = f"entry {first}" if first == last else f"entries {first}–{last}"
-    return f"{which} of {format_terms([one.term for one in lost])}"
+    return f"{which} of {format_terms([entry.term for entry in lost])}"
 
 
 def format_terms(terms: Sequence[int]) -> str:
     """Format the range in which some terms lie."""
-    low, high = min(terms), max(terms)
+    low = min(terms)
+    high = max(terms)
     return f"term {low}" if low == high else f"terms {low}–{high}"
 
 
 def lag_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
     """Yield the members that are up at the end, and have long been far behind the others."""
-    resumed = {stop.node: stop.until_us for stop in stops}
-    down = {node for node, at in resumed.items() if at is None}
-    # A spare server has no term, and never stands for election.
-    members = {one.node for one in record.states.roles if one.term or one.role in CANDIDATES}
-    for *_, newest in find_configurations(record)[-1:]:
-        members = {node for role in ("voters", "learners") for node in field_of(newest, role, ())}
-    for group, own in group_by(record.states.commits, lambda one: record.group_of[one[1]]).items():
-        advances: list[tuple[int, int]] = []  # (index, time), whenever the highest index grew
-        delays, final = [], {}
-        for at, node, index in own:
-            if index > (advances[-1][0] if advances else 0):
-                advances.append((index, at))
-            elif index > 0:
-                delays.append(at - advances[bisect_left(advances, (index, 0))][1])
-            final[node] = index
-        live = [n for n in record.nodes if n in members - down and record.group_of[n] == group]
-        ahead = max((final.get(node, 0) for node in live), default=0)
-        patience_us = _FAR_BEHIND * median(delays or [0])
+    resumed_us = {stop.node: stop.until_us for stop in stops}
+    down = {node for node, at_us in resumed_us.items() if at_us is None}
+    live_members = _final_members(record) - down
+    progress_by_group: defaultdict[int, _CommitProgress] = defaultdict(_CommitProgress)
+    for at_us, node, index in record.states.commits:
+        progress_by_group[record.group_of[node]].add(at_us, node, index)
+    for group, progress in progress_by_group.items():
+        live = [
+            node for node in record.nodes if node in live_members and record.group_of[node] == group
+        ]
+        highest = max((progress.final_index.get(node, 0) for node in live), default=0)
+        patience_us = _FAR_BEHIND * median(progress.delays_us or [0])
         for node in live:
-            index = final.get(node, 0)
-            if index >= 0 and ahead - index >= _FAR_BEHIND:
-                _, since_us = advances[bisect_left(advances, (index + _FAR_BEHIND, 0))]
-                since_us = max(since_us, resumed.get(node) or 0)
-                if record.end_us - since_us > patience_us:
-                    yield Fact(record.end_us, "lag", _describe_lag, (node,), data=(index, ahead))
-                    yield from _compaction_facts(record, node, live)
+            index = progress.final_index.get(node, 0)
+            if index < 0 or highest - index < _FAR_BEHIND:
+                continue
+            fell_behind_us = progress.first_committed_us(index + _FAR_BEHIND)
+            since_us = max(fell_behind_us, resumed_us.get(node) or 0)
+            if record.end_us - since_us > patience_us:
+                yield Fact(record.end_us, "lag", _describe_lag, (node,), data=(index, highest))
+                yield from _compaction_facts(record, node, live)
+
+
+def _final_members(record: RunRecord) -> set[str]:
+    if configurations := find_configurations(record):
+        _, _, newest = configurations[-1]
+        return {node for role in ("voters", "learners") for node in field_of(newest, role, ())}
+    # A spare server has no term, and never stands for election.
+    roles = record.states.roles
+    return {change.node for change in roles if change.term or change.role in CANDIDATES}
 
 
 def _compaction_facts(record: RunRecord, node: str, live: Sequence[str]) -> Iterator[Fact]:
@@ -130,7 +182,7 @@ def _compaction_facts(record: RunRecord, node: str, live: Sequence[str]) -> Iter
 
 
 def _describe_lag(facts: Sequence[Fact]) -> str:
-    index, ahead = max(fact.data for fact in facts)
+    index, highest = max(fact.data for fact in facts)
     limit = "at most " if len({fact.data for fact in facts}) > 1 else ""
     who = with_verb(nodes_of(facts), "is up, but ends", "are up, but end")
-    return f"{who} far behind, with {limit}{index:,} of {ahead:,} entries committed"
+    return f"{who} far behind, with {limit}{index:,} of {highest:,} entries committed"

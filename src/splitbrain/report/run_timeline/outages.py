@@ -51,20 +51,27 @@ class _Extent(NamedTuple):
     is_mostly_idle: bool = False
 
 
+class _Success(NamedTuple):
+    invoked_us: int
+    completed_us: int
+
+
 def read_outages(record: RunRecord) -> Unavailability:
     """Return the outages of a run, as the metric ``operations`` measures them."""
-    return _outages(record, _requests(record)[1])
+    _, operations = _requests(record)
+    return _outages(record, operations)
 
 
 def _requests(record: RunRecord) -> tuple[list[object], list[ClientOperation]]:
     """Return the calls that count toward availability, and their operations."""
-    requests = [one for one in record.history if not is_administrative(one)]
+    requests = [request for request in record.history if not is_administrative(request)]
     requests = discount_client_pauses(requests, record.lifecycle, {*record.nodes})
-    return [one.call for one in requests], to_client_operations(requests, record.lifecycle)
+    return [request.call for request in requests], to_client_operations(requests, record.lifecycle)
 
 
 def _outages(record: RunRecord, operations: Sequence[ClientOperation]) -> Unavailability:
-    threshold_us, fault_us = record.unavailable_after_us, first_fault_us(record.faults)
+    threshold_us = record.unavailable_after_us
+    fault_us = first_fault_us(record.faults)
     return find_outages(operations, record.end_us, threshold_us, first_fault_us=fault_us)
 
 
@@ -78,14 +85,17 @@ def outage_facts(
     calls, operations = _requests(record)
     if is_detailed and len(operations) <= MAX_DETAILED_OPERATIONS:
         return  # each operation has its own line
-    found = _Outages(record, operations, fault_times)
-    if any(one.kind != "ok" for one in operations) and not has_aborts:
-        named = zip(calls, operations, strict=True)
-        for name, pairs in group_by(named, lambda pair: format_call(pair[0])[0]).items():
-            yield from found.partial([one for _, one in pairs], name)
-        for client, own in group_by(operations, lambda one: one.client).items():
-            yield from found.partial(own, "request", client)
-    yield from found.total()
+    outages = _Outages(record, operations, fault_times)
+    if any(operation.kind != "ok" for operation in operations) and not has_aborts:
+        by_name: dict[str, list[ClientOperation]] = {}
+        for call, operation in zip(calls, operations, strict=True):
+            name, _ = format_call(call)
+            by_name.setdefault(name, []).append(operation)
+        for name, of_type in by_name.items():
+            yield from outages.partial(of_type, name)
+        for client, of_client in group_by(operations, lambda operation: operation.client).items():
+            yield from outages.partial(of_client, "request", (client,))
+    yield from outages.total()
 
 
 class _Outages:
@@ -94,19 +104,23 @@ class _Outages:
     def __init__(
         self, record: RunRecord, operations: Sequence[ClientOperation], fault_times: Sequence[int]
     ) -> None:
-        self._operations, self._fault_times, self._end_us = operations, fault_times, record.end_us
+        self._operations = operations
+        self._fault_times = fault_times
+        self._end_us = record.end_us
         # The check `recovers` may extend a run with a light load, whose gaps are not outages.
         self._load_end_us = record.untraced.extended_us or record.end_us + 1
         self._whole = _outages(record, operations)
         self._successes = sorted(
-            (one.invoked_us, one.completed_us or 0) for one in operations if one.kind == "ok"
+            _Success(operation.invoked_us, operation.completed_us or 0)
+            for operation in operations
+            if operation.kind == "ok"
         )
         self._claimed: set[ClientOperation] = set()
 
-    def _gaps(self, own: Sequence[ClientOperation]) -> list[Gap]:
+    def _gaps(self, operations: Sequence[ClientOperation]) -> list[Gap]:
         """Return the outages among some operations, without the failures that are claimed."""
-        rest = [one for one in own if one not in self._claimed]
-        gaps = find_outages(rest, self._end_us, self._whole.threshold_us).windows
+        unclaimed = [operation for operation in operations if operation not in self._claimed]
+        gaps = find_outages(unclaimed, self._end_us, self._whole.threshold_us).windows
         return [gap for gap in gaps if gap.from_us < self._load_end_us]
 
     def _is_overtaken(self, from_us: int, to_us: int) -> bool:
@@ -114,32 +128,43 @@ class _Outages:
 
         The successes of earlier requests do not count: behind a backlog, everyone waits in turn.
         """
-        first, last = (bisect_left(self._successes, (at + 1,)) for at in (from_us, to_us))
-        served = (n for n in range(first, last) if self._successes[n][1] < to_us)
-        return next(served, None) is not None and next(served, None) is not None
+        first = bisect_left(self._successes, (from_us + 1,))
+        last = bisect_left(self._successes, (to_us + 1,))
+        served = 0
+        for position in range(first, last):
+            if self._successes[position].completed_us < to_us:
+                served += 1
+                if served == 2:
+                    return True
+        return False
 
-    def partial(self, own: Sequence[ClientOperation], name: str, *client: str) -> Iterator[Fact]:
+    def partial(
+        self, operations: Sequence[ClientOperation], name: str, clients: tuple[str, ...] = ()
+    ) -> Iterator[Fact]:
         """Yield the periods in which the requests of one type, or of a client, kept failing."""
-        starts = [one.invoked_us for one in own]
-        last_ok_us = max((one.completed_us or 0 for one in own if one.kind == "ok"), default=-1)
-        for gap in self._gaps(own):
-            asked = own[bisect_left(starts, gap.from_us) : bisect_right(starts, gap.to_us)]
-            asked = [one for one in asked if one not in self._claimed]
-            failed = [one for one in asked if one.kind != "ok"]
+        starts = [operation.invoked_us for operation in operations]
+        succeeded = [operation for operation in operations if operation.kind == "ok"]
+        last_ok_us = max((operation.completed_us or 0 for operation in succeeded), default=-1)
+        for gap in self._gaps(operations):
+            in_gap = operations[bisect_left(starts, gap.from_us) : bisect_right(starts, gap.to_us)]
+            asked = [operation for operation in in_gap if operation not in self._claimed]
+            failed = [operation for operation in asked if operation.kind != "ok"]
             is_lasting = gap.to_us > last_ok_us and len(failed) >= _MIN_LASTING_FAILURES
-            if not failed or not (client or is_lasting):
+            if not failed or not (clients or is_lasting):
                 continue
-            last_us = min(gap.to_us, max(one.end_us(self._end_us) for one in failed))
-            if not self._is_overtaken(failed[0].invoked_us, last_us):
+            last_end_us = max(operation.end_us(self._end_us) for operation in failed)
+            last_failure_us = min(gap.to_us, last_end_us)
+            if not self._is_overtaken(failed[0].invoked_us, last_failure_us):
                 continue
-            fact = Fact(gap.from_us, "outage", _describe_partial, client, name, is_period=True)
-            count = None
-            if not (is_lasting or last_us == self._end_us):
-                fact.until_us, count = self._extent(gap, asked, failed, last_us)
+            fact = Fact(gap.from_us, "outage", _describe_partial, clients, name, is_period=True)
+            failures = None
+            has_ended = not is_lasting and last_failure_us != self._end_us
+            if has_ended:
+                fact.until_us, failures = self._extent(gap, asked, failed, last_failure_us)
                 if fact.until_us - gap.from_us <= self._whole.threshold_us:
                     continue
             self._claimed.update(failed)
-            yield self._after_fault(fact, gap, _Extent(gap.from_us, count))
+            yield self._after_fault(fact, gap, _Extent(gap.from_us, failures))
 
     def _extent(
         self,
@@ -152,11 +177,11 @@ class _Outages:
 
         While a client asks nothing, the run does not show whether it would have been served.
         """
-        busy_until = [*accumulate((one.end_us(self._end_us) for one in asked), max)]
+        busy_until = [*accumulate((operation.end_us(self._end_us) for operation in asked), max)]
         resumed = [
-            one.invoked_us
-            for one, busy_us in zip(asked[1:], busy_until, strict=False)
-            if one.invoked_us - busy_us > self._whole.threshold_us
+            operation.invoked_us
+            for operation, busy_us in zip(asked[1:], busy_until, strict=False)
+            if operation.invoked_us - busy_us > self._whole.threshold_us
         ]
         if not resumed:
             return gap.to_us, None
@@ -165,40 +190,55 @@ class _Outages:
 
     def total(self) -> Iterator[Fact]:
         """Yield the metric's windows, except those that only a partial outage accounts for."""
-        operations, end_us = self._operations, self._end_us
-        served = [completed_us for _, completed_us in self._successes]
-        unclaimed = [gap.from_us for gap in self._gaps(operations)]
-        gaps = [
-            gap
-            for gap in self._whole.windows
-            if bisect_left(unclaimed, gap.from_us) < bisect_left(unclaimed, gap.to_us)
-        ]
-        if served and (first_us := min(served)) < min(self._fault_times, default=end_us):
-            gaps = [gap for gap in gaps if gap.to_us > first_us]  # not the wait for start-up
-        starts, ends = [gap.from_us for gap in gaps], [gap.to_us for gap in gaps]
-        waiting: list[dict[str, None]] = [{} for _ in gaps]
-        for one in operations:
-            first = bisect_left(ends, one.invoked_us)
-            for clients in waiting[first : bisect_right(starts, one.end_us(end_us))]:
-                clients[one.client] = None
+        success_times = [success.completed_us for success in self._successes]
+        gaps = self._total_gaps(success_times)
+        all_clients = {operation.client for operation in self._operations}
         # If only a few clients asked, the others may have been able to get an answer.
-        limit = min(_MAX_NAMED_CLIENTS, len({one.client for one in operations}) - 1)
-        last_ok_us = max(served, default=-1)
+        max_named = min(_MAX_NAMED_CLIENTS, len(all_clients) - 1)
+        last_ok_us = max(success_times, default=-1)
         idle_us = dict(zip(self._whole.windows, self._whole.idle_us, strict=True))
-        for gap, clients in zip(gaps, waiting, strict=True):
-            named = (*clients,) if len(clients) <= limit else ()
+        for gap, clients in zip(gaps, self._waiting_clients(gaps), strict=True):
+            named = tuple(clients) if len(clients) <= max_named else ()
             fact = Fact(gap.from_us, "outage", _describe_total, named, "request", is_period=True)
             fact.until_us = gap.to_us if gap.to_us <= last_ok_us else None
             is_idle = 2 * idle_us[gap] > gap.length_us
             yield self._after_fault(fact, gap, _Extent(gap.from_us, is_mostly_idle=is_idle))
+
+    def _total_gaps(self, success_times: Sequence[int]) -> list[Gap]:
+        """Return the windows in which an unclaimed outage begins, without the wait for start-up."""
+        unclaimed_starts = [gap.from_us for gap in self._gaps(self._operations)]
+        gaps = [
+            gap
+            for gap in self._whole.windows
+            if bisect_left(unclaimed_starts, gap.from_us) < bisect_left(unclaimed_starts, gap.to_us)
+        ]
+        if not success_times:
+            return gaps
+        first_success_us = min(success_times)
+        if first_success_us < min(self._fault_times, default=self._end_us):
+            return [gap for gap in gaps if gap.to_us > first_success_us]
+        return gaps
+
+    def _waiting_clients(self, gaps: Sequence[Gap]) -> list[dict[str, None]]:
+        """Return for each gap the clients that had a request pending, as an ordered set."""
+        starts = [gap.from_us for gap in gaps]
+        ends = [gap.to_us for gap in gaps]
+        waiting: list[dict[str, None]] = [{} for _ in gaps]
+        for operation in self._operations:
+            first = bisect_left(ends, operation.invoked_us)
+            last = bisect_right(starts, operation.end_us(self._end_us))
+            for clients in waiting[first:last]:
+                clients[operation.client] = None
+        return waiting
 
     def _after_fault(self, fact: Fact, gap: Gap, extent: _Extent) -> Fact:
         """Move an outage to the time of the first fault in its first tenth, if there is one.
 
         A gap begins at the last success, so the outage would otherwise be listed before its cause.
         """
-        soon_us = gap.from_us + ((fact.until_us or gap.to_us) - gap.from_us) // 10
-        first, last = (bisect_left(self._fault_times, at) for at in (gap.from_us, soon_us))
+        length_us = (fact.until_us or gap.to_us) - gap.from_us
+        first = bisect_left(self._fault_times, gap.from_us)
+        last = bisect_left(self._fault_times, gap.from_us + length_us // 10)
         at_us = self._fault_times[first] if first < last else gap.from_us
         return replace(fact, at_us=at_us, data=extent)
 
@@ -214,7 +254,8 @@ def _idle(facts: Sequence[Fact]) -> str:
 
 def _clauses(facts: Sequence[Fact]) -> str:
     clauses = []
-    for (name, nodes), same in group_by(facts, lambda f: (f.text, frozenset(f.nodes))).items():
+    by_subject = group_by(facts, lambda fact: (fact.text, frozenset(fact.nodes)))
+    for (name, nodes), same in by_subject.items():
         where = f" at {format_nodes(nodes)}" if nodes else ""
         counted = [fact for fact in same if fact.until_us is not None and fact.data.failures]
         for fact in counted:

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from itertools import islice
 from operator import is_
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar, cast
 
 import msgspec
 
@@ -51,6 +51,18 @@ T = TypeVar("T")
 _decode = msgspec.json.Decoder().decode
 _LINES_PER_BATCH = 1024
 _LYING = "lose-unsynced"
+
+
+class _OperationRow(NamedTuple):
+    """An operation as JSON data, from the trace or from `Untraced.operations`."""
+
+    id: int
+    node: str
+    call: Any
+    invoked_us: int
+    completed_us: int | None
+    ending: Any
+    value: Any
 
 
 class Untraced(msgspec.Struct, omit_defaults=True):
@@ -153,7 +165,7 @@ class RunRecord:
     @cached_property
     def partitions(self) -> list[FaultRecord]:
         """Those of the `faults` that cut links."""
-        return [one for one in self.faults if one.usage.groups or one.usage.blocked]
+        return [fault for fault in self.faults if fault.usage.groups or fault.usage.blocked]
 
     def cached(self, compute: Callable[[RunRecord], T]) -> T:
         """Return ``compute(self)``, which is called only once for all records of a run."""
@@ -195,8 +207,10 @@ class RunRecord:
 
     def events(self, ids: Collection[int]) -> dict[int, dict[str, Any]]:
         """Return some events by id; none without a trace."""
-        lines = enumerate(islice(self.lines(), 1, max(ids, default=-1) + 2))
-        return {one["id"]: one for one in (_decode(line) for n, line in lines if n in ids)}
+        # An event's id is its position after the header.
+        lines = islice(self.lines(), 1, max(ids, default=-1) + 2)
+        events = (_decode(line) for position, line in enumerate(lines) if position in ids)
+        return {event["id"]: event for event in events}
 
     def refusals(self, steps: Iterable[dict[str, Any]]) -> dict[int, Cause]:
         """Return the causes of the refusals among some steps, by event id."""
@@ -218,8 +232,16 @@ class RunRecord:
 
 def record_run(run: RunResult) -> RunRecord:
     """Read a run that is in memory, with or without a trace."""
-    cluster, untraced = run.cluster, untraced_of(run)
-    has_lying_disk = any(isinstance(one, Disk) and one.kind == _LYING for one in run.plan.faults)
+    cluster = run.cluster
+    untraced = untraced_of(run)
+    has_lying_disk = any(
+        isinstance(fault, Disk) and fault.kind == _LYING for fault in run.plan.faults
+    )
+    begun_faults = [
+        usage
+        for usage in run.usage
+        if usage.fault_with_actual_times and usage.start_time_us <= run.end_us
+    ]
     return RunRecord(
         run.scenario.raw,
         run.scenario.nodes,
@@ -229,7 +251,7 @@ def record_run(run: RunResult) -> RunRecord:
         partial(initial_states, run),
         facts=facts_of(run),
         history=run.history,
-        usage=[u for u in run.usage if u.fault_with_actual_times and u.start_time_us <= run.end_us],
+        usage=begun_faults,
         boots=boot_times(run),
         programs=cluster.get_or_create_shared_state(UntracedDetails),
         counts_lost_writes=untraced.lost_steps is not None and not has_lying_disk,
@@ -257,39 +279,63 @@ def untraced_of(run: RunResult) -> Untraced:
 
 
 def _collect_untraced(run: RunResult) -> Untraced:
-    cluster, kinds = run.cluster, [*run.scenario.kinds]
-    found = Untraced(run.startup_us, needs_began="decisions" not in run.scenario.kinds.watched)
-    if run.end_us > (planned_us := run.startup_us + run.scenario.duration_us):
-        found.extended_us = planned_us
+    cluster = run.cluster
+    kinds = list(run.scenario.kinds)
+    untraced = Untraced(run.startup_us, needs_began="decisions" not in run.scenario.kinds.watched)
+    planned_us = run.startup_us + run.scenario.duration_us
+    if run.end_us > planned_us:
+        untraced.extended_us = planned_us
     if len(kinds) > 1:
-        found.groups = [(kind.protocol.name, tuple(kind.nodes)) for kind in kinds]
+        untraced.groups = [(kind.protocol.name, tuple(kind.nodes)) for kind in kinds]
     if cluster.startup.is_complete:
-        found.commands = dict(cluster.admin_nodes)
+        untraced.commands = dict(cluster.admin_nodes)
     if monitor := run.attached.get(ROLE_MONITOR):
-        found.leaders = list(monitor.events)
-    found.failed_writes = [usage.index for usage in run.usage if usage.has_failed_write]
-    found.stalls = find_stalls(cluster)
+        untraced.leaders = list(monitor.events)
+    untraced.failed_writes = [usage.index for usage in run.usage if usage.has_failed_write]
+    untraced.stalls = find_stalls(cluster)
     if cluster.recorder is None:
-        return found
+        return untraced
     if "log" in run.scenario.kinds.watched:
         readings = cluster.get_or_create_shared_state(LogRecord).readings
-        found.early_removals = find_early_removals(readings)
-    stopped = {name for name, node in cluster.nodes.items() if node.disk is not None}
-    if stopped:
-        found.lost_steps = sorted({run.observations[number][3] for number in run.unstored})
-    stopped |= {node for _, node, kind in cluster.lifecycle if kind in NODE_EVENTS}
-    if doubtful := [one for one in run.history if one.node in stopped]:
-        replay = OperationReplay()
-        for line in cluster.recorder.lines():
-            if b'"kind":"operation"' in line or b'"reply":' in line:
-                replay.apply({"kind": "", **_decode(line)})
-        traced = {n: (one.start_us, one.end_us) for n, one in replay.operations.items()}
-        for one in doubtful:
-            if traced.get(one.id) != (times := (one.invoked_us, one.completed_us)):
-                kind, value = (one.outcome.kind, one.outcome.value) if one.outcome else (None, None)
-                row = one.id, one.node, as_data(one.call), *times, kind, as_data(value)
-                found.operations.append(row)
-    return found
+        untraced.early_removals = find_early_removals(readings)
+    with_disk = {name for name, node in cluster.nodes.items() if node.disk is not None}
+    if with_disk:
+        unstored = (run.observations[number] for number in run.unstored)
+        untraced.lost_steps = sorted({event for _, _, _, event in unstored})
+    stopped = {node for _, node, kind in cluster.lifecycle if kind in NODE_EVENTS}
+    may_delay = with_disk | stopped
+    if doubtful := [operation for operation in run.history if operation.node in may_delay]:
+        traced_times = _traced_operation_times(cluster.recorder.lines())
+        for operation in doubtful:
+            if traced_times.get(operation.id) != (operation.invoked_us, operation.completed_us):
+                untraced.operations.append(_operation_row(operation))
+    return untraced
+
+
+def _traced_operation_times(lines: Iterable[bytes]) -> dict[int, tuple[int, int | None]]:
+    """Return when each operation was invoked and completed according to a trace, by its id."""
+    replay = OperationReplay()
+    for line in lines:
+        if b'"kind":"operation"' in line or b'"reply":' in line:
+            replay.apply({"kind": "", **_decode(line)})
+    return {
+        number: (operation.start_us, operation.end_us)
+        for number, operation in replay.operations.items()
+    }
+
+
+def _operation_row(operation: OperationRecord) -> tuple[int, str, Any, int, int | None, Any, Any]:
+    """Return an operation in the stored form of `Untraced.operations`."""
+    outcome = operation.outcome
+    return (
+        operation.id,
+        operation.node,
+        as_data(operation.call),
+        operation.invoked_us,
+        operation.completed_us,
+        outcome.kind if outcome else None,
+        as_data(outcome.value if outcome else None),
+    )
 
 
 def record_trace(
@@ -306,8 +352,11 @@ def record_trace(
         result: The contents of ``result.json``.
         initial_states: The nodes' states before their first step, as in ``nodes.json``.
     """
-    header, result = _decode(next(iter(lines))), result or {}
-    scenario, nodes = header.get("scenario") or {}, header.get("nodes", ())
+    header = _decode(next(iter(lines)))
+    result = result or {}
+    scenario = header.get("scenario") or {}
+    nodes = header.get("nodes", ())
+    plan = header.get("plan") or ()
     untraced = read_part(result, "untraced", Untraced) or Untraced()
     untraced.groups = untraced.groups or _written_groups(scenario, nodes)
     record = RunRecord(
@@ -315,9 +364,8 @@ def record_trace(
     )
     protocols = [name for name, _ in untraced.groups] or [str(scenario.get("protocol", ":"))]
     record.is_bundled = not any(":" in name for name in protocols)  # else `module:Class`
-    twinned = [fault.get("twin", ()) for fault in header.get("plan") or ()]
-    names = [name for one in twinned for name in ([one] if isinstance(one, str) else one)]
-    record.counts_lost_writes = all(one.get("fault") != _LYING for one in header.get("plan") or ())
+    twinned = _twinned_nodes(plan)
+    record.counts_lost_writes = all(fault.get("fault") != _LYING for fault in plan)
     stream = _read_events(record, header, result)
     unstored_steps = _unstored_steps(record)
     emitters = (event for _, _, seen, event in stream if type(seen) is not NodeEvent)
@@ -325,11 +373,22 @@ def record_trace(
         stream,
         end_us,
         unstored={number for number, event in enumerate(emitters) if event in unstored_steps},
-        byzantine={*names, *(name + SUFFIX for name in names)},
+        byzantine={*twinned, *(node + SUFFIX for node in twinned)},
         needs_began=untraced.needs_began,
         role_events=untraced.leaders,
     )
     return record
+
+
+def _twinned_nodes(plan: Iterable[Mapping[str, Any]]) -> list[str]:
+    nodes = []
+    for fault in plan:
+        twinned = fault.get("twin", ())
+        if isinstance(twinned, str):
+            nodes.append(twinned)
+        else:
+            nodes.extend(twinned)
+    return nodes
 
 
 def read_part(result: Mapping[str, Any], key: str, shape: type[T]) -> T | None:
@@ -359,8 +418,10 @@ def _find_steps_of_lost_writes(record: RunRecord) -> set[int]:
         for event in record.events_with(b'"node":' + msgspec.json.encode(node)):
             if event["node"] != node:
                 continue
-            if 0 < event.get("lost_writes", 0) <= len(writes):
-                lost.update(steps[writes[-event["lost_writes"]] :])
+            lost_writes = event.get("lost_writes", 0)
+            if 0 < lost_writes <= len(writes):
+                first_lost = writes[-lost_writes]
+                lost.update(steps[first_lost:])
             elif not durable.isdisjoint(event.get("delta", ())):
                 writes.append(len(steps))
             steps.append(event["id"])
@@ -368,14 +429,17 @@ def _find_steps_of_lost_writes(record: RunRecord) -> set[int]:
 
 
 def _written_groups(scenario: Mapping[str, Any], nodes: Sequence[str]) -> list[Any]:
-    protocols, sizes = scenario.get("protocol"), scenario.get("nodes")
-    if not (isinstance(protocols, Mapping) and isinstance(sizes, Mapping)):
+    """Return the protocol and the nodes of each group that a scenario's text defines."""
+    protocols = scenario.get("protocol")
+    members_by_kind = scenario.get("nodes")
+    if not (isinstance(protocols, Mapping) and isinstance(members_by_kind, Mapping)):
         return []
     unassigned = iter(nodes)
-    return [
-        (str(protocols.get(kind)), (*islice(unassigned, size if type(size) is int else len(size)),))
-        for kind, size in sizes.items()
-    ]
+    groups = []
+    for kind, members in members_by_kind.items():  # a number of nodes, or their names
+        size = members if type(members) is int else len(members)
+        groups.append((str(protocols.get(kind)), tuple(islice(unassigned, size))))
+    return groups
 
 
 def _read_events(
@@ -385,50 +449,75 @@ def _read_events(
     stream: list[Observed] = []
     kinds = (*NODE_EVENTS, "start", "operation", "fault", "heal")
     texts = b'"observe":', b'"reply":', *(f'"kind":"{kind}"'.encode() for kind in kinds)
-    replay, contracts = OperationReplay(), result.get("contracts")
+    replay = OperationReplay()
+    contracts = result.get("contracts")
     faults = RecordedUsages(header, result)
     visitors: set[str] = set()  # twins and administrative commands, whose stops are no faults
     stopping: set[str] = set()
     for event in record.events_with(*texts):
-        at, node, kind, number = event["t"], event["node"], event["kind"], event["id"]
+        at_us = event["t"]
+        node = event["node"]
+        kind = event["kind"]
+        event_id = event["id"]
         replay.apply(event)
         if kind == "join" and node not in record.nodes:
             visitors.add(node)
         if kind == "start":
-            record.boots[node] = (*record.boots.get(node, ()), at)
+            record.boots[node] = (*record.boots.get(node, ()), at_us)
             stopping.discard(node)
         elif kind in NODE_EVENTS and node not in visitors:
-            stream.append((at, node, NODE_EVENTS[kind], number))
+            stream.append((at_us, node, NODE_EVENTS[kind], event_id))
             faults.add_node_event(node, event.get("cause"))
         elif kind == "fault" and (usage := faults.add_start(event)):
             usage.has_failed_write = usage.index in record.untraced.failed_writes
         elif kind == "heal":
             faults.add_end(event)
-        for data in (
-            effect["observe"] for effect in event.get("effects", ()) if "observe" in effect
-        ):
-            seen = revive(data, contracts)
-            stream.append((at, node, seen, number))
-            if isinstance(data, dict) and data.get("stream") == "simulator" and is_routine(seen):
-                _read_program_note(record.programs, stopping, at, node, data["text"])
+        for effect in event.get("effects", ()):
+            if "observe" not in effect:
+                continue
+            data = effect["observe"]
+            observation = revive(data, contracts)
+            stream.append((at_us, node, observation, event_id))
+            if (
+                isinstance(data, dict)
+                and data.get("stream") == "simulator"
+                and is_routine(observation)
+            ):
+                _read_program_note(record.programs, stopping, at_us, node, data["text"])
     record.usage = faults.usages
-    rows = {
-        n: (n, one.client, one.call, one.start_us, one.end_us, one.outcome, one.value)
-        for n, one in replay.operations.items()
-    } | {row[0]: row for row in record.untraced.operations}
-    for _, (number, node, call, invoked_us, completed_us, ending, value) in sorted(rows.items()):
-        outcome = ending and Outcome(ending, revive(value))
-        operation = OperationRecord(number, node, revive(call), invoked_us, completed_us, outcome)
-        record.history.append(operation)
+    record.history.extend(_read_history(replay, record.untraced))
     return stream
 
 
+def _read_history(replay: OperationReplay, untraced: Untraced) -> Iterator[OperationRecord]:
+    """Yield the operations in the order of their ids. An untraced one replaces the traced one."""
+    rows = {
+        number: _OperationRow(
+            number,
+            traced.client,
+            traced.call,
+            traced.start_us,
+            traced.end_us,
+            traced.outcome,
+            traced.value,
+        )
+        for number, traced in replay.operations.items()
+    }
+    for stored in untraced.operations:
+        row = _OperationRow(*stored)
+        rows[row.id] = row
+    for _, row in sorted(rows.items()):
+        outcome = row.ending and Outcome(row.ending, revive(row.value))
+        call = revive(row.call)
+        yield OperationRecord(row.id, row.node, call, row.invoked_us, row.completed_us, outcome)
+
+
 def _read_program_note(
-    programs: UntracedDetails, stopping: set[str], at: int, node: str, text: str
+    programs: UntracedDetails, stopping: set[str], at_us: int, node: str, text: str
 ) -> None:
     if text == reasons.START_DELAY:
-        programs.delayed_starts.add((at, node))
+        programs.delayed_starts.add((at_us, node))
     elif text == reasons.SIGTERM:
         stopping.add(node)
     elif (status := reasons.decode_exit_status(text)) is not None:
-        programs.record_exit(at, node, status, is_requested=node in stopping)
+        programs.record_exit(at_us, node, status, is_requested=node in stopping)

@@ -44,7 +44,7 @@ class _Mistake(NamedTuple):
 
 def find_detectors(record: RunRecord) -> tuple[str, ...]:
     """Return the names of the detectors that a run compares; none if it has only one."""
-    names = {format_value(one.pair.detector): None for one in record.facts.suspicions}
+    names = {format_value(suspicion.pair.detector): None for suspicion in record.facts.suspicions}
     listed = (record.scenario.get("parameters") or {}).get("detectors")
     if isinstance(listed, Mapping) and names.keys() <= listed.keys():
         names = dict.fromkeys(listed)  # includes one that never suspects anybody
@@ -61,7 +61,9 @@ def suspicion_facts(
     say who is wrongly suspected and by which detectors, but not how often or for how long.
     """
     reader = _SuspicionReader(record, stops, counts_mistakes)
-    placed = [one for suspicion in record.facts.suspicions for one in reader.read(suspicion)]
+    placed: list[tuple[int, Fact]] = []  # each with its position in the stream
+    for suspicion in record.facts.suspicions:
+        placed.extend(reader.read(suspicion))
     for position, (at, node, seen, _) in enumerate(record.honest):
         if documented_kind(seen, ["Forgot"]):
             fact = Fact(at, "suspicion", _describe_forgetting, (node,), seen.peer, is_minor=True)
@@ -76,15 +78,21 @@ class _SuspicionReader:
         self._record, self._counts_mistakes = record, counts_mistakes
         self._detectors = find_detectors(record)
         self._faultless = [*self._detectors]
-        self._down = group_by((one for one in stops if one.kind != "pause"), lambda one: one.node)
+        downtimes = (stop for stop in stops if stop.kind != "pause")
+        self._down = group_by(downtimes, lambda stop: stop.node)
         self._detected: set[tuple[MonitoredPair, int]] = set()
-        asked = [(one.suspect.event, one.pair.peer) for one in record.facts.suspicions]
+        asked = [
+            (suspicion.suspect.event, suspicion.pair.peer) for suspicion in record.facts.suspicions
+        ]
         self._separations = Separations(record, asked)
 
     def read(self, suspicion: Suspicion) -> Iterator[tuple[int, Fact]]:
         """Yield a suspicion's start, and its end if that is news, with their stream positions."""
         _, node, peer = suspicion.pair
-        if node == peer or (fact := self._classify(suspicion)) is None:
+        if node == peer:
+            return
+        fact = self._classify(suspicion)
+        if fact is None:
             return
         yield suspicion.suspect.position, fact
         trust = suspicion.trust
@@ -92,7 +100,8 @@ class _SuspicionReader:
             fact.until_us = suspicion.until_us
         is_mistake = fact.describe is _describe_false
         if is_mistake and (crash_us := self._crash_during(suspicion)) is not None:
-            fact.until_us, is_mistake = crash_us, False  # from then on, it is right
+            fact.until_us = crash_us
+            is_mistake = False  # from then on, it is right
         if trust is None:
             return
         if stop_at(self._down.get(peer, ()), trust.at_us):
@@ -116,23 +125,25 @@ class _SuspicionReader:
     def _classify(self, suspicion: Suspicion) -> Fact | None:
         """Return the fact of a suspicion's start, or None for a detector's initial state."""
         name, node, peer = suspicion.pair
-        at, boots = suspicion.suspect.at_us, self._record.boots
+        at_us, boots = suspicion.suspect.at_us, self._record.boots
         detector = format_value(name) if self._detectors else ""
-        fact = Fact(at, "suspicion", _describe_false, (node,), peer, label=detector)
-        if stop := stop_at(self._down.get(peer, ()), at):
-            since_us = max([stop.at_us, *(us for us in boots.get(node, ()) if us <= at)])
+        fact = Fact(at_us, "suspicion", _describe_false, (node,), peer, label=detector)
+        if stop := stop_at(self._down.get(peer, ()), at_us):
+            since_us = max(
+                [stop.at_us, *(boot_us for boot_us in boots.get(node, ()) if boot_us <= at_us)]
+            )
             is_first = (suspicion.pair, since_us) not in self._detected
             self._detected.add((suspicion.pair, since_us))
             fact.describe = _describe_down if is_first else _describe_down_again
             return fact
-        if at in boots.get(node, ()) or at < min(boots.get(peer, ()), default=0):
+        if at_us in boots.get(node, ()) or at_us < min(boots.get(peer, ()), default=0):
             return None
-        if cut := self._separations.find(suspicion.suspect.event, at, node, peer):
-            has_healed = not cut.is_in_force(at)
+        if cut := self._separations.find(suspicion.suspect.event, at_us, node, peer):
+            has_healed = not cut.is_in_force(at_us)
             fact.describe = _describe_after_partition if has_healed else _describe_apart
-            fact.data = at - cut.began_us
+            fact.data = at_us - cut.began_us
         else:
-            slow = [one for one in (node, peer) if is_slowed(self._record.faults, one, at)]
+            slow = [party for party in (node, peer) if is_slowed(self._record.faults, party, at_us)]
             fact.is_period = not self._detectors
             fact.data = _Mistake(self._detectors, self._faultless, slow, self._counts_mistakes)
         if detector in self._faultless:
@@ -143,46 +154,68 @@ class _SuspicionReader:
 def detector_facts(record: RunRecord, suspicions: Sequence[Fact]) -> Iterator[Fact]:
     """Yield each compared detector's detection time and mistakes, as in the metric ``qos``."""
     detectors = find_detectors(record)
-    pairs = group_by(pair_records(record) if detectors else (), lambda one: one.run)
-    samples = {name: [*map(extract_qos_samples, pairs.get(name, ()))] for name in detectors}
+    if not detectors:
+        return
+    pairs = group_by(pair_records(record), lambda pair: pair.run)
+    samples_by_detector = {
+        name: [extract_qos_samples(pair) for pair in pairs.get(name, ())] for name in detectors
+    }
+    is_any_crash_detected = any(
+        sample.t_d_us for samples in samples_by_detector.values() for sample in samples
+    )
     cut_off = (_describe_apart, _describe_after_partition)
-    for name, own in samples.items():
-        count = sum(one.mistakes for one in own)
-        brief = _count_mistakes(count)
+    for name, samples in samples_by_detector.items():
+        mistakes = sum(sample.mistakes for sample in samples)
+        brief = _count_mistakes(mistakes)
         text = f"makes {brief}"
         if apart := sum(fact.label == name and fact.describe in cut_off for fact in suspicions):
-            text += f", {'all' if apart >= count else apart} across the partition"
-        if detections := [us for one in own for us in one.t_d_us]:
+            text += f", {'all' if apart >= mistakes else apart} across the partition"
+        if detections := [delay_us for sample in samples for delay_us in sample.t_d_us]:
             delays = format_range(detections, typical=fmean)
-            brief, text = f"{delays}, {brief}", f"detects a crash in {delays} and {text}"
-        elif any(one.t_d_us for others in samples.values() for one in others):
+            brief = f"{delays}, {brief}"
+            text = f"detects a crash in {delays} and {text}"
+        elif is_any_crash_detected:
             text = f"does not react to a crash and {text}"
-        at = record.end_us
-        yield Fact(at, "detector", _describe_detectors, (), f"{name} {text}", name, data=brief)
+        yield Fact(
+            record.end_us, "detector", _describe_detectors, (), f"{name} {text}", name, data=brief
+        )
 
 
 def pair_records(record: RunRecord) -> Iterator[PairRecord]:
     """Yield the suspicions of each pair in the checks' form. ``run`` holds the detector's name."""
     downs = spans_by_node(record.facts.stops, ("crash",), record.end_us + 1)
-    by_pair = group_by(record.facts.suspicions, lambda one: one.pair)
+    by_pair = group_by(record.facts.suspicions, lambda suspicion: suspicion.pair)
     for (detector, node, peer), suspicions in by_pair.items():
-        transitions = []
-        for one in suspicions:
-            transitions.append((one.suspect.at_us, True))
-            if one.trust is not None:
-                transitions.append((one.trust.at_us, False))
-            elif (restart_us := _restart_us(downs.get(node, ()), one.until_us)) is not None:
-                transitions.append((restart_us, False))  # a restart clears the suspicions
-        boots = [record.boots.get(one, ()) for one in (node, peer)]
-        if node != peer:
-            yield PairRecord(
-                *(node, peer, 0, record.end_us, tuple(transitions)),
-                downs=tuple(downs.get(peer, ())),
-                monitor_downs=tuple(downs.get(node, ())),
-                run=format_value(detector),
-                monitor_boots=boots[0],
-                booted_us=max(min(times, default=record.end_us) for times in boots),
-            )
+        if node == peer:
+            continue
+        monitor_downs = tuple(downs.get(node, ()))
+        monitor_boots = record.boots.get(node, ())
+        monitor_booted_us = min(monitor_boots, default=record.end_us)
+        peer_booted_us = min(record.boots.get(peer, ()), default=record.end_us)
+        yield PairRecord(
+            monitor=node,
+            target=peer,
+            start_us=0,
+            end_us=record.end_us,
+            transitions=tuple(_transitions(suspicions, monitor_downs)),
+            downs=tuple(downs.get(peer, ())),
+            monitor_downs=monitor_downs,
+            run=format_value(detector),
+            monitor_boots=monitor_boots,
+            booted_us=max(monitor_booted_us, peer_booted_us),
+        )
+
+
+def _transitions(
+    suspicions: Sequence[Suspicion], monitor_downs: Sequence[Span]
+) -> Iterator[tuple[int, bool]]:
+    """Yield each change of a detector's output, as (time in µs, whether it suspects)."""
+    for suspicion in suspicions:
+        yield suspicion.suspect.at_us, True
+        if suspicion.trust is not None:
+            yield suspicion.trust.at_us, False
+        elif (restart_us := _restart_us(monitor_downs, suspicion.until_us)) is not None:
+            yield restart_us, False  # a restart clears the suspicions
 
 
 def _restart_us(downs: Sequence[Span], crash_us: int | None) -> int | None:
@@ -194,7 +227,9 @@ def _count_mistakes(count: int) -> str:
 
 
 def _describe_detectors(facts: Sequence[Fact]) -> str:
-    return facts[0].text if len(facts) == 1 else "; ".join(f"{f.key}: {f.data}" for f in facts)
+    if len(facts) == 1:
+        return facts[0].text
+    return "; ".join(f"{fact.key}: {fact.data}" for fact in facts)
 
 
 def _who(facts: Sequence[Fact], singular: str, plural: str) -> str:
@@ -204,7 +239,7 @@ def _who(facts: Sequence[Fact], singular: str, plural: str) -> str:
     by_peers = group_by(peers, peers.__getitem__)
     is_mutual = all(node in peers.get(peer, ()) for node in peers for peer in peers[node])
     if is_mutual and len(by_peers) == 2:
-        sides = (f"{{{format_nodes(one)}}}" if one[1:] else one[0] for one in by_peers.values())
+        sides = map(_format_side, by_peers.values())
         return f"{' and '.join(sides)} {plural} each other"
     if is_mutual and all(len(own) == len(peers) - 1 for own in peers.values()):
         return f"{format_nodes(peers)} {plural} each other"
@@ -214,11 +249,18 @@ def _who(facts: Sequence[Fact], singular: str, plural: str) -> str:
     )
 
 
+def _format_side(nodes: Sequence[str]) -> str:
+    """Format one node as its name, and several in braces."""
+    return nodes[0] if len(nodes) == 1 else "{" + format_nodes(nodes) + "}"
+
+
 def _describe_down(facts: Sequence[Fact]) -> str:
-    peers, pairs = {f.text: None for f in facts}, {(f.nodes, f.text) for f in facts}
-    down = f", who {'are' if len(peers) > 1 else 'is'} down"
+    peers = {fact.text for fact in facts}
+    pairs = {(fact.nodes, fact.text) for fact in facts}
+    down = ", who are down" if len(peers) > 1 else ", who is down"
     # After several clauses, the relative clause would seem to apply only to the last.
-    return _describe(down, facts, by_name=len(pairs) == len(peers) * len(nodes_of(facts)))
+    is_one_clause = len(pairs) == len(peers) * len(nodes_of(facts))
+    return _describe(down, facts, by_name=is_one_clause)
 
 
 def _describe_down_again(facts: Sequence[Fact]) -> str:
@@ -250,38 +292,51 @@ def _describe(circumstance: str, facts: Sequence[Fact], by_name: bool) -> str:
 
 
 def _describe_false(facts: Sequence[Fact]) -> str:
+    mistake: _Mistake = facts[0].data
     who = _who(facts, "wrongly suspects", "wrongly suspect")
-    lengths = format_lengths(facts) if facts[0].data.is_counted else ""
     is_repeated = len(facts) > len({(fact.nodes, fact.text) for fact in facts})
-    if facts[0].data.detectors and not facts[0].data.is_counted:
-        names = join_with_and([*{fact.label: None for fact in facts}])
-        return first_fitting(f"{who} ({names})", f"live nodes are suspected by {names}")
-    if facts[0].data.detectors:
-        made = group_by(facts, lambda fact: fact.label)
-        (name, first), *rest = made.items()
-        clauses = [f"{name} makes {_count_mistakes(len(first))}"]
-        clauses += (f"{name} {len(own)}" for name, own in rest)
-        if faultless := facts[0].data.faultless:
-            clauses.append(f"{join_with_and(faultless)} none")
-        if len(clauses) == 1 and not is_repeated:
-            return first_fitting(f"{who} ({name})", f"live nodes are suspected: {clauses[0]}")
-        counts = ", ".join(clauses)
-        return first_fitting(f"{who}: {counts}", f"live nodes are suspected: {counts}", counts)
+    if not mistake.detectors:
+        return _describe_mistakes_of_only_detector(facts, who, is_repeated)
+    if mistake.is_counted:
+        return _count_mistakes_by_detector(facts, who, is_repeated)
+    names = join_with_and(list(dict.fromkeys(fact.label for fact in facts)))
+    return first_fitting(f"{who} ({names})", f"live nodes are suspected by {names}")
+
+
+def _count_mistakes_by_detector(facts: Sequence[Fact], who: str, is_repeated: bool) -> str:
+    by_detector = group_by(facts, lambda fact: fact.label)
+    first, *others = by_detector
+    clauses = [f"{first} makes {_count_mistakes(len(by_detector[first]))}"]
+    clauses += (f"{name} {len(by_detector[name])}" for name in others)
+    if faultless := facts[0].data.faultless:
+        clauses.append(f"{join_with_and(faultless)} none")
+    counts = ", ".join(clauses)
+    if len(clauses) == 1 and not is_repeated:
+        return first_fitting(f"{who} ({first})", f"live nodes are suspected: {counts}")
+    return first_fitting(f"{who}: {counts}", f"live nodes are suspected: {counts}", counts)
+
+
+def _describe_mistakes_of_only_detector(facts: Sequence[Fact], who: str, is_repeated: bool) -> str:
     if facts[0].data.is_counted:
+        lengths = format_lengths(facts)
         times = f" ({len(facts)} times)" if is_repeated else ""
         total = pluralize(len(facts), "false suspicion")
     else:
+        lengths = ""
         times = " (repeatedly)" if is_repeated else ""
         total = "false suspicions" if len(facts) > 1 else "a false suspicion"
-    slow, each = {node for fact in facts for node in fact.data.slow}, lengths and f", each{lengths}"
+    slow = {node for fact in facts for node in fact.data.slow}
+    each = f", each{lengths}" if lengths else ""
+    with_peers = f"{total} of {_format_marking_slow((fact.text for fact in facts), slow)}"
+    with_monitors = f"{with_peers} by {_format_marking_slow(nodes_of(facts), slow)}"
+    return first_fitting(
+        f"{who}{lengths}{times}", with_monitors + each, with_peers + each, with_peers, total + each
+    )
 
-    def name_nodes(nodes: Iterable[str]) -> str:
-        parts = group_by(nodes, lambda node: " (slow)" if node in slow else "")
-        return " and ".join(format_nodes(own) + mark for mark, own in sorted(parts.items()))
 
-    of = f"{total} of {name_nodes(fact.text for fact in facts)}"
-    by = f"{of} by {name_nodes(nodes_of(facts))}"
-    return first_fitting(f"{who}{lengths}{times}", by + each, of + each, of, total + each)
+def _format_marking_slow(nodes: Iterable[str], slow: set[str]) -> str:
+    by_mark = group_by(nodes, lambda node: " (slow)" if node in slow else "")
+    return " and ".join(format_nodes(marked) + mark for mark, marked in sorted(by_mark.items()))
 
 
 def _describe_forgetting(facts: Sequence[Fact]) -> str:

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from statistics import median
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.report.diagnosis.suspicions import timer_length_us
@@ -42,18 +42,43 @@ _LONG_DOUBT = 3
 """A period in doubt is notable if it lasts more than this many round trips."""
 
 
+class _Decision(NamedTuple):
+    """An entry of `Transaction.decided`. ``event`` is a trace event's id, or -1."""
+
+    at_us: int
+    node: str
+    is_commit: bool
+    event: int
+
+
+class _Resolution(NamedTuple):
+    """How a doubt ended. ``informant`` is None if the node decided by itself."""
+
+    transaction_name: str
+    is_commit: bool
+    informant: str | None
+
+
+def _decisions(transaction: Transaction) -> list[_Decision]:
+    return [_Decision(*decision) for decision in transaction.decided]
+
+
+def _first_decision(transaction: Transaction) -> _Decision:
+    return _Decision(*transaction.decided[0])
+
+
 class Transactions:
     """The transactions of a run, and their names.
 
     Attributes:
-        found: The transactions by id, in the order in which they began.
+        by_id: The transactions, in the order in which they began.
         names: Each transaction's name as the subject of a sentence; see `TransactionNames`.
     """
 
     def __init__(self, record: RunRecord) -> None:
         self._record = record
-        self.found = record.facts.transactions
-        self._named = TransactionNames(self.found, record.history, record.facts.stops)
+        self.by_id = record.facts.transactions
+        self._named = TransactionNames(self.by_id, record.history, record.facts.stops)
         self.names = {
             tx: f"transaction {name}" if name.isdecimal() else name
             for tx, name in self._named.by_id.items()
@@ -67,58 +92,118 @@ class Transactions:
             until_us: The end of the timeline: the first violation, or else the end of the run.
             is_detailed: Whether to include routine facts, such as a short period in doubt.
         """
-        for call, name in self._named.refused:
-            text = f"{name or format_call(call.call)[1]} does not begin: {call.node} is down"
-            fact = Fact(
-                call.invoked_us, "transaction", _describe_outcomes, (call.node,), text, call.id
-            )
-            fact.label = "refused"
-            yield fact
-        threshold_us = 0 if is_detailed else _LONG_DOUBT * self._round_trip_us()
-        doubts = [
-            one
-            for one in self._record.facts.doubts
-            if self._length_us(one) > threshold_us or (is_detailed and one.decision is None)
+        yield from self._refusal_facts()
+        doubts = self._notable_doubts(is_detailed)
+        no_votes = [
+            event
+            for transaction in self.by_id.values()
+            for _, event in transaction.refused.values()
         ]
-        decisions = {
-            (tx, one[1]): one for tx, own in self.found.items() for one in reversed(own.decided)
-        }
-        aborts = [one.decided[0][3] for one in self.found.values() if one.outcome is False]
-        ends = [one.decision.event for one in doubts if one.decision is not None]
-        no_votes = [event for one in self.found.values() for _, event in one.refused.values()]
-        steps = self._record.events({*aborts, *ends, *no_votes})
-        timers = (steps[n] for n in aborts if steps.get(n, {}).get("kind") == "timer")
-        steps |= self._record.events({timer["cause"] for timer in timers} - {None})
-        locks = self._record.refusals(steps[n] for n in no_votes if n in steps)
+        steps = self._read_steps(doubts, no_votes)
+        locks = self._record.refusals(steps[event] for event in no_votes if event in steps)
         silent = self._find_silent_participants(steps)
-        for tx, one in self.found.items():
-            is_notable = not one.outcome and len(self.found) < MAX_LINES
+        are_few = len(self.by_id) < MAX_LINES
+        for tx, transaction in self.by_id.items():
+            is_notable = not transaction.outcome and are_few
             # `watch` names no participants, and may first see a transaction when it is decided.
-            if one.participants and (is_detailed or is_notable):
-                nodes, others = (one.coordinator,), format_nodes(one.participants)
-                text = f"{one.coordinator} begins {self.names[tx]} with {others}"
-                yield Fact(one.began_us, "transaction", joined, nodes, text, tx, is_minor=True)
-            yield from self._outcome_facts(one, steps, silent.get(tx, ()), locks)
-        for tx, start, decision in doubts:
-            name, node, since = self.names[tx], start.node, start.at_us
-            until = None if decision is None else decision.at_us
-            is_told = until is not None and until <= until_us
-            if decision is not None and is_told:
-                at, commit, step = decision.at_us, decision.act == "commit", decision.event
-                src = steps.get(step, {}).get("src")
-                known = decisions.get((tx, src or ""))
-                is_informed = known is not None and known[2] == commit and known[3] < step
-                if not is_informed and src != self.found[tx].coordinator:
-                    src = None  # the message only prompted a decision of the node's own
-                key = name, commit, src
-                yield Fact(at, "doubt", _describe_resolutions, (node,), name, key, data=at - since)
-            if is_detailed or not is_told:
-                yield Fact(
-                    since, "doubt", _describe_doubts, (node,), name, tx, until, is_period=True
-                )
-        if not is_detailed and len(self.found) < MAX_LINES:
+            if transaction.participants and (is_detailed or is_notable):
+                yield self._begin_fact(tx)
+            yield from self._outcome_facts(transaction, steps, silent.get(tx, ()), locks)
+        yield from self._doubt_facts(doubts, steps, until_us, is_detailed)
+        if are_few and not is_detailed:
             yield from self._unasked_facts(doubts, until_us)
         yield from self._conflict_facts()
+
+    def _refusal_facts(self) -> Iterator[Fact]:
+        for request, name in self._named.refused:
+            if not name:
+                _, name = format_call(request.call)
+            yield Fact(
+                request.invoked_us,
+                "transaction",
+                _describe_outcomes,
+                (request.node,),
+                f"{name} does not begin: {request.node} is down",
+                key=request.id,
+                label="refused",
+            )
+
+    def _notable_doubts(self, is_detailed: bool) -> list[Doubt]:
+        threshold_us = 0 if is_detailed else _LONG_DOUBT * self._round_trip_us()
+        return [
+            doubt
+            for doubt in self._record.facts.doubts
+            if self._length_us(doubt) > threshold_us or (is_detailed and doubt.decision is None)
+        ]
+
+    def _read_steps(self, doubts: Sequence[Doubt], no_votes: Sequence[int]) -> dict[int, Any]:
+        """Return the trace events that explain the aborts, the ends of doubts and the no votes.
+
+        If a timer caused an abort, the event that set the timer is included.
+        """
+        aborts = [
+            _first_decision(transaction).event
+            for transaction in self.by_id.values()
+            if transaction.outcome is False
+        ]
+        resolutions = [doubt.decision.event for doubt in doubts if doubt.decision is not None]
+        steps = self._record.events({*aborts, *resolutions, *no_votes})
+        timers = [steps[event] for event in aborts if steps.get(event, {}).get("kind") == "timer"]
+        timer_causes = {timer["cause"] for timer in timers} - {None}
+        return steps | self._record.events(timer_causes)
+
+    def _begin_fact(self, tx: Any) -> Fact:
+        transaction = self.by_id[tx]
+        coordinator = transaction.coordinator
+        participants = format_nodes(transaction.participants)
+        text = f"{coordinator} begins {self.names[tx]} with {participants}"
+        return Fact(
+            transaction.began_us, "transaction", joined, (coordinator,), text, tx, is_minor=True
+        )
+
+    def _doubt_facts(
+        self, doubts: Sequence[Doubt], steps: Mapping[int, Any], until_us: int, is_detailed: bool
+    ) -> Iterator[Fact]:
+        """Yield the end of each doubt, or the period itself if the timeline ends before that."""
+        first_decisions: dict[tuple[Any, str], _Decision] = {}
+        for tx, transaction in self.by_id.items():
+            for decided in _decisions(transaction):
+                first_decisions.setdefault((tx, decided.node), decided)
+        for doubt in doubts:
+            tx, start, decision = doubt
+            name = self.names[tx]
+            is_resolved = decision is not None and decision.at_us <= until_us
+            if decision is not None and is_resolved:
+                is_commit = decision.act == "commit"
+                sender = steps.get(decision.event, {}).get("src")
+                senders_decision = first_decisions.get((tx, sender or ""))
+                sender_knew = (
+                    senders_decision is not None
+                    and senders_decision.is_commit == is_commit
+                    and senders_decision.event < decision.event
+                )
+                # Any other message only prompted a decision of the node's own.
+                is_informed = sender_knew or sender == self.by_id[tx].coordinator
+                yield Fact(
+                    decision.at_us,
+                    "doubt",
+                    _describe_resolutions,
+                    (start.node,),
+                    name,
+                    key=_Resolution(name, is_commit, sender if is_informed else None),
+                    data=decision.at_us - start.at_us,
+                )
+            if is_detailed or not is_resolved:
+                yield Fact(
+                    start.at_us,
+                    "doubt",
+                    _describe_doubts,
+                    (start.node,),
+                    name,
+                    key=tx,
+                    until_us=doubt.until_us,
+                    is_period=True,
+                )
 
     def _length_us(self, doubt: Doubt) -> int:
         until_us = self._record.end_us if doubt.until_us is None else doubt.until_us
@@ -126,107 +211,148 @@ class Transactions:
 
     def _unasked_facts(self, doubts: Sequence[Doubt], until_us: int) -> Iterator[Fact]:
         """Yield the nodes that stayed in doubt and never asked a reachable peer that voted no."""
-        for tx, (since, node, _, _), decision in doubts:
-            end = until_us if decision is None else min(decision.at_us, until_us)
-            voters = [
+        for tx, start, decision in doubts:
+            transaction = self.by_id[tx]
+            end_us = until_us if decision is None else min(decision.at_us, until_us)
+            halfway_us = (start.at_us + end_us) // 2
+            no_voters = [
                 voter
-                for voter, at in self.found[tx].no.items()
-                if at < (since + end) // 2 and voter != self.found[tx].coordinator
+                for voter, voted_us in transaction.no.items()
+                if voted_us < halfway_us and voter != transaction.coordinator
             ]
-            if not voters or not self._is_undisturbed({node, voters[0]}, since, end):
+            if not no_voters:
                 continue
-            sent = [
-                effect["send"]
-                for event in self._record.events_with(b'"send":')
-                if event["node"] == node and since <= event["t"] <= end
-                for effect in event.get("effects", ())
-                if "send" in effect
-            ]
-            if sent and not {*sent}.intersection(voters):  # an untraced run shows no sends at all
-                yield Fact(end, "doubt", _describe_unasked, (node,), voters[0], (tx, voters[0]))
+            peer = no_voters[0]
+            if not self._is_undisturbed({start.node, peer}, start.at_us, end_us):
+                continue
+            recipients = self._recipients(start.node, start.at_us, end_us)
+            if recipients and recipients.isdisjoint(no_voters):  # an untraced run shows no sends
+                yield Fact(end_us, "doubt", _describe_unasked, (start.node,), peer, (tx, peer))
+
+    def _recipients(self, sender: str, from_us: int, to_us: int) -> set[str]:
+        return {
+            effect["send"]
+            for event in self._record.events_with(b'"send":')
+            if event["node"] == sender and from_us <= event["t"] <= to_us
+            for effect in event.get("effects", ())
+            if "send" in effect
+        }
 
     def _is_undisturbed(self, nodes: set[str], from_us: int, to_us: int) -> bool:
         """Return whether some nodes were up and running, and no partition existed, in a period."""
         stops = [stop for stop in find_stops(self._record) if stop.node in nodes]
-        periods = [(one.at_us, one.until_us) for one in stops]
+        periods = [(stop.at_us, stop.until_us) for stop in stops]
         periods += [(cut.began_us, cut.ended_us) for cut in self._record.partitions]
         return not any(start <= to_us and (end or to_us) > from_us for start, end in periods)
 
     def _round_trip_us(self) -> float:
         """Return the usual time from asking a remote participant until its vote arrives."""
-        counted, voted = [], []
-        for one in self.found.values():
-            if not one.participants:  # a watched transaction may first be seen at its first vote
-                since_us = min([one.began_us, *one.yes.values()])
-                voted += [at - since_us for at, *_ in one.decided[-1:]]
+        until_counted: list[int] = []
+        estimated_from_votes: list[int] = []
+        for transaction in self.by_id.values():
+            began_us = transaction.began_us
+            if not transaction.participants:
+                # A watched transaction may first be seen at its first vote.
+                since_us = min([began_us, *transaction.yes.values()])
+                if transaction.decided:
+                    last_decision = _Decision(*transaction.decided[-1])
+                    estimated_from_votes.append(last_decision.at_us - since_us)
                 continue
-            counted += [at - one.began_us for n, at in one.counted.items() if n != one.coordinator]
-            voted += [2 * (at - one.began_us) for n, at in one.yes.items() if n != one.coordinator]
-        if counted and voted:  # a paused coordinator counts votes late, and would hide the doubt
-            return min(median(counted), 2 * median(voted))
-        return median(counted or voted or [0])
+            for node, counted_us in transaction.counted.items():
+                if node != transaction.coordinator:
+                    until_counted.append(counted_us - began_us)
+            for node, voted_us in transaction.yes.items():
+                if node != transaction.coordinator:
+                    estimated_from_votes.append(2 * (voted_us - began_us))
+        if until_counted and estimated_from_votes:
+            # A paused coordinator counts votes late, and would hide the doubt.
+            return min(median(until_counted), 2 * median(estimated_from_votes))
+        return median(until_counted or estimated_from_votes or [0])
 
     def _find_silent_participants(self, steps: Mapping[int, Any]) -> dict[Any, list[str]]:
         """Return whose votes each coordinator lacked when a timer made it abort."""
         timed_out = [
-            one
-            for one in self.found.values()
-            if one.outcome is False
-            and one.decided[0][1] == one.coordinator
-            and steps.get(one.decided[0][3], {}).get("kind") == "timer"
+            transaction for transaction in self.by_id.values() if _has_timed_out(transaction, steps)
         ]
-        heard: dict[tuple[str, str], list[int]] = {}
-        is_counted = any(one.counted for one in self.found.values())
-        if timed_out and not is_counted:  # then only silence proves that a vote is missing
+        arrival_times: dict[tuple[str, str], list[int]] = {}  # by receiver and sender
+        reports_counting = any(transaction.counted for transaction in self.by_id.values())
+        if timed_out and not reports_counting:  # then only silence proves that a vote is missing
             for event in self._record.events_with(b'"kind":"message"'):
-                heard.setdefault((event["node"], event.get("src", "")), []).append(event["t"])
+                link = event["node"], event.get("src", "")
+                arrival_times.setdefault(link, []).append(event["t"])
 
-        def was_heard(one: Transaction, node: str) -> bool:
-            at = one.decided[0][0]
-            if is_counted:
-                return one.counted.get(node, at + 1) <= at
-            times = heard.get((one.coordinator, node), [])
-            place = bisect_left(times, one.began_us)
-            return node == one.coordinator or (place < len(times) and times[place] <= at)
+        def was_heard(transaction: Transaction, node: str) -> bool:
+            aborted_us = _first_decision(transaction).at_us
+            if reports_counting:
+                return node in transaction.counted and transaction.counted[node] <= aborted_us
+            if node == transaction.coordinator:
+                return True
+            times = arrival_times.get((transaction.coordinator, node), [])
+            first = bisect_left(times, transaction.began_us)
+            return first < len(times) and times[first] <= aborted_us
 
-        return {one.tx: [n for n in one.participants if not was_heard(one, n)] for one in timed_out}
+        return {
+            transaction.tx: [
+                node for node in transaction.participants if not was_heard(transaction, node)
+            ]
+            for transaction in timed_out
+        }
 
     def _outcome_facts(
         self,
-        one: Transaction,
+        transaction: Transaction,
         steps: Mapping[int, Any],
         silent: Sequence[str],
         locks: Mapping[int, Cause],
     ) -> Iterator[Fact]:
-        name = self.names[one.tx]
+        decided_us = self._record.end_us
+        if transaction.decided:
+            decided_us = _first_decision(transaction).at_us
+        if any(voted_us <= decided_us for voted_us in transaction.no.values()):
+            yield self._no_vote_fact(transaction, locks)
+        elif transaction.outcome is False:
+            decider = _first_decision(transaction).node
+            reason = self._abort_reason(transaction, steps, silent)
+            yield self._outcome_fact(transaction, decided_us, [decider], "abort", reason)
+        if transaction.outcome:
+            decider = _first_decision(transaction).node
+            reason = _commit_reason(transaction, decided_us)
+            yield self._outcome_fact(transaction, decided_us, [decider], "commit", reason)
 
-        def outcome(at: int, nodes: Sequence[str], verb: str, reason: str) -> Fact:
-            text = f"{name} {verb}s: {reason}" if reason else f"{name} {verb}s"
-            fact = Fact(at, "transaction", _describe_outcomes, tuple(nodes), text, one.tx)
-            fact.label, fact.data = verb, reason
-            return fact
+    def _outcome_fact(
+        self, transaction: Transaction, at_us: int, nodes: Sequence[str], verb: str, reason: str
+    ) -> Fact:
+        text = f"{self.names[transaction.tx]} {verb}s"
+        if reason:
+            text += f": {reason}"
+        return Fact(
+            at_us,
+            "transaction",
+            _describe_outcomes,
+            tuple(nodes),
+            text,
+            key=transaction.tx,
+            label=verb,
+            data=reason,
+        )
 
-        at, node, commit, _ = one.decided[0] if one.decided else (self._record.end_us, "", 0, -1)
-        if one.no and (no_us := min(one.no.values())) <= at:
-            voters = [voter for voter, us in one.no.items() if us == no_us]
-            votes = f"{with_verb(voters, 'votes', 'vote')} no"
-            events = (one.refused[voter][1] for voter in voters if voter in one.refused)
-            causes = tuple(locks[event] for event in events if event in locks)
-            lock = self._describe_lock(causes[0], voters) if causes else ""
-            if one.outcome is False:  # a no vote is a unilateral abort, so that is when it aborted
-                yield replace(outcome(no_us, voters, "abort", votes + lock), causes=causes)
-            else:  # nobody has decided yet, a crash erased the vote, or the protocol ignores it
-                describe = _describe_conflicts if commit else _describe_no_votes
-                text = f"{votes} on {name}{lock}"
-                yield Fact(no_us, "transaction", describe, (*voters,), text, one.tx, causes=causes)
-        elif one.outcome is False:
-            yield outcome(at, [node], "abort", self._abort_reason(one, steps, silent))
-        if commit:
-            yes = [voter for voter, us in one.yes.items() if us <= at]
-            reason = f"{format_nodes(yes)} voted yes" if yes else ""
-            if yes and (others := {*one.participants}.difference(yes)):
-                reason += f", but not {format_nodes(sorted(others))}"
-            yield outcome(at, [node], "commit", reason)
+    def _no_vote_fact(self, transaction: Transaction, locks: Mapping[int, Cause]) -> Fact:
+        """Return the fact of a transaction's earliest no votes, with the locks that caused them."""
+        first_us = min(transaction.no.values())
+        voters = [voter for voter, voted_us in transaction.no.items() if voted_us == first_us]
+        causes = _lock_conflicts(transaction, voters, locks)
+        votes = f"{with_verb(voters, 'votes', 'vote')} no"
+        because = self._describe_lock(causes[0], voters) if causes else ""
+        if transaction.outcome is False:
+            # A no vote is a unilateral abort, so that is when the transaction aborted.
+            abort = self._outcome_fact(transaction, first_us, voters, "abort", votes + because)
+            return replace(abort, causes=causes)
+        # Nobody has decided yet, a crash erased the vote, or the protocol ignores it.
+        describe = _describe_conflicts if transaction.outcome else _describe_no_votes
+        text = f"{votes} on {self.names[transaction.tx]}{because}"
+        return Fact(
+            first_us, "transaction", describe, tuple(voters), text, transaction.tx, causes=causes
+        )
 
     def _describe_lock(self, cause: Cause, voters: Sequence[str]) -> str:
         holder = self._names_by_id.get(cause.holder, cause.holder)
@@ -234,36 +360,79 @@ class Transactions:
         return f", because {holder} holds the lock on {cause.key}{where}"
 
     def _conflict_facts(self) -> Iterator[Fact]:
-        for tx, one in self.found.items():
-            for at, node, commit, _ in one.decided:
-                if commit != one.outcome:
-                    does, did = ("commits", "aborted") if commit else ("aborts", "committed")
-                    text = f"{node} {does} {self.names[tx]}, which {one.decided[0][1]} has {did}"
-                    yield Fact(at, "transaction", _describe_conflicts, (node,), text, tx)
+        for tx, transaction in self.by_id.items():
+            for at_us, node, is_commit, _ in transaction.decided:
+                if is_commit == transaction.outcome:
+                    continue
+                does, did = ("commits", "aborted") if is_commit else ("aborts", "committed")
+                first_decider = _first_decision(transaction).node
+                text = f"{node} {does} {self.names[tx]}, which {first_decider} has {did}"
+                yield Fact(at_us, "transaction", _describe_conflicts, (node,), text, tx)
 
     def _abort_reason(
-        self, one: Transaction, steps: Mapping[int, Any], silent: Sequence[str]
+        self, transaction: Transaction, steps: Mapping[int, Any], silent: Sequence[str]
     ) -> str:
         """Say why the first node aborted, or return "" if the run does not tell."""
-        at, node, _, event = one.decided[0]
+        aborted_us, node, _, event = _first_decision(transaction)
         step = steps.get(event, {})
-        src = step.get("src")
-        is_involved = one.coordinator in (node, src)
-        if is_involved and self._named.has_crashed(one.coordinator, one.began_us, at):
-            return f"{one.coordinator} crashed before it decided"
+        sender = step.get("src")
+        is_involved = transaction.coordinator in (node, sender)
+        if is_involved and self._named.has_crashed(
+            transaction.coordinator, transaction.began_us, aborted_us
+        ):
+            return f"{transaction.coordinator} crashed before it decided"
         if silent:
             # Only a timer that was set at the beginning is the vote timeout; others may poll.
-            armed, missing = steps.get(step["cause"], {}), f"no vote from {format_nodes(silent)}"
-            if armed.get("t") == one.began_us and (timeout_us := timer_length_us(armed, step)):
+            armed = steps.get(step["cause"], {})
+            missing = f"no vote from {format_nodes(silent)}"
+            if armed.get("t") == transaction.began_us and (
+                timeout_us := timer_length_us(armed, step)
+            ):
                 return f"{missing} within the vote timeout ({duration(timeout_us)})"
-            return f"{missing} after {duration(at - one.began_us)}"
+            return f"{missing} after {duration(aborted_us - transaction.began_us)}"
         # A watched script's timer may as well be a sleep, or its thread's turn to run.
         if step.get("kind") == "timer" and self._record.untraced.needs_began:
             return f"{node} times out"
-        is_asked = one.yes.get(src or "", at + 1) <= at < one.yes.get(node, at + 1)
-        if is_asked and one.coordinator not in (node, src):
-            return f"{node} has not voted yet when it hears from {src}, who is in doubt"
-        return f"{node} decides so on a message from {src}" if src else ""
+        yes_voters = _yes_voters(transaction, aborted_us)
+        is_asked = (sender or "") in yes_voters and node not in yes_voters
+        if is_asked and transaction.coordinator not in (node, sender):
+            return f"{node} has not voted yet when it hears from {sender}, who is in doubt"
+        return f"{node} decides so on a message from {sender}" if sender else ""
+
+
+def _has_timed_out(transaction: Transaction, steps: Mapping[int, Any]) -> bool:
+    """Return whether the first decision was the coordinator's abort on a timer."""
+    if transaction.outcome is not False:
+        return False
+    abort = _first_decision(transaction)
+    is_timer = steps.get(abort.event, {}).get("kind") == "timer"
+    return abort.node == transaction.coordinator and bool(is_timer)
+
+
+def _lock_conflicts(
+    transaction: Transaction, voters: Sequence[str], locks: Mapping[int, Cause]
+) -> tuple[Cause, ...]:
+    causes = []
+    for voter in voters:
+        if voter in transaction.refused:
+            _, event = transaction.refused[voter]
+            if event in locks:
+                causes.append(locks[event])
+    return tuple(causes)
+
+
+def _yes_voters(transaction: Transaction, until_us: int) -> list[str]:
+    return [voter for voter, voted_us in transaction.yes.items() if voted_us <= until_us]
+
+
+def _commit_reason(transaction: Transaction, committed_us: int) -> str:
+    yes_voters = _yes_voters(transaction, committed_us)
+    if not yes_voters:
+        return ""
+    reason = f"{format_nodes(yes_voters)} voted yes"
+    if others := set(transaction.participants).difference(yes_voters):
+        reason += f", but not {format_nodes(sorted(others))}"
+    return reason
 
 
 def _describe_outcomes(facts: Sequence[Fact]) -> str:
@@ -274,7 +443,9 @@ def _describe_outcomes(facts: Sequence[Fact]) -> str:
     if counts["refused"]:
         total += f", {counts['refused']} cannot begin"
     reasons = {fact.data for fact in facts if fact.label == "abort"}
-    details = [*reasons] if len(reasons) == 1 and all(reasons) and not counts["refused"] else []
+    details = []
+    if len(reasons) == 1 and all(reasons) and not counts["refused"]:
+        details.extend(reasons)
     if locked := sum(bool(fact.causes) for fact in facts):
         details.append(pluralize(locked, "lock conflict"))
     total = first_fitting(*(f"{total} ({detail})" for detail in details), total)
@@ -310,13 +481,15 @@ def _describe_unasked(facts: Sequence[Fact]) -> str:
 
 
 def _describe_resolutions(facts: Sequence[Fact]) -> str:
-    nodes, after = nodes_of(facts), f"after {format_range([f.data for f in facts])} in doubt"
+    nodes = nodes_of(facts)
+    after = f"after {format_range([fact.data for fact in facts])} in doubt"
     if len({fact.key for fact in facts}) > 1:
         return f"{with_verb(nodes, 'decides', 'decide')} {_format_names(facts)}, {after}"
-    assert isinstance(facts[0].key, tuple)
-    name, commit, src = facts[0].key
-    if src is None:
-        verb = "commit" if commit else "abort"
+    assert isinstance(facts[0].key, _Resolution)
+    name, is_commit, informant = facts[0].key
+    if informant is None:
+        verb = "commit" if is_commit else "abort"
         return f"{with_verb(nodes, f'{verb}s', verb)} {name}, {after}"
-    outcome = "committed" if commit else "aborted"
-    return f"{with_verb(nodes, 'learns', 'learn')} from {src} that {name} {outcome}, {after}"
+    outcome = "committed" if is_commit else "aborted"
+    who_learns = with_verb(nodes, "learns", "learn")
+    return f"{who_learns} from {informant} that {name} {outcome}, {after}"
