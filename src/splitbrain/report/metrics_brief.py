@@ -13,34 +13,33 @@ from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import columns
 
 _WIDTH = 100
-_Found = Mapping[str, Any]
+_Metric = Mapping[str, Any]
 
 
 def brief_metric_lines(result: Mapping[str, Any]) -> Iterator[str]:
     """Yield the short form of each metric family in ``result``, which is `RunResult.to_json`."""
     skipped = result.get("skipped_metrics", {})
-    for family, found in result["metrics"].items():
-        if found and family in ("qos", "qos-over-seeds"):
-            yield from _detector_table(found, result.get("verdict") == "violated")
-        elif found or family not in skipped:
-            yield truncate(one_line(_line(family, found)), _WIDTH)
+    for family, metric in result["metrics"].items():
+        if metric and family in ("qos", "qos-over-seeds"):
+            yield from _detector_table(metric, result.get("verdict") == "violated")
+        elif metric or family not in skipped:
+            yield truncate(one_line(_line(family, metric)), _WIDTH)
         if family == "maelstrom":
-            yield from (f"warning: {one_line(text)}" for text in found.get("warnings", ()))
+            yield from (f"warning: {one_line(text)}" for text in metric.get("warnings", ()))
         if family in skipped:  # wrapped, because the end says how to fix it
-            why = f"{family}: {'incomplete' if found else 'not measured'}; expected "
-            yield from textwrap.wrap(
-                one_line(why + skipped[family]), _WIDTH, subsequent_indent="  "
-            )
+            state = "incomplete" if metric else "not measured"
+            why = one_line(f"{family}: {state}; expected {skipped[family]}")
+            yield from textwrap.wrap(why, _WIDTH, subsequent_indent="  ")
 
 
-def _line(family: str, found: Any) -> str:
-    if found and family in _LINES:
-        return _LINES[family](found)
-    if found == {}:
+def _line(family: str, metric: Any) -> str:
+    if metric and family in _LINES:
+        return _LINES[family](metric)
+    if metric == {}:
         return f"{family}: {_EMPTY.get(family, 'nothing to measure in this run')}"
     values = (
         f"{name.removesuffix('_us').replace('_', ' ')} {shown}".strip()
-        for name, shown in flatten_values("", found)
+        for name, shown in flatten_values("", metric)
     )
     return f"{family}: {', '.join(values)}"
 
@@ -54,21 +53,32 @@ def _straggler(metric: Mapping[str, Any]) -> str:
     return f"; {rank} arrives last and waits only {duration(wait_us)}" if is_clear else ""
 
 
-def _detector_table(found: _Found, is_violated: bool) -> Iterator[str]:
-    seeds = max(one.get("seeds", 1) for one in found.values())
-    first = "detector" if seeds == 1 else f"detector ({seeds} seeds)"
-    if seeds == 1 and is_violated:  # the timeline above it ends at the violation
-        first = "detector (whole run)"
-    rows = [(first, "detects a crash in", "false suspicions", "mean length")]
-    for name, one in found.items():
-        lasts = duration(one["t_m"] and one["t_m"]["value"])
-        lasts = f"≥ {lasts} ({one['unfinished']:,} unfinished)" if one["unfinished"] else lasts
-        rows.append((one_line(name), _detection(one), f"{one['mistakes']:,}", lasts))
+def _detector_table(summaries: _Metric, is_violated: bool) -> Iterator[str]:
+    seeds = max(summary.get("seeds", 1) for summary in summaries.values())
+    if seeds != 1:
+        heading = f"detector ({seeds} seeds)"
+    elif is_violated:  # the timeline above it ends at the violation
+        heading = "detector (whole run)"
+    else:
+        heading = "detector"
+    rows = [(heading, "detects a crash in", "false suspicions", "mean length")]
+    for name, summary in summaries.items():
+        mistakes = f"{summary['mistakes']:,}"
+        rows.append((one_line(name), _detection(summary), mistakes, _mistake_length(summary)))
     return (line.removeprefix("  ") for line in columns(rows, wrap=False))
 
 
-def _detection(summary: _Found) -> str:
-    t_d, missed = summary["t_d"], summary["undetected"]
+def _mistake_length(summary: _Metric) -> str:
+    t_m = summary["t_m"]
+    mean = duration(t_m and t_m["value"])
+    if unfinished := summary["unfinished"]:
+        return f"≥ {mean} ({unfinished:,} unfinished)"
+    return mean
+
+
+def _detection(summary: _Metric) -> str:
+    t_d = summary["t_d"]
+    missed = summary["undetected"]
     if t_d is None:
         return f"never ({missed:,} missed)" if missed else NOTHING
     mean, low, high = (duration(t_d[key]) for key in ("value", "smallest", "largest"))
@@ -76,121 +86,169 @@ def _detection(summary: _Found) -> str:
     return f"{text}, {missed:,} missed" if missed else text
 
 
-def _pairs(found: _Found) -> str:
-    pairs = [(one["mistakes"], f"{d} {pair}") for d in found for pair, one in found[d].items()]
-    most, worst = max(pairs, key=lambda pair: pair[0], default=(0, ""))
+def _pairs(pairs_by_detector: _Metric) -> str:
+    pairs = [
+        (summary["mistakes"], f"{detector} {pair}")
+        for detector, summaries in pairs_by_detector.items()
+        for pair, summary in summaries.items()
+    ]
+    max_mistakes, worst = max(pairs, key=lambda pair: pair[0], default=(0, ""))
     wrong = sum(mistakes > 0 for mistakes, _ in pairs)
     text = f"false suspicions in {wrong:,} of {pluralize(len(pairs), 'monitored pair')}"
-    return f"{text}, most in {worst} ({most:,})" if most > 0 else text
+    if max_mistakes > 0:
+        text += f", most in {worst} ({max_mistakes:,})"
+    return text
 
 
-def _false_suspicions(found: _Found) -> str:
-    times, worst = sum(one["times"] for one in found.values()), next(iter(found))
-    total = f"{pluralize(times, 'false suspicion')} by {pluralize(len(found), 'node')}"
-    return f"{total}, most by {worst} ({found[worst]['times']:,})"
+def _false_suspicions(by_monitor: _Metric) -> str:
+    times = sum(mistakes["times"] for mistakes in by_monitor.values())
+    worst = next(iter(by_monitor))
+    total = f"{pluralize(times, 'false suspicion')} by {pluralize(len(by_monitor), 'node')}"
+    return f"{total}, most by {worst} ({by_monitor[worst]['times']:,})"
 
 
-def _gossip(found: _Found) -> str:
-    worst = max(found.values(), key=lambda one: (one["residue"], one["t_last"]))
+def _gossip(rumors: _Metric) -> str:
+    worst = max(rumors.values(), key=lambda rumor: (rumor["residue"], rumor["t_last"]))
     reached = f"{round(worst['n'] * (1 - worst['residue'])):,} of {pluralize(worst['n'], 'node')}"
-    subject = "the rumor" if len(found) == 1 else f"the worst of {len(found):,} rumors"
+    subject = "the rumor" if len(rumors) == 1 else f"the worst of {len(rumors):,} rumors"
     text = f"{subject} reached {reached} in {duration(worst['t_last'])}"
-    if (live := worst.get("live_nodes", worst["n"])) < worst["n"]:
+    live = worst.get("live_nodes", worst["n"])
+    if live < worst["n"]:
         text += f" ({round(live * (1 - worst['live_residue'])):,} of {live:,} live)"
-    traffic, total = worst["traffic"], worst.get("total_traffic")
+    traffic = worst["traffic"]
+    total = worst.get("total_traffic")
     if traffic:
         text += f", in {traffic:.1f} messages per node"
-        return text + (f" ({total:.1f} in all)" if total and total != traffic else "")
-    return text + (f"; {total:.1f} messages per node in all" if total else "")
+        if total and total != traffic:
+            text += f" ({total:.1f} in all)"
+    elif total:
+        text += f"; {total:.1f} messages per node in all"
+    return text
 
 
-def _operations(found: _Found) -> str:
-    total = sum(found[kind] for kind in ("ok", "fail", "info", "open"))
-    text = f"{found['ok']:,} of {pluralize(total, 'operation')} succeeded"
-    if found["ok"] > 0:
-        text += f" (median {duration(found['latency_us']['p50'])})"
-    if found["open"] > 0:
-        text += f", {found['open']:,} unfinished"
-    outage_us = found["unavailable"]["total_us"]
+def _operations(metric: _Metric) -> str:
+    total = sum(metric[kind] for kind in ("ok", "fail", "info", "open"))
+    text = f"{metric['ok']:,} of {pluralize(total, 'operation')} succeeded"
+    if metric["ok"] > 0:
+        text += f" (median {duration(metric['latency_us']['p50'])})"
+    if metric["open"] > 0:
+        text += f", {metric['open']:,} unfinished"
+    outage_us = metric["unavailable"]["total_us"]
     if not outage_us:
         return text
-    return f"{text}; unavailable for {duration(outage_us)}{_idle_part(found['unavailable'])}"
+    return f"{text}; unavailable for {duration(outage_us)}{_idle_part(metric['unavailable'])}"
 
 
-def _idle_part(outages: _Found) -> str:
+def _idle_part(outages: _Metric) -> str:
     """Say, as a suffix, how much of the outages no client observed, if that is a tenth or more."""
     idle_us = outages.get("idle_us", 0)  # release 0.6 did not store it
     is_notable = 10 * idle_us >= outages["total_us"]
     return f", with no request pending for {duration(idle_us)} of that" if is_notable else ""
 
 
-def _elections(found: _Found) -> str:
-    none_us, several_us = (found[key]["total_us"] for key in ("leaderless", "several_leaders"))
-    leaders = pluralize(found["elected"], "leader")
-    text = f"{leaders} elected; no leader for {duration(none_us)} in all"
-    if all(one["ended"] for one in found["leaderships"]):
+def _elections(metric: _Metric) -> str:
+    leaderless_us = metric["leaderless"]["total_us"]
+    several_us = metric["several_leaders"]["total_us"]
+    leaders = pluralize(metric["elected"], "leader")
+    text = f"{leaders} elected; no leader for {duration(leaderless_us)} in all"
+    if all(tenure["ended"] for tenure in metric["leaderships"]):
         text += ", and none at the end"
     return f"{text}; several at once for {duration(several_us)}" if several_us else text
 
 
-def describe_transactions(found: _Found) -> str:
+def describe_transactions(metric: _Metric) -> str:
     """Summarize the metric ``in-doubt``."""
-    outcomes = {key: found.get(key, 0) for key in ("committed", "aborted", "split")}
-    outcomes["undecided"] = found["transactions"] - sum(outcomes.values())
+    outcomes = {key: metric.get(key, 0) for key in ("committed", "aborted", "split")}
+    outcomes["undecided"] = metric["transactions"] - sum(outcomes.values())
     text = ", ".join(f"{number:,} {outcome}" for outcome, number in outcomes.items() if number)
-    doubt = f"in doubt for at most {duration(found['longest_us'])}"
-    if found["still"]:
-        doubt = f"{found['still']:,} still in doubt, the longest ≥ {duration(found['still_us'])}"
-        if found["longest_us"] > found["still_us"]:
-            doubt += f"; an earlier doubt lasted {duration(found['longest_us'])}"
-    return f"transactions: {text}; {doubt if found['doubts'] else 'none in doubt'}"
+    return f"transactions: {text}; {_describe_doubts(metric)}"
 
 
-def _broadcasts(found: _Found) -> str:
-    broadcasts = pluralize(found["broadcasts"], "broadcast")
-    text = f"{found['to_all']:,} of {broadcasts} reached every live node"
-    if found["to_all"] > 0:
-        text += f", in at most {duration(found['to_all_us']['max'])}"
-    return f"{text}; {found['messages_each']} messages each" if found["broadcasts"] else text
-
-
-def _decisions(found: _Found) -> str:
-    text = f"{pluralize(found['learned_by'], 'node')} learned the decision"
-    if found["learned_by"] > 0:
-        text += f", the last at {duration(found['last_us'])}"
+def _describe_doubts(metric: _Metric) -> str:
+    if not metric["doubts"]:
+        return "none in doubt"
+    longest = duration(metric["longest_us"])
+    if not metric["still"]:
+        return f"in doubt for at most {longest}"
+    text = f"{metric['still']:,} still in doubt, the longest ≥ {duration(metric['still_us'])}"
+    if metric["longest_us"] > metric["still_us"]:
+        text += f"; an earlier doubt lasted {longest}"
     return text
 
 
-def _freshness(found: _Found) -> str:
-    operations = pluralize(found["operations"], "operation")
-    text = f"{percent(found['refused'])} of {operations} rejected or unanswered"
-    if found["reads"] > 0:
-        text += f"; {percent(found['stale'])} of {pluralize(found['reads'], 'read')} stale"
+def _broadcasts(metric: _Metric) -> str:
+    broadcasts = pluralize(metric["broadcasts"], "broadcast")
+    text = f"{metric['to_all']:,} of {broadcasts} reached every live node"
+    if metric["to_all"] > 0:
+        text += f", in at most {duration(metric['to_all_us']['max'])}"
+    return f"{text}; {metric['messages_each']} messages each" if metric["broadcasts"] else text
+
+
+def _decisions(metric: _Metric) -> str:
+    text = f"{pluralize(metric['learned_by'], 'node')} learned the decision"
+    if metric["learned_by"] > 0:
+        text += f", the last at {duration(metric['last_us'])}"
     return text
 
 
-def _critical_sections(found: _Found) -> str:
-    text = f"the critical section was entered {pluralize(found['entries'], 'time')}"
-    if found["entries"] > 0:
-        text += f", with {found['messages_per_entry']} messages per entry"
+def _freshness(metric: _Metric) -> str:
+    operations = pluralize(metric["operations"], "operation")
+    text = f"{percent(metric['refused'])} of {operations} rejected or unanswered"
+    if metric["reads"] > 0:
+        text += f"; {percent(metric['stale'])} of {pluralize(metric['reads'], 'read')} stale"
     return text
 
 
-def _clocks(found: _Found) -> str:
-    events = pluralize(found["events"], "event")
-    text = f"{events}; {percent(found['concurrent'])} of pairs are concurrent"
-    if found["ahead_us"]:
-        text += f"; hybrid clocks ran up to {duration(found['ahead_us'])} ahead"
+def _critical_sections(metric: _Metric) -> str:
+    text = f"the critical section was entered {pluralize(metric['entries'], 'time')}"
+    if metric["entries"] > 0:
+        text += f", with {metric['messages_per_entry']} messages per entry"
     return text
 
 
-def _collectives(found: _Found) -> str:
-    completed = pluralize(found["completed"], "all-reduce")
-    text = f"{completed} completed, with a mean wait of {duration(found['mean_us'])}"
-    text += _straggler(found)
-    if unfinished := found.get("unfinished"):
+def _clocks(metric: _Metric) -> str:
+    events = pluralize(metric["events"], "event")
+    text = f"{events}; {percent(metric['concurrent'])} of pairs are concurrent"
+    if metric["ahead_us"]:
+        text += f"; hybrid clocks ran up to {duration(metric['ahead_us'])} ahead"
+    return text
+
+
+def _collectives(metric: _Metric) -> str:
+    completed = pluralize(metric["completed"], "all-reduce")
+    text = f"{completed} completed, with a mean wait of {duration(metric['mean_us'])}"
+    text += _straggler(metric)
+    if unfinished := metric.get("unfinished"):
         text += f"; {pluralize(unfinished, 'wait')} unfinished"
     return text
+
+
+def _bandwidth(metric: _Metric) -> str:
+    return (
+        f"a node sends {metric['bytes_per_node_s']:,.0f} bytes/s "
+        f"in {metric['messages_per_node_s']:,.1f} messages/s on average, "
+        f"and the busiest {metric['max_bytes_per_node_s']:,.0f} bytes/s"
+    )
+
+
+def _goodput(metric: _Metric) -> str:
+    return (
+        f"{metric['ok_per_s']:,.1f} of {metric['offered_per_s']:,.1f} operations per second "
+        f"succeeded, {metric['final_ok_per_s']:,.1f} in the last quarter"
+    )
+
+
+def _training(metric: _Metric) -> str:
+    share = percent(metric["goodput"])
+    interruptions = pluralize(metric["interruptions"], "interruption")
+    return f"training was productive for {share} of the time, with {interruptions}"
+
+
+def _maelstrom(metric: _Metric) -> str:
+    stats = metric["stats"]
+    succeeded = f"{stats['ok_count']:,} of {pluralize(stats['count'], 'operation')} succeeded"
+    messages = metric["msgs_per_op"]["servers"] or 0
+    return f"{succeeded}; {messages:.2f} messages between servers per operation"
 
 
 _EMPTY = {
@@ -202,7 +260,7 @@ _EMPTY = {
     "training": "expected exactly one node that reports the job's phases",
     "maelstrom": "the run has no Maelstrom workload",
 }
-_LINES: Mapping[str, Callable[[_Found], str]] = {
+_LINES: Mapping[str, Callable[[_Metric], str]] = {
     "qos-pairs": _pairs,
     "false-suspicions": _false_suspicions,
     "gossip": _gossip,
@@ -210,25 +268,13 @@ _LINES: Mapping[str, Callable[[_Found], str]] = {
     "elections": _elections,
     "in-doubt": describe_transactions,
     "broadcasts": _broadcasts,
-    "bandwidth": lambda m: (
-        f"a node sends {m['bytes_per_node_s']:,.0f} bytes/s in {m['messages_per_node_s']:,.1f} "
-        f"messages/s on average, and the busiest {m['max_bytes_per_node_s']:,.0f} bytes/s"
-    ),
-    "goodput": lambda m: (
-        f"{m['ok_per_s']:,.1f} of {m['offered_per_s']:,.1f} operations per second succeeded, "
-        f"{m['final_ok_per_s']:,.1f} in the last quarter"
-    ),
+    "bandwidth": _bandwidth,
+    "goodput": _goodput,
     "decisions": _decisions,
     "freshness": _freshness,
     "critical-sections": _critical_sections,
     "clocks": _clocks,
     "collectives": _collectives,
-    "training": lambda m: (
-        f"training was productive for {percent(m['goodput'])} of the time, with "
-        + pluralize(m["interruptions"], "interruption")
-    ),
-    "maelstrom": lambda m: (
-        f"{m['stats']['ok_count']:,} of {pluralize(m['stats']['count'], 'operation')} succeeded"
-        + f"; {m['msgs_per_op']['servers'] or 0:.2f} messages between servers per operation"
-    ),
+    "training": _training,
+    "maelstrom": _maelstrom,
 }

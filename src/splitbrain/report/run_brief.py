@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
@@ -35,13 +35,16 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Result
 
-_MAX_LISTED, _MAX_METRIC_LINES = 4, 20
+_MAX_LISTED = 4
+_MAX_REMARK_LINES = 6
+_MAX_METRIC_LINES = 20
 _MORE = " (see --verbose)"
 
 
 def brief_report(run: RunResult) -> Iterator[str]:
     """Yield the short report of a run. Whatever weakens its verdict is included."""
-    scenario, result = run.scenario, run.to_json()
+    scenario = run.scenario
+    result = run.to_json()
     heading = run_summary.scenario_heading(scenario)
     if scenario.mistake:
         heading = f"{scenario.name} with the seeded bug {scenario.mistake}"
@@ -59,72 +62,98 @@ def brief_report(run: RunResult) -> Iterator[str]:
     yield from ("", *_verdict(run))
     if run.verdict.verdict != "violated":
         yield from _requests(run)
-        yield from first_few([wrapped(one, "  ") for one in _not_tested(run)], 6, "remarks")
+        remarks = [wrapped(remark, "  ") for remark in _not_tested(run)]
+        yield from first_few(remarks, _MAX_REMARK_LINES, "remarks")
     yield from run_summary.caveats(run, result)
 
 
 def _verdict(run: RunResult) -> Iterator[str]:
-    def labelled(verdict: str, text: str) -> Iterator[str]:
-        label = run_summary.VERDICT_LABELS[verdict]
-        first, *rest = wrapped(f"{label}: {text}")
-        yield from (coloured(verdict, label) + first[len(label) :], *rest)
-        yield from note_lines({"notes": run.notes})
-
-    verdict, first = run.verdict, explain(run)
-    if first is not None:
-        yield from labelled("violated", f"{first.check}: {first.property}")
-        yield from first.brief_lines(faults=False)
+    verdict = run.verdict
+    explanation = explain(run)
+    if explanation is not None:
+        yield from _labelled(run, "violated", f"{explanation.check}: {explanation.property}")
+        yield from explanation.brief_lines(faults=False)
         others = [
-            wrapped(f"also violated: {_name_failure(run, *one)}") for one in failures(run)[1:]
+            wrapped(f"also violated: {_name_failure(run, kind, violation)}")
+            for kind, violation in failures(run)[1:]
         ]
         yield from first_few(others, _MAX_LISTED, "violations")
     elif verdict.verdict == "ok":
-        names = [_with_main_count(name, found) for name, found in run.checks]
-        many = len(names) > _MAX_LISTED
-        scopes = dict.fromkeys(filter(None, (_fact(found, "scope") for _, found in run.checks)))
-        summary = ", ".join([f"all {len(names)} checks", *(f"detectors {one}" for one in scopes)])
-        yield from labelled("ok", summary if many else ", ".join(names))
+        yield from _labelled(run, "ok", _name_all_checks(run))
     else:
-        yield from labelled(verdict.verdict, verdict.why)
+        yield from _labelled(run, verdict.verdict, verdict.why)
     unknown = [
-        wrapped(f"unknown: {_named(name, found)}")
-        for name, found in run.checks
-        if found.verdict == "unknown" and (first or not is_repetition(found.why, verdict.why))
+        wrapped(f"unknown: {_named(name, result)}")
+        for name, result in run.checks
+        if result.verdict == "unknown"
+        and (explanation or not is_repetition(result.why, verdict.why))
     ]
     yield from first_few(unknown, _MAX_LISTED, "unknown checks")
-    if verdict.verdict != "ok" and (held := [n for n, f in run.checks if f.verdict == "ok"]):
-        failed = {name for name, found in run.checks if found.verdict != "ok"}
-        held = [f"another {name}" if name in failed else name for name in held]
+    if verdict.verdict != "ok":
+        yield from _checks_that_held(run)
+
+
+def _labelled(run: RunResult, verdict: str, text: str) -> Iterator[str]:
+    """Yield a text after a verdict's coloured label, and then the run's notes."""
+    label = run_summary.VERDICT_LABELS[verdict]
+    first_line, *other_lines = wrapped(f"{label}: {text}")
+    yield coloured(verdict, label) + first_line[len(label) :]
+    yield from other_lines
+    yield from note_lines({"notes": run.notes})
+
+
+def _name_all_checks(run: RunResult) -> str:
+    """List the checks of a run that holds, or count them if they are many."""
+    if len(run.checks) <= _MAX_LISTED:
+        return ", ".join(_with_main_count(name, result) for name, result in run.checks)
+    scopes = _distinct(_fact(result, "scope") for _, result in run.checks)
+    return ", ".join([f"all {len(run.checks)} checks", *(f"detectors {scope}" for scope in scopes)])
+
+
+def _checks_that_held(run: RunResult) -> Iterator[str]:
+    failed = {name for name, result in run.checks if result.verdict != "ok"}
+    held = [
+        f"another {name}" if name in failed else name
+        for name, result in run.checks
+        if result.verdict == "ok"
+    ]
+    if held:
         yield from wrapped(f"ok: {join_first(held, 2 * _MAX_LISTED)}")
 
 
-def _name_failure(run: RunResult, kind: str, found: Result) -> str:
+def _distinct(values: Iterable[Any]) -> list[Any]:
+    """Return the values that are not empty, in order and without repetitions."""
+    return list(dict.fromkeys(value for value in values if value))
+
+
+def _name_failure(run: RunResult, kind: str, violation: Result) -> str:
     """Name a violation by its kind, or by its check if that says more, such as the detector."""
-    check = next(name for name, result in run.checks if result is found)
-    return _named(check if CheckName.parse(check).id == kind else kind, found, is_kind=True)
+    check = next(name for name, result in run.checks if result is violation)
+    return _named(check if CheckName.parse(check).id == kind else kind, violation, is_kind=True)
 
 
-def _named(name: str, found: Result, *, is_kind: bool = False) -> str:
+def _named(name: str, result: Result, *, is_kind: bool = False) -> str:
     """Put a check's name, or a kind of failure, before a reason, without naming a rule twice."""
-    rule = None if isinstance(found, Ok) else found.obligation
+    rule = None if isinstance(result, Ok) else result.obligation
     if rule is not None and (rule.id == CheckName.parse(name).id or (is_kind and rule.kind)):
-        return f"{name}: {without_title(rule, found.why)}"
-    return f"{name}: {found.why}"
+        return f"{name}: {without_title(rule, result.why)}"
+    return f"{name}: {result.why}"
 
 
-def _with_main_count(name: str, found: Result) -> str:
+def _with_main_count(name: str, result: Result) -> str:
     parts = CheckName.parse(name)
     if parts.function:  # a user's predicate, for which only its evaluations are counted
         return parts.without_module()
-    main = next((one for one in found.evaluated if one.obligation.required and one.instances), None)
-    if scope := _fact(found, "scope"):
+    required = (count for count in result.evaluated if count.obligation.required)
+    main = next((count for count in required if count.instances), None)
+    if scope := _fact(result, "scope"):
         name = f"{name} {scope}"
     return f"{name} ({main})" if main and parts.id in CHECKS else name
 
 
-def _fact(found: Result, name: str) -> Any:
+def _fact(result: Result, name: str) -> Any:
     """Return a fact about what a passed check of failure detectors covers, or None."""
-    facts = found.facts() if isinstance(found, Ok) else {}
+    facts = result.facts() if isinstance(result, Ok) else {}
     return facts.get(name) if "unmonitored" in facts else None
 
 
@@ -142,20 +171,20 @@ def _requests(run: RunResult) -> Iterator[str]:
 
 
 def _not_tested(run: RunResult) -> Iterator[str]:
-    held = [(name, found) for name, found in run.checks if isinstance(found, Ok)]
-    caveats = (found.facts().get("caveat") for _, found in held)
-    yield from map(str, dict.fromkeys(filter(None, caveats)))
-    required = dict.fromkeys(rule for _, found in held for rule in untested_required_rules(found))
+    held = [(name, result) for name, result in run.checks if isinstance(result, Ok)]
+    for caveat in _distinct(result.facts().get("caveat") for _, result in held):
+        yield str(caveat)
+    required = dict.fromkeys(rule for _, result in held for rule in untested_required_rules(result))
     for rule in required:
         title = rule.title or rule.id
         yield f"not tested: {title} (“{rule.text}”)" if rule.text else f"not tested: {title}"
-    for nodes in dict.fromkeys(filter(None, (_fact(one, "unmonitored") for _, one in run.checks))):
+    for nodes in _distinct(_fact(result, "unmonitored") for _, result in run.checks):
         yield f"not tested: {describe_unmonitored(nodes)}"
     idle = [_describe_idle(entry) for entry in run.fault_entries if entry.idle]
     if idle and run.verdict.rule != "faults-take-effect":
         listed = "; ".join(idle) if len(idle) < 3 else f"{len(idle)} faults{_MORE}"
         yield f"no effect: {listed}"
-    for listed in dict.fromkeys(filter(None, (_list_unused_rules(run, *one) for one in held))):
+    for listed in _distinct(_list_unused_rules(run, name, result) for name, result in held):
         yield f"did not apply to this run: {listed}"
 
 
@@ -167,10 +196,10 @@ def _describe_idle(entry: FaultEntry) -> str:
     return f"{len(entry.idle):,} of {len(entry.repetitions):,} repetitions ({what})"
 
 
-def _list_unused_rules(run: RunResult, name: str, found: Result) -> str:
+def _list_unused_rules(run: RunResult, name: str, result: Result) -> str:
     """Name the optional rules of which a run had no instance, or what they are about."""
-    rules = [rule for rule in found.not_tested if rule not in untested_required_rules(found)]
-    skipped = {invariant for invariant, _ in found.skipped}
+    rules = [rule for rule in result.not_tested if rule not in untested_required_rules(result)]
+    skipped = {invariant for invariant, _ in result.skipped}
     if not is_bundled(run.scenario):  # the report then lists the skipped rules with their reasons
         rules = [rule for rule in rules if rule.id not in skipped]
     if len(rules) <= 2:

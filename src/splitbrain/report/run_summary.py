@@ -37,22 +37,25 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Result
 
-_MAX_COUNTED_CHECKS, _MAX_RULES = 8, 5
-_MAX_SKIPPED, _MAX_CAVEAT_LINES = 3, 12
+_MAX_COUNTED_CHECKS = 8
+_MAX_RULES = 5
+_MAX_SKIPPED = 3
+_MAX_CAVEAT_LINES = 12
 _MAX_METRIC_LINES = 6
 """Maximum lines per metric family in the report of a violation, to keep that report short."""
 
 
 def report(run: RunResult, folder: str | os.PathLike[str]) -> Iterator[str]:
     """Yield the report lines for ``run``; ``folder`` is where the run's files will be written."""
-    result, first = run.to_json(), explain(run)
+    result = run.to_json()
+    explanation = explain(run)
     yield from _title(run)
     if lines := [*run.timeline.lines()]:
         yield from ("", *lines)
-    yield from _verdicts(run, first, os.fspath(folder))
+    yield from _verdicts(run, explanation, os.fspath(folder))
     yield from _warnings(run)
-    yield from _faults(run, run.end_us if first is None else first.time_us)
-    yield from _metrics(result, None if first is None else _MAX_METRIC_LINES)
+    yield from _faults(run, run.end_us if explanation is None else explanation.time_us)
+    yield from _metrics(result, None if explanation is None else _MAX_METRIC_LINES)
     yield from _coverage_conditions(run)
     yield from _rejections(run)
     yield from _remarks(result)
@@ -68,8 +71,9 @@ def caveats(run: RunResult, result: Mapping[str, Any]) -> Iterator[str]:
     """Yield the parts of `report` that qualify a verdict, which the short report keeps."""
     parts = [_warnings(run)]
     if run.verdict.verdict != "violated":
-        parts += _search_advice(run), _skipped(run)
-    for lines in (*parts, _coverage_conditions(run), _rejections(run), _remarks(result)):
+        parts += [_search_advice(run), _skipped(run)]
+    parts += [_coverage_conditions(run), _rejections(run), _remarks(result)]
+    for lines in parts:
         yield from first_few([*lines], _MAX_CAVEAT_LINES, "lines")
     if run.on == "simulator":
         yield from client_links(run.scenario)
@@ -95,10 +99,10 @@ def _rerun(run: RunResult, result: Mapping[str, Any]) -> Iterator[str]:
 def speed(run: RunResult) -> str:
     """Format the simulation speed, the only output that differs between identical runs."""
     wall_s = max(run.wall_s, 1e-6)
-    times = run.end_us / 1e6 / wall_s
+    speedup = run.end_us / 1e6 / wall_s
     rate = f"{count(round(run.cluster.delivered_count / wall_s))} messages/s"
     simulated = format_duration(run.end_us)
-    ratio = f"{times:.2g}" if times < 1 else count(round(times))
+    ratio = f"{speedup:.2g}" if speedup < 1 else count(round(speedup))
     return f"{simulated} simulated in {wall_s:.2f}s: {ratio} × real time, {rate}"
 
 
@@ -129,36 +133,39 @@ def _title(run: RunResult) -> Iterator[str]:
         yield f"drawn: {format_settings(scenario.drawn)}"
 
 
-def _verdicts(run: RunResult, first: Explanation | None, folder: str) -> Iterator[str]:
-    """Yield the overall verdict, the ``first`` violation's explanation and a table of checks."""
-    verdict, broken = run.verdict, [found.verdict for _, found in run.checks].count("violated")
-    why = verdict.why if first is None else f"{broken} of {len(run.checks)} checks"
+def _verdicts(run: RunResult, explanation: Explanation | None, folder: str) -> Iterator[str]:
+    """Yield the overall verdict, the first violation's explanation and a table of checks."""
+    verdict = run.verdict
+    violations = sum(result.verdict == "violated" for _, result in run.checks)
+    why = verdict.why if explanation is None else f"{violations} of {len(run.checks)} checks"
     yield ""
     yield f"{coloured(verdict.verdict, VERDICT_LABELS[verdict.verdict])}: {why}"
     yield from note_lines({"notes": run.notes})
-    if first is not None:
-        yield from ("", *first.lines(wrap=True))
-        if first.steps and run.cluster.recorder is not None:
-            span = f"id={first.steps[0].event}..{first.steps[-1].event}"
+    if explanation is not None:
+        yield from ("", *explanation.lines(wrap=True))
+        if explanation.steps and run.cluster.recorder is not None:
+            span = f"id={explanation.steps[0].event}..{explanation.steps[-1].event}"
             yield from ("", f"all events: {shell.join(('splitbrain', 'trace', folder, span))}")
     if run.checks:
         yield ""
-        summarized = None if first is None else failures(run)[0][1]
-        rows = [
-            [
-                name,
-                coloured(found.verdict),
-                "see above" if found is summarized else _why(name, found),
-            ]
-            for name, found in run.checks
-        ]
-        yield from table(("check", "verdict", "why"), rows)
-    if first is None:
+        yield from _table_of_checks(run, is_explained=explanation is not None)
+    if explanation is None:
         yield from _search_advice(run)
         yield from _evaluated(run)
         yield from _skipped(run)
-    if broken > 1:
+    if violations > 1:
         yield "  for all counterexamples, use --json or see result.json in the run's folder"
+
+
+def _table_of_checks(run: RunResult, *, is_explained: bool) -> Iterator[str]:
+    explained = None
+    if is_explained:
+        _, explained = failures(run)[0]
+    rows = []
+    for name, result in run.checks:
+        why = "see above" if result is explained else _why(name, result)
+        rows.append([name, coloured(result.verdict), why])
+    yield from table(("check", "verdict", "why"), rows)
 
 
 def _search_advice(run: RunResult) -> Iterator[str]:
@@ -180,28 +187,15 @@ def _evaluated(run: RunResult) -> Iterator[str]:
     """Say how much each check evaluated: its required activity, and its other rules in brief."""
     # A user's function that only returns True has a count of one run, which shows nothing.
     counted = [
-        (name, found)
-        for name, found in run.checks
-        if found.evaluated and (CheckName.parse(name).id in CHECKS or found.counts.keys() != {name})
+        (name, result)
+        for name, result in run.checks
+        if result.evaluated
+        and (CheckName.parse(name).id in CHECKS or result.counts.keys() != {name})
     ]
     if counted:
         yield from ("", "evaluated")
-    for name, found in counted[:_MAX_COUNTED_CHECKS]:
-        counts = found.evaluated
-        # A run that holds may lack even a required rule, which is then listed as not exercised.
-        main = [c for c in counts if c.obligation.required and (c.instances or found != "ok")]
-        others = [one for one in counts if one not in main]
-        tested = [f"{one.obligation.id} ({one.instances:,})" for one in others if one.instances]
-        unused = [one.obligation.id for one in others if not one.instances]
-        parts = [f"{one.obligation.unit} ({one.instances:,})" for one in main]
-        parts += tested if len(tested) <= _MAX_RULES else [f"{len(tested)} rules"]
-        text = f"{name}: {', '.join(parts) or 'nothing'}"
-        if isinstance(found, Unknown) and not found.vacuous and found.rule in unused:
-            unused.remove(found.rule)
-            text += f"; undecided: {found.rule}"
-        if unused:
-            listed = ", ".join(unused) if len(unused) <= _MAX_RULES else f"{len(unused)} rules"
-            text += f"; not exercised by this run: {listed}"
+    for name, result in counted[:_MAX_COUNTED_CHECKS]:
+        text = f"{name}: {_describe_counts(result)}"
         yield from textwrap.wrap(
             text, 98, initial_indent="  ", subsequent_indent="    ", break_on_hyphens=False
         )
@@ -209,19 +203,44 @@ def _evaluated(run: RunResult) -> Iterator[str]:
         yield f"  {len(counted) - _MAX_COUNTED_CHECKS} more checks in result.json"
 
 
+def _describe_counts(result: Result) -> str:
+    """Count the instances of a check's rules, and name the rules that had none."""
+    parts = []
+    tested = []
+    unused = []
+    for evaluated in result.evaluated:
+        rule, instances = evaluated.obligation, evaluated.instances
+        # A run that holds may lack even a required rule, which is then listed as not exercised.
+        if rule.required and (instances or result != "ok"):
+            parts.append(f"{rule.unit} ({instances:,})")
+        elif instances:
+            tested.append(f"{rule.id} ({instances:,})")
+        else:
+            unused.append(rule.id)
+    parts += tested if len(tested) <= _MAX_RULES else [f"{len(tested)} rules"]
+    text = ", ".join(parts) or "nothing"
+    if isinstance(result, Unknown) and not result.vacuous and result.rule in unused:
+        unused.remove(result.rule)
+        text += f"; undecided: {result.rule}"
+    if unused:
+        listed = ", ".join(unused) if len(unused) <= _MAX_RULES else f"{len(unused)} rules"
+        text += f"; not exercised by this run: {listed}"
+    return text
+
+
 def _skipped(run: RunResult) -> Iterator[str]:
     """List the invariants that checks could not evaluate, grouped by what would enable them."""
     if is_bundled(run.scenario):
         return  # nothing for the reader to change; the JSON result still has them
     numbered = {rule.id: f"{rule.id} ({rule.text})" for rule in commit.OBLIGATIONS if rule.text}
-    for name, found in run.checks:
-        groups: dict[str, list[str]] = {}
-        for invariant, needs in found.skipped:
-            if not is_repetition(needs, found.why):
-                groups.setdefault(needs, []).append(numbered.get(invariant, invariant))
-        if groups:
+    for name, result in run.checks:
+        invariants_by_need: dict[str, list[str]] = {}
+        for invariant, needs in result.skipped:
+            if not is_repetition(needs, result.why):
+                invariants_by_need.setdefault(needs, []).append(numbered.get(invariant, invariant))
+        if invariants_by_need:
             yield from ("", f"not evaluated by {name} (see docs/contracts.md)")
-        for needs, invariants in groups.items():
+        for needs, invariants in invariants_by_need.items():
             listed = "; ".join(invariants[:_MAX_SKIPPED])
             if (more := len(invariants) - _MAX_SKIPPED) > 0:
                 listed += f"; {more} more in result.json"
@@ -231,22 +250,23 @@ def _skipped(run: RunResult) -> Iterator[str]:
 
 def _metrics(result: Mapping[str, Any], max_lines: int | None) -> Iterator[str]:
     skipped = result.get("skipped_metrics", {})
-    for family, found in result["metrics"].items():
-        if found or family not in skipped:
-            yield from metric_lines({family: found}, max_lines)
+    for family, metric in result["metrics"].items():
+        if metric or family not in skipped:
+            yield from metric_lines({family: metric}, max_lines)
         if family in skipped:
-            state = "incomplete" if found else "not measured"
+            state = "incomplete" if metric else "not measured"
             yield from ("", f"{family}: {state}; expected {skipped[family]}")
 
 
-def _why(name: str, found: Result) -> str:
+def _why(name: str, result: Result) -> str:
     """Return the explanation to print next to a check's verdict.
 
     If a consistency check on client operations failed, return the property that should have held.
     Otherwise return the check's own message.
     """
-    broken = isinstance(found, Violated) and found.counterexample.operations
-    return f"expected: {CHECKS[name].text}" if broken and name in CHECKS else found.why
+    if isinstance(result, Violated) and result.counterexample.operations and name in CHECKS:
+        return f"expected: {CHECKS[name].text}"
+    return result.why
 
 
 VERDICT_LABELS = {"ok": "HOLDS", "violated": "VIOLATED", "unknown": "INCONCLUSIVE"}
@@ -254,7 +274,7 @@ VERDICT_LABELS = {"ok": "HOLDS", "violated": "VIOLATED", "unknown": "INCONCLUSIV
 
 def _coverage_conditions(run: RunResult) -> Iterator[str]:
     """Tabulate which of the situations listed under the scenario's ``sometimes`` key occurred."""
-    rows = [[_format_reached(*found), name] for name, found in run.situations.items()]
+    rows = [[_format_reached(*progress), name] for name, progress in run.situations.items()]
     if rows:
         yield ""
         yield from table(("reached", "coverage condition"), rows)
@@ -273,15 +293,14 @@ def _format_reached(reached: int | None, steps: int | None, at_us: int | None) -
 def _faults(run: RunResult, until_us: int) -> Iterator[str]:
     """Tabulate the faults that started by ``until_us``, and count the later ones."""
     effects = {record.index: record.effects for record in run.fault_records if record.acted}
-    rows = [
-        [
-            count(effects[usage.index]) if usage.index in effects else coloured("unused", "unused"),
-            format_chosen_nodes(usage.targets, usage.groups),
-            _describe_in_run_time(usage),
-        ]
-        for usage in run.usage
-        if usage.start_time_us <= until_us and (usage.index in effects or until_us == run.end_us)
-    ]
+    is_whole_run = until_us == run.end_us
+    rows = []
+    for usage in run.usage:
+        has_acted = usage.index in effects
+        if usage.start_time_us <= until_us and (has_acted or is_whole_run):
+            affected = count(effects[usage.index]) if has_acted else coloured("unused", "unused")
+            nodes = format_chosen_nodes(usage.targets, usage.groups)
+            rows.append([affected, nodes, _describe_in_run_time(usage)])
     later = sum(usage.start_time_us > until_us for usage in run.usage)
     if run.usage:
         yield ""
@@ -304,7 +323,10 @@ def _describe_in_run_time(usage: Usage) -> str:
 
 def _rejections(run: RunResult) -> Iterator[str]:
     """Tabulate rejected administrative operations, such as membership changes."""
-    rows = [[f"{one.refused} of {one.calls}", one.operation, one.last] for one in run.refused]
+    rows = [
+        [f"{rejection.refused} of {rejection.calls}", rejection.operation, rejection.last]
+        for rejection in run.refused
+    ]
     if rows:
         yield ""
         yield from table(("rejected", "operation", "last reason"), rows, right=(0,))
@@ -321,10 +343,13 @@ def _remarks(result: Mapping[str, Any]) -> Iterator[str]:
 def _messages(messages: Mapping[str, Any]) -> str:
     dropped: Mapping[str, int] = messages["dropped"]
     reasons = ", ".join(f"{count(number)} {reason}" for reason, number in dropped.items())
-    lost = f"{count(sum(dropped.values()))} dropped" + (f" ({reasons})" if reasons else "")
-    sent, delivered = count(messages["sent"]), count(messages["delivered"])
-    twice = f", {count(messages['duplicated'])} duplicated" if messages["duplicated"] else ""
-    return f"messages: {sent} sent, {delivered} delivered, {lost}{twice}"
+    text = f"messages: {count(messages['sent'])} sent, {count(messages['delivered'])} delivered"
+    text += f", {count(sum(dropped.values()))} dropped"
+    if reasons:
+        text += f" ({reasons})"
+    if messages["duplicated"]:
+        text += f", {count(messages['duplicated'])} duplicated"
+    return text
 
 
 def _trace(run: RunResult) -> Iterator[str]:

@@ -30,7 +30,7 @@ def advice(tuning: Tuning) -> str:
 
 
 def _advice_without_setting(tuning: Tuning) -> str:
-    goal, baseline = tuning.goal, tuning.baseline
+    baseline = tuning.baseline
     rtt = f"{number(tuning.recording.median_rtt_us / MS)} ms"
     if tuning.mostly_down:
         return "FIX THE NETWORK: the link was down, or too slow for the probes, for too long."
@@ -46,54 +46,66 @@ def _advice_without_setting(tuning: Tuning) -> str:
         cause += f" (the longest outage lasted {span(tuning.outages[0].duration_us)})"
     problem = f"{_shortcomings(tuning, baseline)}, and " if baseline else ""
     text = f"FIX THE NETWORK: {problem}no acceptable setting tolerates this link's {cause}."
-    limit, slowest_us = goal.false_positives_per_day, max(o.timeout_us for o in tuning.eligible)
-    enough = [
-        one
-        for one in tuning.candidates
-        if one.timeout_us > slowest_us and max(one.training.per_day, one.held_out.per_day) <= limit
-    ]
-    if enough:
-        one = min(enough, key=lambda one: one.detection_us)
+    if tolerant := _fastest_tolerant_setting(tuning):
+        objection = tolerant.objection or "slower than --detect-within"
         text += (
-            f" That would take {name(one)} ({one.objection or 'slower than --detect-within'}), "
-            f"and every real crash would go unnoticed for {_delay(one)}."
+            f" That would take {name(tolerant)} ({objection}), "
+            f"and every real crash would go unnoticed for {_delay(tolerant)}."
         )
     return text
+
+
+def _fastest_tolerant_setting(tuning: Tuning) -> Candidate | None:
+    """Return the fastest setting beyond the acceptable ones that has few enough false positives."""
+    limit = tuning.goal.false_positives_per_day
+    slowest_us = max(candidate.timeout_us for candidate in tuning.eligible)
+    tolerant = [
+        candidate
+        for candidate in tuning.candidates
+        if candidate.timeout_us > slowest_us
+        and max(candidate.training.per_day, candidate.held_out.per_day) <= limit
+    ]
+    return min(tolerant, key=lambda candidate: candidate.detection_us, default=None)
 
 
 def _conflict(tuning: Tuning) -> str:
     """Explain why no setting meets the detection time and the pause, whatever the losses."""
     goal = tuning.goal
-    allowed = [one for one in tuning.candidates if not one.objection]
-    tolerant = [one for one in allowed if one.pause_us >= (goal.pause_us or 0)]
+    allowed = [candidate for candidate in tuning.candidates if not candidate.objection]
+    tolerant = [candidate for candidate in allowed if candidate.pause_us >= (goal.pause_us or 0)]
     if not allowed or (tolerant and not goal.detection_us):
         return (
             "every slower setting has an objection; --detect-within states how slow is acceptable"
         )
     if not tolerant:
-        longest = span(max(one.pause_us for one in allowed))
+        longest = span(max(candidate.pause_us for candidate in allowed))
         return f"no acceptable setting tolerates a pause above {longest}; shorten the pauses"
     baseline = tuning.baseline
     if baseline and "detection" not in tuning.shortcomings:
         return f"{_shortcomings(tuning, baseline)}, and slower settings exceed --detect-within"
-    fastest = span(min(one.detection_us for one in tolerant))
+    fastest = span(min(candidate.detection_us for candidate in tolerant))
     pause = f" that tolerates a pause of {format_duration(goal.pause_us)}" if goal.pause_us else ""
     return f"the fastest acceptable setting{pause} needs {fastest}, more than --detect-within"
 
 
 def _shortcomings(tuning: Tuning, baseline: Candidate) -> str:
-    count = baseline.overall.count if baseline.resolved else tuning.outages_beyond(baseline)
-    events = "gives {} false positive" if baseline.resolved else "is too short for {} outage"
+    if baseline.resolved:
+        count = baseline.overall.count
+        mistakes = f"gives {number(count)} false positive"
+    else:
+        count = tuning.outages_beyond(baseline)
+        mistakes = f"is too short for {number(count)} outage"
     if count != 1:
-        events += "s"
+        mistakes += "s"
     rtt = number(tuning.recording.median_rtt_us / MS)
     texts = {
-        "false-positives": f"{events.format(number(count))} in {span(tuning.split.recorded_us)}",
+        "false-positives": f"{mistakes} in {span(tuning.split.recorded_us)}",
         "round-trip": f"does not suit a round trip of {rtt} ms ({baseline.objection})",
         "pause": f"tolerates pauses of only {span(baseline.pause_us)}",
         "detection": f"needs {_delay(baseline)} to detect a crash, more than --detect-within",
     }
-    return f"{_baseline_name(baseline)} {' and '.join(texts[one] for one in tuning.shortcomings)}"
+    clauses = " and ".join(texts[shortcoming] for shortcoming in tuning.shortcomings)
+    return f"{_baseline_name(baseline)} {clauses}"
 
 
 def validation(tuning: Tuning) -> str:
@@ -155,7 +167,7 @@ def _setting_warnings(tuning: Tuning) -> Iterator[str]:
 
 
 def _outage_warnings(tuning: Tuning, chosen: Candidate) -> Iterator[str]:
-    slowest_us = max(one.timeout_us for one in (chosen, *tuning.eligible))
+    slowest_us = max(candidate.timeout_us for candidate in (chosen, *tuning.eligible))
     if tuning.outages and tuning.outages[0].duration_us > slowest_us:
         yield (
             f"No acceptable setting tolerates the longest outage, of "
@@ -171,12 +183,14 @@ def _outage_warnings(tuning: Tuning, chosen: Candidate) -> Iterator[str]:
 
 def _recording_warnings(tuning: Tuning) -> Iterator[str]:
     goal, recorded_us = tuning.goal, tuning.split.recorded_us
-    needed_us, interval_us = goal.days_needed * DAY, tuning.recording.interval_us
+    interval_us = tuning.recording.interval_us
+    needed_us = goal.days_needed * DAY
     if recorded_us < needed_us:
         confirmable = number(goal.false_positives_per_day * needed_us / recorded_us)
         text = f"The recording is too short: it can confirm about {confirmable} per day at best. "
         yield text + (_size_limit(tuning, interval_us) or f"This goal needs {span(needed_us)}.")
-    if periods := [one.setting.period_us for one in tuning.candidates if not one.resolved]:
+    unresolved = [candidate for candidate in tuning.candidates if not candidate.resolved]
+    if periods := [candidate.setting.period_us for candidate in unresolved]:
         yield (
             f"The recording is too coarse for {len(periods)} of the settings. Record with ping -i "
             f"{min(periods) / SECOND:g} to test them. {_size_limit(tuning, min(periods))}"
@@ -185,10 +199,11 @@ def _recording_warnings(tuning: Tuning) -> Iterator[str]:
 
 def _size_limit(tuning: Tuning, interval_us: int) -> str:
     """Say how long to record if the recording that would confirm the goal would be refused."""
-    goal, limit_us = tuning.goal, max_recording_us(interval_us)
+    goal = tuning.goal
+    limit_us = max_recording_us(interval_us)
     if goal.days_needed * DAY <= limit_us:
         return ""
-    step = 10.0 ** (floor(log10(limit_us / DAY)) - 1)
+    step = 10.0 ** (floor(log10(limit_us / DAY)) - 1)  # for two significant digits
     days = floor(limit_us / DAY / step) * step  # rounded down, so that a recording this long fits
     confirmable = goal.false_positives_per_day * goal.days_needed / days
     return (
@@ -197,22 +212,23 @@ def _size_limit(tuning: Tuning, interval_us: int) -> str:
     )
 
 
-def name(one: Candidate) -> str:
+def name(candidate: Candidate) -> str:
     """Name a candidate as the table does."""
-    return f"{one.setting.series} {one.setting.value}"
+    return f"{candidate.setting.series} {candidate.setting.value}"
 
 
-def _delay(one: Candidate) -> str:
-    return span(one.detection_us)
+def _delay(candidate: Candidate) -> str:
+    return span(candidate.detection_us)
 
 
-def _baseline_name(one: Candidate) -> str:
-    return f"{'your setting' if one.setting.current else 'the default'} ({name(one)})"
+def _baseline_name(baseline: Candidate) -> str:
+    whose = "your setting" if baseline.setting.current else "the default"
+    return f"{whose} ({name(baseline)})"
 
 
-def rate(one: Rate) -> str:
+def rate(estimate: Rate) -> str:
     """Format a daily rate and its interval."""
-    return f"{number(one.per_day)} ({number(one.low)} to {number(one.high)})"
+    return f"{number(estimate.per_day)} ({number(estimate.low)} to {number(estimate.high)})"
 
 
 def number(value: float) -> str:
@@ -222,6 +238,7 @@ def number(value: float) -> str:
 
 def span(us: float) -> str:
     """Format a length of time in a unit of which it has at least two."""
-    units = ((DAY, "days"), (3600 * SECOND, "hours"), (60 * SECOND, "minutes"))
-    size, unit = next((unit for unit in units if us >= 2 * unit[0]), (SECOND, "s"))
-    return f"{number(us / size)} {unit}"
+    for unit_us, unit in ((DAY, "days"), (3600 * SECOND, "hours"), (60 * SECOND, "minutes")):
+        if us >= 2 * unit_us:
+            return f"{number(us / unit_us)} {unit}"
+    return f"{number(us / SECOND)} s"
