@@ -64,17 +64,25 @@ class RecordingBuilder:
         self.interval_us = interval_us
         self.options = options or ReadOptions()
         self.summary_interval_us: int | None = None
-        self.rows_omit_losses = self.is_ping = self.numbered = self.has_headers = False
+        self.rows_omit_losses = False
+        self.is_ping = False
+        self.numbered = False
+        self.has_headers = False
         self.whole_seconds = True
         self.counts: Counter[str] = Counter()
         self.clock = Clock(self.options.date_order, self.counts)
         self.columns: dict[str, str] = {}
         self.notes: list[str] = []
-        self.probes = self.reply_lines = self.loss_lines = self.gap_lines = self._waited = 0
-        self._hosts: dict[str, bool] = {}
+        self.probes = 0
+        self.reply_lines = 0
+        self.loss_lines = 0
+        self.gap_lines = 0
+        self._waited = 0  # the losses that stand for the time in which a recorder sent nothing
+        self._hosts: dict[str, bool] = {}  # whether each host's probes are read
         self._segments = [Segment()]
-        self._sequence: int | None = None
-        self._latest_us = self._previous_us = UNTIMED
+        self._sequence: int | None = None  # that of the segment's newest probe
+        self._latest_us = UNTIMED  # the segment's highest send time
+        self._previous_us = UNTIMED  # the last send time in the file so far
         self.line = 0
         self._jumps: list[_Jump] = []
 
@@ -98,15 +106,19 @@ class RecordingBuilder:
         """Return when a probe was sent, given the timestamp of its reply or loss."""
         if stamp_us is None:
             return None
-        self.whole_seconds &= stamp_us % SECOND == 0
+        if stamp_us % SECOND != 0:
+            self.whole_seconds = False
         return stamp_us - max(rtt_us, 0)
 
     def add_line(self, rtt_us: int, sequence: int | None, sent_us: int | None) -> None:
         """Add the probe of a line, and count the line as a reply or a loss."""
         self.add_probe(rtt_us, sequence, sent_us)
-        self.numbered |= sequence is not None
-        self.reply_lines += rtt_us != LOST
-        self.loss_lines += rtt_us == LOST
+        if sequence is not None:
+            self.numbered = True
+        if rtt_us == LOST:
+            self.loss_lines += 1
+        else:
+            self.reply_lines += 1
 
     def add_untimed_timeout(self, loss_us: int, sequence: int | None = None) -> None:
         """Add a line of a recorder that sent nothing while it waited ``loss_us`` for a reply."""
@@ -120,15 +132,16 @@ class RecordingBuilder:
     def count_text(self, what: str, text: str) -> None:
         """Count a line under its text, so that the report shows how that text was read."""
         key = f"{what} {text[:60]!r}"
-        self.counts[
-            key if key in self.counts or len(self.counts) < _MAX_LISTED else f"{what} other texts"
-        ] += 1
+        if key not in self.counts and len(self.counts) >= _MAX_LISTED:
+            key = f"{what} other texts"
+        self.counts[key] += 1
 
     def start_segment(self) -> None:
         """Start a new segment."""
         if self._segments[-1].rtt_us:
             self._segments.append(Segment())
-        self._sequence, self._latest_us = None, UNTIMED
+        self._sequence = None
+        self._latest_us = UNTIMED
 
     def finish_ping_run(self, sent: int, received: int, start_us: int | None = None) -> None:
         """End a segment with ping's totals, the only sign of losses at its start and end."""
@@ -153,9 +166,7 @@ class RecordingBuilder:
         """Add a reply, or a loss that a late reply may still replace."""
         sent = UNTIMED if sent_us is None else sent_us
         if sent_us is not None:
-            if self._previous_us != UNTIMED and abs(sent_us - self._previous_us) > _HOUR - SECOND:
-                self._jumps.append(_Jump(self.line, *sorted((self._previous_us, sent_us))))
-            self._previous_us = sent_us
+            self._record_jump(sent_us)
         step = 1 if sequence is None else self._distance_from_newest_probe(sequence, rtt_us, sent)
         if step <= 0:
             if rtt_us != LOST:
@@ -166,8 +177,17 @@ class RecordingBuilder:
             self.start_segment()
         self.add_losses(step)
         segment = self._segments[-1]
-        segment.sent_us[-1], segment.rtt_us[-1] = sent, rtt_us
-        self._sequence, self._latest_us = sequence, max(sent, self._latest_us)
+        segment.sent_us[-1] = sent
+        segment.rtt_us[-1] = rtt_us
+        self._sequence = sequence
+        self._latest_us = max(sent, self._latest_us)
+
+    def _record_jump(self, sent_us: int) -> None:
+        """Remember the current line if its time is far from the previous one."""
+        if self._previous_us != UNTIMED and abs(sent_us - self._previous_us) > _HOUR - SECOND:
+            earlier_us, later_us = sorted((self._previous_us, sent_us))
+            self._jumps.append(_Jump(self.line, earlier_us, later_us))
+        self._previous_us = sent_us
 
     def add_losses(self, count: int) -> None:
         """Append ``count`` unanswered probes."""
@@ -194,29 +214,36 @@ class RecordingBuilder:
         step = (sequence - self._sequence + _REORDER_WINDOW) % _SEQUENCES - _REORDER_WINDOW
         if not self.is_ping and self._counts_without_wrapping(sequence, self._sequence):
             step = sequence - self._sequence
-        rtts = self._segments[-1].rtt_us
+        if self._has_restarted(self._sequence, sequence, step, rtt_us, sent_us):
+            self.start_segment()
+            return 1
+        return step
+
+    def _has_restarted(
+        self, newest: int, sequence: int, step: int, rtt_us: int, sent_us: int
+    ) -> bool:
+        """Return whether a probe that seems ``step`` after the ``newest`` one begins a new run."""
+        segment = self._segments[-1]
+        rtts = segment.rtt_us
         if step == 0 and sequence <= 1 and len(rtts) == 1:
             # A loop of single pings repeats its number. Ping may report one loss on two lines.
-            restarted = not self.is_ping or rtts[0] != LOST
-        elif step > 0:
+            return not self.is_ping or rtts[0] != LOST
+        if step > 0:
             # A wrap-around inside a long outage looks like a restart, but rarely ends near 0.
             near_zero = sequence < _FIRST_SEQUENCES or step > _SEQUENCES // 2
-            restarted = sequence < self._sequence and step > _REORDER_WINDOW and near_zero
-        elif rtt_us == LOST:
-            restarted = not self.is_ping and sequence <= 1 and step < 0
-        elif -step >= len(rtts):
-            restarted = True
-        elif rtts[step - 1] == LOST:
+            return sequence < newest and step > _REORDER_WINDOW and near_zero
+        if rtt_us == LOST:
+            return not self.is_ping and sequence <= 1 and step < 0
+        if -step >= len(rtts):
+            return True
+        same_number = step - 1  # the index, from the end, of the earlier probe with this number
+        if rtts[same_number] == LOST:
             # A late reply has a long round trip; a fast one belongs to the next run.
             too_fast = rtt_us < -step * (self.interval_us or SECOND) // 10
-            restarted = not self.is_ping and sequence <= 1 and too_fast
-        elif sent_us != UNTIMED:
-            restarted = sent_us > self._segments[-1].sent_us[step - 1] + SECOND
-        else:
-            restarted = step < 0 and (sequence < _FIRST_SEQUENCES or rtt_us < rtts[step - 1])
-        if restarted:
-            self.start_segment()
-        return 1 if restarted else step
+            return not self.is_ping and sequence <= 1 and too_fast
+        if sent_us != UNTIMED:
+            return sent_us > segment.sent_us[same_number] + SECOND
+        return step < 0 and (sequence < _FIRST_SEQUENCES or rtt_us < rtts[same_number])
 
     def _counts_without_wrapping(self, sequence: int, newest: int) -> bool:
         """Return whether the step is a plain difference: only ping's numbers must fit 16 bits."""
@@ -226,7 +253,8 @@ class RecordingBuilder:
     def _add_late_reply(self, index: int, rtt_us: int, sent_us: int) -> None:
         segment = self._segments[-1]
         if segment.rtt_us[index] == LOST:
-            segment.sent_us[index], segment.rtt_us[index] = sent_us, rtt_us
+            segment.sent_us[index] = sent_us
+            segment.rtt_us[index] = rtt_us
             self.counts["late replies"] += 1
         else:
             self.counts["duplicates ignored"] += 1
@@ -239,7 +267,7 @@ class RecordingBuilder:
         """
         self._check_hosts()
         segments = [segment for segment in self._segments if segment.rtt_us]
-        replies = sum(len(one.rtt_us) - one.rtt_us.count(LOST) for one in segments)
+        replies = sum(len(segment.rtt_us) for segment in segments) - _count_losses(segments)
         if replies < 2:
             raise LineError(replies, "at least 2 replies")
         if self.columns and not ("status" in self.columns and self.loss_lines):
@@ -247,23 +275,18 @@ class RecordingBuilder:
         says_what_failed = self.loss_lines or self.options.reply_texts or "status" in self.columns
         if "rtt" in self.columns and not says_what_failed:
             self._check_for_timeout_value(segments)
-        if (unlisted := self.probes - replies - self.loss_lines - self._waited) > 0:
+        unlisted = self.probes - replies - self.loss_lines - self._waited
+        if unlisted > 0:
             self.counts["losses known only from sequence numbers or ping's totals"] = unlisted
-        listed = sum(one.rtt_us.count(LOST) for one in segments) - self._waited
         if self.rows_omit_losses:
             listed = self.loss_lines  # a loss without a time has become a gap
+        else:
+            listed = _count_losses(segments) - self._waited
         segments, interval_us = self._space_evenly(segments)
-        lost = sum(one.rtt_us.count(LOST) for one in segments)
+        lost = _count_losses(segments)
         if not listed:
             self.counts["probes that fit into gaps between timestamps, counted as lost"] = lost
-        start_us = 0
-        for segment in segments:
-            offset_us = timeline.align_send_times(segment, start_us, interval_us)
-            pauses = len([*timeline.pauses(segment, interval_us)])
-            self.counts["pauses of the recorder, which look like missing heartbeats"] += pauses
-            if offset_us is not None and self.clock.has_dates and offset_us > YEAR_2000_US:
-                segment.clock_offset_us = offset_us
-            start_us = max(start_us, segment.sent_us[-1]) + interval_us
+        self._place_end_to_end(segments, interval_us)
         self.counts["restarts (the time between runs is left out)"] = len(segments) - 1
         counted = (f"{what}: {count:,}" for what, count in self.counts.items() if count)
         ignored = max(0, lines - self.reply_lines - self.loss_lines)
@@ -271,6 +294,17 @@ class RecordingBuilder:
         notes = (*self.notes, *counted)
         unsent = max(0, lost - listed) if listed else 0
         return Recording(tuple(segments), interval_us, notes, counts, self.columns, unsent)
+
+    def _place_end_to_end(self, segments: list[Segment], interval_us: int) -> None:
+        """Shift the send times so that each segment begins an interval after the one before."""
+        start_us = 0
+        for segment in segments:
+            offset_us = timeline.align_send_times(segment, start_us, interval_us)
+            pauses = len(list(timeline.pauses(segment, interval_us)))
+            self.counts["pauses of the recorder, which look like missing heartbeats"] += pauses
+            if offset_us is not None and self.clock.has_dates and offset_us > YEAR_2000_US:
+                segment.clock_offset_us = offset_us
+            start_us = max(start_us, segment.sent_us[-1]) + interval_us
 
     def doubt(self, given: str, expected: str, reading: str, *, declared: bool = False) -> None:
         """Refuse an ambiguous file, unless its column names have ``declared`` the ``reading``."""
@@ -285,9 +319,14 @@ class RecordingBuilder:
     def _check_for_timeout_value(self, segments: list[Segment]) -> None:
         """Doubt a round maximum that recurs: loggers write their timeout, or 9999, for a loss."""
         rtts = timeline.concatenate(segments).rtt_us
-        ms, count = max(rtts) / MS, rtts.count(max(rtts))
+        longest_us = max(rtts)
+        count = rtts.count(longest_us)
+        ms = longest_us / MS
         is_round = ms % 500 == 0 or ms in (999, 9999, 99_999, 65_535)
-        if ms and is_round and count > 1 and max(rtts) > 3 * min(us for us in rtts if us != LOST):
+        if not ms or not is_round or count <= 1:
+            return
+        shortest_us = min(rtt_us for rtt_us in rtts if rtt_us != LOST)
+        if longest_us > 3 * shortest_us:
             self.doubt(
                 f"{count:,} round trips of exactly {ms:g} ms, and no loss",
                 "measured values; give that cell as --loss-text, or else as --reply-text",
@@ -324,7 +363,8 @@ class RecordingBuilder:
         if len(self._hosts) > _MAX_LISTED:
             names += ", ..."
         if self.options.host is None and len(self._hosts) > 1:
-            given, expected = f"{len(self._hosts)} hosts", f"one; choose with --host: {names}"
+            given = f"{len(self._hosts)} hosts"
+            expected = f"one; choose with --host: {names}"
             if not self.is_ping:
                 raise AmbiguityError(given, expected)
             self.doubt(given, f"{expected}, or '*' for all", "the hosts are read as one link")
@@ -343,7 +383,8 @@ class RecordingBuilder:
         if min(others, default=0) >= 3 * resolution_us:
             for segment in segments:
                 segment.rtt_us = array("q", (rtt or LOST for rtt in segment.rtt_us))
-            self.reply_lines, self.loss_lines = self.reply_lines - zeros, self.loss_lines + zeros
+            self.reply_lines -= zeros
+            self.loss_lines += zeros
             self.counts["round trips of 0, far below all others, counted as lost"] = zeros
 
     def _space_evenly(self, segments: list[Segment]) -> tuple[list[Segment], int]:
@@ -351,7 +392,7 @@ class RecordingBuilder:
         if self.whole_seconds:
             for segment in segments:  # a round trip is too short to correct such a timestamp by
                 for at, sent_us in known_send_times(segment):
-                    segment.sent_us[at] = sent_us + -sent_us % SECOND
+                    segment.sent_us[at] = sent_us + -sent_us % SECOND  # rounded up
         if self.rows_omit_losses:
             segments = [timeline.sorted_by_time(segment) for segment in segments]
         run_size = median_low(len(segment.rtt_us) for segment in segments)
@@ -361,21 +402,25 @@ class RecordingBuilder:
             self.counts["runs of a loop, read as one recording"] = len(segments)
             segments = [timeline.concatenate(segments)]
         exact_us = self._estimate_interval(segments if run_size == 1 else runs)
-        unsplit, segments = segments, self._split_at_dwarfing_gaps(segments, exact_us)
+        count_before_split = len(segments)
+        segments = self._split_at_dwarfing_gaps(segments, exact_us)
+        wrong_dates = len(segments) - count_before_split
         may_omit_rows = self.rows_omit_losses and "rtt" in self.columns and not self.loss_lines
         if may_omit_rows and self.interval_us is None:
-            self._check_for_slow_recorder(segments, exact_us, len(segments) - len(unsplit))
+            self._check_for_slow_recorder(segments, exact_us, wrong_dates)
         interval_us = self.interval_us or round(float(f"{exact_us:.2g}"))  # ping's 1 s is 1.001 s
         self.interval_us = interval_us
         rounding_us = SECOND if self.whole_seconds else 0
         if self.rows_omit_losses:
-            segments = [self._fill_omitted_rows(one, exact_us, rounding_us) for one in segments]
+            segments = [
+                self._fill_omitted_rows(segment, exact_us, rounding_us) for segment in segments
+            ]
         elif loop or not self.numbered:
             between_runs = loop and run_size > 1
             segments = [
                 part
-                for one in segments
-                for part in self._fill_waits(one, exact_us, rounding_us, loop, between_runs)
+                for segment in segments
+                for part in self._fill_waits(segment, exact_us, rounding_us, loop, between_runs)
             ]
         if self.whole_seconds:
             for segment in segments:
@@ -388,7 +433,8 @@ class RecordingBuilder:
         As an outage, it would pass for weeks of observation, and narrow every confidence interval.
         """
         limit_us = max(_HOUR, _DWARFING_FACTOR * self.probes * interval_us)
-        parts, gaps = [], []
+        parts = []
+        gaps = []
         for segment in segments:
             start = 0
             for end, before_us, after_us in timeline.long_gaps(segment, interval_us, limit_us):
@@ -398,8 +444,11 @@ class RecordingBuilder:
             parts.append(_slice(segment, start, len(segment.rtt_us)) if start else segment)
         if gaps:
             before_us, after_us = gaps[0]
-            middle_us, hours = (before_us + after_us) // 2, (after_us - before_us) / _HOUR
-            lines = (one.line for one in self._jumps if one.earlier_us < middle_us < one.later_us)
+            middle_us = (before_us + after_us) // 2
+            hours = (after_us - before_us) / _HOUR
+            lines = (
+                jump.line for jump in self._jumps if jump.earlier_us < middle_us < jump.later_us
+            )
             more = f", and so are {len(gaps) - 1:,} more" if len(gaps) > 1 else ""
             self.notes.append(
                 f"the time jumps by {hours:,.0f} hours at line {next(lines, self.line)}, which "
@@ -443,7 +492,9 @@ class RecordingBuilder:
         self._add_to_probe_count(size - len(slots))
         full = timeline.unanswered(size)
         for slot, sent_us, rtt_us in zip(slots, rows.sent_us, rows.rtt_us, strict=True):
-            full.sent_us[slot - slots[0]], full.rtt_us[slot - slots[0]] = sent_us, rtt_us
+            index = slot - slots[0]
+            full.sent_us[index] = sent_us
+            full.rtt_us[index] = rtt_us
         return full
 
     def _fill_waits(
@@ -454,29 +505,36 @@ class RecordingBuilder:
         If a loop reports its losses, any other gap in it is a pause, which ends a segment.
         If it ``sleeps`` between runs of several probes, only a gap between two losses is an outage.
         """
-        parts, start = [], 0
-        for (i, before_us), (j, after_us) in pairwise(known_send_times(run)):
+        parts: list[Segment] = []
+        start = 0
+        for (before, before_us), (after, after_us) in pairwise(known_send_times(run)):
             gap_us = after_us - before_us
-            missing = timeline.intervals_in(gap_us, interval_us, rounding_us) - (j - i)
-            if gap_us >= -SECOND and (missing <= 0 or gap_us < (j - i) * interval_us + rounding_us):
+            steps = after - before
+            missing = timeline.intervals_in(gap_us, interval_us, rounding_us) - steps
+            is_on_time = missing <= 0 or gap_us < steps * interval_us + rounding_us
+            if is_on_time and gap_us >= -SECOND:
                 continue
-            losses = [at for at in range(i, j + 1) if run.rtt_us[at] == LOST]
+            losses = [index for index in range(before, after + 1) if run.rtt_us[index] == LOST]
             if sleeps:
-                outage = losses[-2:] == [j - 1, j] and gap_us < 60 * MINUTE
+                is_outage = losses[-2:] == [after - 1, after] and gap_us < _HOUR
+            elif loop and (self.has_headers or self.loss_lines > 0):  # it reports its losses
+                is_outage = bool(losses) and missing * interval_us < steps * MINUTE
             else:
-                reports_losses = loop and (self.has_headers or self.loss_lines > 0)
-                outage = not reports_losses or (
-                    bool(losses) and missing * interval_us < (j - i) * MINUTE
-                )
-            end = min(losses[-1] + 1, j) if losses and not sleeps else j
-            if outage and gap_us > 0:
+                is_outage = True
+            if is_outage and gap_us > 0:
+                end = min(losses[-1] + 1, after) if losses and not sleeps else after
                 self._add_to_probe_count(missing)
                 parts += [_slice(run, start, end), timeline.unanswered(missing)]
                 start = end
             elif gap_us < 0 or missing * interval_us > interval_us + SECOND:
-                yield timeline.concatenate([*parts, _slice(run, start, j)])
-                parts, start = [], j
+                yield timeline.concatenate([*parts, _slice(run, start, after)])
+                parts = []
+                start = after
         yield timeline.concatenate([*parts, _slice(run, start, len(run.rtt_us))])
+
+
+def _count_losses(segments: list[Segment]) -> int:
+    return sum(segment.rtt_us.count(LOST) for segment in segments)
 
 
 def _slice(segment: Segment, start: int, end: int) -> Segment:

@@ -32,14 +32,18 @@ __all__ = ["FAILURE", "RESOLVE", "WINDOWS_LOSS_US", "PingParser", "is_ping_outpu
 
 # All patterns apply to lower-case lines without their timestamp.
 _SEQUENCE = re.compile(r"(?:seq|icmp_req)[= ](\d{1,10})")
-_FPING = re.compile(r"(\S+) +: \[(\d{1,10})\], (?:\d+ bytes, (\d{1,9}(?:\.\d+)?) ms)?")
-_NUMBER = r"(\d{1,9}(?:[.,]\d+)?)"
+_FPING = re.compile(
+    r"(?P<host>\S+) +: \[(?P<sequence>\d{1,10})\], "
+    r"(?:\d+ bytes, (?P<rtt_ms>\d{1,9}(?:\.\d+)?) ms)?"
+)
+_NUMBER = r"(?P<number>\d{1,9}(?:[.,]\d+)?)"
 # A translated unit is any word of other letters that ends the line or precedes the TTL.
 _RTT = re.compile(
-    rf"(?<!seq)(?<!ttl)([=<]) ?{_NUMBER}[\s\ufffd]?"
-    r"(ms(?:ec)?\b|[uµμ]s(?:ec)?\b|s(?:ec)?$|(?:m|[^\0-\x7f][^\s\d=]*)(?= ttl|$| \())"
+    rf"(?<!seq)(?<!ttl)(?P<relation>[=<]) ?{_NUMBER}[\s\ufffd]?"
+    r"(?P<unit>ms(?:ec)?\b|[uµμ]s(?:ec)?\b|s(?:ec)?$|(?:m|[^\0-\x7f][^\s\d=]*)(?= ttl|$| \())"
 )
-_TRAILING_RTT = re.compile(rf"[:\]]() +{_NUMBER} ?(ms)$")
+_TRAILING_RTT = re.compile(rf"[:\]](?P<relation>) +{_NUMBER} ?(?P<unit>ms)$")
+_US_BY_UNIT_INITIAL = {"u": 1, "µ": 1, "μ": 1, "s": SECOND}
 _SIZE_OR_TTL = re.compile(r"^\d+ ?[^\d.:]|(?:ttl|hlim) ?=|bytes=|\b\d+ bytes")
 _GROUPS = r"[\da-f]{1,4}(?::[\da-f]{1,4})"
 _IPV6 = rf"(?<![\w:])(?:{_GROUPS}{{7}}|(?:{_GROUPS}*)?::{_GROUPS}*)(?:%\w+)?"
@@ -49,7 +53,10 @@ _NAME = re.compile(
     r"|^ping(?:ing)? ([a-z][\w.-]*)(?:$|: | with)"
 )
 _UNIX_HEADER = re.compile(r"(?:[a-z]{0,3}ping6?|pinging)[ (](?!.*statisti)")
-_TOTALS = re.compile(r"\D*(\d{1,9})\D+(\d{1,9})\D(?:.*?%|(?=received))(?:\D+(\d{1,12}) ?\D+$)?")
+_TOTALS = re.compile(
+    r"\D*(?P<sent>\d{1,9})\D+(?P<received>\d{1,9})\D(?:.*?%|(?=received))"
+    r"(?:\D+(?P<elapsed_ms>\d{1,12}) ?\D+$)?"
+)
 _STATISTICS = re.compile(
     r"^---|statisti[a-z]*(?![\w.-])|= ?[\d.,]+/[\d.,]+/"
     r"|(?:= ?\d[\d.]*[^\d.=][^\d=]*){2}= ?\d"
@@ -85,14 +92,17 @@ def is_ping_output(line: str) -> bool:
 
 
 def _round_trip_us(line: str) -> int | None:
-    found = _RTT.search(line) or _TRAILING_RTT.search(line)
-    if found is None:
+    match = _RTT.search(line) or _TRAILING_RTT.search(line)
+    if match is None:
         return None
-    unit = {"u": 1, "µ": 1, "μ": 1, "s": SECOND}.get(found[3][0], MS)
-    return round(float(found[2].replace(",", ".")) * unit) // (2 if found[1] == "<" else 1)
+    unit_us = _US_BY_UNIT_INITIAL.get(match["unit"][0], MS)
+    rtt_us = round(float(match["number"].replace(",", ".")) * unit_us)
+    is_upper_bound = match["relation"] == "<"  # as in "time<1ms"
+    return rtt_us // 2 if is_upper_bound else rtt_us
 
 
 def _shape(line: str) -> str:
+    """Return a line without its addresses and numbers, so that lines of one kind are equal."""
     return re.sub(r"[\d.,=<]+", "", _ADDRESS.sub("", line))
 
 
@@ -103,18 +113,25 @@ class PingParser:
     """
 
     def __init__(self, builder: RecordingBuilder, loss_us: int, head: Sequence[str] = ()) -> None:
-        self._builder, self._loss_us, self._options = builder, loss_us, builder.options
+        self._builder = builder
+        self._loss_us = loss_us
+        self._options = builder.options
         builder.is_ping = True
         lines = [strip_timestamp(line.lower().strip()) for line in head]
         self._repeated = {line for line, count in Counter(lines).items() if count > 1}
-        self._full_replies = any(_RTT.search(one) and _SIZE_OR_TTL.search(one) for one in lines)
+        # Whether the replies show a size or a TTL. If not, `_bare_reply` is their shape.
+        self._full_replies = any(_RTT.search(line) and _SIZE_OR_TTL.search(line) for line in lines)
         self._has_sequences = any(map(_SEQUENCE.search, lines))
         self._bare_reply: str | None = None
-        self._running = self._numbered = self._in_statistics = self._stamped = False
+        self._running = False  # between the start of a run and its statistics
+        self._numbered = False  # this run's probes have sequence numbers
+        self._in_statistics = False
+        self._stamped = False  # the probes' own lines have timestamps
         self._host: str | None = None
-        self._names: dict[str, str] = {}
-        self._pending_us: int | None = None
-        self._run_lines = self._last_sequence = 0
+        self._names: dict[str, str] = {}  # host names by address
+        self._pending_us: int | None = None  # a timestamp that was printed before the next probe
+        self._run_lines = 0
+        self._last_sequence = 0
         # Since the last probe: the headings of statistics, and the last line that was ignored.
         self._headings: set[str] = set()
         self._ignored: str | None = None
@@ -154,17 +171,23 @@ class PingParser:
         else:
             self._parse_message(text, line, stamp_us)
 
-    def _parse_fping(self, found: re.Match[str], stamp_us: int | None) -> None:
+    def _parse_fping(self, match: re.Match[str], stamp_us: int | None) -> None:
         self._builder.is_ping = False  # its numbers do not wrap around
         self._running = self._numbered = True
-        if self._builder.accepts_host(found[1]):
-            rtt_us = round(float(found[3]) * MS) if found[3] else LOST
-            sent_us = self._builder.send_time(stamp_us if found[3] else None, rtt_us)
-            self._builder.add_line(rtt_us, int(found[2]), sent_us)
+        if not self._builder.accepts_host(match["host"]):
+            return
+        if match["rtt_ms"]:
+            rtt_us = round(float(match["rtt_ms"]) * MS)
+            sent_us = self._builder.send_time(stamp_us, rtt_us)
+        else:
+            rtt_us = LOST
+            sent_us = None
+        self._builder.add_line(rtt_us, int(match["sequence"]), sent_us)
 
     def _parse_frame(self, line: str, stamp_us: int | None) -> bool:
         """Parse a line of the header or the statistics of a run. Return False for any other."""
-        address = _ADDRESS.search(line.rpartition("-->")[2])  # ping6 names the source first
+        _, _, destination = line.rpartition("-->")  # ping6 names the source first
+        address = _ADDRESS.search(destination)
         words = _ADDRESS.sub("", _NAME.sub("", line))
         if not address and (totals := _TOTALS.match(line)):
             self._finish_run(line, totals)
@@ -177,9 +200,7 @@ class PingParser:
             self._start_run(line, address and address[0], stamp_us)
         elif not line.endswith((":", "：")):
             return False
-        elif address and re.search(
-            r"(?<![\d:])\d", words
-        ):  # the destination and a size, not a port
+        elif address and re.search(r"(?<![\d:])\d", words):  # a size, as opposed to a port
             self._start_run(line, address[0], stamp_us)
         else:
             self._start_statistics(line)
@@ -202,13 +223,18 @@ class PingParser:
             self._names[address] = self._host
         if self._host is None or self._builder.accepts_host(self._host, address or ""):
             self._builder.start_segment()
-        self._running, self._numbered, self._in_statistics = True, False, False
-        self._run_lines, self._builder.has_headers = 0, True
+        self._running = True
+        self._numbered = False
+        self._in_statistics = False
+        self._run_lines = 0
+        self._builder.has_headers = True
         if stamp_us is not None:
             self._pending_us = stamp_us
 
     def _finish_run(self, line: str, totals: re.Match[str]) -> None:
-        builder, sent, received = self._builder, int(totals[1]), int(totals[2])
+        builder = self._builder
+        sent = int(totals["sent"])
+        received = int(totals["received"])
         if "packets," in line and "/" in line:  # the progress line of Ctrl-\\
             return
         self._running, self._in_statistics = False, True
@@ -220,12 +246,14 @@ class PingParser:
                 builder.counts["runs whose lines do not add up to ping's summary"] += 1
             return
         start_us = builder.send_time(self._pending_us)
-        builder.loss_lines += sent > 0 and not received and not self._run_lines
+        if sent > 0 and not received and not self._run_lines:
+            builder.loss_lines += 1  # the totals are the only line that shows these losses
         builder.numbered = True
         builder.finish_ping_run(sent, received, start_us)
-        self._pending_us, self._run_lines = None, 0
-        if totals[3] and sent > 1:
-            builder.summary_interval_us = int(totals[3]) * MS // (sent - 1)
+        self._pending_us = None
+        self._run_lines = 0
+        if totals["elapsed_ms"] and sent > 1:
+            builder.summary_interval_us = int(totals["elapsed_ms"]) * MS // (sent - 1)
 
     def _is_reply(self, text: str, line: str, *, numbered: bool) -> bool:
         """Decide whether a line with a time is a reply: some tools print the time they waited."""
@@ -252,14 +280,22 @@ class PingParser:
         self, line: str, rtt_us: int, sequence: int | None, stamp_us: int | None
     ) -> None:
         self._headings.clear()
-        address = _ADDRESS.search(line)
-        host = self._names.get(address[0], address[0]) if address else self._host
-        if address and self._host and self._host not in self._names.values():
-            host = self._names[address[0]] = self._host  # the header gave only a name
-        self._running, self._numbered, self._in_statistics = True, sequence is not None, False
+        host = self._host_of_reply(line)
+        self._running = True
+        self._numbered = sequence is not None
+        self._in_statistics = False
         if host is None or self._builder.accepts_host(host):
             self._builder.add_line(rtt_us, sequence, self._send_time(stamp_us, rtt_us, sequence))
             self._run_lines += 1
+
+    def _host_of_reply(self, line: str) -> str | None:
+        match = _ADDRESS.search(line)
+        if match is None:
+            return self._host
+        address = match[0]
+        if self._host and self._host not in self._names.values():
+            self._names[address] = self._host  # the header gave only a name
+        return self._names.get(address, address)
 
     def _add_loss(
         self, line: str, sequence: int | None, stamp_us: int | None, waited_us: int = 0
@@ -271,12 +307,13 @@ class PingParser:
         # An error from a router, or from the local stack, comes at once.
         immediate = _ADDRESS.search(line) or (FAILURE.search(line) and not _TIMEOUT.search(line))
         if sequence is None and sent_us is None and (waited_us or not immediate):
-            self._builder.add_untimed_timeout(
-                waited_us // SECOND * SECOND + SECOND if waited_us else self._loss_us
-            )
+            # After a wait, the next probe goes out at the next whole second.
+            silence_us = (waited_us // SECOND + 1) * SECOND if waited_us else self._loss_us
+            self._builder.add_untimed_timeout(silence_us)
         else:
             self._builder.add_line(LOST, sequence, sent_us)
-        self._numbered |= sequence is not None
+        if sequence is not None:
+            self._numbered = True
         self._run_lines += 1
 
     def _may_be_filtered_loop(self) -> bool:
@@ -290,18 +327,26 @@ class PingParser:
 
     def _send_time(self, stamp_us: int | None, rtt_us: int, sequence: int | None) -> int | None:
         """Use the line's own timestamp, or else the one that was printed before this probe."""
-        pending_us, self._pending_us = self._pending_us, None
+        pending_us = self._pending_us
+        self._pending_us = None
         if stamp_us is not None:
             self._stamped = True
             return self._builder.send_time(stamp_us, rtt_us)
-        return self._builder.send_time(None if sequence and self._run_lines else pending_us)
+        if sequence and self._run_lines:
+            return None  # a timestamp before a run dates only its first probe
+        return self._builder.send_time(pending_us)
 
     def _is_chosen_host(self) -> bool:
         return self._host is None or self._builder.accepts_host(self._host)
 
+    def _stands_for_reply(self, line: str) -> bool:
+        """Return whether a line is the sentence that Windows prints in place of a reply."""
+        if self._numbered or not _SENTENCE.fullmatch(_ADDRESS.sub("", line)):
+            return False
+        return self._running or (line in self._repeated and not self._in_statistics)
+
     def _parse_message(self, text: str, line: str, stamp_us: int | None) -> None:
         """Parse a line that has neither a sequence number nor a round trip."""
-        words = _ADDRESS.sub("", line)
         is_total = self._in_statistics and (line[0].isdigit() or " = " in line)
         # Between the runs of a loop, a sentence about the host says that its name was not found.
         about_host = (
@@ -317,11 +362,7 @@ class PingParser:
             pass
         elif failed and self._builder.numbered:
             pass  # the sequence numbers or the totals show this loss
-        elif failed or (
-            _SENTENCE.fullmatch(words)
-            and not self._numbered
-            and (self._running or (line in self._repeated and not self._in_statistics))
-        ):
+        elif failed or self._stands_for_reply(line):
             self._builder.count_text("losses that read", line)
             self._add_loss(line, None, stamp_us)
         elif self._running:

@@ -18,6 +18,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from itertools import pairwise
 from statistics import median_low
+from typing import NamedTuple
 
 from splitbrain.protocols.values import MS, SECOND
 from splitbrain.sim.recordings.builder import WINDOWS_LOSS_US, RecordingBuilder
@@ -56,29 +57,26 @@ class TableParser:
     def __init__(
         self, builder: RecordingBuilder, head: Sequence[str], loss_us: int = WINDOWS_LOSS_US
     ) -> None:
-        self._builder, self._loss_us, options = builder, loss_us, builder.options
-        self._header = header = find_header(head, numbered_columns=bool(options.columns))
-        stripped = [line.strip() for line in head]
-        first = 0 if header.line is None else stripped.index(header.line) + 1
-        rows = [
-            header.split(line.lower())
-            for line in head[first:]
-            if line.strip() != header.line
-            and not RULER.fullmatch(line)
-            and not _POWERSHELL_FRAME.match(line.strip().lower())
-        ]
-        self._columns = columns = assign_roles(header.names, rows, options.columns)
+        self._builder = builder
+        self._loss_us = loss_us
+        options = builder.options
+        header = find_header(head, numbered_columns=bool(options.columns))
+        self._header = header
+        rows = self._split_rows(head)
+        columns = assign_roles(header.names, rows, options.columns)
+        self._columns = columns  # the position of each role's column
         self._units = {role: unit_of(header.names[at]) for role, at in columns.items()}
         self._in_days = {
             role
             for role, at in columns.items()
-            if self._units[role] is None
-            and is_spreadsheet_time([row[at] for row in rows if row[at:]])
+            if self._units[role] is None and is_spreadsheet_time(_column(rows, at))
         }
         self._replies = {text.lower() for text in options.reply_texts}
         self._losses = {text.lower() for text in options.loss_texts}
         self._reply_status: str | None = None
-        self._started, self._in_error, self._has_rows = header.line is None, False, False
+        self._started = header.line is None  # whether the header, if any, has been passed
+        self._in_error = False  # within the stack trace of a PowerShell error
+        self._has_rows = False
         self._destination: str | None = None
         builder.columns = {role: header.names[at] for role, at in columns.items()}
         self._timed = bool(columns.keys() & {"sent", "arrival"})
@@ -93,6 +91,20 @@ class TableParser:
         if unused := [header.names[at] for at in self._values if header.names[at]]:
             more = ", ..." if len(unused) > 12 else ""
             builder.notes.append(f"columns not used: {', '.join(unused[:12])}{more}")
+
+    def _split_rows(self, head: Sequence[str]) -> list[list[str]]:
+        """Return the lower-case cells of the rows that follow the header."""
+        header = self._header
+        first = 0
+        if header.line is not None:
+            first = [line.strip() for line in head].index(header.line) + 1
+        return [
+            header.split(line.lower())
+            for line in head[first:]
+            if line.strip() != header.line
+            and not RULER.fullmatch(line)
+            and not _POWERSHELL_FRAME.match(line.strip().lower())
+        ]
 
     def feed(self, text: str) -> None:
         """Parse a non-empty line, or raise LineError."""
@@ -127,7 +139,8 @@ class TableParser:
                 raise LineError(text, f"{width} columns, as in the header")
             self._parse_row(text, {role: padded[at] for role, at in self._columns.items()})
         except LineError:
-            if any(map(is_value, cells if len(cells) == width else cells[:1])):
+            telling_cells = cells if len(cells) == width else cells[:1]
+            if any(map(is_value, telling_cells)):  # a damaged row, and not a message
                 raise
             if not contains_any(text.lower(), self._builder.options.loss_texts):
                 raise AmbiguityError(text, f"a row of the table; {RESOLVE}") from None
@@ -150,15 +163,15 @@ class TableParser:
                 continue
             if values != {"0", "1"} and all(map(is_value, values - {""})):
                 continue  # such as a TTL
-            name, cells = (
-                self._header.names[at] or at + 1,
-                [row[at] for row in self._head if row[at:]],
-            )
+            name = self._header.names[at] or at + 1
+            cells = _column(self._head, at)
             given = f"the column {name}, with {', '.join(map(repr, sorted(values)))}"
-            turns = len(cells) >= 2 * len(values) and all(a != b for a, b in pairwise(cells))
-            if turns and "host" not in known:
+            takes_turns = len(cells) >= 2 * len(values) and all(
+                cell != next_cell for cell, next_cell in pairwise(cells)
+            )
+            if takes_turns and "host" not in known:
                 expected = f"one host; give --column host={name}, or --column host= if it is none"
-            elif not turns and not builder.loss_lines and not known & {"status", "loss"}:
+            elif not takes_turns and not builder.loss_lines and not known & {"status", "loss"}:
                 expected = (
                     f"a known name; give --column status={name} or --column loss={name} if it "
                     "marks losses, and otherwise --column status="
@@ -180,12 +193,13 @@ class TableParser:
         role = "sent" if "sent" in self._columns else "arrival"
         if not self._timed or self._units[role] or role in self._in_days:
             return
-        at, times = self._columns[role], []
-        for cell in (row[at] for row in self._head if row[at:]):
+        at = self._columns[role]
+        times = []
+        for cell in _column(self._head, at):
             if re.fullmatch(r"[\d.]+", cell) and not is_timestamp(cell):
                 with suppress(LineError):  # reported when the row itself is read
                     times.append(self._parse_time({role: cell}, role, self._builder.clock) or 0)
-        step_us = median_low([abs(b - a) for a, b in pairwise(times)] or [0])
+        step_us = median_low([abs(later - earlier) for earlier, later in pairwise(times)] or [0])
         limit_us = 16 * MINUTE if times and times[0] in _UNIX_TIMES_US else 90 * SECOND
         if step_us > limit_us and self._builder.interval_us is None:
             name = "sent" if role == "sent" else "time"
@@ -199,20 +213,25 @@ class TableParser:
     def _settle_rtt_unit(self) -> None:
         if "rtt" not in self._units:
             return
-        replies, given = [*self._first_replies()], self._builder.options.rtt_unit
-        if unit := UNITS[given] if given else self._units["rtt"]:
+        replies = list(self._first_replies())
+        given = self._builder.options.rtt_unit
+        unit = UNITS[given] if given else self._units["rtt"]
+        if unit:
             check_rtt_unit(unit, replies, self._builder)
         self._units["rtt"] = unit or infer_rtt_unit(replies, self._builder)
 
     def _first_replies(self) -> Iterator[Reply]:
         clock = Clock(self._builder.options.date_order, Counter())  # a clock only moves forward
         for row in self._head:
-            cells = {role: row[at] for role, at in self._columns.items() if row[at:]}
-            number = NUMBER.fullmatch(cells.get("rtt", ""))
-            if number and not number[1] and not number[3] and cells["rtt"] not in self._losses:
-                with suppress(LineError):  # reported when the row itself is read
-                    times = (self._parse_time(cells, role, clock) for role in ("sent", "arrival"))
-                    yield Reply(_to_float(number[2]), *times)
+            cells = {role: row[at] for role, at in self._columns.items() if at < len(row)}
+            number = _match_number(cells.get("rtt", ""))
+            if number is None or number.sign or number.unit or cells["rtt"] in self._losses:
+                continue
+            with suppress(LineError):  # reported when the row itself is read
+                rtt = _to_float(number.digits)
+                sent_us = self._parse_time(cells, "sent", clock)
+                arrival_us = self._parse_time(cells, "arrival", clock)
+                yield Reply(rtt, sent_us, arrival_us)
 
     def _parse_row(self, text: str, cells: dict[str, str]) -> None:
         builder = self._builder
@@ -220,26 +239,30 @@ class TableParser:
         if host not in _NO_VALUE and not builder.accepts_host(host):
             return
         sequence = self._parse_sequence(cells.get("sequence", ""))
-        sent, arrival = (self._parse_time(cells, one, builder.clock) for one in ("sent", "arrival"))
+        sent_us = self._parse_time(cells, "sent", builder.clock)
+        arrival_us = self._parse_time(cells, "arrival", builder.clock)
         if self._has_failed(cells):
-            rtt = LOST
+            rtt_us = LOST
         elif "rtt" in cells:
-            rtt = self._parse_round_trip(cells["rtt"])
-            if rtt != LOST and "status" in cells:
+            rtt_us = self._parse_round_trip(cells["rtt"])
+            if rtt_us != LOST and "status" in cells:
                 self._check_reply_status(cells["status"])
-        elif arrival is None:
-            rtt = LOST
+        elif arrival_us is None:
+            rtt_us = LOST
         else:
             self._check_reply_status(cells.get("status", ""))
-            rtt = 0 if sent is None else 2 * (arrival - sent)
-            if rtt < 0:
+            rtt_us = 0 if sent_us is None else 2 * (arrival_us - sent_us)
+            if rtt_us < 0:
                 raise LineError(text, "an arrival that is not before its send time")
-        sent = builder.send_time(arrival, rtt) if sent is None else builder.send_time(sent)
+        if sent_us is None:
+            sent_us = builder.send_time(arrival_us, rtt_us)
+        else:
+            sent_us = builder.send_time(sent_us)
         if not self._timed and cells.get("status") in ("timedout", "11010"):  # .NET and WMI
             builder.add_untimed_timeout(self._loss_us, sequence)
-        elif sent is not None or not builder.rows_omit_losses:
-            builder.add_line(rtt, sequence, sent)
-        elif rtt != LOST:
+        elif sent_us is not None or not builder.rows_omit_losses:
+            builder.add_line(rtt_us, sequence, sent_us)
+        elif rtt_us != LOST:
             raise LineError(text, "a time for every reply")
         else:
             builder.loss_lines += 1
@@ -280,11 +303,13 @@ class TableParser:
     def _parse_round_trip(self, cell: str) -> int:
         if cell in _NO_VALUE or cell in self._losses:
             return LOST
-        if number := NUMBER.fullmatch(cell):
-            if number[1] == "-":
+        if number := _match_number(cell):
+            if number.sign == "-":
                 return LOST
-            us = _to_float(number[2]) * UNITS.get(number[3], self._units["rtt"] or MS)
-            return _bounded(cell, us, "rtt") // (2 if number[1] else 1)
+            unit_us = UNITS.get(number.unit, self._units["rtt"] or MS)
+            rtt_us = _bounded(cell, _to_float(number.digits) * unit_us, "rtt")
+            is_upper_bound = bool(number.sign)  # as in "<1"
+            return rtt_us // 2 if is_upper_bound else rtt_us
         if FAILURE.search(cell):
             return LOST
         expected = (
@@ -303,16 +328,36 @@ class TableParser:
         cell = cells.get(role, "")
         if cell in _NO_VALUE or cell in ("lost", "timeout", "-1"):
             return None
-        if (number := NUMBER.fullmatch(cell)) and not number[1] and not is_timestamp(cell):
-            value = _to_float(number[2])
+        number = _match_number(cell)
+        if number is not None and not number.sign and not is_timestamp(cell):
+            value = _to_float(number.digits)
             if role in self._in_days:
                 return _bounded(cell, round((value - _SPREADSHEET_1970) * DAY, -4), role)
             # Unix times of this century differ by a factor of 1000 between units.
-            unit = next((unit for unit in (0.001, 1, MS) if value * unit > 1e15), SECOND)
-            return _bounded(cell, value * UNITS.get(number[3], self._units[role] or unit), role)
+            guessed_us = next((unit for unit in (0.001, 1, MS) if value * unit > 1e15), SECOND)
+            unit_us = UNITS.get(number.unit, self._units[role] or guessed_us)
+            return _bounded(cell, value * unit_us, role)
         if "date" in cells and ":" in cell[:3]:
             cell = f"{cells['date']} {cell}"
         return clock.parse(cell)
+
+
+class _Number(NamedTuple):
+    """The parts of a cell that holds a number. ``sign`` and ``unit`` may be empty."""
+
+    sign: str
+    digits: str
+    unit: str
+
+
+def _match_number(cell: str) -> _Number | None:
+    match = NUMBER.fullmatch(cell)
+    return None if match is None else _Number(*match.groups(default=""))
+
+
+def _column(rows: Sequence[Sequence[str]], position: int) -> list[str]:
+    """Return a column's cells from the rows that are long enough to have one."""
+    return [row[position] for row in rows if position < len(row)]
 
 
 def _is_units_row(cells: Sequence[str]) -> bool:
