@@ -60,9 +60,9 @@ def invariant_states(machine: Any) -> InvariantStates | None:
     try:
         initialized = not machine._initialize_rules_to_run
         enabled = {
-            one.function.__name__: (initialized or one.check_during_init)
-            and all(holds(machine) for holds in one.preconditions)
-            for one in _invariants(machine)
+            invariant.function.__name__: (initialized or invariant.check_during_init)
+            and all(holds(machine) for holds in invariant.preconditions)
+            for invariant in _invariants(machine)
         }
     except (AttributeError, TypeError):  # if a precondition raised it, Hypothesis will report it
         return None
@@ -72,21 +72,22 @@ def invariant_states(machine: Any) -> InvariantStates | None:
 def preconditions_of(machine: Any, name: str) -> Preconditions:
     """Return the preconditions of an invariant; none if they are unknown."""
     with _UnlessMoved():
-        found = (one for one in _invariants(machine) if one.function.__name__ == name)
-        return next((tuple(one.preconditions) for one in found), ())
+        for invariant in _invariants(machine):
+            if invariant.function.__name__ == name:
+                return tuple(invariant.preconditions)
     return ()
 
 
 def _invariants(machine: Any) -> Any:
-    found = machine.invariants
-    return found() if callable(found) else found  # a method in older releases
+    invariants = machine.invariants
+    return invariants() if callable(invariants) else invariants  # a method in older releases
 
 
 def initializer_codes(machine: Any) -> frozenset[CodeType]:
     """Return the code of a new machine's ``@initialize`` rules; none if they are unknown."""
     with _UnlessMoved():
         rules = machine._initialize_rules_to_run
-        return frozenset(inspect.unwrap(one.function).__code__ for one in rules)
+        return frozenset(inspect.unwrap(rule.function).__code__ for rule in rules)
     return frozenset()
 
 
@@ -95,10 +96,12 @@ class _Initializers(list[Any]):
 
     def __init__(self, rules: Sequence[Any], last: str) -> None:
         super().__init__(rules)
-        self._last = [one for one in rules if one.function.__name__ == last]
+        self._last = [rule for rule in rules if rule.function.__name__ == last]
 
     def __iter__(self) -> Iterator[Any]:
-        return iter([one for one in self[:] if one not in self._last] or self[:])
+        remaining = self[:]  # a plain list, whose iteration does not come back here
+        others = [rule for rule in remaining if rule not in self._last]
+        return iter(others or remaining)
 
 
 def initialize_last(machine: Any, name: str) -> None:
@@ -114,7 +117,7 @@ def keep_rule_enabled(machine: Any, name: str) -> None:
     """
     with _UnlessMoved():
         rules = machine.rules() if callable(machine.rules) else machine.rules
-        kept = next(one for one in rules if one.function.__name__ == name)
+        kept = next(rule for rule in rules if rule.function.__name__ == name)
         step = st.tuples(st.just(kept), st.fixed_dictionaries(kept.arguments))
         choices = [step, *[machine._rules_strategy] * 3]  # early examples mostly take the first
         machine._rules_strategy = st.sampled_from(range(len(choices))).flatmap(choices.__getitem__)
@@ -187,7 +190,8 @@ def generating() -> Iterator[None]:
     track_saved_examples()
     began = perf_counter()
     yield
-    seconds, key = perf_counter() - began, "generate:setup"
+    seconds = perf_counter() - began
+    key = "generate:setup"
     with _UnlessMoved():
         times = control.current_build_context().data.draw_times
         # The health check sums all entries, so a negative one cancels the time of this draw.
@@ -222,7 +226,8 @@ def track_saved_examples() -> None:
         database, key = search.settings.database, search.database_key
         if database is None or key is None:
             return
-        marker, release = key + b".splitbrain", __version__.encode()
+        marker = key + b".splitbrain"
+        release = __version__.encode()
         if release in database.fetch(marker):
             return
         has_saved = bool([*database.fetch(key)])

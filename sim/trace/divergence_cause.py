@@ -7,7 +7,7 @@ timer delay, the fault plan, or the protocol's code.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -26,19 +26,23 @@ def explain_divergence(a: Trace, b: Trace, at: int, fields: Sequence[str]) -> st
     ``fields`` names the fields that differ. All earlier events must be equal, and at least one
     trace must have an event ``at``.
     """
-    one, other = (next(iter_events_from(t.events, at), None) for t in (a, b))
-    if one is None or other is None:
-        return _explain_early_end(one, other)
-    if _event_key(one) == _event_key(other):
-        return _explain_same_trigger(a, b, one, other, fields)
-    return _explain_different_triggers(a, b, one, other, at)
+    event_a = next(iter_events_from(a.events, at), None)
+    event_b = next(iter_events_from(b.events, at), None)
+    if event_a is None or event_b is None:
+        return _explain_early_end(event_a, event_b)
+    if _event_key(event_a) == _event_key(event_b):
+        return _explain_same_trigger(a, b, event_a, event_b, fields)
+    return _explain_different_triggers(a, b, event_a, event_b, at)
 
 
-def _explain_early_end(one: Event | None, other: Event | None) -> str:
-    name, goes_on, event = ("a", "b", other) if one is None else ("b", "a", one)
+def _explain_early_end(event_a: Event | None, event_b: Event | None) -> str:
+    if event_a is None:
+        ended, continued, event = "a", "b", event_b
+    else:
+        ended, continued, event = "b", "a", event_a
     assert event is not None
     following = f"{_describe_event(event)} at {_format_time(event)}"
-    return f"{name} ends here, {goes_on} continues with {following}"
+    return f"{ended} ends here, {continued} continues with {following}"
 
 
 def _event_key(event: Event) -> tuple[Any, ...]:
@@ -46,11 +50,13 @@ def _event_key(event: Event) -> tuple[Any, ...]:
 
     The key describes what triggered the event and ignores its time.
     """
-    kind, node, cause = event["kind"], event["node"], event["cause"]
+    kind = event["kind"]
+    node = event["node"]
+    cause = event["cause"]
     if kind in ENVIRONMENT:
         return kind, event["text"]  # an extra fault in the plan shifts the numbers of the others
-    if kind == "message" or kind in WIRE:
-        return kind, node, event["src"], cause, event["index"]
+    if _concerns_message(event):
+        return kind, *_message_key(event)
     if kind == "timer":
         return kind, node, cause, _encode(event["value"])
     if kind == "operation":
@@ -60,7 +66,8 @@ def _event_key(event: Event) -> tuple[Any, ...]:
 
 def _describe_event(event: Event) -> str:
     """Describe an event as a noun phrase."""
-    kind, node = event["kind"], event["node"]
+    kind = event["kind"]
+    node = event["node"]
     if kind in ENVIRONMENT:
         return f"the {'start' if kind == 'fault' else 'end'} of fault {event['fault']}"
     if kind == "message":
@@ -86,12 +93,12 @@ def _format_time(event: Event) -> str:
 
 
 def _explain_same_trigger(
-    a: Trace, b: Trace, one: Event, other: Event, fields: Sequence[str]
+    a: Trace, b: Trace, event_a: Event, event_b: Event, fields: Sequence[str]
 ) -> str:
-    what = _describe_event(one)
-    if one["t"] != other["t"]:
-        return _explain_timing(a, one, other, ("a", "b"))
-    if one["kind"] not in STEPS:
+    what = _describe_event(event_a)
+    if event_a["t"] != event_b["t"]:
+        return _explain_timing(a, event_a, event_b, ("a", "b"))
+    if event_a["kind"] not in STEPS:
         return f"{what} differs in {', '.join(fields)}"
     if any(name.partition(".")[0] == "value" for name in fields):
         return f"{what} carries a different value: it was corrupted or generated differently"
@@ -102,49 +109,65 @@ def _explain_same_trigger(
     return f"the process handled {what} differently: a random choice, clock or parameter differs"
 
 
-def _explain_timing(trace: Trace, one: Event, other: Event, names: tuple[str, str]) -> str:
-    """Describe an event that occurs in both traces at different times."""
-    what, cause, (here, there) = _describe_event(one), one["cause"], names
+def _explain_timing(trace: Trace, event: Event, counterpart: Event, names: tuple[str, str]) -> str:
+    """Describe an event of ``trace`` that occurs in the other trace at a different time."""
+    here, there = names
+    what = _describe_event(event)
+    cause = event["cause"]
     if cause is None:
-        return f"{what} is at {_format_time(one)} in {here} and at {_format_time(other)} in {there}"
-    began = trace.events[cause]["t"]
-    took = [format_duration(event["t"] - began) for event in (one, other)]
-    return f"{what} came {took[0]} after its cause #{cause} in {here} and {took[1]} in {there}"
+        return (
+            f"{what} is at {_format_time(event)} in {here} "
+            f"and at {_format_time(counterpart)} in {there}"
+        )
+    cause_us = trace.events[cause]["t"]
+    delay_here = format_duration(event["t"] - cause_us)
+    delay_there = format_duration(counterpart["t"] - cause_us)
+    return (
+        f"{what} came {delay_here} after its cause #{cause} in {here} and {delay_there} in {there}"
+    )
 
 
 # -- different triggers -----------------------------------------------------------------------
 
 
-def _explain_different_triggers(a: Trace, b: Trace, one: Event, other: Event, at: int) -> str:
+def _explain_different_triggers(a: Trace, b: Trace, event_a: Event, event_b: Event, at: int) -> str:
     """Explain a divergence at which the two traces have unrelated events.
 
     The explanation names a fault that only one run has, if there is one, and otherwise the earlier
     of the two events.
     """
-    later_one, later_other = _find_counterpart(b, one, at), _find_counterpart(a, other, at)
-    ranks = _explanation_rank(one, later_one), _explanation_rank(other, later_other)
-    if ranks[0][2] and ranks[1][2]:
+    counterpart_in_b = _find_counterpart(b, event_a, at)
+    counterpart_in_a = _find_counterpart(a, event_b, at)
+    rank_a = _explanation_rank(event_a, counterpart_in_b)
+    rank_b = _explanation_rank(event_b, counterpart_in_a)
+    if rank_a.has_same_time_in_both and rank_b.has_same_time_in_both:
         return (
-            f"{_describe_event(one)} and {_describe_event(other)}, "
-            f"both at {_format_time(one)}, occur in a different order"
+            f"{_describe_event(event_a)} and {_describe_event(event_b)}, "
+            f"both at {_format_time(event_a)}, occur in a different order"
         )
-    if ranks[0] <= ranks[1]:
-        return _explain_different_outcome(
-            one, later_one, ("a", "b"), a, _find_event_for_same_message(b, one, at)
-        )
-    return _explain_different_outcome(
-        other, later_other, ("b", "a"), b, _find_event_for_same_message(a, other, at)
-    )
+    if rank_a <= rank_b:
+        wire = _find_event_for_same_message(b, event_a, at)
+        return _explain_different_outcome(event_a, counterpart_in_b, ("a", "b"), a, wire)
+    wire = _find_event_for_same_message(a, event_b, at)
+    return _explain_different_outcome(event_b, counterpart_in_a, ("b", "a"), b, wire)
 
 
-def _explanation_rank(event: Event, later: Event | None) -> tuple[bool, int, bool]:
-    """Return a sort key for choosing which of two diverging events best explains the divergence.
+class _Rank(NamedTuple):
+    """A sort key for choosing which of two diverging events best explains the divergence.
 
     A fault that occurs in only one run sorts first. Other events sort by time. On a tie, an event
     sorts first if it does not occur at that time in the other run.
     """
-    same_time = later is not None and later["t"] == event["t"]
-    return event["kind"] not in ENVIRONMENT or later is not None, event["t"], same_time
+
+    is_no_extra_fault: bool
+    at_us: int
+    has_same_time_in_both: bool
+
+
+def _explanation_rank(event: Event, counterpart: Event | None) -> _Rank:
+    is_extra_fault = event["kind"] in ENVIRONMENT and counterpart is None
+    has_same_time = counterpart is not None and counterpart["t"] == event["t"]
+    return _Rank(not is_extra_fault, event["t"], has_same_time)
 
 
 def _find_counterpart(trace: Trace, event: Event, at: int) -> Event | None:
@@ -153,27 +176,43 @@ def _find_counterpart(trace: Trace, event: Event, at: int) -> Event | None:
     The search starts at event id ``at``.
     """
     wanted = _event_key(event)
-    return next((e for e in iter_events_from(trace.events, at) if _event_key(e) == wanted), None)
+    for candidate in iter_events_from(trace.events, at):
+        if _event_key(candidate) == wanted:
+            return candidate
+    return None
 
 
 def _find_event_for_same_message(trace: Trace, event: Event, at: int) -> Event | None:
     """Find the delivery or network event in ``trace`` for the same message as ``event``."""
-    if event["kind"] != "message" and event["kind"] not in WIRE:
+    if not _concerns_message(event):
         return None
-    wanted = _event_key(event)[1:]
-    on_wire = (
-        e for e in iter_events_from(trace.events, at) if e["kind"] == "message" or e["kind"] in WIRE
-    )
-    return next((e for e in on_wire if _event_key(e)[1:] == wanted), None)
+    wanted = _message_key(event)
+    for candidate in iter_events_from(trace.events, at):
+        if _concerns_message(candidate) and _message_key(candidate) == wanted:
+            return candidate
+    return None
+
+
+def _concerns_message(event: Event) -> bool:
+    return event["kind"] == "message" or event["kind"] in WIRE
+
+
+def _message_key(event: Event) -> tuple[Any, ...]:
+    """Return a key for recognizing the same message in two traces, whatever became of it."""
+    return event["node"], event["src"], event["cause"], event["index"]
 
 
 def _explain_different_outcome(
-    event: Event, later: Event | None, names: tuple[str, str], trace: Trace, wire: Event | None
+    event: Event,
+    counterpart: Event | None,
+    names: tuple[str, str],
+    trace: Trace,
+    wire: Event | None,
 ) -> str:
     """Describe an event of ``trace`` and what happened instead in the other trace."""
     here, there = names
-    if later is not None:
-        return _explain_timing(trace, event, later, names)
+    if counterpart is not None:
+        return _explain_timing(trace, event, counterpart, names)
     happened = f"{_describe_event(event)} is at {_format_time(event)} in {here}"
     if wire is not None:
         reason = f" ({wire['reason']})" if "reason" in wire else ""

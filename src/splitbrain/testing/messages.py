@@ -36,7 +36,9 @@ def is_reported() -> bool:
 
 def violation_message(run: RunResult) -> str:
     """Describe a run that violates a check. The first line stands alone in pytest's summary."""
-    verdicts = [(kind, _without_kind(found.why, found)) for kind, found in failures(run)]
+    verdicts = [
+        (kind, _without_kind(violation.why, violation)) for kind, violation in failures(run)
+    ]
     if not is_reported():
         return "; ".join(f"{kind}: {why}" for kind, why in verdicts)
     # Tests match the checks' own words, so the message keeps those that the explanation rephrases.
@@ -47,10 +49,12 @@ def violation_message(run: RunResult) -> str:
 
 def explained_violation(run: RunResult) -> str:
     """Return a headline and the explanation of a run's earliest violation."""
-    kind, found = failures(run)[0]
+    kind, violation = failures(run)[0]
     explanation = _explain(run)
-    happened = explanation.happened if isinstance(explanation, Explanation) else found.why
-    headline = _without_kind(found.why if happened in found.why else happened, found)
+    headline = violation.why
+    if isinstance(explanation, Explanation) and explanation.happened not in violation.why:
+        headline = explanation.happened
+    headline = _without_kind(headline, violation)
     return f"{one_line(f'{kind}: {headline}')}\n\n{explanation_text(explanation)}"
 
 
@@ -66,10 +70,12 @@ def explanation_text(explanation: Explanation | str) -> str:
     return "\n".join([*wrapped(f"Property: {explanation.property}."), *explanation.brief_lines()])
 
 
-def _without_kind(text: str, found: Violated) -> str:
+def _without_kind(text: str, violation: Violated) -> str:
     """Remove a rule's title from a message if the failure kind, which precedes it, has it too."""
-    rule = found.obligation
-    return text.removeprefix(rule.render("")) if rule and rule.title == rule.kind else text
+    rule = violation.obligation
+    if rule and rule.title == rule.kind:
+        return text.removeprefix(rule.render(""))
+    return text
 
 
 def explained_error(run: RunResult) -> BaseException:
@@ -83,21 +89,39 @@ def explained_error(run: RunResult) -> BaseException:
 def _explain(run: RunResult) -> Explanation | str:
     if run.scenario.kinds.has_asyncio:
         record_failed_program(run)
-    if OPEN and "0.5" in OPEN[-1].forms and run.scenario.release == releases.CURRENT:
+    if _uses_legacy_strategy() and run.scenario.release == releases.CURRENT:
         # The strategy has added the release. The test may be older, and count on former defaults.
-        raw = {key: value for key, value in run.scenario.raw.items() if key != releases.KEY}
-        known = {key: one for key, one in run.known.items() if not isinstance(one, Explanation)}
-        run = replace(run, scenario=replace(run.scenario, raw=raw), known=known)
+        run = _without_release(run)
     try:
         return explain(run) or ""
     except Exception as error:  # it must not replace the failure, which the test may expect
         return f"The failure could not be explained: {error!r}"
 
 
+def _uses_legacy_strategy() -> bool:
+    """Return whether the running test has drawn from a strategy that release 0.5 accepted too."""
+    if not OPEN:
+        return False
+    running_test = OPEN[-1]
+    return "0.5" in running_test.forms
+
+
+def _without_release(run: RunResult) -> RunResult:
+    """Return a copy of a run whose scenario names no release, without cached explanations."""
+    raw = {key: value for key, value in run.scenario.raw.items() if key != releases.KEY}
+    cache = {key: value for key, value in run.known.items() if not isinstance(value, Explanation)}
+    return replace(run, scenario=replace(run.scenario, raw=raw), known=cache)
+
+
 def describe_deadlines(bounds_us: Mapping[str, Collection[int]]) -> str:
     """State the time bounds of a test's checks, because a slower reaction would still pass."""
-    spans = {
-        check: " to ".join(map(format_duration, dict.fromkeys((min(some), max(some)))))
-        for check, some in bounds_us.items()
-    }
-    return "these deadlines: " + ", ".join(f"{check} {span}" for check, span in spans.items())
+    deadlines = (f"{check} {_format_range(bounds)}" for check, bounds in bounds_us.items())
+    return "these deadlines: " + ", ".join(deadlines)
+
+
+def _format_range(bounds_us: Collection[int]) -> str:
+    shortest_us = min(bounds_us)
+    longest_us = max(bounds_us)
+    if shortest_us == longest_us:
+        return format_duration(shortest_us)
+    return f"{format_duration(shortest_us)} to {format_duration(longest_us)}"
