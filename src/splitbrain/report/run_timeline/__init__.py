@@ -157,7 +157,7 @@ def read_facts(
     # A report prints the table of this metric below the timeline. A page that plays a run does not.
     has_qos_table = not is_detailed and "qos" in (record.scenario.get("metrics") or ())
     suspected = [*suspicions.suspicion_facts(record, stops, counts_mistakes=not has_qos_table)]
-    has_begun_transaction = bool(transactions.by_id)
+    has_begun_transaction = bool(transactions.found)
     has_transactions = has_begun_transaction or record.facts.has_pending_transaction
     are_operations_covered = bool(spread) or has_begun_transaction
     facts = [
@@ -173,7 +173,7 @@ def read_facts(
         *operations.membership_facts(record),
         *observation_facts(record.honest, has_transactions),
     ]
-    has_line_per_outcome = 0 < len(transactions.by_id) < MAX_LINES
+    has_line_per_outcome = 0 < len(transactions.found) < MAX_LINES
     if not has_line_per_outcome:
         facts += outages.outage_facts(record, starts, has_begun_transaction, is_detailed)
     if is_over:
@@ -207,7 +207,7 @@ def _find_roles(
     record: RunRecord, groups: Sequence[Sequence[Leadership]], transactions: Transactions
 ) -> RoleAt:
     tenures_by_node = group_by(chain(*groups), lambda tenure: tenure.node)
-    begun = list(transactions.by_id.values())
+    begun = list(transactions.found.values())
     coordinators = {transaction.coordinator for transaction in begun}
     origins = progress.find_origins(record)
 

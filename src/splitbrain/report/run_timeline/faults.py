@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Callable, Iterator, Sequence
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.report.number_format import duration
@@ -54,27 +55,40 @@ class Stop:
     status: int | None = None
 
 
+class _Exit(NamedTuple):
+    at_us: int
+    node: str
+    status: int
+
+
 def find_stops(record: RunRecord) -> list[Stop]:
     """Return the nodes' stops, except those that only delay a command's start."""
-    exits = sorted(record.programs.exits.items(), reverse=True)
+    exits = deque(
+        _Exit(at_us, node, status)
+        for (at_us, node), status in sorted(record.programs.exits.items())
+    )
     statuses: dict[str, int] = {}  # of the programs that have exited, and wait for an fsync
     stops = []
-    for node, kind, at, until_us, ended_by in record.facts.stops:
-        while exits and exits[-1][0][0] <= at:
-            (_, program), statuses[program] = exits.pop()
+    for node, kind, at_us, until_us, ended_by in record.facts.stops:
+        while exits and exits[0].at_us <= at_us:
+            exited = exits.popleft()
+            statuses[exited.node] = exited.status
         status = statuses.pop(node, None) if kind == "crash" else None
-        is_delayed = (at, node) in record.programs.delayed_starts
-        if at >= record.untraced.startup_us and not is_delayed:
+        is_delayed = (at_us, node) in record.programs.delayed_starts
+        if at_us >= record.untraced.startup_us and not is_delayed:
             is_repaired = _ENDED_BY.get(ended_by) == kind  # a paused node may crash instead
-            stops.append(Stop(node, kind, at, until_us if is_repaired else None, status))
+            stops.append(Stop(node, kind, at_us, until_us if is_repaired else None, status))
     return stops
 
 
 def stop_at(stops: Sequence[Stop], at: int) -> Stop | None:
     """Return the stop, among those of one node, that includes a time."""
-    place = bisect_right(stops, at, key=lambda stop: stop.at_us)
-    is_within = place > 0 and at < (stops[place - 1].until_us or at + 1)
-    return stops[place - 1] if is_within else None
+    begun = bisect_right(stops, at, key=lambda stop: stop.at_us)
+    if begun == 0:
+        return None
+    latest = stops[begun - 1]
+    has_ended = latest.until_us and latest.until_us <= at
+    return None if has_ended else latest
 
 
 def cuts_at(record: RunRecord, at: int) -> list[FaultRecord]:
@@ -120,61 +134,82 @@ def fault_facts(
     A partition that has blocked nothing is included only with ``is_detailed``, because in a
     playground a teacher may just have drawn it.
     """
-    name, end_us = partial(_name, role_at), record.end_us
-
-    def with_repair(fault: Fact, text: str) -> Iterator[Fact]:
-        yield fault
-        if fault.until_us is not None and fault.until_us < end_us:
-            yield Fact(fault.until_us, "repair", _describe_repairs, fault.nodes, text, fault)
-
-    for one in (stop for stop in stops if stop.status is not None):
-        yield Fact(one.at_us, "exit", _describe_exits, (one.node,), key=one.status, data=one.status)
-        if one.until_us is not None:
-            yield Fact(one.until_us, "exit", _describe_restarts, (one.node,), is_minor=True)
-    injected = (stop for stop in stops if stop.status is None)
-    for key, same in group_by(injected, lambda s: (s.at_us, s.until_us, s.kind)).items():
-        (at, until, kind), nodes = key, tuple(stop.node for stop in same)
-        stop, restart = _outage_verbs(kind, len(nodes))
-        noun = kind.replace("leave", "departure")
-        if kind == "crash" and all((at, node) in record.programs.clean_stops for node in nodes):
-            stop, noun = "stop cleanly" if len(nodes) > 1 else "stops cleanly", "clean stop"
-        text = f"{name(nodes, at)} {stop}"
-        fact = Fact(at, "fault", _describe_faults, nodes, text, key, until, noun, data=stop)
-        yield from with_repair(fact, f"{format_nodes(nodes)} {restart}")
-    for node, (at, command) in record.untraced.commands.items():
-        if at >= record.untraced.startup_us:
+    yield from _exit_facts(stop for stop in stops if stop.status is not None)
+    yield from _stop_facts(record, (stop for stop in stops if stop.status is None), role_at)
+    for node, (at_us, command) in record.untraced.commands.items():
+        if at_us >= record.untraced.startup_us:
             text = f"{node} runs `{command}`"
-            yield Fact(at, "fault", _describe_faults, (node,), text, node, None, "command")
-    facts = []
-    for found in record.faults:
-        usage, fault = found.usage, found.fault
-        is_drawn_cut = is_detailed and bool(usage.groups or usage.blocked)
-        is_shown_otherwise = fault.affects == "process" or isinstance(fault, f.Release)
-        if is_shown_otherwise or not (found.acted or is_drawn_cut):
+            yield Fact(at_us, "fault", _describe_faults, (node,), text, node, label="command")
+    other_faults = []
+    for fault in record.faults:
+        is_drawn_cut = is_detailed and bool(fault.usage.groups or fault.usage.blocked)
+        is_shown_otherwise = fault.fault.affects == "process" or isinstance(fault.fault, f.Release)
+        if is_shown_otherwise or not (fault.acted or is_drawn_cut):
             continue
-        text = _describe_fault(usage, partial(name, at=found.began_us))
-        fact = Fact(found.began_us, "fault", _describe_faults, usage.targets, text, found.index)
-        fact.label = fault.noun
-        if usage.used_up_us is None:  # else its text says how many messages it lasted for
-            fact.until_us = found.ended_us
-        facts.append(fact)
-        if found.left_down:
-            yield _left_down_fact(found, stops)
-    for noun, alike in group_by(facts, lambda fact: fact.label).items():
-        ending = "heals" if noun == "partition" else "ends"
-        starts = sorted(fact.at_us for fact in alike)
-        ends = sorted(fact.until_us or end_us for fact in alike)
-        for fact in alike:
-            end = fact.until_us or end_us
-            active = bisect_left(starts, end) - bisect_left(ends, end)
-            which = f" that began at {format_range([fact.at_us])}" if active > 1 else ""
-            yield from with_repair(fact, f"the {noun}{which} {ending}")
+        other_faults.append(_fault_fact(fault, role_at))
+        if fault.left_down:
+            yield _left_down_fact(fault, stops)
+    for noun, alike in group_by(other_faults, lambda fact: fact.label).items():
+        yield from _with_repairs(alike, noun, record.end_us)
 
 
-def _left_down_fact(found: FaultRecord, stops: Sequence[Stop]) -> Fact:
+def _exit_facts(exits: Iterable[Stop]) -> Iterator[Fact]:
+    for stop in exits:
+        nodes = (stop.node,)
+        yield Fact(stop.at_us, "exit", _describe_exits, nodes, key=stop.status, data=stop.status)
+        if stop.until_us is not None:
+            yield Fact(stop.until_us, "exit", _describe_restarts, nodes, is_minor=True)
+
+
+def _stop_facts(record: RunRecord, stops: Iterable[Stop], role_at: RoleAt) -> Iterator[Fact]:
+    """Yield one fault for the nodes that stopped and came back together, and its repair."""
+    for key, same in group_by(stops, lambda stop: (stop.at_us, stop.until_us, stop.kind)).items():
+        at_us, until_us, kind = key
+        nodes = tuple(stop.node for stop in same)
+        stop_verb, restart_verb = _outage_verbs(kind, len(nodes))
+        noun = "departure" if kind == "leave" else kind
+        if kind == "crash" and all((at_us, node) in record.programs.clean_stops for node in nodes):
+            stop_verb = "stop cleanly" if len(nodes) > 1 else "stops cleanly"
+            noun = "clean stop"
+        text = f"{_name(role_at, nodes, at_us)} {stop_verb}"
+        fact = Fact(
+            at_us, "fault", _describe_faults, nodes, text, key, until_us, noun, data=stop_verb
+        )
+        yield from _with_repair(fact, f"{format_nodes(nodes)} {restart_verb}", record.end_us)
+
+
+def _fault_fact(fault: FaultRecord, role_at: RoleAt) -> Fact:
+    usage = fault.usage
+    text = _describe_fault(usage, partial(_name, role_at, at=fault.began_us))
+    fact = Fact(fault.began_us, "fault", _describe_faults, usage.targets, text, fault.index)
+    fact.label = fault.fault.noun
+    if usage.used_up_us is None:  # else its text says how many messages it lasted for
+        fact.until_us = fault.ended_us
+    return fact
+
+
+def _with_repairs(faults: Sequence[Fact], noun: str, end_us: int) -> Iterator[Fact]:
+    """Yield faults of one kind, each with its repair. If several are active, that says which."""
+    verb = "heals" if noun == "partition" else "ends"
+    starts = sorted(fault.at_us for fault in faults)
+    ends = sorted(fault.until_us or end_us for fault in faults)
+    for fault in faults:
+        until_us = fault.until_us or end_us
+        active = bisect_left(starts, until_us) - bisect_left(ends, until_us)
+        which = f" that began at {format_range([fault.at_us])}" if active > 1 else ""
+        yield from _with_repair(fault, f"the {noun}{which} {verb}", end_us)
+
+
+def _with_repair(fault: Fact, text: str, end_us: int) -> Iterator[Fact]:
+    yield fault
+    if fault.until_us is not None and fault.until_us < end_us:
+        yield Fact(fault.until_us, "repair", _describe_repairs, fault.nodes, text, key=fault)
+
+
+def _left_down_fact(fault: FaultRecord, stops: Sequence[Stop]) -> Fact:
     """Say that the nodes which a full disk has crashed do not come back by themselves."""
-    nodes = found.left_down
-    crashed_us = max((stop.at_us for stop in stops if stop.node in nodes), default=found.began_us)
+    nodes = fault.left_down
+    crashed_us = max((stop.at_us for stop in stops if stop.node in nodes), default=fault.began_us)
     stays = with_verb(nodes, "stays", "stay")
     text = f"{stays} down after the full disk; add a `recover` fault to restart"
     return Fact(crashed_us, "exit", joined, nodes, f"{text} {'it' if len(nodes) == 1 else 'them'}")
@@ -198,16 +233,18 @@ def _describe_fault(usage: Usage, name: Callable[[Sequence[str]], str]) -> str:
         return f"partition: {' | '.join(map(name, usage.groups))}{through}"
     if usage.blocked and fault.shape == "one_way":
         senders = [node for nodes, _ in usage.blocked for node in nodes]
-        receivers = [node for node in usage.blocked[0][1] if [node] != senders]
+        _, unreachable = usage.blocked[0]
+        receivers = [node for node in unreachable if [node] != senders]
         return f"nothing gets from {name(senders)} to {name(receivers)}"
     if isinstance(fault, f.Fire) and fault.type and not fault.skip and usage.targets:
         times_out = "times out" if len(usage.targets) == 1 else "time out"
         return f"{format_nodes(usage.targets)} {times_out} early ({fault.type})"
-    chosen = ""
+    suffix = ""
     if usage.has_failed_write:  # a traced command gets ENOSPC even without the option `enospc`
         fault = replace(fault, enospc=True)
     elif isinstance(fault, f.Disk) and fault.kind == "full" and usage.touched:
-        fault, chosen = replace(fault, enospc=False), FULL_DISK_CRASH
+        fault = replace(fault, enospc=False)
+        suffix = FULL_DISK_CRASH
     if isinstance(fault, f.Reset) and usage.targets and TRIGGER in usage.fault.src:
         fault = replace(fault, src=f.node_targets(usage.targets[-1:]))
     elif isinstance(fault, f.Reset) and usage.targets and TRIGGER in usage.fault.dst:
@@ -215,8 +252,8 @@ def _describe_fault(usage: Usage, name: Callable[[Sequence[str]], str]) -> str:
     elif usage.targets and hasattr(fault, "targets"):
         fault = replace(fault, targets=_as_targets(usage.targets))
     elif usage.targets and not isinstance(fault, f.Partition):
-        chosen = f" (here {format_nodes(usage.targets)})"
-    return describe(fault, times=False, seconds=True) + chosen
+        suffix = f" (here {format_nodes(usage.targets)})"
+    return describe(fault, times=False, seconds=True) + suffix
 
 
 def _as_targets(nodes: Sequence[str]) -> f.Targets:
@@ -252,7 +289,7 @@ def _describe_faults(facts: Sequence[Fact]) -> str:
 
 def _describe_repairs(facts: Sequence[Fact]) -> str:
     count = f"{len(facts)} faults end"
-    are_distinct = len({one.text for one in facts}) == len(facts)
+    are_distinct = len({fact.text for fact in facts}) == len(facts)
     return first_fitting(joined(facts), count) if are_distinct else count
 
 

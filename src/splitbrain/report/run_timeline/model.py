@@ -51,19 +51,20 @@ class Timeline(Struct, frozen=True):
     def to_json(self) -> list[dict[str, Any]]:
         """Return the entries as JSON data."""
         return [
-            msgspec.json.decode(encode_json(one)) | {"nodes": [*one.nodes]} for one in self.entries
+            msgspec.json.decode(encode_json(entry)) | {"nodes": [*entry.nodes]}
+            for entry in self.entries
         ]
 
     def lines(self) -> Iterator[str]:
         """Yield one line for each entry: ``!`` marks a fault, ``+`` its end, ``x`` a violation."""
         digits = 1 if self.entries and self.entries[-1].from_us >= 10**7 else 3
         times = [
-            "–".join(dict.fromkeys(f"{us / 1e6:.{digits}f}" for us in (one.from_us, one.to_us)))
-            for one in self.entries
+            "–".join(dict.fromkeys(f"{us / 1e6:.{digits}f}" for us in (entry.from_us, entry.to_us)))
+            for entry in self.entries
         ]
         width = max(map(len, times), default=0)
-        for time, one in zip(times, self.entries, strict=True):
-            line = f"  {time:>{width}}s {MARKS.get(one.kind, ' ')} {one_line(one.text)}"
+        for time, entry in zip(times, self.entries, strict=True):
+            line = f"  {time:>{width}}s {MARKS.get(entry.kind, ' ')} {one_line(entry.text)}"
             yield truncate(line, WIDTH)
 
     def __str__(self) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.protocols.contract import field_of
 from splitbrain.report.number_format import duration
@@ -37,6 +37,13 @@ _OUTCOMES = {
 }
 
 
+class _Servers(NamedTuple):
+    """By operation id, the one server that a client asked first, and the one that answered."""
+
+    asked_first: dict[int, str]
+    answering: dict[int, str]
+
+
 def is_administrative(operation: OperationRecord) -> bool:
     """Return whether an operation manages the cluster. A trace has only its class's name."""
     return type(operation.call).__name__ in _ADMINISTRATIVE
@@ -57,76 +64,100 @@ def operation_facts(
     for is_admin, operations in group_by(record.history, is_administrative).items():
         if len(operations) > limit or (are_covered and not is_admin):
             continue
-        servers: dict[int, str] = {}
-        answering: dict[int, str] = {}
-        if is_detailed:
-            servers, answering = _find_servers(record)
-        fastest_us = min(
-            (one.completed_us or 0) - one.invoked_us
-            if one.outcome and one.outcome.kind == "ok"
-            else record.end_us
-            for one in operations
-        )
-        for one in operations:
-            label, outcome = "unanswered", "gets no answer"
-            if one.outcome is not None and one.completed_us is not None:
-                label, outcome = _OUTCOMES[one.outcome.kind]
-                took_us = one.completed_us - one.invoked_us
-                faults = bisect_left(fault_times, one.completed_us) - bisect_right(
-                    fault_times, one.invoked_us
-                )
-                is_slow = took_us > OUTAGE_LATENCY_FACTOR * fastest_us
-                # Else it would seem that a server which is down or cut off had answered.
-                is_redirected = one.id in answering and answering[one.id] != servers[one.id]
-                if is_redirected:
-                    outcome += f" at {answering[one.id]}"
-                if took_us and (is_slow or is_redirected or faults > 0 or label != "succeeded"):
-                    outcome += f" after {duration(took_us)}"
-                if type(value := as_data(one.outcome.value)) in (int, str):
-                    outcome += f": {value}"
-            (name, call), where = format_call(one.call), f" at {one.node}"
-            fits = len(f"{call}{where} {outcome}") <= TEXT_WIDTH
-            subject = f"{call if fits else name}{where}"
-            if one.id in servers:  # only on a page, where a line can wrap
-                subject += f", first sent to {servers[one.id]},"
-            fact = Fact(one.invoked_us, "operation", _describe_operations, (one.node,))
-            fact.text, fact.ending = f"{subject} ", outcome
-            fact.key, fact.label, fact.until_us = one.id, label, one.completed_us
-            fact.is_minor = label == "succeeded" and not is_admin
-            yield fact
+        servers = _find_servers(record) if is_detailed else _Servers({}, {})
+        fastest_us = min(_success_latency_us(operation, record.end_us) for operation in operations)
+        for operation in operations:
+            label, outcome = _describe_outcome(operation, servers, fastest_us, fault_times)
+            yield Fact(
+                operation.invoked_us,
+                "operation",
+                _describe_operations,
+                (operation.node,),
+                f"{_describe_subject(operation, servers, outcome)} ",
+                key=operation.id,
+                until_us=operation.completed_us,
+                label=label,
+                is_minor=label == "succeeded" and not is_admin,
+                ending=outcome,
+            )
 
 
-def _find_servers(record: RunRecord) -> tuple[dict[int, str], dict[int, str]]:
-    """Return, by operation, the one server that a client asked first, and the one that answered."""
-    first: dict[int, str] = {}
-    answering: dict[int, str] = {}
+def _success_latency_us(operation: OperationRecord, default_us: int) -> int:
+    if operation.outcome and operation.outcome.kind == "ok":
+        return (operation.completed_us or 0) - operation.invoked_us
+    return default_us
+
+
+def _describe_outcome(
+    operation: OperationRecord, servers: _Servers, fastest_us: int, fault_times: Sequence[int]
+) -> tuple[str, str]:
+    """Return the label under which an operation is counted, and its outcome in words."""
+    if operation.outcome is None or operation.completed_us is None:
+        return "unanswered", "gets no answer"
+    label, text = _OUTCOMES[operation.outcome.kind]
+    answering = servers.answering.get(operation.id)
+    is_redirected = answering is not None and answering != servers.asked_first[operation.id]
+    if is_redirected:  # else it would seem that a server which is down or cut off had answered
+        text += f" at {answering}"
+    took_us = operation.completed_us - operation.invoked_us
+    is_slow = took_us > OUTAGE_LATENCY_FACTOR * fastest_us
+    faults_at_start = bisect_right(fault_times, operation.invoked_us)
+    spans_fault = bisect_left(fault_times, operation.completed_us) > faults_at_start
+    if took_us and (is_slow or is_redirected or spans_fault or label != "succeeded"):
+        text += f" after {duration(took_us)}"
+    value = as_data(operation.outcome.value)
+    if type(value) in (int, str):
+        text += f": {value}"
+    return label, text
+
+
+def _describe_subject(operation: OperationRecord, servers: _Servers, outcome: str) -> str:
+    """Name an operation, with its arguments if they fit on a line with the ``outcome``."""
+    name, call = format_call(operation.call)
+    subject = f"{call} at {operation.node}"
+    if len(f"{subject} {outcome}") > TEXT_WIDTH:
+        subject = f"{name} at {operation.node}"
+    if operation.id in servers.asked_first:  # only on a page, where a line can wrap
+        subject += f", first sent to {servers.asked_first[operation.id]},"
+    return subject
+
+
+def _find_servers(record: RunRecord) -> _Servers:
+    servers = _Servers({}, {})
     for event in record.events_with(b'"kind":"operation"', b'"reply":'):
         effects = event.get("effects", ())
-        sent = [effect["send"] for effect in effects if "send" in effect]
-        if event["kind"] == "operation" and len(sent) == 1 and event["node"] not in record.group_of:
-            first[event["operation"]] = sent[0]
-        for effect in effects if event["kind"] == "message" else ():
-            if effect.get("reply") in first:
-                answering.setdefault(effect["reply"], event["src"])
-    return first, answering
+        if event["kind"] == "operation":
+            recipients = [effect["send"] for effect in effects if "send" in effect]
+            if len(recipients) == 1 and event["node"] not in record.group_of:
+                servers.asked_first[event["operation"]] = recipients[0]
+        elif event["kind"] == "message":
+            for effect in effects:
+                if effect.get("reply") in servers.asked_first:
+                    servers.answering.setdefault(effect["reply"], event["src"])
+    return servers
 
 
 def format_call(call: object) -> tuple[str, str]:
     """Return a call's name, and the call with its arguments."""
-    name, data = type(call).__name__, as_data(call)
+    name = type(call).__name__
+    data = as_data(call)
     if not (isinstance(data, dict) and "$" in data):
         return name, name
     op, *arguments = traced_call_to_op_key_value(data)
     if op == name.lower():
         return name, format_data(data)
-    given = [one for one in arguments if one is not None]  # a program names its own calls
+    # A program names its own calls.
+    given = [argument for argument in arguments if argument is not None]
     return op, f"{op}({format_data(given)})"
 
 
 def _describe_operations(facts: Sequence[Fact]) -> str:
     labels = Counter("pending" if fact.is_ongoing else fact.label for fact in facts)
-    total = f"{len(facts)} operations: {', '.join(f'{n} {label}' for label, n in labels.items())}"
-    listed = "; ".join(f.text + ("is pending" if f.is_ongoing else f.ending) for f in facts)
+    counts = ", ".join(f"{count} {label}" for label, count in labels.items())
+    total = f"{len(facts)} operations: {counts}"
+    listed = "; ".join(
+        fact.text + ("is pending" if fact.is_ongoing else fact.ending) for fact in facts
+    )
     return listed if len(facts) == 1 else first_fitting(listed, total)
 
 
@@ -141,10 +172,10 @@ def find_configurations(record: RunRecord) -> list[tuple[int, str, Any]]:
 
 def membership_facts(record: RunRecord) -> Iterator[Fact]:
     """Yield each configuration that is not joint, when the first node commits it."""
-    for number, (at, node, new) in enumerate(find_configurations(record)):
-        if not field_of(new, "voters_outgoing"):
-            text = f"the voters become {format_nodes(field_of(new, 'voters', ()))}"
-            if learners := format_nodes(field_of(new, "learners", ())):
+    for number, (at, node, configuration) in enumerate(find_configurations(record)):
+        if not field_of(configuration, "voters_outgoing"):
+            text = f"the voters become {format_nodes(field_of(configuration, 'voters', ()))}"
+            if learners := format_nodes(field_of(configuration, "learners", ())):
                 text += f", and the learners {learners}"
             yield Fact(at, "membership", _describe_memberships, (node,), text, number)
 

@@ -35,7 +35,7 @@ class Separations:
         self._record = record
         self._dropped_by: dict[tuple[int, str], FaultRecord] = {}
         self._is_direct = False
-        cuts = {one.index: one for one in record.partitions}
+        cuts = {cut.index: cut for cut in record.partitions}
         if cuts and suspicions:
             self._read_trace(cuts, suspicions)
 
@@ -45,27 +45,28 @@ class Separations:
         peers_at: dict[int, list[str]] = {}
         for number, peer in suspicions:
             peers_at.setdefault(number, []).append(peer)
-        senders: dict[int | None, str] = {}
+        senders: dict[int | None, str] = {}  # by the event in which a message arrived
         # By (node, peer): the first partition to drop a message since the node last heard the peer.
         broken: dict[tuple[str | None, str | None], FaultRecord] = {}
         has_answers = False  # whether nodes reply to messages; then a lost request silences a peer
         lines = self._record.all_lines or self._record.lines
-        for one in map(msgspec.json.Decoder(_Event).decode, islice(lines(), 1, None)):
-            has_answers |= one.src is not None and senders.get(one.cause, "") == one.node
-            if one.kind == "message" and one.src:
-                senders[one.id] = one.src
-                broken.pop((one.node, one.src), None)
-            elif one.kind == "drop" and (index := decode_drop_reason(one.reason).fault) in cuts:
-                broken.setdefault((one.node, one.src), cuts[index])
+        for event in map(msgspec.json.Decoder(_Event).decode, islice(lines(), 1, None)):
+            if event.src is not None and senders.get(event.cause, "") == event.node:
+                has_answers = True
+            if event.kind == "message" and event.src:
+                senders[event.id] = event.src
+                broken.pop((event.node, event.src), None)
+            elif event.kind == "drop" and (index := decode_drop_reason(event.reason).fault) in cuts:
+                broken.setdefault((event.node, event.src), cuts[index])
                 if has_answers:
-                    broken.setdefault((one.src, one.node), cuts[index])
-            for peer in peers_at.get(one.id, ()):
-                if senders.get(one.id, senders.get(one.cause, peer)) != peer:
+                    broken.setdefault((event.src, event.node), cuts[index])
+            for peer in peers_at.get(event.id, ()):
+                if senders.get(event.id, senders.get(event.cause, peer)) != peer:
                     self._is_direct = False  # a third node brought the news, as in gossip
                     return
                 self._is_direct = True
-                if cut := broken.get((one.node, peer)):
-                    self._dropped_by[one.id, peer] = cut
+                if cut := broken.get((event.node, peer)):
+                    self._dropped_by[event.id, peer] = cut
 
     def find(self, event: int, at: int, node: str, peer: str) -> FaultRecord | None:
         """Return the partition that dropped their messages since the node last heard the peer.
@@ -80,7 +81,10 @@ class Separations:
 
 
 def _separates(cut: FaultRecord, node: str, peer: str) -> bool:
-    directions = (node, peer), (peer, node)
-    return sum((node in side) != (peer in side) for side in cut.usage.groups) == 2 or any(
-        a in src and b in dst for src, dst in cut.usage.blocked for a, b in directions
+    sides_with_only_one = sum((node in side) != (peer in side) for side in cut.usage.groups)
+    if sides_with_only_one == 2:
+        return True
+    return any(
+        (node in senders and peer in receivers) or (peer in senders and node in receivers)
+        for senders, receivers in cut.usage.blocked
     )

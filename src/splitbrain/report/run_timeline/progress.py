@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.contract import field_of
@@ -25,65 +25,91 @@ if TYPE_CHECKING:
 _SPREADING = ("Learned", "Updated")
 
 
+class _Update(NamedTuple):
+    """A rumor, a write or a delete, as first seen."""
+
+    started_us: int
+    name: str
+    is_delete: bool
+
+
 def _find_receivers(record: RunRecord) -> set[str]:
     """Return the nodes that an update can reach: those of the protocols that report any."""
-    reporting = {n for _, n, seen, _ in record.stream if documented_kind(seen, _SPREADING)}
+    reporting = {node for _, node, seen, _ in record.stream if documented_kind(seen, _SPREADING)}
     groups = record.untraced.groups or [("", tuple(record.nodes))]
-    names = {protocol for protocol, nodes in groups if not reporting.isdisjoint(nodes)}
-    return reporting.union(*(nodes for protocol, nodes in groups if protocol in names))
+    protocols = {protocol for protocol, nodes in groups if not reporting.isdisjoint(nodes)}
+    return reporting.union(*(nodes for protocol, nodes in groups if protocol in protocols))
 
 
 def spread_facts(record: RunRecord) -> Iterator[Fact]:
     """Yield how far each rumor or write has spread, whenever it reaches another node."""
     receivers = _find_receivers(record)
     deletes = {
-        (one.invoked_us, one.node, format_value(field_of(one.call, "key")))
-        for one in record.history
-        if type(one.call).__name__ == "Delete" and one.outcome and one.outcome.kind == "ok"
+        (operation.invoked_us, operation.node, format_value(field_of(operation.call, "key")))
+        for operation in record.history
+        if type(operation.call).__name__ == "Delete"
+        and operation.outcome
+        and operation.outcome.kind == "ok"
     }
-    reached: dict[str, set[str]] = {}
-    names: dict[str, tuple[int, str, bool]] = {}  # by update: its start, name, whether it deletes
-    latest: dict[tuple[str, str], str] = {}  # by node and key
+    updates: dict[str, _Update] = {}
+    reached: dict[str, set[str]] = {}  # the nodes, by update
+    latest: dict[tuple[str, str], str] = {}  # the update, by node and key
     down: set[str] = set()
     arrivals = {
         arrival.position: rumor
         for rumor in record.facts.rumors.values()
         for arrival in rumor.arrivals.values()
     }
-    for position, (at, node, seen, _) in enumerate(record.honest):
+    for position, (at_us, node, seen, _) in enumerate(record.honest):
         if seen in STOPS and node in receivers:
             down.add(node)
         elif seen in (NodeEvent.RECOVER, NodeEvent.JOIN):
             down.discard(node)
         if rumor := arrivals.get(position):
-            update = repr(as_data(rumor.value))
-            names.setdefault(update, (at, f"the rumor {_format_rumor(rumor.value)}", False))
+            update_id = repr(as_data(rumor.value))
+            name = f"the rumor {_format_rumor(rumor.value)}"
+            update = updates.setdefault(update_id, _Update(at_us, name, is_delete=False))
         elif documented_kind(seen, ["Updated"]) and seen.writer:
             key = format_value(seen.key)
-            update, is_delete = f"{seen.writer} {key} {seen.version}", (at, node, key) in deletes
+            update_id = f"{seen.writer} {key} {seen.version}"
+            is_delete = (at_us, node, key) in deletes
             name = f"{seen.writer}'s {'delete' if is_delete else 'write'} of {key}"
-            started_us, _, is_delete = names.setdefault(update, (at, name, is_delete))
-            replaced_us, _, was_deleted = names[latest.get((node, key), update)]
-            latest[node, key] = update
-            if was_deleted and not is_delete and started_us < replaced_us:
-                yield Fact(at, "spread", _describe_returns, (node,), key, key)
+            update = updates.setdefault(update_id, _Update(at_us, name, is_delete))
+            replaced = updates[latest.get((node, key), update_id)]
+            latest[node, key] = update_id
+            is_older_write = not update.is_delete and update.started_us < replaced.started_us
+            if replaced.is_delete and is_older_write:
+                yield Fact(at_us, "spread", _describe_returns, (node,), key, key)
         else:
             continue
-        if node not in (nodes := reached.setdefault(update, set())):
-            nodes.add(node)
-            count, total = len(nodes) - len(nodes & down), len(receivers) - len(down)
-            text = f"reaches all {total}" if count == total else f"reaches {count} of {total}"
-            text += " live nodes" if down else " nodes"
-            if len(nodes) == 1:
-                text = f"starts at {node}{_format_side(record, node, at)}"
-            fact = Fact(at, "spread", _describe_spread, (node,), f"{names[update][1]} {text}")
-            fact.key, fact.label, fact.data = (update, len(nodes) == 1), update, count == total
-            yield fact
+        nodes = reached.setdefault(update_id, set())
+        if node in nodes:
+            continue
+        nodes.add(node)
+        is_start = len(nodes) == 1
+        live_reached = len(nodes) - len(nodes & down)
+        live_total = len(receivers) - len(down)
+        is_complete = live_reached == live_total
+        if is_start:
+            text = f"starts at {node}{_format_side(record, node, at_us)}"
+        else:
+            share = f"all {live_total}" if is_complete else f"{live_reached} of {live_total}"
+            text = f"reaches {share} live nodes" if down else f"reaches {share} nodes"
+        yield Fact(
+            at_us,
+            "spread",
+            _describe_spread,
+            (node,),
+            f"{update.name} {text}",
+            key=(update_id, is_start),
+            label=update_id,
+            data=is_complete,
+        )
 
 
 def is_running_count(facts: Sequence[Fact]) -> bool:
     """Return whether the facts tell of one update's spread, so that each replaces the last."""
-    return all(one.describe is _describe_spread and one.label == facts[0].label for one in facts)
+    return all(fact.describe is _describe_spread and fact.label == facts[0].label for fact in facts)
 
 
 def find_origins(record: RunRecord) -> list[tuple[int, str]]:
@@ -108,7 +134,8 @@ def extinction_facts(record: RunRecord) -> Iterator[Fact]:
     spreading: dict[str, set[str]] = {}
     last_us: dict[str, int] = {}
     for at, node, seen, _ in record.honest:
-        if (kind := documented_kind(seen, ["Learned", "Removed"])) == "Learned":
+        kind = documented_kind(seen, ["Learned", "Removed"])
+        if kind == "Learned":
             spreading.setdefault(str(seen.rumor), set()).add(node)
         elif kind == "Removed" and (rumor := str(seen.rumor)) in spreading:
             spreading[rumor].discard(node)
@@ -140,9 +167,7 @@ def _describe_spread(facts: Sequence[Fact]) -> str:
 
 def _describe_returns(facts: Sequence[Fact]) -> str:
     keys = {fact.text for fact in facts}
-    what = (
-        f"the deleted key {facts[0].text} comes"
-        if len(keys) == 1
-        else f"{len(keys)} deleted keys come"
-    )
-    return f"{what} back at {format_nodes(nodes_of(facts))}"
+    where = format_nodes(nodes_of(facts))
+    if len(keys) == 1:
+        return f"the deleted key {facts[0].text} comes back at {where}"
+    return f"{len(keys)} deleted keys come back at {where}"

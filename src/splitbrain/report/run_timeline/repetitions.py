@@ -32,28 +32,34 @@ def fold_repetitions(facts: list[Fact], records: Sequence[FaultRecord]) -> list[
     """Replace the facts of each repeating fault, and their repairs, by one fact."""
     faults = (fact for fact in facts if fact.kind == "fault")
     by_time = group_by(faults, lambda fact: fact.at_us)
-    folded: dict[object, Fact | None] = {}
+    replacements: dict[object, Fact | None] = {}  # None removes a fact
     for series in _find_series(records):
-        own = dict.fromkeys(
+        matching = (
             fact
-            for one in series
-            for fact in by_time.get(one.start_time_us, ())
-            if fact not in folded and is_fact_of(fact, one)
+            for usage in series
+            for fact in by_time.get(usage.start_time_us, ())
+            if fact not in replacements and is_fact_of(fact, usage)
         )
-        if len(own) == len({fact.at_us for fact in own}) >= _MIN_REPETITIONS:
-            folded |= dict.fromkeys(own)
-            folded[next(iter(own))] = _fold([*own])
-    kept = (fact for fact in facts if fact.kind != "repair" or fact.key not in folded)
-    return [new for fact in kept if (new := folded.get(fact, fact)) is not None]
+        repetitions = list(dict.fromkeys(matching))
+        have_distinct_times = len({fact.at_us for fact in repetitions}) == len(repetitions)
+        if have_distinct_times and len(repetitions) >= _MIN_REPETITIONS:
+            replacements |= dict.fromkeys(repetitions)
+            replacements[repetitions[0]] = _fold(repetitions)
+    kept = []
+    for fact in facts:
+        is_folded_repair = fact.kind == "repair" and fact.key in replacements
+        replacement = replacements.get(fact, fact)
+        if replacement is not None and not is_folded_repair:
+            kept.append(replacement)
+    return kept
 
 
 def _find_series(records: Sequence[FaultRecord]) -> Iterator[list[Usage]]:
     """Yield the faults that differ only in time, and share a trigger or are evenly spaced."""
-    effective = sorted(
-        (one.usage for one in records if one.acted), key=lambda one: one.start_time_us
-    )
-    for series in group_by(effective, lambda one: _without_times(one.fault)).values():
-        gaps = {later.fault.at_us - one.fault.at_us for one, later in pairwise(series)}
+    effective = [record.usage for record in records if record.acted]
+    effective.sort(key=lambda usage: usage.start_time_us)
+    for series in group_by(effective, lambda usage: _without_times(usage.fault)).values():
+        gaps = {later.fault.at_us - earlier.fault.at_us for earlier, later in pairwise(series)}
         if len(gaps) == 1:  # the repetitions of a triggered fault all wait from the same time
             yield series
 
@@ -64,8 +70,9 @@ def _without_times(fault: Fault) -> Fault:
 
 
 def _fold(facts: Sequence[Fact]) -> Fact:
-    first, nodes = facts[0], nodes_of(facts)
-    gaps = [later.at_us - one.at_us for one, later in pairwise(facts)]
+    first = facts[0]
+    nodes = nodes_of(facts)
+    gaps = [later.at_us - earlier.at_us for earlier, later in pairwise(facts)]
     has_ends = any(fact.until_us is not None for fact in facts)
     rhythm = f"{format_lengths(facts) if has_ends else ''}, every {format_range(gaps)}"
     counted = pluralize(len(facts), first.label, "crashes" if first.label == "crash" else "")

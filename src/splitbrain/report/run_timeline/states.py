@@ -85,6 +85,24 @@ class States:
     has_sliced_logs: bool = False  # a log was compacted by slicing, so its indexes are unknown
 
 
+class _Standing(NamedTuple):
+    """A node's role and term, as in `RoleChange`."""
+
+    role: str = ""
+    term: int = 0
+
+
+_NO_STANDING = _Standing()
+
+
+class _LostEntry(NamedTuple):
+    """A removed log entry, and the entry that is now in its place, if any."""
+
+    log_index: int
+    term: int
+    successor: Any
+
+
 class _Delta(TypedDict, total=False):
     role: Any
     current_term: Any
@@ -159,7 +177,8 @@ def read_log_terms(
     ``lines`` are those of a trace, header first. The logs leave out the ``undone_steps``, except
     for watched ones, of which only the script knows what it has stored.
     """
-    replay, found = _new_replay(initial), []
+    replay = _new_replay(initial)
+    logs_at_times = []
     steps = _read_steps(islice(lines, 1, None))
     step = next(steps, None)
     watched = _watched_nodes(initial)
@@ -174,8 +193,8 @@ def read_log_terms(
                     stored[step.node] = _log_terms(replay, step.node)
                 replay.apply({"node": step.node, "kind": step.kind, "delta": step.delta})
             step = next(steps, None)
-        found.append({node: _log_terms(replay, node) for node in nodes} | stored)
-    return found
+        logs_at_times.append({node: _log_terms(replay, node) for node in nodes} | stored)
+    return logs_at_times
 
 
 def _log_terms(replay: StateReplay, node: str) -> dict[int, int]:
@@ -195,10 +214,12 @@ class _Reader:
         self.states = States()
         self._undone_steps = undone_steps
         self._lowest_terms = {(at_us, node): term for at_us, node, term in early_removals}
-        self._groups, self._initial, self._replay = groups, initial, _new_replay(initial)
+        self._groups = groups
+        self._initial = initial
+        self._replay = _new_replay(initial)
         self._watched = _watched_nodes(initial)
         self._leaders: dict[tuple[int, int], str] = {}  # by group and term
-        self._roles: dict[str, tuple[str, int]] = {}
+        self._standings: dict[str, _Standing] = {}
         self._commits: dict[str, int] = {}
         # By group: the highest commit index, and the entries that were seen to commit.
         self._highest: dict[int, int] = defaultdict(int)
@@ -207,12 +228,19 @@ class _Reader:
         self._sliced: set[str] = set()
 
     def add(self, node: str, step: _Step) -> None:
-        last_before = None
-        cause = step.kind, step.src
+        log_step = step  # for a watched log, the step as if it were the leader's message
         if node in self._watched and step.delta and "log" in step.delta:
             self._note_compacted_commits(node, step.delta)
-            step = self._as_message_from_leader(node, step, step.delta)
-            self._note_own_removal(node, step)
+            log_step = self._as_message_from_leader(node, step, step.delta)
+            self._note_own_removal(node, log_step)
+        self._apply(node, log_step)
+        self._note_log_range(node, log_step)
+        self._note_role(node, log_step, cause=step)
+        self._note_commit_index(node, step.t)
+
+    def _apply(self, node: str, step: _Step) -> None:
+        """Apply a step to the replay, and note what a message has done to the node's log."""
+        last_before = None
         if step.delta and "log" in step.delta and step.kind == "message":
             self.states.overwrites += self._find_overwrites(node, step, step.delta["log"])
             last_before = self._last_entry(node)
@@ -221,31 +249,44 @@ class _Reader:
         elif step.delta and ("log" in step.delta or "commit_index" in step.delta):
             self._unread.discard(node)
         self._replay.apply({"node": node, "kind": step.kind, "delta": step.delta})
-        fields = self._replay.fields(node)
         if last_before and (last := self._last_entry(node)) != last_before:
             self._note_late_copy(node, step, *last)
-        if step.delta and isinstance(step.delta.get("log"), dict):
-            first, entries = _entries_of(fields["log"])
-            before = self.states.log_ranges.get(node)
-            if before is not None and step.kind == "message" and first > before.stop:
-                self.states.installed.add(node)
-            self.states.log_ranges[node] = range(first, first + len(entries))
+
+    def _note_log_range(self, node: str, step: _Step) -> None:
+        if not (step.delta and isinstance(step.delta.get("log"), dict)):
+            return
+        first, entries = _entries_of(self._replay.fields(node)["log"])
+        before = self.states.log_ranges.get(node)
+        if before is not None and step.kind == "message" and first > before.stop:
+            self.states.installed.add(node)
+        self.states.log_ranges[node] = range(first, first + len(entries))
+
+    def _note_role(self, node: str, step: _Step, cause: _Step) -> None:
+        """Note a change of role or term. ``cause`` is the step as the trace has it."""
+        fields = self._replay.fields(node)
         role = fields.get("role") if UP_AFTER.get(step.kind, True) else ""
-        now = role.lower() if isinstance(role, str) else "", _term_of(fields)
-        if now != self._roles.get(node, ("", 0)) and step.id not in self._undone_steps:
-            self._roles[node] = now
-            if now[0] == "leader":
-                self._leaders[self._groups[node], now[1]] = node
-            self.states.roles.append(RoleChange(step.t, node, *now, *cause, _timer_of(step)))
-        elif step.id in self._undone_steps and "role" in (step.delta or ()) and now[0] != "leader":
-            self.states.undone_step_downs.append((step.t, node))
-        if type(index := fields.get("commit_index")) is int:
-            if self._initial.get(node, {}).get("fields", {}).get("commit_index") == -1:
-                index += 1  # reports count from 1
-            if index != self._commits.get(node, 0):
-                self._note_committed(node, index, _term_of(fields))
-                self._commits[node] = index
-                self.states.commits.append((step.t, node, index))
+        standing = _Standing(role.lower() if isinstance(role, str) else "", _term_of(fields))
+        if step.id in self._undone_steps:
+            if "role" in (step.delta or ()) and standing.role != "leader":
+                self.states.undone_step_downs.append((step.t, node))
+        elif standing != self._standings.get(node, _NO_STANDING):
+            self._standings[node] = standing
+            if standing.role == "leader":
+                self._leaders[self._groups[node], standing.term] = node
+            change = RoleChange(step.t, node, *standing, cause.kind, cause.src, _timer_of(step))
+            self.states.roles.append(change)
+
+    def _note_commit_index(self, node: str, at_us: int) -> None:
+        fields = self._replay.fields(node)
+        index = fields.get("commit_index")
+        if type(index) is not int:
+            return
+        if self._initial.get(node, {}).get("fields", {}).get("commit_index") == -1:
+            index += 1  # reports count from 1
+        if index != self._commits.get(node, 0):
+            self._note_committed(node, index, _term_of(fields))
+            self._commits[node] = index
+            self.states.commits.append((at_us, node, index))
 
     def _as_message_from_leader(self, node: str, step: _Step, delta: _Delta) -> _Step:
         """Attribute a change of a watched log's end to the leader of the node's term.
@@ -272,7 +313,7 @@ class _Reader:
         if step.kind == "" and step.delta:
             own_step = msgspec.structs.replace(step, src=node)
             removed = self._find_overwrites(node, own_step, step.delta["log"])
-            self.states.overwrites += [one for one in removed if one.is_committed]
+            self.states.overwrites += [entry for entry in removed if entry.is_committed]
 
     def _note_compacted_commits(self, node: str, delta: _Delta) -> None:
         """Apply a step's commit index to a watched log, before the step may compact that log."""
@@ -299,12 +340,19 @@ class _Reader:
 
     def _note_late_copy(self, node: str, step: _Step, index: int, term: int | None) -> None:
         """Note the step if it has brought a last entry of an earlier term to a majority."""
-        now, group = _term_of(self._replay.fields(node)), self._groups[node]
-        if term is None or term >= now or step.id in self._undone_steps:
+        current_term = _term_of(self._replay.fields(node))
+        if term is None or term >= current_term or step.id in self._undone_steps:
             return
-        servers = [other for other, own in self._groups.items() if own == group]
-        if sum(self._term_at(other, index) == term for other in servers) == len(servers) // 2 + 1:
-            self.states.late_copies[group, index, term] = LateCopy(step.t, step.src or "", now)
+        servers = self._servers_with(node)
+        copies = sum(self._term_at(server, index) == term for server in servers)
+        if copies == len(servers) // 2 + 1:
+            late_copy = LateCopy(step.t, step.src or "", current_term)
+            self.states.late_copies[self._groups[node], index, term] = late_copy
+
+    def _servers_with(self, node: str) -> list[str]:
+        """Return the nodes of a node's group, including itself."""
+        own_group = self._groups[node]
+        return [server for server, group in self._groups.items() if group == own_group]
 
     def _term_at(self, node: str, index: int) -> int | None:
         first, entries = _entries_of(self._replay.fields(node).get("log"))
@@ -315,21 +363,23 @@ class _Reader:
         """Return the entries that a change to the log removes. Call this before applying it."""
         first, entries = _entries_of(self._replay.fields(node).get("log"))
         if isinstance(change, dict) and "~from" in change:
-            start, new, kept_from = change["~from"], change["~entries"], change["~first"]
+            start = change["~from"]
+            new = change["~entries"]
+            kept_from = change["~first"]
         else:
             start, new = _entries_of(change)
             kept_from = start
             if new[: len(entries)] == entries and start == first:
                 return []
-        lost = []  # of each removed entry: its index, its term, and the entry now in its place
+        lost = []
         for index in range(max(start, first, kept_from), first + len(entries)):
             term = _entry_term(entries[index - first])
             successor = new[index - start] if index - start < len(new) else None
             if term is not None and term != _entry_term(successor):
-                lost.append((index, term, successor))
+                lost.append(_LostEntry(index, term, successor))
         # A log that is a tuple may be compacted by slicing, which shifts its entries and so looks
         # like an overwrite. It is a real overwrite only if the message carries the first new entry.
-        first_successor = next((successor for _, _, successor in lost), None)
+        first_successor = lost[0].successor if lost else None
         if isinstance(change, list) and not _message_carries(step, first_successor):
             self._sliced.add(node)
             self.states.has_sliced_logs = True
@@ -337,9 +387,9 @@ class _Reader:
             return []
         if step.id in self._undone_steps and node not in self._watched:
             return []
-        group = self._groups[node]
-        servers = [other for other, own in self._groups.items() if own == group]
-        fields, is_watched = self._replay.fields(node), node in self._watched
+        servers = self._servers_with(node)
+        fields = self._replay.fields(node)
+        is_watched = node in self._watched
         new_term = _term_of({**fields, **(step.delta or {})})
         min_term = new_term
         if is_watched:  # a script may handle several messages between two readings

@@ -71,14 +71,14 @@ class Transactions:
     """The transactions of a run, and their names.
 
     Attributes:
-        by_id: The transactions, in the order in which they began.
+        found: The transactions by id, in the order in which they began.
         names: Each transaction's name as the subject of a sentence; see `TransactionNames`.
     """
 
     def __init__(self, record: RunRecord) -> None:
         self._record = record
-        self.by_id = record.facts.transactions
-        self._named = TransactionNames(self.by_id, record.history, record.facts.stops)
+        self.found = record.facts.transactions
+        self._named = TransactionNames(self.found, record.history, record.facts.stops)
         self.names = {
             tx: f"transaction {name}" if name.isdecimal() else name
             for tx, name in self._named.by_id.items()
@@ -96,14 +96,14 @@ class Transactions:
         doubts = self._notable_doubts(is_detailed)
         no_votes = [
             event
-            for transaction in self.by_id.values()
+            for transaction in self.found.values()
             for _, event in transaction.refused.values()
         ]
         steps = self._read_steps(doubts, no_votes)
         locks = self._record.refusals(steps[event] for event in no_votes if event in steps)
         silent = self._find_silent_participants(steps)
-        are_few = len(self.by_id) < MAX_LINES
-        for tx, transaction in self.by_id.items():
+        are_few = len(self.found) < MAX_LINES
+        for tx, transaction in self.found.items():
             is_notable = not transaction.outcome and are_few
             # `watch` names no participants, and may first see a transaction when it is decided.
             if transaction.participants and (is_detailed or is_notable):
@@ -143,7 +143,7 @@ class Transactions:
         """
         aborts = [
             _first_decision(transaction).event
-            for transaction in self.by_id.values()
+            for transaction in self.found.values()
             if transaction.outcome is False
         ]
         resolutions = [doubt.decision.event for doubt in doubts if doubt.decision is not None]
@@ -153,7 +153,7 @@ class Transactions:
         return steps | self._record.events(timer_causes)
 
     def _begin_fact(self, tx: Any) -> Fact:
-        transaction = self.by_id[tx]
+        transaction = self.found[tx]
         coordinator = transaction.coordinator
         participants = format_nodes(transaction.participants)
         text = f"{coordinator} begins {self.names[tx]} with {participants}"
@@ -166,7 +166,7 @@ class Transactions:
     ) -> Iterator[Fact]:
         """Yield the end of each doubt, or the period itself if the timeline ends before that."""
         first_decisions: dict[tuple[Any, str], _Decision] = {}
-        for tx, transaction in self.by_id.items():
+        for tx, transaction in self.found.items():
             for decided in _decisions(transaction):
                 first_decisions.setdefault((tx, decided.node), decided)
         for doubt in doubts:
@@ -183,7 +183,7 @@ class Transactions:
                     and senders_decision.event < decision.event
                 )
                 # Any other message only prompted a decision of the node's own.
-                is_informed = sender_knew or sender == self.by_id[tx].coordinator
+                is_informed = sender_knew or sender == self.found[tx].coordinator
                 yield Fact(
                     decision.at_us,
                     "doubt",
@@ -212,7 +212,7 @@ class Transactions:
     def _unasked_facts(self, doubts: Sequence[Doubt], until_us: int) -> Iterator[Fact]:
         """Yield the nodes that stayed in doubt and never asked a reachable peer that voted no."""
         for tx, start, decision in doubts:
-            transaction = self.by_id[tx]
+            transaction = self.found[tx]
             end_us = until_us if decision is None else min(decision.at_us, until_us)
             halfway_us = (start.at_us + end_us) // 2
             no_voters = [
@@ -249,7 +249,7 @@ class Transactions:
         """Return the usual time from asking a remote participant until its vote arrives."""
         until_counted: list[int] = []
         estimated_from_votes: list[int] = []
-        for transaction in self.by_id.values():
+        for transaction in self.found.values():
             began_us = transaction.began_us
             if not transaction.participants:
                 # A watched transaction may first be seen at its first vote.
@@ -272,10 +272,10 @@ class Transactions:
     def _find_silent_participants(self, steps: Mapping[int, Any]) -> dict[Any, list[str]]:
         """Return whose votes each coordinator lacked when a timer made it abort."""
         timed_out = [
-            transaction for transaction in self.by_id.values() if _has_timed_out(transaction, steps)
+            transaction for transaction in self.found.values() if _has_timed_out(transaction, steps)
         ]
         arrival_times: dict[tuple[str, str], list[int]] = {}  # by receiver and sender
-        reports_counting = any(transaction.counted for transaction in self.by_id.values())
+        reports_counting = any(transaction.counted for transaction in self.found.values())
         if timed_out and not reports_counting:  # then only silence proves that a vote is missing
             for event in self._record.events_with(b'"kind":"message"'):
                 link = event["node"], event.get("src", "")
@@ -360,7 +360,7 @@ class Transactions:
         return f", because {holder} holds the lock on {cause.key}{where}"
 
     def _conflict_facts(self) -> Iterator[Fact]:
-        for tx, transaction in self.by_id.items():
+        for tx, transaction in self.found.items():
             for at_us, node, is_commit, _ in transaction.decided:
                 if is_commit == transaction.outcome:
                     continue
