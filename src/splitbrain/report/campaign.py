@@ -38,19 +38,7 @@ def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) 
     explained = [kind for kind in summary["failures"] if "explanation" in kind]
     for kind in summary["failures"]:
         yield ""
-        yield f"{coloured('violated', kind['kind'])}: {format_seeds(kind, len(kind['seeds']))}"
-        why = kind["explanation"] if kind in explained[:MAX_EXPLAINED_KINDS] else {}
-        if why:
-            yield from explanation_lines(f"  seed {kind['seeds'][0]}:", why, "    ")
-        else:
-            yield f"  {kind['why']}"
-        if not why.get("frames"):
-            yield from (f"  at {place}" for place in kind.get("traceback", ())[-3:])
-        if "drawn" in kind:
-            yield f"  seed {kind['seeds'][0]} drew: {format_settings(kind['drawn'])}"
-        yield f"  repeat: {kind['run']}"
-        if "decided" in kind:  # since 0.2
-            yield f"  root cause: {kind['decided']}"
+        yield from _failure_lines(kind, is_explained=kind in explained[:MAX_EXPLAINED_KINDS])
     for reason in summary["unknown"]:
         yield ""
         yield f"{coloured('unknown')}: {format_seeds(reason, 3)}: {reason['why']}"
@@ -70,6 +58,23 @@ def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) 
         yield shell.with_trust(f"shrink each kind: splitbrain shrink {shell.quote(str(folder))}")
 
 
+def _failure_lines(kind: Mapping[str, Any], *, is_explained: bool) -> Iterator[str]:
+    """Describe one kind of failure by its first seed."""
+    yield f"{coloured('violated', kind['kind'])}: {format_seeds(kind, len(kind['seeds']))}"
+    explanation = kind["explanation"] if is_explained else {}
+    if explanation:
+        yield from explanation_lines(f"  seed {kind['seeds'][0]}:", explanation, "    ")
+    else:
+        yield f"  {kind['why']}"
+    if not explanation.get("frames"):
+        yield from (f"  at {place}" for place in kind.get("traceback", ())[-3:])
+    if "drawn" in kind:
+        yield f"  seed {kind['seeds'][0]} drew: {format_settings(kind['drawn'])}"
+    yield f"  repeat: {kind['run']}"
+    if "decided" in kind:  # since 0.2
+        yield f"  root cause: {kind['decided']}"
+
+
 def not_tried_lines(summary: Mapping[str, Any]) -> Iterator[str]:
     """Say which faults ``nemesis: auto`` left out of a campaign without failures, if any."""
     # A scenario can list or draw faults of a kind that its nemesis leaves out.
@@ -84,7 +89,7 @@ def not_tried_lines(summary: Mapping[str, Any]) -> Iterator[str]:
         names = [_NOT_TRIED.get(kind, kind) for kind in lacking]
         if "clock-skew" in lacking and "clock-drift" in lacking:
             names = ["clock", *(name for name in names if name in ("disk", "reset"))]
-        keys = dict.fromkeys(key for some in lacking.values() for key in some)
+        keys = dict.fromkeys(key for assumptions in lacking.values() for key in assumptions)
         what = join_with_and([*dict.fromkeys(names)])
         yield f"not tried: {what} faults; add assumptions {', '.join(keys)} (see docs/fuzzing.md)"
     if summary.get("auto_nemesis", {}).get("no_permanent_crash") and not summary["failures"]:
@@ -108,19 +113,22 @@ def explanation_lines(heading: str, stored: Mapping[str, Any], indent: str) -> I
 
 
 def _head(summary: Mapping[str, Any]) -> Iterator[str]:
-    counts, seeds = summary["verdicts"], summary["seeds"]
+    counts = summary["verdicts"]
+    seeds = summary["seeds"]
     if not seeds["done"]:
         yield f"{summary['scenario']}: no seed was run"
         return
     verdicts = ", ".join(f"{count:,} {coloured(name)}" for name, count in counts.items() if count)
     which = seeds["which"] if len(seeds["which"]) <= 60 else f"{seeds['which'][:57]}…"
     yield f"{summary['scenario']}: {pluralize(seeds['done'], 'seed')} ({which}): {verdicts}"
-    share, interval = summary["failing"]["share"], summary["failing"]["interval"]
+    share = summary["failing"]["share"]
+    interval = summary["failing"]["interval"]
     if interval is not None:
         between = f"{percent(interval['low'])} to {percent(interval['high'])}"
         yield f"failing: {percent(share)}, 95 % confidence interval {between}"
     if auto := summary.get("auto_nemesis"):
-        scale, kinds = format_duration(auto["time_scale_us"]), ", ".join(auto["faults"])
+        scale = format_duration(auto["time_scale_us"])
+        kinds = ", ".join(auto["faults"])
         if variations := auto.get("variations"):
             kinds += f"; also {', '.join(variations)}"
         if (role := auto.get("leader_role")) and role != "leader":
@@ -138,7 +146,8 @@ def format_seeds(group: Mapping[str, Any], limit: int) -> str:
 def format_crash_damage(counts: Mapping[str, int]) -> str:
     """Say how many crashes lost data, since the others do not test how a node repairs its data."""
     crashes = pluralize(counts["crashes"], "crash", "crashes")
-    lost, torn = counts["lost"], counts["torn"]
+    lost = counts["lost"]
+    torn = counts["torn"]
     return f"of {crashes} of a node with a disk, {lost:,} lost data and {torn:,} tore a write"
 
 
@@ -148,7 +157,8 @@ def _metrics(metrics: Mapping[str, Mapping[str, Any]]) -> Iterator[str]:
     header = ("metric", "n", "mean", "95 % interval", "p5", "median", "p95", "max")
     shown = list(metrics.items())[:_MAX_METRICS]
     rows = [
-        [label_with_unit(path), f"{m['n']:,}", *_statistics_cells(path, m)] for path, m in shown
+        [label_with_unit(path), f"{metric['n']:,}", *_statistics_cells(path, metric)]
+        for path, metric in shown
     ]
     yield ""
     yield from table(header, rows, right=range(1, len(header)))
@@ -169,42 +179,44 @@ def _statistics_cells(path: str, metric: Mapping[str, Any]) -> list[str]:
     return [statistic(metric["mean"] * scale), between, *values]
 
 
-def _coverage_conditions(found: Mapping[str, Mapping[str, int]], seeds: int) -> Iterator[str]:
+def _coverage_conditions(conditions: Mapping[str, Mapping[str, int]], seeds: int) -> Iterator[str]:
     """Tabulate how many runs reached each coverage condition.
 
     A coverage condition is a situation listed under the scenario's ``sometimes`` key.
     """
     rows = []
-    for name, one in found.items():
-        share = percent(one["seeds"] / seeds) if one["seeds"] else coloured("unused", "never")
-        so_far = one["steps"] > 1 and not one["seeds"]
-        steps = f"{one['most_steps']} of {one['steps']} steps" if so_far else ""
-        rows.append([f"{one['seeds']:,}", share, name, steps])
+    for name, reached in conditions.items():
+        share = (
+            percent(reached["seeds"] / seeds) if reached["seeds"] else coloured("unused", "never")
+        )
+        is_partly_reached = reached["steps"] > 1 and not reached["seeds"]
+        steps = f"{reached['most_steps']} of {reached['steps']} steps" if is_partly_reached else ""
+        rows.append([f"{reached['seeds']:,}", share, name, steps])
     if rows:
         yield ""
         yield from table(("seeds", "share", "coverage condition", ""), rows, right=(0, 1))
 
 
-def _coverage(found: Mapping[str, Any]) -> Iterator[str]:
-    if found["faults"]:
+def _coverage(coverage: Mapping[str, Any]) -> Iterator[str]:
+    if coverage["faults"]:
         header = ("faults", "planned", "took effect", "affected", "seeds")
         rows = [
-            [kind, *(f"{c[key]:,}" for key in ("planned", "bit", "touched", "seeds_bit"))]
-            for kind, c in found["faults"].items()
+            [kind, *(f"{counts[key]:,}" for key in ("planned", "bit", "touched", "seeds_bit"))]
+            for kind, counts in coverage["faults"].items()
         ]
         yield ""
         yield from table(header, rows, right=range(1, 5))
-    if damage := found.get("crash_damage"):
+    if damage := coverage.get("crash_damage"):
         yield format_crash_damage(damage)
     yield ""
-    if found["handled"] or found["never_handled"]:
-        yield f"handlers reached: {_format_reached(found['handled'], found['never_handled'])}"
-    if found["roles"] or found["roles_never"]:
-        yield f"roles reached:    {_format_reached(found['roles'], found['roles_never'])}"
-    yield f"abstract states:  {_growth(found['states'])}"
+    if coverage["handled"] or coverage["never_handled"]:
+        yield f"handlers reached: {_format_reached(coverage['handled'], coverage['never_handled'])}"
+    if coverage["roles"] or coverage["roles_never"]:
+        yield f"roles reached:    {_format_reached(coverage['roles'], coverage['roles_never'])}"
+    yield f"abstract states:  {_growth(coverage['states'])}"
     for name, what in _COVERAGE_GAPS.items():
-        if found[name]:
-            yield f"{what}: {coloured('unused', ', '.join(found[name]))}"
+        if coverage[name]:
+            yield f"{what}: {coloured('unused', ', '.join(coverage[name]))}"
 
 
 _COVERAGE_GAPS = {
@@ -222,6 +234,9 @@ def _format_reached(reached: Mapping[str, int], never: Sequence[str]) -> str:
 
 def _growth(states: Mapping[str, Any]) -> str:
     growth = states["growth"][-_MAX_POINTS:]
+    if not growth:
+        return "0"
     curve = ", ".join(f"{total:,} after {seeds:,}" for seeds, total in growth)
-    word = "seed" if growth and growth[-1][0] == 1 else "seeds"
-    return f"{states['distinct']:,} ({curve} {word})" if growth else "0"
+    last_seeds, _ = growth[-1]
+    noun = "seed" if last_seeds == 1 else "seeds"
+    return f"{states['distinct']:,} ({curve} {noun})"

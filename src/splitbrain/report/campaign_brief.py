@@ -26,8 +26,12 @@ from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.registry import CHECKS
 
 Summary = Mapping[str, Any]
-_MAX_NAMES, _MAX_SEEDS, _MAX_ROWS, _LABEL = 6, 5, 6, 10
-_MAX_FAULT_FAMILIES = _MAX_UNREACHED = 3
+_MAX_NAMES = 6
+_MAX_SEEDS = 5
+_MAX_ROWS = 6
+_MAX_FAULT_FAMILIES = 3
+_MAX_UNREACHED = 3
+_LABEL_WIDTH = 10
 _FAULT_NOUNS: Mapping[str, tuple[str, ...]] = {
     "crash": ("crash", "crashes"),
     "partition": ("partition",),
@@ -101,7 +105,7 @@ def _effective_faults(counts_by_kind: Mapping[str, Mapping[str, int]]) -> str:
     families = Counter[str]()
     for kind, counts in counts_by_kind.items():
         families[kind.partition(":")[0]] += counts["bit"]
-    ranked = (+families).most_common()
+    ranked = [(family, count) for family, count in families.most_common() if count > 0]
     named = ranked if len(ranked) <= _MAX_FAULT_FAMILIES + 1 else ranked[:_MAX_FAULT_FAMILIES]
     phrases = [
         pluralize(count, *_FAULT_NOUNS.get(family, (f"{family} fault",))) for family, count in named
@@ -115,17 +119,17 @@ def _unit(check: str, rule: str) -> str:
     """Return the plural noun for a rule's instances. A summary has only the rule's id."""
     name = CheckName.parse(check).id
     known = CHECKS[name].obligations if name in CHECKS else ()
-    units = (one.unit for one in known if one.id == rule and one.unit)
+    units = (obligation.unit for obligation in known if obligation.id == rule and obligation.unit)
     return next(units, f"instances of {without_module(rule)}")
 
 
 def _counterexample(failure: Summary) -> Iterator[str]:
     heading = f"seed {failure['seeds'][0]}"
-    if why := failure.get("explanation"):
-        yield from counterexample_lines(heading, Explanation.from_json(why))
+    if explanation := failure.get("explanation"):
+        yield from counterexample_lines(heading, Explanation.from_json(explanation))
     else:
         yield from wrapped(f"{heading}: {failure['why']}")
-    if not (why and why.get("frames")):
+    if not (explanation and explanation.get("frames")):
         for place in failure.get("traceback", ())[-3:]:
             yield from wrapped(f"at {place}", "  ")
 
@@ -135,7 +139,7 @@ def _failure_kinds(failures: Sequence[Summary]) -> Iterator[str]:
     for failure in failures:
         label = "ERROR" if "traceback" in failure else "VIOLATED"
         text = f"{format_seeds(failure, _MAX_SEEDS)}: {failure['kind']}"
-        first, *rest = wrapped(text, " " * _LABEL, "")
+        first, *rest = wrapped(text, " " * _LABEL_WIDTH, "")
         rows.append([coloured("violated", label) + first[len(label) :], *rest])
     yield from first_few(rows, _MAX_ROWS, "kinds of failure")
 
@@ -154,10 +158,10 @@ def _inconclusive_seeds(summary: Summary) -> Iterator[str]:
 def _warnings(summary: Summary) -> Iterator[str]:
     """Yield the warnings. Those about a program share one line, since each node repeats them."""
     listed = summary.get("warnings", [])
-    of_program = [one for one in listed if one.get("of_program")]
+    of_program = [warning for warning in listed if warning.get("of_program")]
     is_summarized = len(of_program) > 1
     if is_summarized:
-        listed = [one for one in listed if not one.get("of_program")]
+        listed = [warning for warning in listed if not warning.get("of_program")]
     for line in warning_lines({"warnings": listed}, "seed"):
         yield from wrapped(line, "  ")
     if is_summarized:
@@ -167,7 +171,8 @@ def _warnings(summary: Summary) -> Iterator[str]:
 
 def _gaps(summary: Summary) -> Iterator[str]:
     """Yield what the seeds left untested. Rules that did not apply are left to the full report."""
-    coverage, evaluated = summary["coverage"], summary.get("evaluated", {})
+    coverage = summary["coverage"]
+    evaluated = summary.get("evaluated", {})
     yield from not_tried_lines(summary)
     idle_checks = [check for check, rules in evaluated.items() if rules and not any(rules.values())]
     gaps = {
@@ -186,8 +191,8 @@ def _gaps(summary: Summary) -> Iterator[str]:
 def _next_steps(summary: Summary, folder: str, metrics: bool) -> Iterator[str]:
     if failures := summary["failures"]:
         yield f"repeat:      {failures[0]['run']}"
-        repeatable = (one for one in failures if one.get("repeats", True))
-        if any("explanation" in one or "shrink" in one for one in repeatable):
+        repeatable = (failure for failure in failures if failure.get("repeats", True))
+        if any("explanation" in failure or "shrink" in failure for failure in repeatable):
             yield shell.with_trust(f"minimize:    splitbrain shrink {folder}")
         yield shell.with_trust(f"after a fix: splitbrain fixed {folder}")
         return
@@ -204,7 +209,8 @@ def _next_steps(summary: Summary, folder: str, metrics: bool) -> Iterator[str]:
         share = 100 * summary["failing"]["interval"]["high"]
         yield f"A bug that shows in fewer than {share:.2g}% of seeds may have been missed."
         more = f"--out {folder} --new {9 * summary['seeds']['done']}"
-        more += "" if metrics else " --no-metrics"
+        if not metrics:
+            more += " --no-metrics"
         yield shell.with_trust(f"more seeds: splitbrain fuzz {command} {more}")
         return
     if "same_faults" in summary:

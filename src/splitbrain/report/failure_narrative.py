@@ -25,7 +25,7 @@ def summarize_violation(run: RunResult) -> Iterator[str]:
 
 def counterexample(run: RunResult, name: str, found: Violated, folder: str = "") -> Iterator[str]:
     """Yield the lines that explain the violation ``found``."""
-    kind = next((kind for kind, one in failures(run) if one is found), None)
+    kind = next((kind for kind, violation in failures(run) if violation is found), None)
     yield from narrate_failure(run, kind).splitlines()
 
 

@@ -27,7 +27,8 @@ def maelstrom_lines(_: str, found: Mapping[str, Any]) -> Iterator[str]:
 
 def missing_key_lines(raw: Mapping[str, Any]) -> Iterator[str]:
     """Name the keys that a scenario, given as plain data, omits but ``maelstrom test`` sets."""
-    traffic, parameters = raw.get("traffic"), raw.get("parameters") or {}
+    traffic = raw.get("traffic")
+    parameters = raw.get("parameters") or {}
     if raw.get("protocol") != "maelstrom" or not traffic:
         return
     keys = [
@@ -37,7 +38,6 @@ def missing_key_lines(raw: Mapping[str, Any]) -> Iterator[str]:
     ]
     if traffic.get("maelstrom") == "kafka" and not traffic.get("calls"):
         keys.append((traffic, "traffic", "empty_polls", "true"))
-    if missing := [
-        f"{path}.{key}: {value}" for given, path, key, value in keys if key not in given
-    ]:
+    missing = [f"{path}.{key}: {value}" for given, path, key, value in keys if key not in given]
+    if missing:
         yield f"note:     to test the program as Maelstrom would, set {', '.join(missing)}"

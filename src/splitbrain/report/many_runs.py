@@ -40,9 +40,10 @@ def evidence_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
 def warning_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
     """Yield a line for each warning, with the number of runs that gave it."""
     warned = summary.get("warnings", ())
-    for one in warned[:_MAX_WARNINGS]:
-        runs = pluralize(one["count"], unit)
-        yield f"warning: {' '.join(one['message'].split())} ({runs}, first seed {one['seed']})"
+    for warning in warned[:_MAX_WARNINGS]:
+        message = " ".join(warning["message"].split())
+        runs = pluralize(warning["count"], unit)
+        yield f"warning: {message} ({runs}, first seed {warning['seed']})"
     if len(warned) > _MAX_WARNINGS:
         yield f"and {len(warned) - _MAX_WARNINGS} more warnings, which --json lists"
 
@@ -54,7 +55,7 @@ def overall_doubt(summary: Mapping[str, Any]) -> Iterator[str]:
     """
     counts = summary["verdicts"]
     why = summary.get("why", "")
-    is_said = any(is_repetition(one["why"], why) for one in summary.get("unknown", ()))
+    is_said = any(is_repetition(reason["why"], why) for reason in summary.get("unknown", ()))
     if summary["verdict"] == "unknown" and counts["ok"] and not is_said:
         yield ""
         yield f"{coloured('unknown')}: {summary['why']}"

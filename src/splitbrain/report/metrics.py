@@ -343,18 +343,18 @@ def _generic_table(family: str, metric: Any) -> Iterator[str]:
         yield "  the means leave out the unfinished waits"
 
 
-def flatten_values(name: str, value: Any) -> Iterator[tuple[str, str]]:
+def flatten_values(name: str, found: Any) -> Iterator[tuple[str, str]]:
     """Yield the dotted path and the formatted value of everything in a group of metrics."""
-    if isinstance(value, Mapping):
-        for key, part in value.items():
+    if isinstance(found, Mapping):
+        for key, part in found.items():
             yield from flatten_values(f"{name}.{key}" if name else str(key), part)
-    elif isinstance(value, Sequence) and not isinstance(value, str):
-        yield name, ", ".join(map(str, value))
-    elif isinstance(value, (int, float)) and not isinstance(value, bool):
-        shown = f"{value:,.3g}" if isinstance(value, float) and abs(value) < 1 else f"{value:,}"
-        yield name, duration(value) if name.endswith("_us") else shown
+    elif isinstance(found, Sequence) and not isinstance(found, str):
+        yield name, ", ".join(map(str, found))
+    elif isinstance(found, (int, float)) and not isinstance(found, bool):
+        shown = f"{found:,.3g}" if isinstance(found, float) and abs(found) < 1 else f"{found:,}"
+        yield name, duration(found) if name.endswith("_us") else shown
     else:
-        yield name, NOTHING if value is None else str(value)
+        yield name, NOTHING if found is None else str(found)
 
 
 _FAMILIES: Mapping[str, Callable[[str, Any], Iterator[str]]] = {

@@ -156,12 +156,12 @@ def _elections(metric: _Metric) -> str:
     return f"{text}; several at once for {duration(several_us)}" if several_us else text
 
 
-def describe_transactions(metric: _Metric) -> str:
+def describe_transactions(found: _Metric) -> str:
     """Summarize the metric ``in-doubt``."""
-    outcomes = {key: metric.get(key, 0) for key in ("committed", "aborted", "split")}
-    outcomes["undecided"] = metric["transactions"] - sum(outcomes.values())
+    outcomes = {key: found.get(key, 0) for key in ("committed", "aborted", "split")}
+    outcomes["undecided"] = found["transactions"] - sum(outcomes.values())
     text = ", ".join(f"{number:,} {outcome}" for outcome, number in outcomes.items() if number)
-    return f"transactions: {text}; {_describe_doubts(metric)}"
+    return f"transactions: {text}; {_describe_doubts(found)}"
 
 
 def _describe_doubts(metric: _Metric) -> str:

@@ -60,23 +60,21 @@ def _bound(value: object) -> str:
     return str(value)
 
 
-def _statistics(found: Exploration) -> Iterator[list[str]]:
-    yield ["bounds", ", ".join(f"{name} {_bound(value)}" for name, value in found.bounds.items())]
-    yield ["states", f"{found.unique:,} distinct, to depth {found.depth}"]
-    yield ["steps", f"{found.generated:,}"]
+def _statistics(result: Exploration) -> Iterator[list[str]]:
+    yield ["bounds", ", ".join(f"{name} {_bound(value)}" for name, value in result.bounds.items())]
+    yield ["states", f"{result.unique:,} distinct, to depth {result.depth}"]
+    yield ["steps", f"{result.generated:,}"]
     seen = "every state within these bounds was visited"
-    yield ["exhausted", seen if found.exhausted else f"no: {found.why_not_exhausted}"]
-    if found.refused:
-        yield ["pruned", f"{found.refused:,} steps exceeded the bound on messages in flight"]
-    if "guarantee_per_walk" in found.facts:
-        f = found.facts
-        yield ["walks", f"{f['walks']:,} from seed {f['seed']}"]
-        formula = f"1/(n·k^(d-1)) = {f['guarantee_per_walk']:.3g} per walk"
-        yield [
-            "guarantee",
-            f"{formula}, n = {f['sources']}, k = {f['steps']}, d = {f['bug_depth']}",
-        ]
-    odds = max(found.collision_odds, 1e-38)
+    yield ["exhausted", seen if result.exhausted else f"no: {result.why_not_exhausted}"]
+    if result.refused:
+        yield ["pruned", f"{result.refused:,} steps exceeded the bound on messages in flight"]
+    if "guarantee_per_walk" in result.facts:
+        facts = result.facts
+        yield ["walks", f"{facts['walks']:,} from seed {facts['seed']}"]
+        formula = f"1/(n·k^(d-1)) = {facts['guarantee_per_walk']:.3g} per walk"
+        variables = f"n = {facts['sources']}, k = {facts['steps']}, d = {facts['bug_depth']}"
+        yield ["guarantee", f"{formula}, {variables}"]
+    odds = max(result.collision_odds, 1e-38)
     yield ["fingerprints", f"128 bits: the probability of a hash collision is below {odds:.0e}"]
 
 

@@ -63,8 +63,8 @@ def interval_of(metric: Mapping[str, Any], show: Any) -> str:
 
     Return a dash if the metric has no interval.
     """
-    found = metric.get("interval")
-    return NOTHING if found is None else f"{show(found['low'])} to {show(found['high'])}"
+    interval = metric.get("interval")
+    return NOTHING if interval is None else f"{show(interval['low'])} to {show(interval['high'])}"
 
 
 # -- metrics by their paths ---------------------------------------------------------------------

@@ -158,7 +158,7 @@ def _verdicts(run: RunResult, explanation: Explanation | None, folder: str) -> I
 
 
 def _table_of_checks(run: RunResult, *, is_explained: bool) -> Iterator[str]:
-    explained = None
+    explained: Result | None = None
     if is_explained:
         _, explained = failures(run)[0]
     rows = []

@@ -34,11 +34,11 @@ def one_line(text: str) -> str:
 
 def printable_json(text: str) -> str:
     r"""Escape control characters in JSON text (as ``\u009b``) without changing its value."""
-    return _CONTROL.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
+    return _CONTROL.sub(lambda match: f"\\u{ord(match[0]):04x}", text)
 
 
-def _escape(found: re.Match[str]) -> str:
-    return found[0].encode("unicode_escape").decode()
+def _escape(match: re.Match[str]) -> str:
+    return match[0].encode("unicode_escape").decode()
 
 
 def styled(text: str, *codes: int) -> str:
@@ -58,4 +58,9 @@ def echo(text: str, *, err: bool = False, file: IO[Any] | None = None, nl: bool 
 
 def safe(text: str) -> str:
     """Escape all control sequences in ``text`` except the colours added by `styled`."""
-    return _COLOUR_OR_CONTROL.sub(lambda found: found[0] if found[0][1:] else _escape(found), text)
+    return _COLOUR_OR_CONTROL.sub(_escape_unless_colour, text)
+
+
+def _escape_unless_colour(match: re.Match[str]) -> str:
+    is_colour = len(match[0]) > 1  # any other match is a single control character
+    return match[0] if is_colour else _escape(match)

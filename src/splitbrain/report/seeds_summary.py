@@ -31,19 +31,23 @@ def seeds_summary(
     yield ""
     listed = results
     if not verbose and len(results) > _MAX_ROWS:
-        listed = sorted(results, key=lambda one: _WORST_FIRST.index(one["verdict"]))[:_MAX_ROWS]
+        worst_first = sorted(results, key=lambda result: _WORST_FIRST.index(result["verdict"]))
+        listed = worst_first[:_MAX_ROWS]
     rows = [
-        [str(one["seed"]), coloured(one["verdict"]), one["artifacts"]["folder"], one["why"]]
-        for one in sorted(listed, key=results.index)
+        [str(run["seed"]), coloured(run["verdict"]), run["artifacts"]["folder"], run["why"]]
+        for run in sorted(listed, key=results.index)
     ]
     yield from table(("seed", "verdict", "folder", "why"), rows, right=(0,))
     if omitted := len(results) - len(listed):
         yield f"  … and {pluralize(omitted, 'more seed')} (see --verbose)"
     violated = [result for result in results if result["verdict"] == "violated"]
-    first = {one["explanation"]["kind"]: one for one in reversed(violated) if "explanation" in one}
-    if first:
+    first_by_kind: dict[str, dict[str, Any]] = {}
+    for result in violated:
+        if "explanation" in result:
+            first_by_kind.setdefault(result["explanation"]["kind"], result)
+    if first_by_kind:
         yield ""
-    for one in sorted(first.values(), key=violated.index)[:MAX_EXPLAINED_KINDS]:
-        heading = f"{coloured('violated', one['explanation']['kind'])}, seed {one['seed']}:"
-        yield from explanation_lines(heading, one["explanation"], "  ")
+    for kind, result in list(first_by_kind.items())[:MAX_EXPLAINED_KINDS]:
+        heading = f"{coloured('violated', kind)}, seed {result['seed']}:"
+        yield from explanation_lines(heading, result["explanation"], "  ")
     yield from (f"replay:   {replay_command(result)}" for result in violated[:10])

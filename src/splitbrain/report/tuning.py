@@ -27,11 +27,12 @@ _LISTED_OUTAGES = 5
 
 def describe_recording(tuning: Tuning) -> str:
     """Summarize the recording in one line."""
-    one = tuning.recording
+    recording = tuning.recording
     return (
-        f"{one.probes - one.unsent:,} probes, {format_duration(one.interval_us)} apart, over "
-        f"{span(one.duration_us)}; {one.lost - one.unsent:,} lost; "
-        f"median round trip {number(one.median_rtt_us / MS)} ms"
+        f"{recording.probes - recording.unsent:,} probes, "
+        f"{format_duration(recording.interval_us)} apart, over "
+        f"{span(recording.duration_us)}; {recording.lost - recording.unsent:,} lost; "
+        f"median round trip {number(recording.median_rtt_us / MS)} ms"
     )
 
 
@@ -42,7 +43,9 @@ def tuning_lines(tuning: Tuning) -> Iterator[str]:
     yield ""
     yield from _outage_lines(tuning)
     header = ("setting", "detection", "max pause", "false positives", "per day (95 % CI)", "")
-    yield from table(header, [_row(one, tuning) for one in tuning.candidates], right=(1, 2, 3))
+    yield from table(
+        header, [_row(candidate, tuning) for candidate in tuning.candidates], right=(1, 2, 3)
+    )
     yield ""
     yield from _advice_lines(tuning)
     yield from ("", "Assumptions:")
@@ -52,7 +55,7 @@ def tuning_lines(tuning: Tuning) -> Iterator[str]:
 
 def tuning_json(tuning: Tuning) -> dict[str, object]:
     """Return the same information as `tuning_lines`, as plain data."""
-    recording, keys = tuning.recording, ("interval_us", "duration_us", "median_rtt_us", "notes")
+    recording = tuning.recording
     return {
         "schema": "splitbrain.tune/1",
         "system": tuning.system,
@@ -60,7 +63,10 @@ def tuning_json(tuning: Tuning) -> dict[str, object]:
             "probes": recording.probes - recording.unsent,
             "lost": recording.lost - recording.unsent,
             "silence_us": recording.lost * recording.interval_us,
-            **{key: getattr(recording, key) for key in keys},
+            "interval_us": recording.interval_us,
+            "duration_us": recording.duration_us,
+            "median_rtt_us": recording.median_rtt_us,
+            "notes": recording.notes,
             "lines": asdict(recording.lines),
             "columns": dict(recording.columns),
         },
@@ -71,8 +77,8 @@ def tuning_json(tuning: Tuning) -> dict[str, object]:
         "shortcomings": tuning.shortcomings,
         "recommended": tuning.recommended and _candidate_json(tuning.recommended, tuning),
         "refuted": tuning.refuted and _candidate_json(tuning.refuted, tuning),
-        "outages": [one._asdict() for one in tuning.outages[:_LISTED_OUTAGES]],
-        "settings": [_candidate_json(one, tuning) for one in tuning.candidates],
+        "outages": [outage._asdict() for outage in tuning.outages[:_LISTED_OUTAGES]],
+        "settings": [_candidate_json(candidate, tuning) for candidate in tuning.candidates],
         "warnings": list(warnings(tuning)),
         "assumptions": [*_ASSUMPTIONS, *SYSTEMS[tuning.system].assumptions],
     }
@@ -90,33 +96,31 @@ def _accounting(recording: Recording) -> Iterator[str]:
         yield "columns: " + ", ".join(f"{role}={name}" for role, name in recording.columns.items())
 
 
-def _candidate_json(one: Candidate, tuning: Tuning) -> dict[str, object]:
-    rates = {key: asdict(getattr(one, key)) for key in ("overall", "training", "held_out")}
+def _candidate_json(candidate: Candidate, tuning: Tuning) -> dict[str, object]:
+    rates = {key: asdict(getattr(candidate, key)) for key in ("overall", "training", "held_out")}
     keys = ("series", "value", "config", "default", "current")
     return {
-        **{key: getattr(one.setting, key) for key in keys},
-        "objection": one.objection,
-        "detection_us": one.detection_us,
-        "pause_us": one.pause_us,
-        "resolved": one.resolved,
-        "false_positives": rates if one.resolved or one is tuning.recommended else None,
+        **{key: getattr(candidate.setting, key) for key in keys},
+        "objection": candidate.objection,
+        "detection_us": candidate.detection_us,
+        "pause_us": candidate.pause_us,
+        "resolved": candidate.resolved,
+        "false_positives": rates if candidate.resolved or candidate is tuning.recommended else None,
     }
 
 
 def _outage_lines(tuning: Tuning) -> Iterator[str]:
-    if tuning.outages:
-        yield f"Longest outages (of {len(tuning.outages):,}):"
-        rows = (
-            (span(one.duration_us), _elapsed(one.start_us), _clock(one) or "")
-            for one in tuning.outages[:_LISTED_OUTAGES]
-        )
-        dated = any(map(_clock, tuning.outages[:_LISTED_OUTAGES]))
-        yield from table(
-            ("length", "since start", "at (UTC, unless logged without a zone)" if dated else ""),
-            rows,
-            right=(0, 1),
-        )
-        yield ""
+    if not tuning.outages:
+        return
+    yield f"Longest outages (of {len(tuning.outages):,}):"
+    listed = tuning.outages[:_LISTED_OUTAGES]
+    rows = [
+        (span(outage.duration_us), _elapsed(outage.start_us), _clock(outage) or "")
+        for outage in listed
+    ]
+    clock_heading = "at (UTC, unless logged without a zone)" if any(map(_clock, listed)) else ""
+    yield from table(("length", "since start", clock_heading), rows, right=(0, 1))
+    yield ""
 
 
 def _elapsed(us: int) -> str:
@@ -131,17 +135,19 @@ def _clock(outage: Outage) -> str | None:
     return f"{time:%Y-%m-%d %H:%M:%S}"
 
 
-def _row(one: Candidate, tuning: Tuning) -> tuple[str, ...]:
+def _row(candidate: Candidate, tuning: Tuning) -> tuple[str, ...]:
     marks = (
-        "default" if one.setting.default else "",
-        "current" if one.setting.current else "",
-        "recommended" if one is tuning.recommended else "",
-        "refuted" if one is tuning.refuted else "",
-        one.objection,
+        "default" if candidate.setting.default else "",
+        "current" if candidate.setting.current else "",
+        "recommended" if candidate is tuning.recommended else "",
+        "refuted" if candidate is tuning.refuted else "",
+        candidate.objection,
     )
-    counts = (number(one.overall.count), rate(one.overall)) if one.resolved else ("?", "too coarse")
-    times = (f"{us / SECOND:.2f} s" for us in (one.detection_us, one.pause_us))
-    return name(one), *times, *counts, ", ".join(filter(None, marks))
+    counts = ("?", "too coarse")
+    if candidate.resolved:
+        counts = (number(candidate.overall.count), rate(candidate.overall))
+    times = (f"{us / SECOND:.2f} s" for us in (candidate.detection_us, candidate.pause_us))
+    return name(candidate), *times, *counts, ", ".join(filter(None, marks))
 
 
 def _advice_lines(tuning: Tuning) -> Iterator[str]:

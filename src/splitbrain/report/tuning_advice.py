@@ -212,9 +212,9 @@ def _size_limit(tuning: Tuning, interval_us: int) -> str:
     )
 
 
-def name(candidate: Candidate) -> str:
+def name(one: Candidate) -> str:
     """Name a candidate as the table does."""
-    return f"{candidate.setting.series} {candidate.setting.value}"
+    return f"{one.setting.series} {one.setting.value}"
 
 
 def _delay(candidate: Candidate) -> str:
@@ -226,9 +226,9 @@ def _baseline_name(baseline: Candidate) -> str:
     return f"{whose} ({name(baseline)})"
 
 
-def rate(estimate: Rate) -> str:
+def rate(one: Rate) -> str:
     """Format a daily rate and its interval."""
-    return f"{number(estimate.per_day)} ({number(estimate.low)} to {number(estimate.high)})"
+    return f"{number(one.per_day)} ({number(one.low)} to {number(one.high)})"
 
 
 def number(value: float) -> str:
