@@ -49,6 +49,7 @@ _NAMES = {
 }
 _RTT_WORDS = re.compile(r"\b(rtt|latenc|latenz|ping|round ?trip|response time|delay)")
 _OUTCOME = re.compile(r"\b(success(ful)?|ok|up|down|fail\w*|time[d ]*out|unreachable)\b")
+_SEPARATORS = "\t;,| "  # commas follow tabs and semicolons: in one column they are decimal marks
 Split = Callable[[str], list[str]]
 
 
@@ -63,40 +64,56 @@ class Header:
 
 def find_header(head: Sequence[str], *, numbered_columns: bool) -> Header:
     """Find the header among the first lines, which may include a title."""
-    for at, (line, below) in enumerate(pairwise(head)):
-        if (
-            RULER.fullmatch(below)
-            and len(spans := [*re.finditer("-+", below)]) > 1
-            and "|" not in line
-        ):
-            split = partial(_split_aligned, [one.span() for one in spans])
-            # PowerShell 7 puts the units on a second line.
-            title = head[at - 1] if line.lstrip().startswith("(") else line
-            return Header(title.strip(), split(title), split)
-    best: tuple[tuple[int, ...], Header] | None = None
-    # Commas come after tabs and semicolons: in a single column they are decimal marks.
-    for separator in "\t;,| ":
-        split = partial(_split_separated, separator)
-        rows = [split(line) for line in head]
-        for at, cells in enumerate(rows):
-            fits = len(cells) == len(rows[min(at + 2, len(rows) - 1)])
-            if any(map(is_value, cells)) or (
-                separator == " " and (not fits or re.search("[\t;,|]", head[at]))
-            ):
-                continue
-            known = sum(_role_by_name(cell) is not None for cell in cells)
-            rank = (known, fits, sum(map(bool, cells)))
-            if head[at].lstrip().startswith("#") and not (known and fits):
-                continue
-            if (known or (fits and len(cells) > 1)) and (best is None or rank > best[0]):
-                best = rank, Header(head[at].strip(), cells, split)
-    if best is not None:
-        return best[1]
+    header = _find_underlined_header(head) or _find_separated_header(head)
+    if header is not None:
+        return header
     if not numbered_columns:
         expected = "ping output, or a CSV header with arrival_s or rtt_ms"
         raise AmbiguityError(head[0], f"{expected}; without a header, give --column rtt=NUMBER")
-    split = partial(_split_separated, next((s for s in "\t;,| " if s in head[-1].strip()), "\t"))
-    return Header(None, [str(at) for at, _ in enumerate(split(head[-1]), 1)], split)
+    last_row = head[-1]
+    separator = next((mark for mark in _SEPARATORS if mark in last_row.strip()), "\t")
+    split = partial(_split_separated, separator)
+    numbers = range(1, len(split(last_row)) + 1)
+    return Header(None, [str(number) for number in numbers], split)
+
+
+def _find_underlined_header(head: Sequence[str]) -> Header | None:
+    """Find a header whose columns each have their own run of dashes below them."""
+    for at, (line, below) in enumerate(pairwise(head)):
+        if not RULER.fullmatch(below) or "|" in line:
+            continue
+        spans = [dashes.span() for dashes in re.finditer("-+", below)]
+        if len(spans) > 1:
+            split = partial(_split_aligned, spans)
+            # PowerShell 7 puts the units on a second line.
+            title = head[at - 1] if line.lstrip().startswith("(") else line
+            return Header(title.strip(), split(title), split)
+    return None
+
+
+def _find_separated_header(head: Sequence[str]) -> Header | None:
+    """Find the line and the separator that give the most known column names."""
+    best = None
+    best_rank: tuple[int, ...] = ()
+    for separator in _SEPARATORS:
+        split = partial(_split_separated, separator)
+        rows = [split(line) for line in head]
+        for at, cells in enumerate(rows):
+            if any(map(is_value, cells)):
+                continue
+            later_row = rows[min(at + 2, len(rows) - 1)]
+            fits = len(cells) == len(later_row)
+            if separator == " " and (not fits or re.search("[\t;,|]", head[at])):
+                continue
+            known_names = sum(_role_by_name(cell) is not None for cell in cells)
+            if head[at].lstrip().startswith("#") and not (known_names and fits):
+                continue
+            is_plausible = known_names or (fits and len(cells) > 1)
+            rank = (known_names, fits, sum(map(bool, cells)))
+            if is_plausible and rank > best_rank:
+                best = Header(head[at].strip(), cells, split)
+                best_rank = rank
+    return best
 
 
 def _split_separated(separator: str, line: str) -> list[str]:
@@ -145,26 +162,28 @@ def _role_by_name(name: str) -> str | None:
 
 
 def _numbers(cells: Sequence[str]) -> list[float]:
-    found = (re.fullmatch(r"<?(\d+(?:[.,]\d+)?) ?(?:ms)?", cell) for cell in cells)
-    return [float(one[1].replace(",", ".")) for one in found if one]
+    matches = (re.fullmatch(r"<?(\d+(?:[.,]\d+)?) ?(?:ms)?", cell) for cell in cells)
+    return [float(match[1].replace(",", ".")) for match in matches if match]
 
 
 def _role_by_content(name: str, cells: Sequence[str]) -> str | None:
     """Correct the role that a name suggests: ``Time`` may be a round trip, ``Ping`` a counter."""
-    role, (words, unit) = _role_by_name(name), _words_and_unit(name)
+    role = _role_by_name(name)
+    words, unit = _words_and_unit(name)
     numbers = _numbers(cells)
     filled = [cell for cell in cells if cell]
-    steps = [b - a for a, b in pairwise(numbers)]
+    steps = [later - earlier for earlier, later in pairwise(numbers)]
     if filled and sum(map(is_timestamp, filled)) > len(filled) / 2:
         return role if role in ("sent", "arrival") else "time?"
     if role == "arrival" and words == "time" and steps:
-        rising, falling = sum(step > 0 for step in steps), sum(step < 0 for step in steps)
+        rising = sum(step > 0 for step in steps)
+        falling = sum(step < 0 for step in steps)
         if max(numbers) < 1e6 and max(rising, falling) < 0.7 * len(steps):
             return "rtt" if unit == MS or any(cell.endswith("ms") for cell in cells) else None
     if words == "ping" and unit is None and steps:
         if (
             len(numbers) == len(cells)
-            and all(b in (a + 1, 1) for a, b in pairwise(numbers))
+            and all(later in (earlier + 1, 1) for earlier, later in pairwise(numbers))
             and max(numbers) > 1
         ):
             return "sequence"
@@ -207,12 +226,12 @@ def assign_roles(
             candidates.setdefault(_role_by_content(name, cells[at]), []).append(at)
     for role in _NAMES:
         guess = "time?" if role == "arrival" and "sent" not in candidates else f"{role}?"
-        found = candidates.get(role) or candidates.get(guess, [])
-        if role == "rtt" and len(found) > 1 and role not in chosen:
-            listed = ", ".join(names[at] for at in found)
+        positions = candidates.get(role) or candidates.get(guess, [])
+        if role == "rtt" and len(positions) > 1 and role not in chosen:
+            listed = ", ".join(names[at] for at in positions)
             raise AmbiguityError(listed, "one column of round trips; choose with --column rtt=NAME")
-        if found and role not in chosen:
-            columns[role] = found[0]
+        if positions and role not in chosen:
+            columns[role] = positions[0]
     if "rtt" not in columns and "rtt" not in chosen:
         unknown = [names[at] for at in candidates.get(None, []) if _numbers(cells[at])]
         heartbeats = "arrival" in columns and re.match(

@@ -66,7 +66,10 @@ def _parse_recording(
     head = list(islice(lines, _HEAD_LINES))
     ignored = builder.options.ignore_texts
     texts = [line for _, line, _ in head if not contains_any(line.lower(), ignored)] or [""]
-    position, count = head[0][0] if head else 1, 0
+    position = 1  # the line that an error names
+    if head:
+        position, _, _ = head[0]
+    count = 0
     try:
         ping = any(map(is_ping_output, texts))
         parser = (

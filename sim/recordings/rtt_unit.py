@@ -33,9 +33,9 @@ def infer_rtt_unit(replies: Sequence[Reply], builder: RecordingBuilder) -> float
         if name != "ms":
             builder.notes.append(f"round trips are read as {name}, to match the two times")
         return UNITS[name]
-    usual = median_low([one.rtt for one in replies] or [1])
-    times = [us for one in replies if (us := one.sent_us or one.arrival_us) is not None]
-    spacing_us = median_low([abs(b - a) for a, b in pairwise(times)] or [0])
+    usual = median_low([reply.rtt for reply in replies] or [1])
+    times = [us for reply in replies if (us := reply.sent_us or reply.arrival_us) is not None]
+    spacing_us = median_low([abs(later - earlier) for earlier, later in pairwise(times)] or [0])
     if spacing_us and usual * MS > max(_LONGEST_USUAL_RTT_US, 2 * spacing_us):
         builder.doubt(
             f"round trips of about {usual:,g} without a unit, {spacing_us / SECOND:.3g}s apart",
@@ -52,7 +52,7 @@ def infer_rtt_unit(replies: Sequence[Reply], builder: RecordingBuilder) -> float
 def check_rtt_unit(unit: float, replies: Sequence[Reply], builder: RecordingBuilder) -> None:
     """Warn if the rows' two times contradict the unit that the header or an option gives."""
     if (name := _unit_of_times(replies)) and UNITS[name] != unit:
-        stated = next(one for one in RTT_UNITS if UNITS[one] == unit)
+        stated = next(unit_name for unit_name in RTT_UNITS if UNITS[unit_name] == unit)
         builder.notes.append(
             f"warning: round trips are read as {stated}, but each row's two times show {name}; "
             f"if the times are right, give --rtt-unit {name}"
@@ -61,7 +61,7 @@ def check_rtt_unit(unit: float, replies: Sequence[Reply], builder: RecordingBuil
 
 def _unit_of_times(replies: Sequence[Reply]) -> str | None:
     for name in RTT_UNITS:
-        if 4 * sum(_fits(one, UNITS[name]) for one in replies) > 3 * len(replies):
+        if 4 * sum(_fits(reply, UNITS[name]) for reply in replies) > 3 * len(replies):
             return name
     return None
 

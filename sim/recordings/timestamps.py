@@ -172,7 +172,9 @@ def _day_number(text: str, order: str) -> int | None:
     parts = [text[:4], text[4:6], text[6:]] if text.isdigit() else re.findall(r"\d+", text)
     names = [word[:3] for word in re.findall("[a-z]+", text) if word[:3] in _MONTHS]
     if len(parts) == 2 and names:
-        parts, order = [str(_MONTHS.index(names[0]) + 1), *parts], "mdy"
+        month = _MONTHS.index(names[0]) + 1
+        parts = [str(month), *parts]
+        order = "mdy"
     with suppress(ValueError):
         fields = dict(zip("ymd" if len(parts[0]) == 4 else order, map(int, parts), strict=True))
         year = fields["y"] + 2000 if fields["y"] < 100 else fields["y"]
