@@ -83,11 +83,12 @@ class PackedEvents(Sequence[Event]):
 
         Only whole compressed blocks are compared.
         """
-        pairs = zip(self.blocks, other.blocks, strict=False)
-        return BLOCK * next(
-            (number for number, (one, two) in enumerate(pairs) if one != two),
-            min(len(self.blocks), len(other.blocks)),
-        )
+        equal_blocks = 0
+        for own_block, other_block in zip(self.blocks, other.blocks, strict=False):
+            if own_block != other_block:
+                break
+            equal_blocks += 1
+        return BLOCK * equal_blocks
 
 
 def iter_events_from(events: Sequence[Event], first: int) -> Iterator[Event]:

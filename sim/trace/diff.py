@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import zip_longest
 from typing import Any
 
 import msgspec
@@ -80,23 +81,33 @@ def diff(a: Trace, b: Trace, *, context: int = CONTEXT) -> Divergence | None:
     header = (*json_differences(a.header, b.header), *_diff_trace_end_times(a, b))
     at = _first_differing_event_id(a.events, b.events)
     if at is None:
-        same = not header and a.digest == b.digest
-        return (
-            None
-            if same
-            else Divergence(
-                header, None, None, None, (), (), (), (), _explain_non_event_difference(header)
-            )
+        if not header and a.digest == b.digest:
+            return None
+        return Divergence(
+            header=header,
+            at=None,
+            a=None,
+            b=None,
+            fields=(),
+            before=(),
+            chain_a=(),
+            chain_b=(),
+            reason=_explain_non_event_difference(header),
         )
-    one, other = (trace.events[at] if at < len(trace.events) else None for trace in (a, b))
-    fields = json_differences(one, other) if one is not None and other is not None else ()
-    before = tuple(a.events[max(0, at - context) : at])
-    reason = explain_divergence(a, b, at, [difference.path for difference in fields])
-    chains = (
-        () if one is None else tuple(causal_chain(a, at)),
-        () if other is None else tuple(causal_chain(b, at)),
+    event_a = a.events[at] if at < len(a.events) else None
+    event_b = b.events[at] if at < len(b.events) else None
+    fields = () if event_a is None or event_b is None else json_differences(event_a, event_b)
+    return Divergence(
+        header=header,
+        at=at,
+        a=event_a,
+        b=event_b,
+        fields=fields,
+        before=tuple(a.events[max(0, at - context) : at]),
+        reason=explain_divergence(a, b, at, [difference.path for difference in fields]),
+        chain_a=() if event_a is None else tuple(causal_chain(a, at)),
+        chain_b=() if event_b is None else tuple(causal_chain(b, at)),
     )
-    return Divergence(header, at, one, other, tuple(fields), before, *chains, reason)
 
 
 def _diff_trace_end_times(a: Trace, b: Trace) -> Iterator[Difference]:
@@ -114,10 +125,9 @@ def _first_differing_event_id(a: Sequence[Event], b: Sequence[Event]) -> int | N
     same = 0
     if isinstance(a, PackedEvents) and isinstance(b, PackedEvents):
         same = a.common_prefix_lower_bound(b)
-    for number, (one, other) in enumerate(
-        zip(iter_events_from(a, same), iter_events_from(b, same), strict=False), same
-    ):
-        if one is not other and _encode(one) != _encode(other):
+    pairs = zip(iter_events_from(a, same), iter_events_from(b, same), strict=False)
+    for number, (event_a, event_b) in enumerate(pairs, same):
+        if event_a is not event_b and _encode(event_a) != _encode(event_b):
             return number
     return None if len(a) == len(b) else min(len(a), len(b))
 
@@ -137,9 +147,8 @@ def _iter_json_differences(a: Any, b: Any, path: str) -> Iterator[Difference]:
     if isinstance(a, Mapping) and isinstance(b, Mapping):
         yield from _iter_mapping_differences(a, b, path)
     elif isinstance(a, list) and isinstance(b, list):
-        for index in range(max(len(a), len(b))):
-            one, other = (x[index] if index < len(x) else MISSING for x in (a, b))
-            yield from _iter_json_differences(one, other, f"{path}[{index}]")
+        for index, (item_a, item_b) in enumerate(zip_longest(a, b, fillvalue=MISSING)):
+            yield from _iter_json_differences(item_a, item_b, f"{path}[{index}]")
     elif type(a) is not type(b) or repr(a) != repr(b):
         yield Difference(path, a, b)
 
@@ -174,18 +183,18 @@ def format_divergence(
     """
     if divergence is None:
         return "the traces are the same"
-    d = divergence
     lines = [f"a is {names[0]}, b is {names[1]}"] if names else []
-    lines.extend(_format_differences("the headers differ:", d.header))
-    if d.at is None:
-        return "\n".join([*lines, d.reason])
-    lines.append(f"the first different event is #{d.at}: {d.reason}")
-    if d.a and d.b and all(d.a[name] == d.b[name] for name in ("kind", "node", "cause")):
-        lines.extend(_format_differences("differing fields:", d.fields))
-    if d.before:
+    lines.extend(_format_differences("the headers differ:", divergence.header))
+    if divergence.at is None:
+        return "\n".join([*lines, divergence.reason])
+    lines.append(f"the first different event is #{divergence.at}: {divergence.reason}")
+    a, b = divergence.a, divergence.b
+    if a and b and all(a[name] == b[name] for name in ("kind", "node", "cause")):
+        lines.extend(_format_differences("differing fields:", divergence.fields))
+    if divergence.before:
         lines.append("preceding events in both traces:")
-        lines.extend(f"  {format_event(event, width)}" for event in d.before)
-    for name, chain in (("a", d.chain_a), ("b", d.chain_b)):
+        lines.extend(f"  {format_event(event, width)}" for event in divergence.before)
+    for name, chain in (("a", divergence.chain_a), ("b", divergence.chain_b)):
         events = format_chain(chain, width) if chain else "the trace has ended"
         lines.extend([f"in {name}:", *(f"  {line}" for line in events.splitlines())])
     return "\n".join(lines)
@@ -193,19 +202,20 @@ def format_divergence(
 
 def divergence_to_json(found: Divergence) -> Mapping[str, Any]:
     """Convert a divergence to JSON data, omitting values that are missing on one side."""
-
-    def difference_to_json(one: Difference) -> dict[str, Any]:
-        sides = {"a": one.a, "b": one.b}
-        return {"path": one.path, **{k: v for k, v in sides.items() if v is not MISSING}}
-
     return {
         "reason": found.reason,
         "event": found.at,
         "a": found.a,
         "b": found.b,
-        "header": list(map(difference_to_json, found.header)),
-        "fields": list(map(difference_to_json, found.fields)),
+        "header": list(map(_difference_to_json, found.header)),
+        "fields": list(map(_difference_to_json, found.fields)),
     }
+
+
+def _difference_to_json(difference: Difference) -> dict[str, Any]:
+    sides = {"a": difference.a, "b": difference.b}
+    present = {side: value for side, value in sides.items() if value is not MISSING}
+    return {"path": difference.path, **present}
 
 
 def _format_differences(title: str, items: Sequence[Difference]) -> Iterator[str]:

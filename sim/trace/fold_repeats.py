@@ -50,15 +50,18 @@ def _find_repeating_pattern(names: Sequence[object], start: int) -> tuple[int, i
 
     Return the sequence's length and number of repetitions, or (1, 0) if nothing repeats.
     """
-    best, folds = (1, 0), 0
+    best_length = 1
+    best_times = 0
     for length in range(1, _MAX_PATTERN_LENGTH + 1):
-        pattern, times = names[start : start + length], 0
+        pattern = names[start : start + length]
+        times = 0
         at = start + length
         while len(pattern) == length and names[at : at + length] == pattern:
-            times, at = times + 1, at + length
-        if times >= _MIN_REPETITIONS and length * times > folds:
-            best, folds = (length, times), length * times
-    return best
+            times += 1
+            at += length
+        if times >= _MIN_REPETITIONS and length * times > best_length * best_times:
+            best_length, best_times = length, times
+    return best_length, best_times
 
 
 def _pattern_key(event: Event) -> tuple[object, ...]:

@@ -43,8 +43,8 @@ def format_output_line(event: Event, text: str) -> str:
 def format_chain(events: Iterable[Event], width: int | None = None) -> str:
     """Format a causal chain, most recent event first, with repetitions collapsed."""
     lines = [
-        f"  ({one})" if isinstance(one, Repetition) else f"  because {format_event(one, width)}"
-        for one in collapse_chain_repeats(tuple(events))
+        f"  ({link})" if isinstance(link, Repetition) else f"  because {format_event(link, width)}"
+        for link in collapse_chain_repeats(tuple(events))
     ]
     return "\n".join([lines[0].removeprefix("  because "), *lines[1:]]) if lines else ""
 

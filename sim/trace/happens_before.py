@@ -51,24 +51,27 @@ def happens_before_graph(
     to the name of a pseudo-process to attribute it to, or to None for no process.
     """
     current: dict[str, tuple[str, int]] = {}  # node → its process, which incarnation that is
-    over: set[str] = set()
-    last: dict[str, int] = {}
+    ended: set[str] = set()
+    last_event: dict[str, int] = {}
     order = Order([], array("q"), array("q"))
     for number, event in enumerate(trace.events):
-        kind, node, cause = event["kind"], event["node"], event["cause"]
+        kind = event["kind"]
+        node = event["node"]
+        cause = event["cause"]
         if kind in elsewhere:
             process = elsewhere[kind]
         else:
             process, incarnation = current.setdefault(node, (node, 1))
-            if node in over and kind in ("recover", "join", "start"):
-                over.remove(node)
+            if node in ended and kind in ("recover", "join", "start"):
+                ended.remove(node)
                 process = f"{node}#{incarnation + 1}"
                 current[node] = process, incarnation + 1
             if kind == "leave" or (forget_at_crash and kind == "crash"):
-                over.add(node)
+                ended.add(node)
         before = -1
         if process is not None:
-            before, last[process] = last.get(process, -1), number
+            before = last_event.get(process, -1)
+            last_event[process] = number
         order.processes.append(process)
         order.before.append(before)
         order.causes.append(-1 if cause is None else cause)

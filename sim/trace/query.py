@@ -82,9 +82,11 @@ class Filter:
         named = {
             term.key: term.value.split(",") for term in self._terms if term.key in _NAME_GETTERS
         }
+        if not named:
+            return []
         seen: dict[str, dict[str, None]] = {key: {} for key in named}
         missing = {(key, name): None for key, names in named.items() for name in names}
-        for event in events if named else ():
+        for event in events:
             for key, names in seen.items():
                 for name in _NAME_GETTERS[key](event):
                     names[name] = missing.pop((key, name), None)

@@ -116,7 +116,8 @@ def has_end_line(path: PathLike) -> bool:
             stream = gzip.GzipFile(fileobj=file) if file.peek(2)[:2] == _GZIP_MAGIC else file
             while piece := stream.read(_TAIL_BYTES):
                 tail = tail[-_TAIL_BYTES:] + piece
-        return _is_end_line(_decode_line(tail.removesuffix(b"\n").rpartition(b"\n")[2]))
+        _, _, last_line = tail.removesuffix(b"\n").rpartition(b"\n")
+        return _is_end_line(_decode_line(last_line))
     except (TraceError, OSError, EOFError, zlib.error):
         return False
 
@@ -140,9 +141,10 @@ def _iter_file_lines(file: BufferedReader) -> Iterator[bytes]:
     """
     try:
         packed = file.peek(2)[:2] == _GZIP_MAGIC
-        limit, given = MAX_PACKED_BYTES if packed else MAX_BYTES, os.fstat(file.fileno()).st_size
-        if given > limit:
-            raise _trace_too_long_error(f"{given:,} bytes", limit)
+        limit = MAX_PACKED_BYTES if packed else MAX_BYTES
+        size = os.fstat(file.fileno()).st_size
+        if size > limit:
+            raise _trace_too_long_error(f"{size:,} bytes", limit)
         yield from _iter_size_limited_lines(
             gzip.GzipFile(fileobj=file, mode="rb") if packed else file
         )
@@ -281,7 +283,8 @@ def _describe_line_start(line: bytes) -> str:
 
 def _decode_line(line: bytes) -> Any:
     if len(line) > MAX_LINE_BYTES:
-        given, allowed = f"more than {MAX_LINE_BYTES} bytes", f"at most {MAX_LINE_BYTES} bytes"
+        given = f"more than {MAX_LINE_BYTES} bytes"
+        allowed = f"at most {MAX_LINE_BYTES} bytes"
         raise TraceError("the line is too long", "", given, allowed)
     try:
         value = _decode(line)

@@ -32,7 +32,8 @@ class StateReplay:
 
     def apply(self, event: Mapping[str, Any]) -> None:
         """Apply the next event, in time proportional to its size. The event is never modified."""
-        node, kind = event["node"], event["kind"]
+        node = event["node"]
+        kind = event["kind"]
         if kind in UP_AFTER:
             up = self._up[node] = UP_AFTER[kind]
             if kind == "join":  # a twin may join more than once, each time with a new disk
@@ -102,12 +103,13 @@ def apply_delta_in_place(old: Any, change: Any) -> Any:
         for key in change.get("~del", ()):
             old.pop(key, None)
         for key, part in change["~set"].items():
-            added = "=" in part
-            old[key] = (
-                copy_value(part["="]) if added else apply_delta_in_place(old.get(key), part["~"])
-            )
+            if "=" in part:
+                old[key] = copy_value(part["="])
+            else:
+                old[key] = apply_delta_in_place(old.get(key), part["~"])
     elif "~from" in change:
-        first, entries = old.setdefault("first", 1), old.setdefault("entries", [])
+        first = old.setdefault("first", 1)
+        entries = old.setdefault("entries", [])
         del entries[max(0, change["~from"] - first) :]
         del entries[: max(0, change["~first"] - first)]
         # The known entries end where the new ones begin, even if earlier ones are unknown.
@@ -177,11 +179,13 @@ class OperationReplay:
             )
         completed = []
         for effect in event.get("effects", ()):
-            one = self.operations.get(effect.get("reply"))
-            if one is not None and one.outcome is None:
-                one.outcome, one.value = effect["outcome"], effect["value"]
-                one.end_us, one.completed = event["t"], event["id"]
-                completed.append(one)
+            operation = self.operations.get(effect.get("reply"))
+            if operation is not None and operation.outcome is None:
+                operation.outcome = effect["outcome"]
+                operation.value = effect["value"]
+                operation.end_us = event["t"]
+                operation.completed = event["id"]
+                completed.append(operation)
         return completed
 
 

@@ -208,7 +208,8 @@ def check_end_line(end: object, *, events: int, t: int, digest: str) -> int:
     _check_fields(end, _END, "the trace's final summary line is invalid", "end.")
     wrong = "the end line does not match the trace"
     if end["events"] != events:
-        allowed, hint = f"{events}, the number of events in the file", "lines were lost or added"
+        allowed = f"{events}, the number of events in the file"
+        hint = "lines were lost or added"
         raise TraceError(wrong, "end.events", summarize_json(end["events"]), allowed, hint)
     if end["t"] < t:
         allowed = f"at least {t}, the time of the last event"
@@ -257,7 +258,8 @@ class EventChecker:
         return event
 
     def _check_order(self, event: Event) -> None:
-        number, t = event.get("id", _NOTHING), event.get("t", _NOTHING)
+        number = event.get("id", _NOTHING)
+        t = event.get("t", _NOTHING)
         if type(number) is not int or number != self.count:
             hint = "ids count the events from 0 without gaps"
             raise TraceError(
