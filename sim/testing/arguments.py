@@ -45,13 +45,17 @@ def accepting_strategies(
 
     @wraps(make)
     def strategy(*args: Any, **kwargs: Any) -> st.SearchStrategy[T]:
-        if not any(isinstance(one, st.SearchStrategy) for one in (*args, *kwargs.values())):
+        if not any(
+            isinstance(argument, st.SearchStrategy) for argument in (*args, *kwargs.values())
+        ):
             return make(*args, **kwargs)
 
-        def drawn(one: Any) -> st.SearchStrategy[Any]:
-            return one if isinstance(one, st.SearchStrategy) else st.just(one)
+        def drawn(argument: Any) -> st.SearchStrategy[Any]:
+            return argument if isinstance(argument, st.SearchStrategy) else st.just(argument)
 
-        keywords = st.fixed_dictionaries({name: drawn(one) for name, one in kwargs.items()})
+        keywords = st.fixed_dictionaries(
+            {name: drawn(argument) for name, argument in kwargs.items()}
+        )
         arguments = st.tuples(st.tuples(*map(drawn, args)), keywords)
         return arguments.flatmap(lambda both: make(*both[0], **both[1]))
 

@@ -45,7 +45,7 @@ Draw = Callable[[_TargetStrategies], AnyStrategy]
 
 def _partition_strategy(targets: _TargetStrategies) -> AnyStrategy:
     """Generate partitions that separate one node or a group from all others."""
-    isolated = targets.one.map(lambda one: {"shape": "isolate", "groups": (one,)})
+    isolated = targets.one.map(lambda target: {"shape": "isolate", "groups": (target,)})
     if len(targets.nodes) < 3:
         return isolated
     some = st.lists(st.sampled_from(targets.nodes), min_size=1, max_size=len(targets.nodes) - 1)
@@ -74,14 +74,14 @@ def _twin_fault_strategy(targets: _TargetStrategies) -> AnyStrategy:
             "talks_to": targets.node_ids_to_targets([peer]),
         }
         others = targets.node_ids_to_targets(
-            [one for one in targets.nodes if one not in (node, peer)]
+            [other for other in targets.nodes if other not in (node, peer)]
         )
         sides += [ends, {**ends, "both_talk_to": others}]
     return st.sampled_from(sides)
 
 
 def _bridge_partition_strategy(targets: _TargetStrategies) -> AnyStrategy:
-    return targets.node.map(lambda one: {"shape": "bridge", "groups": (one,)})
+    return targets.node.map(lambda target: {"shape": "bridge", "groups": (target,)})
 
 
 _FIELDS: Mapping[Where, Callable[[_TargetStrategies], dict[str, AnyStrategy]]] = {

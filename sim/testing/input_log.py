@@ -42,7 +42,7 @@ class InputLog:
                 known = set(copy.nodes)
                 action(copy)
                 for node in (node for name, node in copy.nodes.items() if name not in known):
-                    add_after_step_callback(node, lambda one: steps.append(one.step_cause))
+                    add_after_step_callback(node, lambda stepped: steps.append(stepped.step_cause))
             if copy.now < original.now:
                 copy.run_until(original.now)
         return steps if _end_state(copy) == _end_state(original) else None

@@ -104,6 +104,14 @@ class TracedExample(NamedTuple):
     invariant: Callable[..., Any] | None
 
 
+class _FailurePoint(NamedTuple):
+    """When an example failed, after how many simulator steps, and in which `step_invariant`."""
+
+    time_us: int
+    steps: int
+    invariant: Callable[..., Any] | None
+
+
 class ClusterMachine(RuleBasedStateMachine):
     """A Hypothesis state machine that runs a cluster and injects faults into it.
 
@@ -149,7 +157,7 @@ class ClusterMachine(RuleBasedStateMachine):
             keep_rule_enabled(self, "pass_time")
         self.__inputs = InputLog()
         self.__steps = 0
-        self.__failed_at: tuple[int, int, Callable[..., Any]] | None = None
+        self.__failed_at: _FailurePoint | None = None
         self.cuts: list[PartitionRule] = []
         self.__watched: set[NodeId] = set()
         self.__failure: Exception | None = None
@@ -174,7 +182,8 @@ class ClusterMachine(RuleBasedStateMachine):
 
     @cluster.setter
     def cluster(self, cluster: Cluster) -> None:
-        self.__cluster, self.__booted = cluster, False
+        self.__cluster = cluster
+        self.__booted = False
 
     def __new_cluster(self, recorder: Recorder | None = None) -> Cluster:
         topology = Topology.full_mesh(self.nodes, LinkSpec(Constant(self.latency_us)))
@@ -188,8 +197,10 @@ class ClusterMachine(RuleBasedStateMachine):
         copy = self.__new_cluster(Recorder({"seed": self.seed, "nodes": self.nodes, "plan": []}))
         if (steps := self.__inputs.replay(self.cluster, copy)) is None:
             return None
-        time_us, count, method = self.__failed_at or (copy.now, len(steps), None)
-        return TracedExample(copy, time_us, next(reversed(steps[:count]), None), method)
+        failure = self.__failed_at or _FailurePoint(copy.now, len(steps), None)
+        steps_so_far = steps[: failure.steps]
+        last_step = steps_so_far[-1] if steps_so_far else None
+        return TracedExample(copy, failure.time_us, last_step, failure.invariant)
 
     def process(self, node: NodeId, nodes: list[NodeId]) -> Any:
         """Create the process for ``node``. Subclasses must override this."""
@@ -201,9 +212,13 @@ class ClusterMachine(RuleBasedStateMachine):
         if self.__booted:
             return
         self.__booted = True
-        self.__apply(lambda on: [on.add(one, self.process(one, self.nodes)) for one in self.nodes])
+        self.__apply(self.__add_nodes)
         self.__watch_new_nodes()
         self.__apply(Cluster.start)
+
+    def __add_nodes(self, cluster: Cluster) -> None:
+        for node in self.nodes:
+            cluster.add(node, self.process(node, self.nodes))
 
     def check_invariants(self, *args: Any, **kwargs: Any) -> None:
         """Evaluate all invariants. Hypothesis calls this before the first rule and after each."""
@@ -215,7 +230,9 @@ class ClusterMachine(RuleBasedStateMachine):
 
     def __observe_example(self) -> None:
         """Count this example as conclusive if something could fail in its current state."""
-        cls, tally, states = type(self), self.__tally, invariant_states(self)
+        cls = type(self)
+        tally = self.__tally
+        states = invariant_states(self)
         if states is None:
             return
         if not self.__observed:
@@ -253,7 +270,9 @@ class ClusterMachine(RuleBasedStateMachine):
 
     def __check_after_step(self, node: object) -> None:
         self.__steps += 1
-        for name, method in _step_invariants(type(self)).items() if self.__initialized else ():
+        if not self.__initialized:
+            return
+        for name, method in _step_invariants(type(self)).items():
             self.__evaluate(method, preconditions_of(self, name))
 
     def __evaluate(self, method: Callable[..., Any], preconditions: Preconditions = ()) -> None:
@@ -267,7 +286,7 @@ class ClusterMachine(RuleBasedStateMachine):
         except Exception as error:
             self.tell(f"{method.__name__} fails")
             self.__failure = error
-            self.__failed_at = self.cluster.now, self.__steps, method
+            self.__failed_at = _FailurePoint(self.cluster.now, self.__steps, method)
 
     def __raise_failure(self) -> None:
         if self.__failure is not None:
@@ -319,7 +338,8 @@ class ClusterMachine(RuleBasedStateMachine):
     @rule()
     def heal(self) -> None:
         """Heal all partitions."""
-        cuts, self.cuts = self.cuts, []
+        cuts = self.cuts
+        self.cuts = []
         self.__apply(lambda on: _end_partitions(on, cuts))
         self.tell("all partitions heal")
 
@@ -332,14 +352,16 @@ class ClusterMachine(RuleBasedStateMachine):
 def _crash(cluster: Cluster, node: NodeId) -> bool:
     cause = -1
     if (recorder := cluster.recorder) is not None and cluster.nodes[node].up:
-        cause, text = recorder.next_id, f"{node} crashes at {format_duration(cluster.now)}"
+        cause = recorder.next_id
+        text = f"{node} crashes at {format_duration(cluster.now)}"
         recorder.record_event(cluster.now, None, "fault", -1, fault=cause, text=text)
     return cluster.crash(node, cause=cause)
 
 
 def _start_partition(cluster: Cluster, cut: PartitionRule, text: str) -> None:
     if (recorder := cluster.recorder) is not None:
-        index, links = recorder.next_id, cut.blocked_links(list(cluster.nodes))
+        index = recorder.next_id
+        links = cut.blocked_links(list(cluster.nodes))
         cut.reason = f"partition ({index})"  # links the drops to this event
         recorder.record_event(cluster.now, None, "fault", -1, fault=index, text=text, cut=links)
     cluster.network.rules.append(cut)
@@ -359,8 +381,8 @@ def _own_methods(cls: type) -> dict[str, FunctionType]:
 
 @cache
 def _step_invariants(cls: type) -> dict[str, Callable[..., Any]]:
-    marked = (one for one in _own_methods(cls).values() if hasattr(one, _STEP_INVARIANT))
-    return {one.__name__: getattr(one, _STEP_INVARIANT) for one in marked}
+    marked = (method for method in _own_methods(cls).values() if hasattr(method, _STEP_INVARIANT))
+    return {method.__name__: getattr(method, _STEP_INVARIANT) for method in marked}
 
 
 @cache
@@ -369,4 +391,4 @@ def _methods_can_fail(cls: type, invariants: frozenset[str]) -> set[str]:
     methods = _own_methods(cls)
     harmless = frozenset({*dir(ClusterMachine), *dir(Cluster), *methods} - invariants)
     ignored = {"process", *invariants}
-    return {can_fail(one, harmless) for name, one in methods.items() if name not in ignored}
+    return {can_fail(method, harmless) for name, method in methods.items() if name not in ignored}

@@ -99,18 +99,19 @@ def workloads(
     for name, number in (("clients", clients), ("max_calls", max_calls)):
         if number < 1:
             raise FieldError(number, "a whole number, at least 1", path=(name,))
-    first, last = parse_duration(start), parse_duration(until)
+    first = parse_duration(start)
+    last = parse_duration(until)
     if last < first:
         raise FieldError(until, f"a time at or after start ({start})", path=("until",))
     at = _clustered_times_strategy(first // GRAIN_US, last // GRAIN_US)
-    one = st.one_of(
+    call = st.one_of(
         [
             st.tuples(at, st.integers(1, clients), st.just(word), as_strategy(list(values)))
             for word, values in commands.items()
         ]
     )
     # Force longer lists than Hypothesis would generate. Shrinking replaces calls with None.
-    more = st.lists(st.none() | one | one, min_size=max_calls // 2, max_size=max_calls - 1)
+    more = st.lists(st.none() | call | call, min_size=max_calls // 2, max_size=max_calls - 1)
     policy = st.sampled_from(_POLICIES) if client is None else as_strategy(client)
 
     @st.composite  # with map(), Hypothesis would print the mapped function
@@ -118,7 +119,8 @@ def workloads(
         raw: Raw = {"clients": clients, "machine": machine}
         if waits := draw(policy):
             raw["client"] = dict(waits)
-        return {**raw, "calls": _to_scenario_calls([draw(one), *filter(None, draw(more))])}
+        calls = [draw(call), *filter(None, draw(more))]
+        return {**raw, "calls": _to_scenario_calls(calls)}
 
     return tag_strategy_with_max_time(draw_workload(), last)
 
@@ -137,7 +139,8 @@ def _clustered_times_strategy(first: int, last: int) -> st.SearchStrategy[int]:
 
 _KEYS = st.sampled_from(["k1", "k1", "k1", "k2"])  # calls of one key are those that race
 _VALUES = st.sampled_from(ascii_lowercase)  # mostly different, so that an old one is recognised
-_LOCKS, _OWNERS = st.just("l1"), st.sampled_from(["o1", "o2"])
+_LOCKS = st.just("l1")
+_OWNERS = st.sampled_from(["o1", "o2"])
 _DEFAULT_COMMANDS: Mapping[str, Commands] = {
     "kv": {
         "get": (_KEYS,),

@@ -149,16 +149,20 @@ def check(
 
 def count_example(result: RunResult, tally: Tally) -> bool:
     """Add a run without a failure to the test's tally, and return whether it holds in full."""
-    tally.rules.add(row := rule_fields(result))
+    row = rule_fields(result)
+    tally.rules.add(row)
     tally.properties.add(row)
     _add_to_trials(result, tally)
     for spec in result.scenario.checks:
         if (bound_us := spec.parameters.get("bound_us")) and CHECKS[spec.id].contract is DETECTOR:
             tally.deadlines.setdefault(spec.id, set()).add(bound_us)
-    tally.add("" if result.passed else result.verdict.why if result.checks else _no_checks(result))
+    if result.passed:
+        tally.add()
+    else:
+        tally.add(result.verdict.why if result.checks else _no_checks(result))
     labels = stable_labels(check_label(result, name) for name, _ in result.checks)
-    checks = [(labels[check_label(result, name)], one) for name, one in result.checks]
-    undecided = {label: one.why for label, one in checks if one.verdict != "ok"}
+    checks = [(labels[check_label(result, name)], check) for name, check in result.checks]
+    undecided = {label: check.why for label, check in checks if check.verdict != "ok"}
     tally.undecided |= undecided
     tally.held |= {label for label, _ in checks if label not in undecided}
     if result.passed:  # the implicit check `recovers` is listed only if it does not hold
@@ -166,7 +170,7 @@ def count_example(result: RunResult, tally: Tally) -> bool:
     # Release 0.5 could not run local code, so its leniency (`Tally.only_warns`) does not apply.
     if local_names(result.scenario.raw):
         tally.forms.add("0.6")
-    in_full = [one.verdict == "ok" and not untested_required_rules(one) for _, one in checks]
+    in_full = [check.verdict == "ok" and not untested_required_rules(check) for _, check in checks]
     tally.could_have_failed = tally.could_have_failed or any(in_full) or _has_assertions(result)
     if result.passed and all(in_full):
         return True
@@ -202,7 +206,8 @@ class _InconclusiveRun(LazyRun):
     @classmethod
     def watching(cls, run: RunResult, site: CallSite, tally: Tally) -> _InconclusiveRun:
         watched = cls.of(run, site)
-        watched._tally, watched._hidden_gap = tally, run if run.passed else None
+        watched._tally = tally
+        watched._hidden_gap = run if run.passed else None
         return watched
 
     def __getattribute__(self, name: str) -> Any:

@@ -13,6 +13,7 @@ from contextlib import suppress
 from copy import deepcopy
 from dataclasses import replace
 from random import Random
+from typing import NamedTuple
 
 from hypothesis import strategies as st
 
@@ -29,6 +30,14 @@ from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.testing.local_code import load
 
 
+class _Generated(NamedTuple):
+    """What the generator last produced, and from which inputs. Shrinking repeats these."""
+
+    settings: AutoSettings | None
+    seed: int
+    raw: Raw
+
+
 class AutoFaults:
     """Adds faults that end by ``until_us`` to the examples of one strategy.
 
@@ -39,11 +48,12 @@ class AutoFaults:
         self._until_us, self._last_call_us = until_us, last_call_us
         self._scenarios: dict[str, Scenario] = {}
         self._settings: dict[int, AutoSettings] = {}
-        self._latest: tuple[AutoSettings | None, int, Raw] = None, 0, {}
+        self._latest = _Generated(None, 0, {})
 
     def with_assumed_link(self, raw: Raw) -> Raw:
         """Remove the loss and the latency that the assumptions rule out from a default link."""
-        model, link = fault_model(self._base(raw)), dict(link_mapping(raw["link"]))
+        model = fault_model(self._base(raw))
+        link = dict(link_mapping(raw["link"]))
         if not model.allows_loss:
             link.pop("loss", None)
         bound_us = model.assumptions.max_delay
@@ -56,10 +66,13 @@ class AutoFaults:
         settings = self._settings_for(raw)
         if lacks_permanent_crash(settings.scenario):
             record_not_tried(NO_PERMANENT_CRASH)
-        if self._latest[0] is not settings or self._latest[1] != seed:  # shrinking repeats these
-            self._latest = settings, seed, settings.generate(Random(seed), vary_load=False)
-        generated = deepcopy(self._latest[2])  # the test may change its example
-        faults = [one for one in generated["faults"] if self._ends_in_time(one) and draw_keep(draw)]
+        if self._latest.settings is not settings or self._latest.seed != seed:
+            fresh = settings.generate(Random(seed), vary_load=False)
+            self._latest = _Generated(settings, seed, fresh)
+        generated = deepcopy(self._latest.raw)  # the test may change its example
+        faults = [
+            fault for fault in generated["faults"] if self._ends_in_time(fault) and draw_keep(draw)
+        ]
         if "clocks" in generated and draw_keep(draw):
             raw = {**raw, "clocks": generated["clocks"]}
         link = raw["link"]

@@ -46,10 +46,11 @@ class LazyRun(RunResult):
     @classmethod
     def of(cls, run: RunResult, site: CallSite) -> Self:
         """Wrap a run, which may be a snapshot, and tell ``site`` how the test uses it."""
-        lazy = cls(**{one.name: getattr(run, one.name) for one in fields(run)})
+        lazy = cls(**{field.name: getattr(run, field.name) for field in fields(run)})
         del lazy.cluster, lazy.attached
         lazy.is_snapshot = False
-        lazy._source, site.latest = (run, site), weakref.ref(lazy)
+        lazy._source = run, site
+        site.latest = weakref.ref(lazy)
         return lazy
 
     def __getattribute__(self, name: str) -> Any:
@@ -59,7 +60,9 @@ class LazyRun(RunResult):
                 return getattr(run, name)
             site.needs_final_state = True
             final = _repeat_to_end(run) if run.is_snapshot else run
-            self.cluster, self.attached, self._source = final.cluster, final.attached, None
+            self.cluster = final.cluster
+            self.attached = final.attached
+            self._source = None
         return super().__getattribute__(name)
 
 
@@ -71,6 +74,6 @@ def _repeat_to_end(run: RunResult) -> RunResult:
 
 
 def _fingerprint(run: RunResult) -> object:
-    operations = [(one.invoked_us, one.completed_us) for one in run.history]
+    operations = [(operation.invoked_us, operation.completed_us) for operation in run.history]
     states = [snapshot(node.process) for node in run.cluster.nodes.values()]
     return operations, states, [(at_us, node) for at_us, node, *_ in run.observations]

@@ -99,7 +99,7 @@ def _register(code: object) -> None:
         stem = f"lambda_on_line_{code.__code__.co_firstlineno}"  # type: ignore[attr-defined]
     # Closures of one function share its name, and each must keep its own reference.
     names = (stem if number == 1 else f"{stem}_{number}" for number in count(1))
-    name = next(one for one in names if not hasattr(_MODULE, one))
+    name = next(candidate for candidate in names if not hasattr(_MODULE, candidate))
     setattr(_MODULE, name, code)
     sys.modules[_MODULE.__name__] = _MODULE
     path = _REFERENCES[id(code)] = f"{_MODULE.__name__}:{name}"

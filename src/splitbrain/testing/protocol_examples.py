@@ -50,7 +50,9 @@ class ProtocolExamples:
 
     def __call__(self, draw: st.DrawFn, seed: int) -> Raw:
         """Draw the scenario for ``seed``."""
-        keys = {key: one for key, one in draw_keys(self._keys, draw).items() if one is not None}
+        keys = {
+            key: value for key, value in draw_keys(self._keys, draw).items() if value is not None
+        }
         # As a scenario key, the nemesis would draw from the seed, which Hypothesis cannot shrink.
         is_auto = "faults" not in keys or keys.get("nemesis") == AUTO
         if keys.get("nemesis") == AUTO:
@@ -129,7 +131,8 @@ def _node_ids(protocol: object, nodes: Nodes | Mapping[str, Nodes]) -> list[Node
         example = dict.fromkeys(protocol, 3)
         raise FieldError(nodes, f"the nodes of each kind, such as {example}", path=("nodes",))
     ids: list[NodeId] = []
-    for group in nodes.values() if isinstance(nodes, Mapping) else (nodes,):
+    groups = nodes.values() if isinstance(nodes, Mapping) else (nodes,)
+    for group in groups:
         if isinstance(group, int) and group > 0:
             ids += [f"n{len(ids) + number}" for number in range(1, group + 1)]
         elif isinstance(group, list | tuple) and group:

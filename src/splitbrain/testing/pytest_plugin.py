@@ -118,7 +118,7 @@ def _base_seed(config: pytest.Config) -> int:
 def _seeds_are_given(item: pytest.Item) -> bool:
     """Return whether the marker or an option overrides the scenario's own seeds."""
     options = map(item.config.getoption, ("--splitbrain-seeds", "--splitbrain-base-seed"))
-    return any(one is not None for one in (*options, _mark_arguments(item).get("seeds")))
+    return any(value is not None for value in (*options, _mark_arguments(item).get("seeds")))
 
 
 def _first_seed(item: pytest.Item) -> int:
@@ -258,8 +258,9 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             return result
 
         first = run_seed(seeds[0])
-        for other in seeds[1:] if must_pass else ():
-            run_seed(other)
+        if must_pass:
+            for other in seeds[1:]:
+                run_seed(other)
         return first
 
     return _accepting_former_keywords(simulate)
@@ -288,8 +289,8 @@ def explore(request: pytest.FixtureRequest) -> Callable[..., Exploration]:
         current_tally(MARK).add()
         wanted = marked.get("scenario") if what is None else what
         mistake = marked.get("mistake")
-        found = run_exploration(request.node, wanted, nodes, mistake, options)
-        return assert_holds(request.node, found) if must_pass else found
+        exploration = run_exploration(request.node, wanted, nodes, mistake, options)
+        return assert_holds(request.node, exploration) if must_pass else exploration
 
     return _accepting_former_keywords(explore)
 
@@ -362,8 +363,10 @@ def _reads_the_seed(item: pytest.Item) -> bool:
     used = getattr(item, "fixturenames", ())
     # pytest has no public way to list the arguments of a test's fixtures.
     fixtures = getattr(getattr(item, "_fixtureinfo", None), "name2fixturedefs", {})
-    others = [one for name in fixtures if name != "simulate" for one in fixtures[name]]
-    requests = [_arguments_of(item), *(one.argnames for one in others)]
+    others = [
+        definition for name in fixtures if name != "simulate" for definition in fixtures[name]
+    ]
+    requests = [_arguments_of(item), *(definition.argnames for definition in others)]
     return any(_SEED in names for names in requests) or (_SEED in used and "simulate" not in used)
 
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from hypothesis import strategies as st
 
@@ -61,13 +61,21 @@ def with_loss_until(raw: Raw, until_us: int) -> Raw:
     return {**raw, LOSS_UNTIL: raw.get(LOSS_UNTIL, end)}
 
 
+class _Drawn(NamedTuple):
+    """The scenario that was last drawn, and from which inputs. Shrinking repeats these."""
+
+    template: Scenario | None
+    seed: int
+    raw: Raw
+
+
 class ScenarioExamples:
     """Draws from the scenario in ``path``, with ``changes``, which may hold strategies."""
 
     def __init__(self, path: Path, changes: Mapping[str, Any]) -> None:
         self._path, self._changes = path, changes
         self._templates: dict[str, Scenario] = {}
-        self._latest: tuple[Scenario | None, int, Raw] = None, 0, {}
+        self._latest = _Drawn(None, 0, {})
 
     def __call__(self, draw: st.DrawFn, seed: int) -> Raw:
         """Draw the scenario for ``seed``."""
@@ -77,11 +85,13 @@ class ScenarioExamples:
             OPEN[-1].without_overrides = partial(self._control, changes)
         if _lacks_permanent_crash(template):
             record_not_tried(NO_PERMANENT_CRASH)
-        if self._latest[0] is not template or self._latest[1] != seed:  # shrinking repeats these
-            self._latest = template, seed, self._with_all_faults(template, seed)
-        raw: Raw = draw_nested(self._latest[2], draw)  # a copy, which the test may change
+        if self._latest.template is not template or self._latest.seed != seed:
+            self._latest = _Drawn(template, seed, self._with_all_faults(template, seed))
+        raw: Raw = draw_nested(self._latest.raw, draw)  # a copy, which the test may change
         # The scenario's checks may count on its required faults.
-        faults = [f for f in raw.get("faults", ()) if not f.get("optional") or draw_keep(draw)]
+        faults = [
+            fault for fault in raw.get("faults", ()) if not fault.get("optional") or draw_keep(draw)
+        ]
         return {**raw, "faults": faults, "seeds": changes.get("seeds")}
 
     def _with_all_faults(self, template: Scenario, seed: int) -> Raw:
@@ -94,7 +104,8 @@ class ScenarioExamples:
 
     def _control(self, changes: Raw) -> Tally:
         """Find out which checks the same protocol would be tested by without the overrides."""
-        tally, subject = Tally(), {key: changes[key] for key in _SUBJECT_KEYS if key in changes}
+        tally = Tally()
+        subject = {key: changes[key] for key in _SUBJECT_KEYS if key in changes}
         with suppress(ScenarioError, FieldError, RunError):  # the protocol needs the overrides
             for seed in range(_CONTROL_SEEDS):
                 example = concrete_data(self._template(subject), seed)
@@ -115,6 +126,7 @@ class ScenarioExamples:
 
 
 def _lacks_permanent_crash(template: Scenario) -> bool:
-    drawn = (path for one in parse_draw(template.raw.get("draw")).values() for path in one.paths)
+    draws = parse_draw(template.raw.get("draw")).values()
+    drawn = (path for draw in draws for path in draw.paths)
     is_drawn = not {"assumptions", "assumptions.crashes"}.isdisjoint(drawn)
     return template.nemesis == AUTO and not is_drawn and lacks_permanent_crash(template)

@@ -33,9 +33,9 @@ def minimize(scenario: Mapping[str, Any], seed: int | None) -> Minimal | None:
     run = run_example(scenario, seed)
     if not failures(run):
         return None
-    kind, found = failures(run)[0]
+    kind, violation = failures(run)[0]
     explicit = explicit_scenario(run, kind.split(": ")[0])
-    case = Case(explicit, run.seed, found.counterexample.time_us, run.scenario.raw)
+    case = Case(explicit, run.seed, violation.counterexample.time_us, run.scenario.raw)
     other_seeds = _OTHER_SEEDS if seed is None else 0
     tries = CandidateRunner(kind, seeds=other_seeds, runs=_MAX_RUNS, seconds=_MAX_SECONDS)
     tries.remember(case, run)

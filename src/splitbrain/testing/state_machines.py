@@ -30,10 +30,13 @@ _NO_STEPS = "The steps are not known: this example could not be repeated with a 
 
 def explain_machine(error: BaseException, frames: Sequence[FrameType]) -> None:
     """Add an explanation to an exception whose ``frames`` include a method of a machine."""
-    methods = [one for one in frames if issubclass(type(one.f_locals.get("self")), ClusterMachine)]
-    if not methods:
+    machine_frames = [
+        frame for frame in frames if issubclass(type(frame.f_locals.get("self")), ClusterMachine)
+    ]
+    if not machine_frames:
         return
-    frame = next((one for one in methods if is_user_code(one.f_code.co_filename)), methods[-1])
+    user_frames = (frame for frame in machine_frames if is_user_code(frame.f_code.co_filename))
+    frame = next(user_frames, machine_frames[-1])
     try:
         example = frame.f_locals["self"]._repeat_with_trace()
         text = _NO_STEPS if example is None else explanation_text(_explain(example, error, frame))
@@ -47,20 +50,24 @@ def _explain(example: TracedExample, error: BaseException, frame: FrameType) -> 
     name = frame.f_code.co_name if invariant is None else invariant.__name__
     method = getattr(frame.f_locals["self"], name, None)
     summary = inspect.getdoc(method) if inspect.ismethod(method) else None
-    expected, happened = (summary or f"{name} holds").partition("\n")[0], describe_error(error)
     if isinstance(error, RunError):
-        expected, happened = "no handler raises an exception", describe_error(innermost(error))
-    elif isinstance(error, AssertionError):
-        happened = _false_condition(error) or describe_failed_assertion(error)
+        expected = "no handler raises an exception"
+    else:
+        expected, _, _ = (summary or f"{name} holds").partition("\n")
+    happened = _describe_failure(error)
     events = LazyEvents(cluster.recorder)
-    named = () if invariant is None or example.event is None else (example.event,)
-    processes = {node: recovered(one.process, {}) for node, one in cluster.nodes.items()}
+    last_steps = () if invariant is None or example.event is None else (example.event,)
+    processes = {node: recovered(state.process, {}) for node, state in cluster.nodes.items()}
     fields: tuple[str, ...] = ()
     if inspect.ismethod(method) and not isinstance(error, RunError):
         fields = fields_read(inspect.unwrap(method), processes.values())
     # The last step belongs to one node, but the invariant reads these fields on all of them.
-    holders = [node for node, one in processes.items() if any(hasattr(one, f) for f in fields)]
-    nodes = dict.fromkeys([*(events[number]["node"] for number in named), *holders])
+    holders = [
+        node
+        for node, process in processes.items()
+        if any(hasattr(process, field) for field in fields)
+    ]
+    nodes = dict.fromkeys([*(events[number]["node"] for number in last_steps), *holders])
     witness = Witness(
         check=name,
         kind=name,
@@ -68,7 +75,7 @@ def _explain(example: TracedExample, error: BaseException, frame: FrameType) -> 
         happened=happened.partition("\n")[0],
         time_us=example.time_us,
         nodes=tuple(nodes or cluster.nodes),
-        events=named,
+        events=last_steps,
         fields=fields,
     )
     explanation = explain_witness(witness, events, process_states(processes, ()))
@@ -78,6 +85,14 @@ def _explain(example: TracedExample, error: BaseException, frame: FrameType) -> 
         line = handler_line(processes[event["node"]], event) if step.kind in STEPS else None
         steps.append(step if line is None else replace(step, location=Location(*line)))
     return replace(explanation, steps=tuple(steps))
+
+
+def _describe_failure(error: BaseException) -> str:
+    if isinstance(error, RunError):
+        return describe_error(innermost(error))
+    if isinstance(error, AssertionError):
+        return _false_condition(error) or describe_failed_assertion(error)
+    return describe_error(error)
 
 
 def _false_condition(error: AssertionError) -> str | None:

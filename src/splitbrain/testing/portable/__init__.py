@@ -37,7 +37,7 @@ _REFUSED = ["a2", "b3", "a5"]
 
 def load_portable(path: Path, changes: Mapping[str, Any]) -> Scenario | None:
     """Load the portable part of a scenario; None unless ``changes`` give it a foreign protocol."""
-    core = next((one for one in CORE_PROTOCOLS if find(one.fuzz).resolve() == path), None)
+    core = next((known for known in CORE_PROTOCOLS if find(known.fuzz).resolve() == path), None)
     if core is None or "protocol" not in changes:
         return None
     kinds = parse_kinds(with_references(with_named_code(changes["protocol"])))
@@ -52,13 +52,13 @@ def load_portable(path: Path, changes: Mapping[str, Any]) -> Scenario | None:
         raw: Any = read_yaml(scaled.encode()).value
         counts = [changes["nodes"]] if "nodes" in changes else raw["draw"]["nodes"]
         sizes = [_cluster(kinds, count, "nodes" in changes) for count in counts]
-        draw = {key: one for key, one in raw["draw"].items() if key != "nodes"}
+        draw = {key: value for key, value in raw["draw"].items() if key != "nodes"}
         draw["cluster"] = {"one_of": sizes}
         return {**raw, **sizes[0], "protocol": changes["protocol"], "draw": draw}
 
     if "time_scale" in changes:
         return load(at_scale(parse_duration(changes["time_scale"])), **changes)
-    given = {key: one for key, one in changes.items() if key.partition("__")[0] in _PILOT_KEYS}
+    given = {key: value for key, value in changes.items() if key.partition("__")[0] in _PILOT_KEYS}
     pilot = {**at_scale(_PILOT_SCALE_US), "time_scale": None, "duration": _PILOT_DURATION}
     return load(at_scale(auto_settings(load(pilot, **given)).time_scale_us), **changes)
 
@@ -70,10 +70,15 @@ def _cluster(kinds: Kinds, nodes: Any, is_given: bool) -> Raw:
     ``coordinator`` is. One node votes no on a few transactions, if its class lets us say so.
     """
     if kinds.named and not is_given:
-        single = [k.name for k in kinds if any(_takes_one(cls, k.name) for cls in kinds.classes)]
-        nodes = {k.name: 1 if k.name in single else max(2, nodes - len(single)) for k in kinds}
-    last, refusing = 0, Raw()
-    for name, count in nodes.items() if isinstance(nodes, Mapping) else [("", nodes)]:
+        single = [
+            kind.name for kind in kinds if any(_takes_one(cls, kind.name) for cls in kinds.classes)
+        ]
+        size_of_others = max(2, nodes - len(single))
+        nodes = {kind.name: 1 if kind.name in single else size_of_others for kind in kinds}
+    nodes_by_kind = nodes if isinstance(nodes, Mapping) else {"": nodes}
+    last = 0
+    refusing = Raw()
+    for name, count in nodes_by_kind.items():
         ids = [f"n{last + n + 1}" for n in range(count)] if isinstance(count, int) else count
         last += len(ids)
         classes = [kind.protocol.cls for kind in kinds if kind.name == name]
