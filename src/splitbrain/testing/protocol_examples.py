@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from functools import cache
 from typing import Any
@@ -131,7 +131,7 @@ def _node_ids(protocol: object, nodes: Nodes | Mapping[str, Nodes]) -> list[Node
         example = dict.fromkeys(protocol, 3)
         raise FieldError(nodes, f"the nodes of each kind, such as {example}", path=("nodes",))
     ids: list[NodeId] = []
-    groups = nodes.values() if isinstance(nodes, Mapping) else (nodes,)
+    groups: Iterable[Nodes] = nodes.values() if isinstance(nodes, Mapping) else (nodes,)
     for group in groups:
         if isinstance(group, int) and group > 0:
             ids += [f"n{len(ids) + number}" for number in range(1, group + 1)]

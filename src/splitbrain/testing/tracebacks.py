@@ -8,6 +8,7 @@ of each failure kind is explained. ``--full-trace`` and ``--tb=native`` show our
 from __future__ import annotations
 
 import sys
+from collections import deque
 from collections.abc import Iterator
 from traceback import walk_tb
 from types import FrameType
@@ -28,8 +29,8 @@ def prepare_for_report(error: BaseException) -> None:
     An unexpected exception in splitbrain keeps all its frames.
     """
     if isinstance(error, BaseExceptionGroup):  # Hypothesis found several failures
-        for one in error.exceptions:
-            prepare_for_report(one)
+        for failure in error.exceptions:
+            prepare_for_report(failure)
         return
     if not (frames := _frames(error)):
         return
@@ -39,8 +40,8 @@ def prepare_for_report(error: BaseException) -> None:
     on_purpose = _is_ours(frames[-1]) and _HIDE in frames[-1].f_locals
     if not (by_user or on_purpose or isinstance(error, RunError | ScenarioError)):
         return
-    for one in _chain(error):
-        _hide_our_frames(_frames(one))
+    for link in _chain(error):
+        _hide_our_frames(_frames(link))
     is_assertion = by_user and isinstance(error, AssertionError)
     if is_assertion and (
         _explain_local_run(error, frames[-1]) or _explain_search(error, frames[-1])
@@ -53,13 +54,18 @@ def prepare_for_report(error: BaseException) -> None:
 
 
 def _chain(error: BaseException) -> Iterator[BaseException]:
-    pending, seen = [error], set[int]()
-    for one in pending:
-        if id(one) not in seen:
-            seen.add(id(one))
-            yield one
-            pending += [other for other in (one.__cause__, one.__context__) if other is not None]
-            pending += one.exceptions if isinstance(one, BaseExceptionGroup) else ()
+    """Yield an exception and, once each, its causes, contexts and members, and theirs."""
+    pending = deque([error])
+    seen: set[int] = set()
+    while pending:
+        link = pending.popleft()
+        if id(link) in seen:
+            continue
+        seen.add(id(link))
+        yield link
+        pending.extend(other for other in (link.__cause__, link.__context__) if other is not None)
+        if isinstance(link, BaseExceptionGroup):
+            pending.extend(link.exceptions)
 
 
 def _frames(error: BaseException) -> list[FrameType]:
@@ -80,7 +86,8 @@ def _hide_our_frames(frames: list[FrameType]) -> None:
     for frame, callee in zip(frames, [*frames[1:], None], strict=False):
         is_standard = _package(frame) in sys.stdlib_module_names
         is_glue = is_standard and callee is not None and (hidden or _is_ours(callee))
-        if hidden := is_glue or _is_ours(frame):
+        hidden = is_glue or _is_ours(frame)
+        if hidden:
             # Set afterwards, so that the simulator's hot paths do not pay for pytest's convention.
             frame.f_locals[_HIDE] = True
 
@@ -88,11 +95,12 @@ def _hide_our_frames(frames: list[FrameType]) -> None:
 def _explain_local_run(error: BaseException, frame: FrameType) -> bool:
     """Explain the violated run among the variables of a failed ``assert``, if there is just one."""
     variables = frame.f_locals
-    runs = {name: one for name, one in variables.items() if issubclass(type(one), RunResult)}
-    if len(violated := [(name, run) for name, run in runs.items() if failures(run)]) != 1:
+    runs = {name: value for name, value in variables.items() if issubclass(type(value), RunResult)}
+    violated = [(name, run) for name, run in runs.items() if failures(run)]
+    if len(violated) != 1:
         return False
     name, run = violated[0]
-    verdicts = [f"{kind}: {found.why}" for kind, found in failures(run)]
+    verdicts = [f"{kind}: {violation.why}" for kind, violation in failures(run)]
     if frame.f_code.co_name == "test_minimal" and variables.get("found") == verdicts:
         # Release 0.1 generated this test, whose message is only that list.
         error.args = (violation_message(run),)
@@ -107,20 +115,24 @@ def _explain_search(error: BaseException, frame: FrameType) -> bool:
     from splitbrain._api.shrinking import ShrinkResult
     from splitbrain.report.campaign import MAX_EXPLAINED_KINDS
 
-    shrunk, campaigns = {}, {}
-    for name, one in frame.f_locals.items():
+    shrunk = {}
+    campaigns = {}
+    for name, value in frame.f_locals.items():
         if not name.isidentifier():  # pytest's temporary copy of a variable
             continue
-        if issubclass(type(one), ShrinkResult) and one.explanation:
-            shrunk[name] = [explained_failure(one.kind, "after shrinking", one.explanation)]
-        elif issubclass(type(one), CampaignResult) and (explanations := one.explanations):
+        if issubclass(type(value), ShrinkResult) and value.explanation:
+            shrunk[name] = [explained_failure(value.kind, "after shrinking", value.explanation)]
+        elif issubclass(type(value), CampaignResult) and (explanations := value.explanations):
             campaigns[name] = [
-                explained_failure(kind, _share_of_seeds(one.failures[kind], len(one.rows)), why)
-                for kind, why in [*explanations.items()][:MAX_EXPLAINED_KINDS]
+                explained_failure(
+                    kind, _share_of_seeds(value.failures[kind], len(value.rows)), explanation
+                )
+                for kind, explanation in [*explanations.items()][:MAX_EXPLAINED_KINDS]
             ]
-    if len(found := shrunk if len(shrunk) == 1 else campaigns) != 1:
+    texts_by_name = shrunk if len(shrunk) == 1 else campaigns
+    if len(texts_by_name) != 1:
         return False
-    [(name, texts)] = found.items()
+    [(name, texts)] = texts_by_name.items()
     for text in texts:
         error.add_note(f"\n`{name}` violates {text}")
     return True

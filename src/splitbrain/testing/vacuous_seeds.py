@@ -80,8 +80,9 @@ class VacuousSeeds:
             pytest.skip(f"seed {run.seed} has no faults, which the checks need")
 
     def _cases_of_test(self, item: pytest.Item) -> list[str]:
-        for one in () if self._cases else item.session.items:
-            self._cases[self._apart_from_seed(one)].append(one.nodeid)
+        if not self._cases:
+            for case in item.session.items:
+                self._cases[self._apart_from_seed(case)].append(case.nodeid)
         return self._cases.get(self._apart_from_seed(item), [item.nodeid])
 
     def _apart_from_seed(self, item: pytest.Item) -> object:
@@ -89,7 +90,9 @@ class VacuousSeeds:
         if not isinstance(item, pytest.Function) or not hasattr(item, "callspec"):
             return item.nodeid
         # Parameters may not support ==, and pytest numbers them by case. The objects are shared.
-        others = [id(one) for name, one in item.callspec.params.items() if name != self._parameter]
+        others = [
+            id(value) for name, value in item.callspec.params.items() if name != self._parameter
+        ]
         return item.parent, item.originalname, *others
 
     def _invariant_notes(self, last_case: pytest.Item) -> list[str]:
@@ -114,7 +117,8 @@ class VacuousSeeds:
         # Every case reports once, even without a run, so that the last one can be recognized.
         is_outcome = report.when == "call" or (report.when == "setup" and not report.passed)
         if is_outcome and self._parameter in getattr(item, "fixturenames", ()):
-            cases, rows = self._cases_of_test(item), self._rows.pop(item.nodeid, [])
+            cases = self._cases_of_test(item)
+            rows = self._rows.pop(item.nodeid, [])
             is_last = item.nodeid == cases[-1]
             notes = self._invariant_notes(item) if is_last and not report.failed else []
             summary = {"test": cases[0], "cases": len(cases), "rows": rows, "notes": notes}

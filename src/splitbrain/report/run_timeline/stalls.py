@@ -33,9 +33,9 @@ class WriteStall(Struct, frozen=True):
 def find_stalls(cluster: Cluster) -> list[WriteStall]:
     """Return the slow fsyncs that lasted from one heartbeat to the next for the same receiver."""
     return [
-        WriteStall(one.node, one.began_us, one.last_sent_us, _name_messages(one.classes))
-        for one in cluster.get_or_create_shared_state(EarlySends).stalls.values()
-        if one.is_repeated
+        WriteStall(stall.node, stall.began_us, stall.last_sent_us, _name_messages(stall.classes))
+        for stall in cluster.get_or_create_shared_state(EarlySends).stalls.values()
+        if stall.is_repeated
     ]
 
 
@@ -51,17 +51,17 @@ def _name_messages(classes: Collection[type]) -> str:
 
 def stall_facts(stalls: Sequence[WriteStall], role_at: Callable[[str, int], str]) -> Iterator[Fact]:
     """Yield each stall, as a period that ends with its last message."""
-    for one in stalls:
-        role = role_at(one.node, one.from_us)
+    for stall in stalls:
+        role = role_at(stall.node, stall.from_us)
         yield Fact(
-            one.from_us,
+            stall.from_us,
             "stall",
             _describe_stalls,
-            (one.node,),
-            text=f"{one.node} ({role})" if role else one.node,
-            key=one.node,
-            until_us=one.last_sent_us,
-            label=one.messages,
+            (stall.node,),
+            text=f"{stall.node} ({role})" if role else stall.node,
+            key=stall.node,
+            until_us=stall.last_sent_us,
+            label=stall.messages,
             is_period=True,
         )
 
