@@ -20,7 +20,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, redirect_stdout
 from copy import copy as shallow_copy
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Literal, Protocol
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple, Protocol
 
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.checks import recovers
@@ -70,6 +70,89 @@ class Execute(Protocol):
         """``bare`` replaces the scenario, and runs without a trace or the caller's hook."""
 
 
+class Probes(NamedTuple):
+    """The probes that a finished run needs.
+
+    Attributes:
+        main: The probe for the types that have not succeeded since the faults, if there are any,
+            and otherwise the one for a relapse.
+        relapse: The probe for a relapse, if the run needs both.
+    """
+
+    main: RecoveryProbe | None = None
+    relapse: RecoveryProbe | None = None
+
+
+def run_and_probe_recovery(
+    execute: Execute, simulate: Callable[[Any], RunResult], probing: Probing
+) -> RunResult:
+    """Execute a run, and extend it or a copy if it has not shown its recovery.
+
+    Args:
+        execute: Sets up the run, and later any copy of it.
+        simulate: Simulates the run that was set up to its end, and checks it.
+        probing: Which run to extend.
+    """
+    probes = Probes()
+
+    def simulate_and_extend(run: Simulation) -> RunResult:
+        # Only an open run can be extended, and `execute` closes it when this function returns.
+        nonlocal probes
+        result = simulate(run)
+        probes = _probes_needed_by(result, probing)
+        if probes.main is None:
+            return result
+        if probing == "in-place" and probes.relapse is None and not probes.main.starts_early:
+            probes.main.extend(run, result)
+            result.probe = probes.main
+        elif probing == "snapshot":
+            probes.main.extend_after_snapshot(run)
+        return result
+
+    result = execute(simulate_and_extend)
+    if probes.main is None:
+        return result
+
+    is_extended = result.probe is not None
+    if is_extended:
+        result = probes.main.conclude(result, execute)
+    else:
+        result = probes.main.conclude_on_copy(execute)
+    if probes.relapse is None or result.verdict.verdict == "violated":
+        return result
+
+    after_relapse = probes.relapse.conclude_on_copy(execute)
+    casts_doubt = probes.relapse.is_cut_short and result.passed
+    if after_relapse.verdict.verdict == "violated" or casts_doubt:
+        return after_relapse
+    return result
+
+
+def _probes_needed_by(run: RunResult, probing: Probing) -> Probes:
+    if any(check.verdict == "violated" for _, check in run.checks):
+        return Probes()
+    recovery = recovers.recovery_of(run)
+    if recovery is None:
+        return Probes()
+
+    release = run.scenario.release
+    is_listed = recovers.listed_bound_us(run.scenario) is not None
+    may_extend = probing != "never" and (is_listed or release.extends_runs)
+    if not may_extend:
+        if recovery.is_stalled(run, with_pending=False):
+            # This probe ends where it starts. It serves only to run the control.
+            return Probes(RecoveryProbe(run, recovery, [recovers.ANY], until_us=run.end_us))
+        return Probes()
+
+    periods = [(recovery, recovery.owed_types(run))]
+    if release.judges_end_of_recovery and (relapse := recovery.relapse(run)):
+        periods.append(relapse)
+    needed = [
+        RecoveryProbe(run, period, owed, period.deadline_us) for period, owed in periods if owed
+    ]
+    return Probes(*needed)
+
+
 class RecoveryProbe:
     """Extends a finished run until the ``owed`` types of operation succeed or the bound passes."""
 
@@ -91,23 +174,6 @@ class RecoveryProbe:
         self._error: RunError | None = None
         self._is_valid = True
         self.is_cut_short = False  # whether an exception has left a listed check inconclusive
-
-    @classmethod
-    def needed_by(cls, run: RunResult, probing: Probing) -> list[RecoveryProbe]:
-        """Return the probes that a finished run needs: for a first success, and for a relapse."""
-        if any(result.verdict == "violated" for _, result in run.checks):
-            return []
-        if (recovery := recovers.recovery_of(run)) is None:
-            return []
-        is_listed = recovers.listed_bound_us(run.scenario) is not None
-        if probing != "never" and (is_listed or run.scenario.release.extends_runs):
-            periods = [(recovery, recovery.owed_types(run))]
-            if run.scenario.release.judges_end_of_recovery and (relapse := recovery.relapse(run)):
-                periods.append(relapse)
-            return [cls(run, period, owed, period.deadline_us) for period, owed in periods if owed]
-        if not recovery.is_stalled(run, with_pending=False):
-            return []
-        return [cls(run, recovery, [recovers.ANY], until_us=run.end_us)]  # only for its control
 
     def extend(self, run: Simulation, result: RunResult) -> None:
         """Continue a run under the light load, and update its result."""

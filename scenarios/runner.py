@@ -25,7 +25,7 @@ from splitbrain.scenarios.checks.sometimes_assertions import (
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation
 from splitbrain.scenarios.model import Scenario, failure_domains
 from splitbrain.scenarios.process.nondeterminism import NondeterminismMonitor
-from splitbrain.scenarios.recovery_probe import Probing, RecoveryProbe
+from splitbrain.scenarios.recovery_probe import Probing, RecoveryProbe, run_and_probe_recovery
 from splitbrain.scenarios.run_status import announce_if_slow
 from splitbrain.scenarios.runs.fault_targets import target_rules
 from splitbrain.scenarios.runs.one_shot import without_one_shot_restarts
@@ -353,29 +353,16 @@ def run_scenario(
         ScenarioError: If the seed draws an invalid configuration.
         KeyboardInterrupt: On Ctrl-C. If the nodes are programs, its ``run`` is the run so far.
     """
-    template, scenario = scenario, scenario.for_seed(seed)
-    began = time.perf_counter()
-    probes: list[RecoveryProbe] = []
-
-    def complete(run: ActiveRun) -> RunResult:
-        result = _complete(run, template, began, progress, raises)
-        probes[:] = RecoveryProbe.needed_by(result, probing)
-        if len(probes) == 1 and probing == "in-place" and not probes[0].starts_early:
-            probes[0].extend(run, result)
-            result.probe = probes[0]
-        elif probes and probing == "snapshot":
-            probes[0].extend_after_snapshot(run)
-        return result
-
-    execute = partial(_execute, scenario, seed, trace, plan, prepare)
-    result = execute(complete)
-    if probes:
-        probe, is_extended = probes[0], result.probe is not None
-        result = probe.conclude(result, execute) if is_extended else probe.conclude_on_copy(execute)
-    if len(probes) > 1 and result.verdict.verdict != "violated":
-        relapsed = probes[1].conclude_on_copy(execute)
-        if relapsed.verdict.verdict == "violated" or (probes[1].is_cut_short and result.passed):
-            result = relapsed
+    started_s = time.perf_counter()
+    execute = partial(_execute, scenario.for_seed(seed), seed, trace, plan, prepare)
+    simulate = partial(
+        _simulate_and_check,
+        template=scenario,
+        started_s=started_s,
+        progress=progress,
+        raises=raises,
+    )
+    result = run_and_probe_recovery(execute, simulate, probing)
     withdraw_if_log_was_dropped(result)  # the extension may have failed
     if raises and result.error is not None:
         raise result.error
@@ -455,9 +442,13 @@ def note_app_readers(run: ActiveRun, error: CannotRun) -> None:
     error.is_app_read = error.node in run.cluster.get_or_create_shared_state(AppUsage).read
 
 
-def _complete(
-    run: ActiveRun, template: Scenario, began: float, progress: Progress | None, raises: bool
+def _simulate_and_check(
+    run: ActiveRun, template: Scenario, started_s: float, progress: Progress | None, raises: bool
 ) -> RunResult:
+    """Simulate a run to its end, and evaluate its checks and metrics.
+
+    ``template`` is the scenario before the seed drew its values; pooled metrics run it again.
+    """
     scenario = run.scenario
     further = further_seeds(scenario, run.seed)
     work_us = scenario.duration_us * (1 + len(further))
@@ -485,7 +476,7 @@ def _complete(
         result.checks = [error_as_violation(error, result.end_us)]
         withdraw_if_log_was_dropped(result)
         return result
-    wall_s = time.perf_counter() - began
+    wall_s = time.perf_counter() - started_s
     result = run.result()
     report_unready_nodes(result)
     report_unmatched_roles(result)
