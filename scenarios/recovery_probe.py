@@ -159,8 +159,11 @@ class RecoveryProbe:
     def __init__(
         self, first: RunResult, recovery: recovers.Recovery, owed: list[type], until_us: int
     ) -> None:
-        self._first, self._recovery, self._owed = first, recovery, owed
-        self._end_us, self._checks = first.end_us, first.checks
+        self._first = first  # the run as it ended, before any extension
+        self._recovery = recovery
+        self._owed = owed
+        self._end_us = first.end_us
+        self._checks = first.checks
         self.delivered_count = first.cluster.delivered_count
         # A short bound may pass while the scenario's load happens not to invoke an owed type. So if
         # less than half of the bound is left, the probe's load starts as soon as the faults end.
@@ -195,7 +198,8 @@ class RecoveryProbe:
         if self.starts_early or self._until_us <= self._start_us:
             return
         self._extended = replace(first, checks=[*first.checks], known={}, stall="", probe=self)
-        first.is_snapshot, first.observations = True, [*first.observations]
+        first.is_snapshot = True
+        first.observations = [*first.observations]
         first.usage = [*map(shallow_copy, first.usage)]
         first.cluster = _snapshot_of(first.cluster)
         with silence():
@@ -221,14 +225,17 @@ class RecoveryProbe:
         is_implicit = recovers.listed_bound_us(result.scenario) is None
         if self._error is not None and not is_implicit:
             cause = repr(self._error.__cause__ or self._error)
-            if (doubt := recovery.doubt_after_error(result, self._owed, cause)) is not None:
+            doubt = recovery.doubt_after_error(result, self._owed, cause)
+            if doubt is not None:
                 self.is_cut_short = True
                 recovers.set_result(result, doubt)
                 return result
         if self._is_for_relapse and not failing:  # keep the result for the initial recovery
             return result
-        found = None if is_implicit and not failing else recovery.verdict(result, failing, excused)
-        recovers.set_result(result, found)
+        if is_implicit and not failing:  # a check that the scenario does not list passes silently
+            recovers.set_result(result, None)
+        else:
+            recovers.set_result(result, recovery.verdict(result, failing, excused))
         return result
 
     def _control_raises_alike(self, error: RunError, execute: Execute) -> bool:
@@ -243,7 +250,8 @@ class RecoveryProbe:
             return self.conclude(first, execute)
         if self._extended is not None:
             self._extended.nondeterminism = first.nondeterminism
-            is_recorded, copy = True, self.conclude(self._extended, execute)
+            is_recorded = True
+            copy = self.conclude(self._extended, execute)
         else:
             # A run that has stalled is likely to fail, so record its copy at once.
             is_recorded = not self._is_for_relapse and self._recovery.is_stalled(
@@ -262,13 +270,17 @@ class RecoveryProbe:
 
     def _extend_if_inconclusive(self, execute: Execute) -> RunResult:
         """Give the other checks the extension that they would get without a short bound."""
-        first, found = self._first, dict(self._first.checks)[recovers.NAME]
+        first = self._first
+        recovers_result = dict(first.checks)[recovers.NAME]
         default = replace(self._recovery, bound_us=recovers.default_bound_us(first.scenario))
-        if first.passed or found.verdict != "ok" or not (owed := default.owed_types(first)):
+        if first.passed or recovers_result.verdict != "ok":
+            return first
+        owed = default.owed_types(first)
+        if not owed:
             return first
         result = RecoveryProbe(first, default, owed, default.deadline_us).conclude_on_copy(execute)
         if result.verdict.verdict != "violated":
-            recovers.set_result(result, found)
+            recovers.set_result(result, recovers_result)
         return result
 
     def repeat(self, execute: Execute, bare: Scenario | None = None) -> RunResult:
@@ -281,8 +293,9 @@ class RecoveryProbe:
             result.metrics, result.situations = first.metrics, first.situations
             result.skipped_metrics, result.wall_s = first.skipped_metrics, first.wall_s
             run.cluster.warnings[:] = first.cluster.warnings
-            reasons = first.cluster.inconclusive.items()
-            run.cluster.inconclusive.update(one for one in reasons if one[0] != UNREAD)
+            for rule, why in first.cluster.inconclusive.items():
+                if rule != UNREAD:
+                    run.cluster.inconclusive[rule] = why
             self.extend(run, result)
             return result
 
@@ -315,25 +328,31 @@ class RecoveryProbe:
 
     def _continue(self, run: Simulation, *, stops_early: bool) -> RunError | None:
         """Simulate the light load until the deadline, and return the exception that ended it."""
-        cluster, deadline_us = run.cluster, self._until_us
-        wanted, outcomes = list(self._owed), Counter[type | None]()
+        cluster = run.cluster
+        deadline_us = self._until_us
+        wanted = list(self._owed)  # shared with the load, so it is updated in place
+        successes = 0
+        failures_by_type = Counter[type]()
 
         is_idle = any(
-            OBSERVED.id in one.counts and one.verdict == "unknown" for _, one in self._checks
+            OBSERVED.id in check.counts and check.verdict == "unknown" for _, check in self._checks
         )
         has_load = bool(cluster.get_or_create_shared_state(ClientLoops).loops)
         min_successes = _SUCCESSES_FOR_HISTORY if is_idle and has_load else 0
 
         def note(call: OperationRecord) -> None:
-            is_success = self._recovery.is_shown_by(call)
-            outcomes[None if is_success else type(call.call)] += 1
-            if is_success and stops_early:
+            nonlocal successes
+            if not self._recovery.is_shown_by(call):
+                failures_by_type[type(call.call)] += 1
+                return
+            successes += 1
+            if stops_early:
                 wanted[:] = [kind for kind in wanted if kind not in (recovers.ANY, type(call.call))]
 
         def is_settled() -> bool:
-            is_unasked = not any(outcomes[kind] for kind in wanted)
-            has_answers = not wanted or (is_unasked and outcomes[None] > _MAX_OTHER_SUCCESSES)
-            if outcomes[None] < min_successes:
+            is_unasked = not any(failures_by_type[kind] for kind in wanted)
+            has_answers = not wanted or (is_unasked and successes > _MAX_OTHER_SUCCESSES)
+            if successes < min_successes:
                 return False
             return has_answers and not cluster.get_or_create_shared_state(FinalReads).has_unread()
 
@@ -350,28 +369,31 @@ class RecoveryProbe:
 
     def _check_history_again(self, result: RunResult) -> None:
         """Let the history checks see the late results, which may show that data was lost."""
-        before = {name: one for name, one in self._checks if OBSERVED.id in one.counts}
+        before = {name: check for name, check in self._checks if OBSERVED.id in check.counts}
         specs = tuple(spec for spec in result.scenario.checks if spec.id in before)
         if not specs:
             return
         after = evaluate_checks(replace(result, scenario=replace(result.scenario, checks=specs)))
         changed = {
-            name: one
-            for name, one in after
-            if name in before and one.verdict not in ("unknown", before[name].verdict)
+            name: check
+            for name, check in after
+            if name in before and check.verdict not in ("unknown", before[name].verdict)
         }
-        result.checks = [(name, changed.get(name, one)) for name, one in result.checks]
+        result.checks = [(name, changed.get(name, check)) for name, check in result.checks]
 
 
 def _snapshot_of(live: Cluster) -> Cluster:
     """Copy a cluster's time, history and node states. It shares the rest, such as its network."""
     cluster = shallow_copy(live)
     cluster.engine = shallow_copy(live.engine)
-    cluster.history = [one if one.outcome else replace(one) for one in live.history]
-    cluster.inconclusive, cluster.warnings = {**live.inconclusive}, [*live.warnings]
+    # Only a pending operation's record can still change.
+    cluster.history = [record if record.outcome else replace(record) for record in live.history]
+    cluster.inconclusive = {**live.inconclusive}
+    cluster.warnings = [*live.warnings]
     cluster.nodes = {name: shallow_copy(node) for name, node in live.nodes.items()}
     for node in cluster.nodes.values():
-        node.process, node.timers = _copy_of_process(node.process), {**node.timers}
+        node.process = _copy_of_process(node.process)
+        node.timers = {**node.timers}
     return cluster
 
 

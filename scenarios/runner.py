@@ -81,8 +81,8 @@ def full_plan(scenario: Scenario, cluster: Cluster) -> Plan:
     scenario = scenario.for_seed(cluster.streams.seed)
     if not isinstance(scenario.nemesis, NemesisSpec):
         return scenario.faults
-    stream, where = cluster.streams["nemesis-plan"], _fault_targets(scenario)
-    drawn = draw_plan(scenario.nemesis, scenario.nodes, stream, **where)
+    stream = cluster.streams["nemesis-plan"]
+    drawn = draw_plan(scenario.nemesis, scenario.nodes, stream, **_fault_targets(scenario))
     return Plan((*scenario.faults.faults, *_fit_to_nodes(scenario, drawn, stream)))
 
 
@@ -119,10 +119,9 @@ def _fault_targets(scenario: Scenario) -> dict[str, Any]:
     """Return the roles, racks, zones and regions that faults can target."""
     kinds, nemesis = scenario.kinds, scenario.nemesis
     assert isinstance(nemesis, NemesisSpec)
-    named = {
-        *nemesis.sole_roles,
-        *(t.name for _, one in nemesis.kind_names_and_options for t in one.targets),
-    }
+    named = set(nemesis.sole_roles)
+    for _, options in nemesis.kind_names_and_options:
+        named.update(target.name for target in options.targets)
     roles = tuple(role for role in kinds.roles if role in named or role in kinds.enum_roles)
     return {"roles": roles, **failure_domains(scenario.topology)}
 
@@ -185,28 +184,26 @@ class ActiveRun:
         cluster.streams.reseed_for_branch(name, keep=() if faults else ("nemesis",))
         if not isinstance(nemesis, NemesisSpec) or not faults:
             return
-        written, ends = self.scenario.faults.faults, tuple(ENDINGS.values())
+        listed = self.scenario.faults.faults
+        ending_types = tuple(ENDINGS.values())
         kept = [
-            one for one in injector.upcoming_faults() if one in written or isinstance(one, ends)
+            fault
+            for fault in injector.upcoming_faults()
+            if fault in listed or isinstance(fault, ending_types)
         ]
+        # A nemesis counts time from the end of start-up, and the injector from the run's start.
         offset_us = cluster.startup.offset_us
-        injector.triggers.disarm(keep=[postponed(one, offset_us) for one in written])
+        injector.triggers.disarm(keep=[postponed(fault, offset_us) for fault in listed])
         begun = [
-            one
-            for one in injector.started_faults()
-            if one.fault_with_actual_times or one.fault in written
+            postponed(usage.fired, -offset_us) if usage.fired else usage.fault
+            for usage in injector.started_faults()
+            if usage.fault_with_actual_times or usage.fault in listed
         ]
+        now_us = cluster.now - offset_us if cluster.startup.is_complete else -1
         stream = cluster.streams["nemesis-plan"]
+        targets = _fault_targets(self.scenario)
         drawn = draw_future_faults(
-            nemesis,
-            self.scenario.nodes,
-            stream,
-            [
-                *(postponed(one.fired, -offset_us) if one.fired else one.fault for one in begun),
-                *kept,
-            ],
-            cluster.now - offset_us if cluster.startup.is_complete else -1,
-            **_fault_targets(self.scenario),
+            nemesis, self.scenario.nodes, stream, [*begun, *kept], now_us, **targets
         )
         coming = (*kept, *_fit_to_nodes(self.scenario, drawn, stream))
         injector.replace_upcoming_faults(coming, [describe_for_trace(fault) for fault in coming])
@@ -220,15 +217,15 @@ class ActiveRun:
 
     def result(self, error: RunError | None = None) -> RunResult:
         """Return the run so far, without evaluating checks; ``error`` is a protocol's exception."""
-        usage = self.injector.collect_fault_usage()
-        plan = Plan(tuple(one.fault for one in usage))
+        usages = self.injector.collect_fault_usage()
+        plan = Plan(tuple(usage.fault for usage in usages))
         return RunResult(
             self.scenario,
             self.seed,
             plan,
             self.cluster,
             self.observations,
-            usage,
+            usages,
             self.cluster.now,
             unstored=frozenset(self.unstored),
             attached=self.attached,
@@ -252,30 +249,17 @@ def begin(
     """
     scenario = scenario.for_seed(seed)
     cluster = build(scenario, seed)
-    plan = full_plan(scenario, cluster) if plan is None else plan
+    if plan is None:
+        plan = full_plan(scenario, cluster)
     if recorder is not None:
         cluster.attach_recorder(recorder(header(scenario, seed, plan)))
-    observations: list[Observation] = []
-    unstored: set[int] = set()
-    nodes, twins = cluster.nodes, cluster.twins
-
-    def note(now: int, node: NodeId, observation: object) -> None:
-        if recorder is None and type(observation) in TRACE_ONLY:
-            return
-        by, number = nodes.get(node) or twins.find_twin_by_id(node), len(observations)
-        assert by is not None
-        observations.append((now, node, observation, by.step_cause))
-        if by.disk is not None:
-            unstored.add(number)
-            by.when_durable(lambda: unstored.discard(number))
-
-    cluster.observers.append(note)
+    observations, unstored = _collect_observations(cluster, is_traced=recorder is not None)
     record_stream_order(cluster, observations)
     await_startup(cluster, scenario, plan)
     injector = Injector(
         cluster,
         plan.faults,
-        [describe_for_trace(x) for x in plan.faults],
+        [describe_for_trace(fault) for fault in plan.faults],
         subjects=scenario.nodes,
         restarted=scenario.restarted,
         clients=scenario.kinds.callers,
@@ -283,19 +267,14 @@ def begin(
     )
     injector.triggers.interrupts_backlog = scenario.release.triggers_interrupt_backlog
     injector.node_effects.ends_late_crashes = scenario.release.ends_late_crashes
-    if (loss_end_us := scenario.link_losses_end_us) is not None:
+    loss_end_us = scenario.link_losses_end_us
+    if loss_end_us is not None:
         end_link_losses(cluster, loss_end_us)
     start_admin_commands(cluster, scenario)
     attached = attach(cluster, scenario)
     if scenario.sometimes:
         attached[KEY] = monitor_coverage_conditions(cluster, scenario)
-    cluster.startup.when_complete(lambda _: schedule(cluster, scenario.workload, scenario.kinds))
-    if isinstance(scenario.traffic, NodeTraffic):
-        schedule_on_nodes(cluster, scenario.traffic, plan, scenario.duration_us)
-    elif scenario.traffic is not None:
-        stream = cluster.streams["traffic"]
-        kinds = scenario.kinds
-        add_clients(cluster, scenario.traffic, stream, servers=kinds.servers, client=kinds.client)
+    _schedule_operations(cluster, scenario, plan)
     if scenario.simpy:
         attach_simpy_processes(scenario, injector)
     if prepare is not None:
@@ -311,9 +290,49 @@ def begin(
     return ActiveRun(scenario, seed, cluster, injector, observations, unstored, attached)
 
 
+def _collect_observations(
+    cluster: Cluster, *, is_traced: bool
+) -> tuple[list[Observation], set[int]]:
+    """Start to collect what the nodes observe.
+
+    Return the observations, and the indexes of those whose step is not durable yet. Both are
+    updated as the run proceeds.
+    """
+    observations: list[Observation] = []
+    unstored: set[int] = set()
+    nodes, twins = cluster.nodes, cluster.twins
+
+    def note(now: int, node: NodeId, observation: object) -> None:
+        if not is_traced and type(observation) in TRACE_ONLY:
+            return
+        emitter = nodes.get(node) or twins.find_twin_by_id(node)
+        assert emitter is not None
+        index = len(observations)
+        observations.append((now, node, observation, emitter.step_cause))
+        if emitter.disk is not None:
+            unstored.add(index)
+            emitter.when_durable(lambda: unstored.discard(index))
+
+    cluster.observers.append(note)
+    return observations, unstored
+
+
+def _schedule_operations(cluster: Cluster, scenario: Scenario, plan: Plan) -> None:
+    """Schedule the scenario's workload and its traffic."""
+    kinds = scenario.kinds
+    cluster.startup.when_complete(lambda _: schedule(cluster, scenario.workload, kinds))
+    if isinstance(scenario.traffic, NodeTraffic):
+        schedule_on_nodes(cluster, scenario.traffic, plan, scenario.duration_us)
+    elif scenario.traffic is not None:
+        stream = cluster.streams["traffic"]
+        add_clients(cluster, scenario.traffic, stream, servers=kinds.servers, client=kinds.client)
+
+
 def _latest_coordinator(observations: Sequence[Observation]) -> NodeId | None:
-    began = (node for _, node, seen, _ in reversed(observations) if kind_of(seen) == "Began")
-    return next(began, None)
+    for _, node, observation, _ in reversed(observations):
+        if kind_of(observation) == "Began":
+            return node
+    return None
 
 
 def validate_coverage_conditions(scenario: Scenario) -> None:
@@ -393,8 +412,12 @@ def _execute(
 ) -> RunResult:
     """Set up a run, pass it to ``body`` and close it; see `recovery_probe.Execute`."""
     if bare is not None:
-        scenario, trace, prepare = bare, False, None
-    recorder, plan = Recorder if trace else None, plan if faults is None else faults
+        scenario = bare
+        trace = False
+        prepare = None
+    if faults is not None:
+        plan = faults
+    recorder = Recorder if trace else None
     set_up = partial(begin, scenario, seed, recorder=recorder, plan=plan, prepare=prepare)
     try:
         return _run_and_close(set_up(start=False), body)
@@ -419,7 +442,7 @@ def _run_and_close(run: ActiveRun, body: Callable[[ActiveRun], RunResult]) -> Ru
                 run.cluster.inconclusive["interrupted"] = why
                 vars(interrupt)["run"] = run.result()
             raise
-    is_violated = any(one.verdict == "violated" for _, one in result.checks)
+    is_violated = any(check.verdict == "violated" for _, check in result.checks)
     result.nondeterminism = monitor.report(has_failed=is_violated or result.error is not None)
     return result
 

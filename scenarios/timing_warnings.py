@@ -38,31 +38,34 @@ if TYPE_CHECKING:
 _MAX_NODES = 32  # comparing every pair of a larger cluster could take longer than its run
 _SAMPLES = 200
 _FIELDS = "__dataclass_fields__"
-_TYPICAL, _SLOW = 0.5, 0.95
+_TYPICAL, _SLOW = 0.5, 0.95  # quantiles of a delay
 _RARE = 1e-4
 _MAX_GOSSIP_INTERVALS = 1000  # a heartbeat never reaches all members of a disconnected graph
 
 
 def timing_warnings(run: RunResult) -> list[str]:
     """Return one line for each setting of the run's scenario that cannot work."""
-    nodes, topology = run.cluster.nodes, run.scenario.topology
+    topology = run.scenario.topology
     processes = _processes(run)
-    found: list[str] = []
+    warnings: list[str] = []
     # This test spares other protocols the import of the detector modules.
-    if any("detectors" in node.spec.declared for node in nodes.values()):
-        found = [*_gossip_warnings(run)] or [*_detector_warnings(processes, topology)]
-    found += _missing_link_warnings(run)
+    if any("detectors" in node.spec.declared for node in run.cluster.nodes.values()):
+        warnings += _gossip_warnings(run)
+        if not warnings:
+            warnings += _detector_warnings(processes, topology)
+    warnings += _missing_link_warnings(run)
     if not _is_productive_search(run):
-        found += (*_election_warnings(processes, topology), *_vote_warnings(run, processes))
+        warnings += _election_warnings(processes, topology)
+        warnings += _vote_warnings(run, processes)
     if processes and run.history and not _has_success(run):
-        found += _client_warnings(run.scenario, [*processes])
-    return list(dict.fromkeys(found))
+        warnings += _client_warnings(run.scenario, [*processes])
+    return list(dict.fromkeys(warnings))
 
 
 def short_timeout_warnings(run: RunResult) -> Iterator[str]:
     """Yield a line for each timeout below the heartbeat interval or its declared round trips."""
     processes = _processes(run)
-    if any("detectors" in spec_of(type(one)).params for one in processes.values()):
+    if any("detectors" in spec_of(type(process)).params for process in processes.values()):
         for monitor in processes.values():
             yield from _interval_warnings(monitor, processes)
     if not _is_productive_search(run):
@@ -75,7 +78,7 @@ def _processes(run: RunResult) -> dict[NodeId, Any]:
 
 
 def _has_success(run: RunResult) -> bool:
-    return any(one.outcome and one.outcome.kind == "ok" for one in run.history)
+    return any(operation.outcome and operation.outcome.kind == "ok" for operation in run.history)
 
 
 def _is_productive_search(run: RunResult) -> bool:
@@ -94,11 +97,12 @@ def _round_trip_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Ite
             if not allowed_us or name in warned:
                 continue
             peers = _participants(run, node) if needs.to == "participants" else processes
-            asked = [one for one in processes if one in peers]
+            asked = [peer for peer in processes if peer in peers]
             trips = _round_trips(node, asked, run.scenario.topology, _TYPICAL)
             if needs.to == "majority":  # the node itself counts towards the majority
                 trips = trips[: len(asked) // 2]
-            if (needed_us := needs.number * max(trips, default=0)) <= allowed_us:
+            needed_us = needs.number * max(trips, default=0)
+            if needed_us <= allowed_us:
                 continue
             warned.add(name)
             key = written_name(spec_of(type(process)).documented_parameter_name(name))
@@ -120,12 +124,14 @@ def _interval_warnings(monitor: Any, processes: Mapping[NodeId, Any]) -> Iterato
     if not isinstance(monitor, PushHeartbeat):
         return
     senders = (processes[node] for node in processes if node in monitor.monitored_peers)
-    interval_us = max((_parameter(one, "interval_us") or 0 for one in senders), default=0)
-    for name, fresh in monitor.detectors:
-        if not isinstance(fresh, FixedTimeout | Deadline):
+    interval_us = max((_parameter(sender, "interval_us") or 0 for sender in senders), default=0)
+    for name, estimator in monitor.detectors:
+        if not isinstance(estimator, FixedTimeout | Deadline):
             continue
-        key = "timeout" if isinstance(fresh, FixedTimeout) else "acceptable_pause"
-        if (timeout_us := fresh.heartbeat(1, 0).deadline_us() or 0) < interval_us:
+        key = "timeout" if isinstance(estimator, FixedTimeout) else "acceptable_pause"
+        # After a heartbeat at time 0, the deadline equals the timeout.
+        timeout_us = estimator.heartbeat(1, 0).deadline_us() or 0
+        if timeout_us < interval_us:
             yield (
                 f"the timeout of the detector {name} ({format_duration(timeout_us)}) is below the "
                 f"heartbeat interval ({format_duration(interval_us)}), so it suspects live nodes "
@@ -152,31 +158,37 @@ def _election_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> I
     if len(ranges) < 2:
         return
     shortest_us = min(shortest for shortest, _ in ranges.values())
-    if all(one == (shortest_us, shortest_us) for one in ranges.values()):
+    if all(timeout_range == (shortest_us, shortest_us) for timeout_range in ranges.values()):
         yield (
             f"election_timeout ({format_duration(shortest_us)}) has no range, so nodes stand for "
             f"election together and split the vote; set {_election_timeout(shortest_us)}"
         )
     heartbeats = (_parameter(processes[node], "heartbeat_us") for node in ranges)
-    heartbeat_us = max((one for one in heartbeats if isinstance(one, int)), default=0)
+    heartbeat_us = max((value for value in heartbeats if isinstance(value, int)), default=0)
     if heartbeat_us > shortest_us:
         yield (
             f"heartbeat ({format_duration(heartbeat_us)}) exceeds the shortest "
             f"election_timeout ({format_duration(shortest_us)}), so followers give up a live "
             f"leader; set {_election_timeout(5 * heartbeat_us)}"
         )
-    # A candidate needs the votes of only a majority, which includes its own.
-    to_majority = [
-        trips[len(ranges) // 2 - 1]
-        for node in ranges
-        if len(trips := _round_trips(node, [*ranges], topology, _TYPICAL)) >= len(ranges) // 2
-    ]
-    if (trip_us := max(to_majority, default=0)) > shortest_us:
+    trip_us = _slowest_trip_to_majority_us([*ranges], topology)
+    if trip_us > shortest_us:
         yield (
             f"the round trip ({format_duration(trip_us)}) exceeds the shortest election_timeout "
             f"({format_duration(shortest_us)}), so elections time out before the votes arrive; "
             f"set {_election_timeout(5 * trip_us)}"
         )
+
+
+def _slowest_trip_to_majority_us(voters: Sequence[NodeId], topology: Topology) -> int:
+    """Return the typical time in which the worst-placed candidate hears from a majority."""
+    votes_needed = len(voters) // 2  # besides the candidate's own
+    slowest_us = 0
+    for candidate in voters:
+        trips = _round_trips(candidate, voters, topology, _TYPICAL)
+        if len(trips) >= votes_needed:
+            slowest_us = max(slowest_us, trips[votes_needed - 1])
+    return slowest_us
 
 
 def _election_timeout(shortest_us: int) -> str:
@@ -190,7 +202,7 @@ def _vote_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Iterator[
             continue
         asked = _participants(run, node)
         # One late vote aborts a transaction, so the slow round trips to the farthest node count.
-        participants = [one for one in processes if one in asked]
+        participants = [peer for peer in processes if peer in asked]
         trip_us = max(_round_trips(node, participants, run.scenario.topology, _SLOW), default=0)
         if trip_us >= timeout_us:
             yield (
@@ -203,8 +215,11 @@ def _vote_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Iterator[
 
 def _participants(run: RunResult, node: NodeId) -> set[NodeId]:
     """Return the participants of the transactions that ``node`` has coordinated."""
-    begun = (seen for _, by, seen, _ in run.observations if by == node and kind_of(seen) == "Began")
-    return {one for seen in begun for one in field_of(seen, "participants") or ()}
+    participants: set[NodeId] = set()
+    for _, emitter, observation, _ in run.observations:
+        if emitter == node and kind_of(observation) == "Began":
+            participants.update(field_of(observation, "participants") or ())
+    return participants
 
 
 def _client_warnings(scenario: Scenario, nodes: Sequence[NodeId]) -> Iterator[str]:
@@ -212,7 +227,8 @@ def _client_warnings(scenario: Scenario, nodes: Sequence[NodeId]) -> Iterator[st
         return
     # A request goes to a server, which usually consults others before it answers.
     trip_us = max(_round_trips(nodes[0], nodes, scenario.topology, _TYPICAL), default=0)
-    if (timeout_us := scenario.traffic.options.timeout_us) < 2 * trip_us:
+    timeout_us = scenario.traffic.options.timeout_us
+    if timeout_us < 2 * trip_us:
         yield (
             f"the clients' timeout ({format_duration(timeout_us)}) is shorter than two round trips "
             f"({format_duration(2 * trip_us)}), so they give up before an answer arrives; "
@@ -226,9 +242,11 @@ def _round_trips(
     """Return a quantile of the round-trip time to each peer that can answer, nearest first."""
     trips = []
     for peer in peers:
-        there, back = topology.links_on_route(node, peer), topology.links_on_route(peer, node)
+        there = topology.links_on_route(node, peer)
+        back = topology.links_on_route(peer, node)
         if there and back:
-            trips.append(_total_delay_us(tuple(link.latency for link in there + back), quantile))
+            latencies = tuple(link.latency for link in there + back)
+            trips.append(_total_delay_us(latencies, quantile))
     return sorted(trips)
 
 
@@ -252,20 +270,21 @@ def _detector_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> I
     for node, monitor in processes.items():
         if not isinstance(monitor, PushHeartbeat):
             continue
-        senders = [one for one in processes if one != node and one in monitor.monitored_peers]
-        intervals = dict.fromkeys(_parameter(processes[one], "interval_us") for one in senders)
+        senders = [peer for peer in processes if peer != node and peer in monitor.monitored_peers]
+        intervals = dict.fromkeys(_parameter(processes[peer], "interval_us") for peer in senders)
         latency_us = max(_round_trips(node, senders, topology, _SLOW), default=0) // 2
-        for (name, fresh), interval_us in product(monitor.detectors, filter(None, intervals)):
-            for key, expected_us in _expected_intervals(fresh, monitor).items():
+        for (name, estimator), interval_us in product(monitor.detectors, filter(None, intervals)):
+            for key, expected_us in _expected_intervals(estimator, monitor).items():
                 if expected_us != interval_us:
                     yield (
                         f"{key} of the detector {name} ({format_duration(expected_us)}) differs "
                         f"from the interval ({format_duration(interval_us)}), so it expects "
                         f"heartbeats at the wrong times; set {key}: {format_duration(interval_us)}"
                     )
-            if not is_default(monitor.initial_grace_us) or fresh.deadline_us() is not None:
+            if not is_default(monitor.initial_grace_us) or estimator.deadline_us() is not None:
                 continue
-            grace_us, first_us = default_grace_us(monitor, name), interval_us + latency_us
+            grace_us = default_grace_us(monitor, name)
+            first_us = interval_us + latency_us
             # A longer grace does not help a detector whose timeout is below the interval.
             if first_us > grace_us and not any(_interval_warnings(monitor, processes)):
                 yield (
@@ -275,11 +294,12 @@ def _detector_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> I
                 )
 
 
-def _expected_intervals(fresh: Estimator, monitor: PushHeartbeat) -> dict[str, int]:
+def _expected_intervals(estimator: Estimator, monitor: PushHeartbeat) -> dict[str, int]:
     """Return the heartbeat interval that an estimator takes for granted, by parameter."""
-    if is_default(getattr(getattr(fresh, "options", None), "first_heartbeat_estimate_us", None)):
+    options = getattr(estimator, "options", None)
+    if is_default(getattr(options, "first_heartbeat_estimate_us", None)):
         return {"first_heartbeat_estimate": monitor.interval_us}
-    return {"eta": fresh.eta_us} if hasattr(fresh, "eta_us") else {}
+    return {"eta": estimator.eta_us} if hasattr(estimator, "eta_us") else {}
 
 
 def _gossip_warnings(run: RunResult) -> Iterator[str]:
@@ -287,14 +307,21 @@ def _gossip_warnings(run: RunResult) -> Iterator[str]:
     from splitbrain.protocols.detectors.gossip_heartbeat import GossipHeartbeat
     from splitbrain.protocols.detectors.timeouts import FixedTimeout
 
-    processes = ((node, one.process) for node, one in run.cluster.nodes.items())
-    members = {node: one for node, one in processes if isinstance(one, GossipHeartbeat)}
+    members = {
+        node_id: node.process
+        for node_id, node in run.cluster.nodes.items()
+        if isinstance(node.process, GossipHeartbeat)
+    }
     if len(members) < 2:
         return
     first = next(iter(members.values()))
     default_us = first.spread_us
-    fixed = {name: one for name, one in first.detectors if isinstance(one, FixedTimeout)}
-    by_default = [name for name, one in fixed.items() if one.timeout_us == default_us]
+    fixed = {
+        name: estimator
+        for name, estimator in first.detectors
+        if isinstance(estimator, FixedTimeout)
+    }
+    by_default = [name for name, estimator in fixed.items() if estimator.timeout_us == default_us]
     uses_default_grace = len(fixed) < len(first.detectors) and is_default(first.initial_grace_us)
     if not (by_default or uses_default_grace):
         return
@@ -319,11 +346,16 @@ def _gossip_time_us(members: Mapping[NodeId, GossipHeartbeat], topology: Topolog
     """
     rates = dict.fromkeys(members, 0.0)  # a member gets no table for t µs with probability e^(-rt)
     for node, member in members.items():
-        for peer in filter(members.__contains__, member.peers):
+        for peer in member.peers:
+            if peer not in members:
+                continue
             chance = min(0.99, member.fanout / len(member.peers))
-            for receiver in (peer, node) if member.mode == "push-pull" else (peer,):
-                rates[receiver] -= log1p(-chance) / member.interval_us
-    wait_us = -log(_RARE) / min(filter(None, rates.values()), default=inf)
+            rate = -log1p(-chance) / member.interval_us
+            rates[peer] += rate
+            if member.mode == "push-pull":
+                rates[node] += rate
+    lowest_rate = min((rate for rate in rates.values() if rate), default=inf)
+    wait_us = -log(_RARE) / lowest_rate
     spreads = (_sample_spread_us(members, topology, Random(seed)) for seed in range(3))
     return median_low(spreads) + round(wait_us)
 
@@ -333,19 +365,24 @@ def _sample_spread_us(
 ) -> int:
     """Gossip the first member's heartbeat in lockstep, and return when the last one hears it."""
     first = next(iter(members.values()))
-    heard = {first.me: 0}
-    for now in range(0, _MAX_GOSSIP_INTERVALS * first.interval_us, first.interval_us):
+    heard_at_us = {first.me: 0}
+
+    def send_table(src: NodeId, dst: NodeId, now_us: int) -> None:
+        is_news = heard_at_us.get(src, inf) <= now_us < heard_at_us.get(dst, inf)
+        if is_news:
+            delay_us = sum(_round_trips(src, [dst], topology, _TYPICAL)) // 2
+            arrival_us = now_us + max(1, delay_us)
+            heard_at_us[dst] = min(arrival_us, heard_at_us.get(dst, arrival_us))
+
+    for now_us in range(0, _MAX_GOSSIP_INTERVALS * first.interval_us, first.interval_us):
         for node, member in members.items():
             for peer in rng.sample(member.peers, min(member.fanout, len(member.peers))):
-                answers = [(peer, node)] if member.mode == "push-pull" else []
-                for src, dst in ((node, peer), *answers):
-                    if heard.get(src, inf) <= now < heard.get(dst, inf):
-                        delay_us = sum(_round_trips(src, [dst], topology, _TYPICAL)) // 2
-                        arrival_us = now + max(1, delay_us)
-                        heard[dst] = min(arrival_us, heard.get(dst, arrival_us))
-        if heard.keys() >= members.keys() and max(heard.values()) <= now:
+                send_table(node, peer, now_us)
+                if member.mode == "push-pull":
+                    send_table(peer, node, now_us)
+        if heard_at_us.keys() >= members.keys() and max(heard_at_us.values()) <= now_us:
             break
-    return max(heard.values())
+    return max(heard_at_us.values())
 
 
 def _missing_link_warnings(run: RunResult) -> Iterator[str]:

@@ -70,18 +70,20 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     may_block = given_may_block or _promised_blocking(run, frozenset(down_at_end))
     # A program emits no observations of its own, so `watch` reads the decisions from its state.
     is_watched = "decisions" in run.scenario.kinds.watched
-    found = collect_transactions(run.stream, run.cluster.byzantine, needs_began=not is_watched)
-    names = TransactionNames(found, run.history, collect_stops(run.cluster.lifecycle))
+    transactions = collect_transactions(
+        run.stream, run.cluster.byzantine, needs_began=not is_watched
+    )
+    names = TransactionNames(transactions, run.history, collect_stops(run.cluster.lifecycle))
     for tx, name in names.by_id.items():
-        found[tx].name = name
+        transactions[tx].name = name
     is_disturbed = any(record.disturbed for record in run.fault_records)
     failure_free = not is_disturbed and not run.cluster.network.drop_counts_by_reason()
     evidence = Evidence(*OBLIGATIONS)
     untested = None
     if is_watched:
         failure_free = False
-        untested = _record_watched_gaps(found, evidence, has_bound=bool(bound_us))
-        may_block = _limit_to_watched(run, found, may_block, evidence)
+        untested = _record_watched_gaps(transactions, evidence, has_bound=bool(bound_us))
+        may_block = _limit_to_watched(run, transactions, may_block, evidence)
     if given_may_block and given_may_block != "any-crash" and not bound_us:
         why = "add one, such as bound: 3s, to say how long a node may take to decide"
         evidence.undecided(AC5, f"may_block: {may_block} needs a deadline; {why}")
@@ -91,29 +93,33 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     # A user's protocol may omit observations that the check needs, such as the votes. A bundled
     # protocol lacks them only if a fault kept it from emitting them.
     may_omit_observations = not (is_watched or is_bundled(run.scenario))
-    if may_omit_observations and any(one.decided for one in found.values()):
-        untested = _record_missing_observations(run, found, failure_free, evidence)
+    if may_omit_observations and any(transaction.decided for transaction in transactions.values()):
+        untested = _record_missing_observations(run, transactions, failure_free, evidence)
     if not failure_free:
         evidence.skip(AC4, "a run without faults or lost messages")
     if not bound_us:
         evidence.skip(AC5, "a deadline, such as bound: 3s")
+    never_crashed = () if may_block == "any-crash" else set(run.scenario.nodes) - ever_crashed
     result = check_commit_properties(
-        found,
+        transactions,
         end_us=run.end_us,
         failure_free=failure_free,
         stable_us=stable_from(run),
         bound_us=None if byzantine else bound_us,
         down=down_at_end,
         may_block=may_block,
-        never_crashed=() if may_block == "any-crash" else set(run.scenario.nodes) - ever_crashed,
+        never_crashed=never_crashed,
         crashes_known=True,
         evidence=evidence,
     )
-    return result if untested is None else evidence.lacks(*untested)
+    if untested is not None:
+        rule, why = untested
+        return evidence.lacks(rule, why)
+    return result
 
 
 def _record_missing_observations(
-    run: RunResult, found: Mapping[Any, Transaction], failure_free: bool, evidence: Evidence
+    run: RunResult, transactions: Mapping[Any, Transaction], failure_free: bool, evidence: Evidence
 ) -> tuple[Obligation, str] | None:
     """Record in ``evidence`` the rules that need observations which the protocol did not emit.
 
@@ -121,9 +127,9 @@ def _record_missing_observations(
     untested and the reason, for `Evidence.lacks`. Otherwise return None.
     """
     rules = {rule.id: rule for rule in OBLIGATIONS}
-    has_votes = any(one.yes or one.no for one in found.values())
-    has_commit = any(one.outcome for one in found.values())
-    for why, gap in find_inconclusive_reasons(run.honest(run.settled), found, failure_free):
+    has_votes = any(transaction.yes or transaction.no for transaction in transactions.values())
+    has_commit = any(transaction.outcome for transaction in transactions.values())
+    for why, gap in find_inconclusive_reasons(run.honest(run.settled), transactions, failure_free):
         text = f"{gap.invariant} cannot be checked: {why}; expected {gap.needs}"
         if gap is NO_COUNTED and has_commit and run.scenario.from_auto_nemesis:
             evidence.skip(AC4, gap.needs)  # the generated load may have caused a timeout
@@ -134,7 +140,7 @@ def _record_missing_observations(
 
 
 def _record_watched_gaps(
-    found: Mapping[Any, Transaction], evidence: Evidence, *, has_bound: bool
+    transactions: Mapping[Any, Transaction], evidence: Evidence, *, has_bound: bool
 ) -> tuple[Obligation, str] | None:
     """Record in ``evidence``, or return for `Evidence.lacks`, what `watch` left untested.
 
@@ -142,12 +148,16 @@ def _record_watched_gaps(
     happened, as when the faults stop every request for a vote, and a campaign tolerates a few. A
     commit without any vote is no such gap: the coordinator may have taken silence for consent.
     """
-    deciders = [{node for _, node, _, _ in one.decided} for one in found.values()]
+    deciders = [
+        {node for _, node, _, _ in transaction.decided} for transaction in transactions.values()
+    ]
     has_only_lone_decisions = any(deciders) and all(len(nodes) < 2 for nodes in deciders)
-    has_yes_vote = any(one.yes for one in found.values())
-    if has_bound and found and not has_yes_vote:
+    has_yes_vote = any(transaction.yes for transaction in transactions.values())
+    if has_bound and transactions and not has_yes_vote:
         advice = "if one did vote yes, translate its state after the vote, or drop `bound`"
-        commit = next((one for one in found.values() if one.outcome), None)
+        commit = next(
+            (transaction for transaction in transactions.values() if transaction.outcome), None
+        )
         if commit is None:
             why = "no node's `decisions` showed 'prepared', so none is known to await a decision"
             return AC5, f"{why}; {advice}"
@@ -158,7 +168,7 @@ def _record_watched_gaps(
         )
         evidence.undecided(AC5, f"{why}; {advice}")
     elif has_only_lone_decisions:
-        why = _describe_lone_decisions(found, has_bound=has_bound)
+        why = _describe_lone_decisions(transactions, has_bound=has_bound)
         if has_bound:
             return AC1, why
         evidence.undecided(AC1, why)
@@ -166,7 +176,7 @@ def _record_watched_gaps(
 
 
 def _limit_to_watched(
-    run: RunResult, found: Mapping[Any, Transaction], may_block: MayBlock, evidence: Evidence
+    run: RunResult, transactions: Mapping[Any, Transaction], may_block: MayBlock, evidence: Evidence
 ) -> MayBlock:
     """Record in ``evidence`` the rules that ``watch: {decisions: …}`` shows too little to check.
 
@@ -177,8 +187,8 @@ def _limit_to_watched(
         evidence.skip(rule, "each transaction's participants, which `watch` does not show")
     coordinators = run.scenario.kinds.named.get("coordinator", ())
     if may_block == "coordinator-down" and len(coordinators) == 1:
-        for one in found.values():
-            one.coordinator = coordinators[0]
+        for transaction in transactions.values():
+            transaction.coordinator = coordinators[0]
     elif may_block not in ("any-crash", "never"):
         why = (
             "`watch` supports may_block: never, and coordinator-down if one node's kind is named "
@@ -189,13 +199,13 @@ def _limit_to_watched(
     return may_block
 
 
-def _describe_lone_decisions(found: Mapping[Any, Transaction], *, has_bound: bool) -> str:
+def _describe_lone_decisions(transactions: Mapping[Any, Transaction], *, has_bound: bool) -> str:
     """Say why no decision can be compared with that of a second node."""
     why = "no two nodes decided the same transaction"
     shared = {
-        tx: one
-        for tx, one in found.items()
-        if len({one.coordinator, *(step.node for step in one.steps)} - {""}) > 1
+        tx: transaction
+        for tx, transaction in transactions.items()
+        if len(_nodes_that_know(transaction)) > 1
     }
     if not shared:
         return f"{why}; do their `decisions` use the same ids?"
@@ -214,10 +224,16 @@ def _describe_lone_decisions(found: Mapping[Any, Transaction], *, has_bound: boo
     )
 
 
+def _nodes_that_know(transaction: Transaction) -> set[str]:
+    nodes = {transaction.coordinator, *(step.node for step in transaction.steps)}
+    return nodes - {""}  # the coordinator is "" if it is unknown
+
+
 def _promised_blocking(run: RunResult, down: frozenset[str]) -> MayBlock:
     """Return the weakest promise that a node's class declares, or ``any-crash`` if none does."""
     promises: list[MayBlock] = []
-    for process in (run.cluster.nodes[name].process for name in run.scenario.nodes):
+    for name in run.scenario.nodes:
+        process = run.cluster.nodes[name].process
         if declared := declaration_of(type(process)).may_block:
             promises.append(declared(process, down) if callable(declared) else declared)
     return min(promises, key=MAY_BLOCK.index, default="any-crash")
@@ -225,7 +241,8 @@ def _promised_blocking(run: RunResult, down: frozenset[str]) -> MayBlock:
 
 def _apply(state: Map[str, Any], call: Call) -> tuple[Map[str, Any], Any]:
     read, write, add = call.value
-    work = Work(tuple(sorted(dict.fromkeys(read))), tuple(write.items()), tuple(add.items()))
+    keys_read = tuple(sorted(dict.fromkeys(read)))
+    work = Work(keys_read, tuple(write.items()), tuple(add.items()))
     after = work.values_to_write(state)
     if after is None:  # it could not have committed
         return state, None
@@ -248,7 +265,7 @@ SUCCESSES = Obligation(
 def check_atomic_transactions(run: RunResult, parameters: Mapping[str, Any]) -> Result:
     """Check strict serializability, as linearizability of transactions on a single store."""
     records = [record for record in run.history if isinstance(record.call, Transact)]
-    if not any(r.outcome is not None and r.outcome.kind == "ok" for r in records):
+    if not any(record.outcome is not None and record.outcome.kind == "ok" for record in records):
         return Evidence(SUCCESSES).verdict()
     history = history_from_records(records, model=TRANSACTIONS.name)
     analysis = analyse_history(history, TRANSACTIONS, search_budget(run, parameters))
@@ -272,10 +289,15 @@ def in_doubt(run: RunResult) -> dict[str, Any]:
     facts = facts_of(run)
     if not facts.transactions:
         return {}
-    open_us = [run.end_us - one.start.at_us for one in facts.doubts if one.until_us is None]
-    ended_us = [one.until_us - one.start.at_us for one in facts.doubts if one.until_us is not None]
+    open_us: list[int] = []
+    ended_us: list[int] = []
+    for doubt in facts.doubts:
+        if doubt.until_us is None:
+            open_us.append(run.end_us - doubt.start.at_us)
+        else:
+            ended_us.append(doubt.until_us - doubt.start.at_us)
     lengths = open_us + ended_us
-    outcomes = [one.status_at(run.end_us) for one in facts.transactions.values()]
+    outcomes = [transaction.status_at(run.end_us) for transaction in facts.transactions.values()]
     return {
         "transactions": len(outcomes),
         "committed": outcomes.count("committed"),

@@ -56,8 +56,17 @@ def _is_vector(value: Any, nodes: Container[str]) -> bool:
     counts = getattr(value, "counts", value)
     return value is None or (
         isinstance(counts, Mapping)
-        and all(k in nodes and type(n) is int for k, n in counts.items())
+        and all(node in nodes and type(count) is int for node, count in counts.items())
     )
+
+
+def _is_schedule(value: Any, nodes: Container[str]) -> bool:
+    if value is None:
+        return True
+    if not isinstance(value, tuple) or [type(part) for part in value] != [int, int]:
+        return False
+    training_us, save_us = value
+    return bool(training_us > 0 and save_us >= 0)
 
 
 def _has_other_fields(observation: Any) -> bool:
@@ -114,33 +123,39 @@ class Contract:
 
     def signature(self, name: str) -> str:
         """Format an observation with its main fields, such as ``Voted(tx, yes)``."""
-        fields = (key for key, one in self.shapes[name].items() if one is _TX or one.required(None))
+        fields = (
+            key for key, shape in self.shapes[name].items() if shape is _TX or shape.required(None)
+        )
         return f"{name}({', '.join(fields)})"
 
     def mismatch(self, run: RunResult) -> str | None:
         """Describe what the first malformed observation should be, or return None."""
-        observations = [one[2] for one in run.observations if kind_of(one[2]) in self.shapes]
+        observations = [seen for _, _, seen, _ in run.observations if kind_of(seen) in self.shapes]
         if is_bundled(run.scenario):  # only a namesake from another family can mismatch
-            observations = list({type(one): one for one in observations}.values())
+            last_of_each_class = {type(seen): seen for seen in observations}
+            observations = list(last_of_each_class.values())
         nodes = {*run.cluster.nodes, *run.cluster.byzantine}
-        for one in observations:
-            name = kind_of(one)
-            for key, kind in self.shapes[name].items():
-                if not has_role(one, key):
-                    if kind.required(one):
-                        emitted, fix = type(one).__name__, f'@sb.contract({name!r}, {key}="FIELD")'
-                        lacks = f"the emitted {emitted} has no `{key}`; add it, or declare {fix}"
-                        return f"{self.signature(name)}, but {lacks}"
-                elif not kind.accepts(value := getattr(one, key), nodes):
-                    given = repr(value) if isinstance(value, (str, int)) else type(value).__name__
-                    return f"{name}.{key} as {kind.expected}, got {given}"
+        for observation in observations:
+            name = kind_of(observation)
+            for key, shape in self.shapes[name].items():
+                if has_role(observation, key):
+                    value = getattr(observation, key)
+                    if not shape.accepts(value, nodes):
+                        is_short = isinstance(value, (str, int))
+                        given = repr(value) if is_short else type(value).__name__
+                        return f"{name}.{key} as {shape.expected}, got {given}"
+                elif shape.required(observation):
+                    emitted = type(observation).__name__
+                    fix = f'@sb.contract({name!r}, {key}="FIELD")'
+                    lacks = f"the emitted {emitted} has no `{key}`; add it, or declare {fix}"
+                    return f"{self.signature(name)}, but {lacks}"
         return None
 
     def missing(self, run: RunResult) -> list[str]:
         """Return the required observations that a user's protocol did not emit in this run."""
         if is_bundled(run.scenario) or run.scenario.kinds.watched.intersection(self.watched):
             return []
-        emitted = {kind_of(one[2]) for one in run.observations}
+        emitted = {kind_of(seen) for _, _, seen, _ in run.observations}
         choices = (names.split("|") for names in self.required)
         return [names[0] for names in choices if emitted.isdisjoint(names)]
 
@@ -304,12 +319,7 @@ integers, and within 10⁻⁹ of the inputs' magnitude for floats.
 With a ``bound``, every rank that does not crash must finish each collective within that time. Omit
 it if your ranks may abandon a collective.
 """
-_SCHEDULE = _Field(
-    "None or (training time, save time) in µs",
-    lambda v, _: (
-        v is None or (isinstance(v, tuple) and [*map(type, v)] == [int, int] and v[0] > 0 <= v[1])
-    ),
-)
+_SCHEDULE = _Field("None or (training time, save time) in µs", _is_schedule)
 TRAINING = Contract(
     {
         "JobPhase": {
@@ -365,23 +375,25 @@ def evaluate_under(
     """Evaluate a check, but return Unknown if its observations are malformed or missing."""
     if needs := _unmet_need(run, contract):
         return _lacking(check, "nothing was checked", needs)
-    found = evaluate()
-    if isinstance(found, dict):
-        return {name: _qualify(run, check, contract, one) for name, one in found.items()}
-    return _qualify(run, check, contract, found)
+    evaluated = evaluate()
+    if isinstance(evaluated, dict):
+        return {name: _qualify(run, check, contract, result) for name, result in evaluated.items()}
+    return _qualify(run, check, contract, evaluated)
 
 
 def _qualify(run: RunResult, check: str, contract: Contract, result: Result) -> Result:
     """Withdraw a verdict that missing instrumentation would explain, and name what is missing."""
     if isinstance(result, Unknown):
         missing = contract.missing(run)
-        return (
-            _lacking(check, result.why, contract.needs(run, missing), result) if missing else result
-        )
-    is_violated, is_detector = isinstance(result, Violated), contract is DETECTOR
-    kind = "Suspect" if is_detector else None
-    if is_violated:
+        if not missing:
+            return result
+        return _lacking(check, result.why, contract.needs(run, missing), result)
+    # `kind` is the observation on whose absence the verdict rests, if there is one.
+    is_detector = contract is DETECTOR
+    if isinstance(result, Violated):
         kind = contract.absences.get(result.rule)
+    else:
+        kind = "Suspect" if is_detector else None
     is_watched = run.scenario.kinds.watched.intersection(contract.watched)
     if not kind or is_watched or _is_instrumented(run, kind):
         return result
@@ -402,13 +414,17 @@ def _qualify(run: RunResult, check: str, contract: Contract, result: Result) -> 
 
 def _lacking(check: str, why: str, needs: str, withdrawn: Result | None = None) -> Result:
     evidence = Evidence()
-    for obligation, instances in () if withdrawn is None else withdrawn.evaluated:
-        evidence.count(obligation, instances)
     whole = Obligation(check, "runs with the expected observations")
+    rule = whole
+    if withdrawn is not None:
+        for obligation, instances in withdrawn.evaluated:
+            evidence.count(obligation, instances)
+        rule = withdrawn.obligation or whole
     evidence.skip(whole, needs)
-    rule = (withdrawn.obligation if withdrawn is not None else None) or whole
-    vacuous = isinstance(withdrawn, Unknown) and withdrawn.vacuous
-    return (evidence.lacks if vacuous else evidence.undecided)(rule, f"{why}: expected {needs}")
+    message = f"{why}: expected {needs}"
+    if isinstance(withdrawn, Unknown) and withdrawn.vacuous:
+        return evidence.lacks(rule, message)
+    return evidence.undecided(rule, message)
 
 
 def _is_instrumented(run: RunResult, kind: str) -> bool:
@@ -421,7 +437,10 @@ def _is_instrumented(run: RunResult, kind: str) -> bool:
 def _acted_after_entering(run: RunResult, holder: str) -> bool:
     """Return whether a node emitted anything after ``Entered``, without a crash in between."""
     own = [seen for _, node, seen, _ in run.stream if node == holder]
-    return any(kind_of(a) == "Entered" and not isinstance(b, NodeEvent) for a, b in pairwise(own))
+    return any(
+        kind_of(earlier) == "Entered" and not isinstance(later, NodeEvent)
+        for earlier, later in pairwise(own)
+    )
 
 
 def _unrecognized_observations(run: RunResult) -> list[str]:
@@ -441,11 +460,11 @@ def is_measurable(run: RunResult, family: str) -> bool:
 
 def skipped_metrics(run: RunResult, metrics: Mapping[str, Any]) -> dict[str, str]:
     """Map each of a run's metrics that lacked its input to what it needs."""
-    needs = {
-        family: _unmet_need(run, contract) or contract.needs(run, contract.missing(run))
-        for family in metrics
-        if (contract := METRIC_CONTRACTS.get(family)) is not None
-    }
+    needs: dict[str, str] = {}
+    for family in metrics:
+        contract = METRIC_CONTRACTS.get(family)
+        if contract is not None:
+            needs[family] = _unmet_need(run, contract) or contract.needs(run, contract.missing(run))
     if metrics.get("elections") == {} and not is_bundled(run.scenario):
         needs["elections"] = command_needs(run, ("role", "term")) or (
             "a field `role` that becomes leader, or ctx.observe(BecameLeader(term))"

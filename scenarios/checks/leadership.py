@@ -14,7 +14,7 @@ from contextlib import nullcontext, suppress
 from enum import Enum
 from functools import cached_property
 from operator import is_
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain._runtime.watchdog import one_step
 from splitbrain.protocols.contract import field_of, has_role, kind_of
@@ -58,7 +58,9 @@ class _LeaderMonitor(EventuallyAlways):
         super().__init__(cluster, _exactly_one_leader)
         # If the leader may be Byzantine, only a surplus of correct leaders is a violation.
         # If roles come from log lines, a surplus is none.
-        is_logged = any(getattr(one.process, "role_patterns", ()) for one in cluster.nodes.values())
+        is_logged = any(
+            getattr(node.process, "role_patterns", ()) for node in cluster.nodes.values()
+        )
         is_needed = cluster.byzantine or is_logged
         self.surplus = EventuallyAlways(cluster, _at_most_one_leader) if is_needed else None
         self.string_roles: set[str] = set()
@@ -75,14 +77,16 @@ class _LeaderMonitor(EventuallyAlways):
             self._evaluations.append(self.cluster.engine.now)
             return
         super()._after_change(nodes, events)
-        self._roles = roles if any(one.up for one in self._watched) else []
+        self._roles = roles if any(node.up for node in self._watched) else []
 
     def _read_roles(self) -> list[object]:
         """Return each node's role, or [] if only the predicate's precautions make that safe."""
         if self._apps.booted or self._apps.commands:
             return []
         try:
-            return [getattr(n.process, "role", None) if n.up else _DOWN for n in self._watched]
+            return [
+                getattr(node.process, "role", None) if node.up else _DOWN for node in self._watched
+            ]
         except Exception:  # raised by a property; the predicate will report it
             return []
 
@@ -106,7 +110,8 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
     From the check's deadline until the end of the run, the same live node must be the only leader.
     """
     monitor: _LeaderMonitor = run.attached["eventual-leader"]
-    evidence, due_us = Evidence(ONE_LEADER), stable_from(run) + parameters["bound_us"]
+    evidence = Evidence(ONE_LEADER)
+    due_us = stable_from(run) + parameters["bound_us"]
     if not any(node in run.scenario.nodes for node, _ in monitor.present.items()):
         why = "no node is up when the run ends, so none can lead; end the crashes with `for`"
         return evidence.undecided(ONE_LEADER, why)
@@ -115,32 +120,38 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
             return evidence.undecided(ONE_LEADER, f"no node shows a role: expected {needs}", needs)
         needs = 'a field `role`: the string "leader", or an enum with the member LEADER'
         return evidence.undecided(ONE_LEADER, _why_none_can_lead(monitor.present), needs)
-    found = monitor.result(due_us)
+    result = monitor.result(due_us)
     if why := _doubt_about_logged_roles(run, monitor, due_us):
         return evidence.undecided(ONE_LEADER, why)
-    if isinstance(found, Violated) and (why := _unfamiliar_roles(run, monitor.string_roles)):
+    if isinstance(result, Violated) and (why := _unfamiliar_roles(run, monitor.string_roles)):
         return evidence.undecided(ONE_LEADER, why, _LEADER_ROLE)
     byzantine = ", ".join(node for node in run.scenario.nodes if node in run.cluster.byzantine)
-    if isinstance(found, Violated) and byzantine and monitor.surplus:
+    if isinstance(result, Violated) and byzantine and monitor.surplus:
         evidence.undecided(
             ONE_LEADER, f"no correct node is the leader; {byzantine} (Byzantine) may be"
         )
-        found = monitor.surplus.result(due_us)
-    if isinstance(found, Unknown):
-        return evidence.undecided(ONE_LEADER, found.why, due_us=found.due_us)
+        result = monitor.surplus.result(due_us)
+    if isinstance(result, Unknown):
+        return evidence.undecided(ONE_LEADER, result.why, due_us=result.due_us)
     evidence.count(ONE_LEADER)
-    if isinstance(found, Ok):
-        return evidence.verdict(found.why, found.evidence)
-    at = found.counterexample
+    if isinstance(result, Ok):
+        return evidence.verdict(result.why, result.evidence)
+    counterexample = result.counterexample
     return evidence.violate(
-        ONE_LEADER, found.happened, at.nodes, at.time_us, at.event_ids, explanation=at.explanation
+        ONE_LEADER,
+        result.happened,
+        counterexample.nodes,
+        counterexample.time_us,
+        counterexample.event_ids,
+        explanation=counterexample.explanation,
     )
 
 
 def _why_none_can_lead(state: ClusterState) -> str:
     for process in state.processes:
         if isinstance(role := field_of(process, "role"), Enum):
-            enum, members = type(role).__name__, ", ".join(type(role).__members__)
+            enum = type(role).__name__
+            members = ", ".join(type(role).__members__)
             return (
                 f"the field `role` cannot identify a leader: expected the enum {enum} to have the "
                 f"member LEADER, but it has only {members}; rename the leader's"
@@ -171,6 +182,15 @@ def _term_of(holder: object) -> object:
     return next((value for value in values if type(value) is int or isinstance(value, tuple)), None)
 
 
+class _Claim(NamedTuple):
+    """A node's first step as the leader of a term. ``term`` is None if it is unknown."""
+
+    term: object
+    node: str
+    at_us: int
+    event: int
+
+
 class TermMonitor:
     """Records when each node first had the role leader in each term.
 
@@ -196,34 +216,58 @@ class TermMonitor:
 def check_one_leader_per_term(run: RunResult, parameters: Mapping[str, Any]) -> Result:
     """Check Raft's Election Safety: no two nodes lead in one term, even one after the other."""
     monitor: TermMonitor = run.attached[ELECTION_SAFETY.id]
-    evidence, claims = Evidence(ELECTION_SAFETY), dict(monitor.claims)
-    # Observations also show a leadership that began and ended within one step.
-    for at, node, seen, event in run.honest(run.settled):
-        if kind_of(seen) == BECAME:
-            own, term = _term_of(run.cluster.nodes[node].process), _term_of(seen)
-            if type(own) is int or (own is None and term):
-                claims.setdefault((term, node), (at, event))
-    first: dict[object, tuple[str, int, int]] = {}
-    for (term, node), (at, event) in sorted(claims.items(), key=lambda claim: claim[1][0]):
-        rival, since_us, rival_event = first.setdefault(term, (node, at, event))
-        if term is not None and rival != node:
-            why = f"{node} leads term {term}, which {rival} won at {format_duration(since_us)}"
-            if any((node in own) != (rival in own) for own in run.cluster.kinds.values()):
-                why += "; their kinds differ, but this check takes all nodes for one group"
-            events, fields = (rival_event, event), ("role", *TERM_FIELDS)
-            return evidence.violate(ELECTION_SAFETY, why, (rival, node), at, events, fields=fields)
+    evidence = Evidence(ELECTION_SAFETY)
+    first_by_term: dict[object, _Claim] = {}
+    for claim in _claims_in_order(run, monitor):
+        first = first_by_term.setdefault(claim.term, claim)
+        if claim.term is not None and first.node != claim.node:
+            return evidence.violate(
+                ELECTION_SAFETY,
+                _describe_second_leader(run, first, claim),
+                (first.node, claim.node),
+                claim.at_us,
+                (first.event, claim.event),
+                fields=("role", *TERM_FIELDS),
+            )
     processes = [run.cluster.nodes[node].process for node in correct_nodes(run)]
-    electors = [one for one in processes if has_role(one, "role") and _term_of(one) is not None]
-    if None in first or not (first or electors):
+    electors = [
+        process
+        for process in processes
+        if has_role(process, "role") and _term_of(process) is not None
+    ]
+    if None in first_by_term or not (first_by_term or electors):
         needs = command_needs(run, ("role", "term"))
         needs = needs or "the fields `role` and `term`, or ctx.observe(BecameLeader(term))"
         return evidence.undecided(ELECTION_SAFETY, f"no term is known: expected {needs}", needs)
-    if not first and (why := _unfamiliar_roles(run, monitor.roles)):
+    if not first_by_term and (why := _unfamiliar_roles(run, monitor.roles)):
         return evidence.undecided(ELECTION_SAFETY, why, _LEADER_ROLE)
     if len(processes) == 1 or len(electors) == 1:
         return evidence.lacks(ELECTION_SAFETY, "only one node has a role, so it had no rival")
-    evidence.count(ELECTION_SAFETY, len(first))
+    evidence.count(ELECTION_SAFETY, len(first_by_term))
     return evidence.verdict("no term had two leaders")
+
+
+def _claims_in_order(run: RunResult, monitor: TermMonitor) -> list[_Claim]:
+    """Return the claims that roles or observations show, earliest first."""
+    claims = dict(monitor.claims)
+    # Observations also show a leadership that began and ended within one step.
+    for at_us, node, observation, event in run.honest(run.settled):
+        if kind_of(observation) == BECAME:
+            process_term = _term_of(run.cluster.nodes[node].process)
+            observed_term = _term_of(observation)
+            if type(process_term) is int or (process_term is None and observed_term):
+                claims.setdefault((observed_term, node), (at_us, event))
+    records = [_Claim(term, node, at_us, event) for (term, node), (at_us, event) in claims.items()]
+    return sorted(records, key=lambda claim: claim.at_us)
+
+
+def _describe_second_leader(run: RunResult, first: _Claim, second: _Claim) -> str:
+    won_at = format_duration(first.at_us)
+    why = f"{second.node} leads term {second.term}, which {first.node} won at {won_at}"
+    kinds = run.cluster.kinds.values()
+    if any((second.node in members) != (first.node in members) for members in kinds):
+        why += "; their kinds differ, but this check takes all nodes for one group"
+    return why
 
 
 def _doubt_about_logged_roles(run: RunResult, monitor: _LeaderMonitor, due_us: int) -> str:
@@ -248,7 +292,8 @@ def _leaders(state: ClusterState) -> list[str]:
 
 
 def _exactly_one_leader(state: ClusterState) -> str | None:
-    if len(leaders := _leaders(state)) > 1:
+    leaders = _leaders(state)
+    if len(leaders) > 1:
         return f"{' and '.join(leaders)} are leaders"
     return None if leaders else "no live node has the role leader"
 
@@ -266,8 +311,13 @@ def _can_lead(process: object) -> bool:
 
 def _caches(process: object) -> bool:
     """Return whether reading the role or the term would store it in the process."""
-    found = (getattr(type(process), name, None) for name in ("role", *TERM_FIELDS))
-    return any(isinstance(one, cached_property) for one in found)
+    attributes = (getattr(type(process), name, None) for name in ("role", *TERM_FIELDS))
+    return any(isinstance(attribute, cached_property) for attribute in attributes)
+
+
+class _Leadership(NamedTuple):
+    process: object  # tells the node's incarnations apart
+    term: int
 
 
 class RoleMonitor:
@@ -280,7 +330,7 @@ class RoleMonitor:
     def __init__(self, cluster: Cluster, optional: bool = False) -> None:
         self.events: list[LeaderEvent] = []
         self._ignored = suppress(Exception) if optional else nullcontext()
-        self._leading: dict[str, tuple[object, int]] = {}  # node → incarnation, term
+        self._leading: dict[str, _Leadership] = {}  # by node
         self._pending: dict[str, list[LeaderEvent]] = {}  # by node: those that await an fsync
         for node in cluster.non_byzantine_nodes.values():
             with self._ignored:
@@ -291,24 +341,25 @@ class RoleMonitor:
             if NODE_EVENTS.get(kind) not in STOPS:
                 return
             undone = self._pending.pop(node, [])
-            for one in undone:
-                self.events.remove(one)
+            for undone_event in undone:
+                self.events.remove(undone_event)
             if self._leading.pop(node, None) or undone:
                 self.events.append((cluster.now, node, kind, 0))
 
         cluster.lifecycle_observers.append(note_stop)
 
     def _after_step(self, node: Node) -> None:
-        process, term = node.process, None
+        process = node.process
+        term = None
         with self._ignored:
             term = term_or_ballot_of(process) if role_of(process) == "leader" else None
         before = self._leading.pop(node.id, None)
         if term is not None:
-            self._leading[node.id] = process, term
-            if before is None or before[0] is not process or before[1] != term:
+            self._leading[node.id] = _Leadership(process, term)
+            if before is None or before.process is not process or before.term != term:
                 self._record(node, BECAME, term)
         elif before is not None:
-            self._record(node, STEPPED, before[1])
+            self._record(node, STEPPED, before.term)
 
     def _record(self, node: Node, kind: str, term: int) -> None:
         event = node.cluster.now, node.id, kind, term

@@ -31,29 +31,34 @@ def has_traced_commands(raw: Raw) -> bool:
 
 def describe_executables(raw: Raw) -> dict[str, list[dict[str, Any]]]:
     """Return ``{EXECUTABLES: […]}`` with their hashes and environments, or {} without any."""
-    found: dict[tuple[str, str], dict[str, Any]] = {}
+    by_name_and_hash: dict[tuple[str, str], dict[str, Any]] = {}
     for launch in _traced_launches(raw):
         from splitbrain.sim.programs.linux.tracer.executable import find_executable
 
         # Validation reports a missing executable if a node runs it.
         with suppress(ValueError, OSError):
-            one = find_executable(launch)
-            name, sha256 = launch.words[0], file_sha256(one.outside_path(one.path))
-            described = {"name": name, "path": one.path, "sha256": sha256, "env": dict(one.env)}
-            found.setdefault((name, sha256), described)
-    return {EXECUTABLES: list(found.values())} if found else {}
+            executable = find_executable(launch)
+            name = launch.words[0]
+            sha256 = file_sha256(executable.outside_path(executable.path))
+            described = {
+                "name": name,
+                "path": executable.path,
+                "sha256": sha256,
+                "env": dict(executable.env),
+            }
+            by_name_and_hash.setdefault((name, sha256), described)
+    return {EXECUTABLES: list(by_name_and_hash.values())} if by_name_and_hash else {}
 
 
 def traced_command_digests(raw: Raw) -> Iterator[str]:
     """Yield a hash of each executable, and of each file that a command or ``files`` names."""
-    yield from (one["sha256"] for one in describe_executables(raw).get(EXECUTABLES, ()))
-    files = (
-        path
-        for launch in _traced_launches(raw)
-        for word in (*launch.words, *launch.files)
-        for path in _matching_files(_in_directory(word), launch.directory)
-    )
-    for path in dict.fromkeys(files):
+    for executable in describe_executables(raw).get(EXECUTABLES, ()):
+        yield executable["sha256"]
+    paths: list[str] = []
+    for launch in _traced_launches(raw):
+        for word in (*launch.words, *launch.files):
+            paths += _matching_files(_in_directory(word), launch.directory)
+    for path in dict.fromkeys(paths):
         with suppress(OSError):
             yield file_sha256(path)
 
@@ -68,19 +73,23 @@ def _in_directory(word: str) -> str:
 
 def executable_changes(stored: Mapping[str, Any], current: Mapping[str, Any]) -> list[str]:
     """Describe how the executables of a stored run or campaign differ from the current ones."""
-    now, changes = current.get(EXECUTABLES, ()), []
+    executables = current.get(EXECUTABLES, ())
+    changes = []
     with suppress(LookupError, TypeError, AttributeError):  # the stored file may have been edited
         for old in stored.get(EXECUTABLES, ()):
-            named = [one for one in now if one["name"] == old["name"]]
-            same = [one for one in named if one["sha256"] == old["sha256"]]
-            if named and not same:
+            same_name = [new for new in executables if new["name"] == old["name"]]
+            same_hash = [new for new in same_name if new["sha256"] == old["sha256"]]
+            if same_name and not same_hash:
                 changes.append(
                     f"the executable {old['name']} has changed: it was {_identify(old)}, "
-                    f"and is now {_identify(named[0])}"
+                    f"and is now {_identify(same_name[0])}"
                 )
-            elif same and same[0]["env"] != old["env"]:
-                names = sorted({name for name, _ in old["env"].items() ^ same[0]["env"].items()})
-                changes.append(f"the environment of {old['name']} has changed: {', '.join(names)}")
+            elif same_hash:
+                new_env = same_hash[0]["env"]
+                if new_env != old["env"]:
+                    differing = old["env"].items() ^ new_env.items()
+                    names = ", ".join(sorted({name for name, _ in differing}))
+                    changes.append(f"the environment of {old['name']} has changed: {names}")
     return changes
 
 
@@ -100,16 +109,20 @@ def _traced_launches(raw: Raw) -> Iterator[Launch]:
     The ``files`` of these launches are the templates that they read.
     """
     for keys in _with_admin_commands(_parameter_sets(raw)):
-        words, directory = _words(keys.get("command")), str(keys["directory"])
-        if not words or (
-            keys.get("runtime") != "ptrace" and is_python_program(words[0], directory)
-        ):
+        words = _words(keys.get("command"))
+        directory = str(keys["directory"])
+        if not words:
+            continue
+        if keys.get("runtime") != "ptrace" and is_python_program(words[0], directory):
             continue
         env = {name: str(value) for name, value in sorted((keys.get("env") or {}).items())}
         templates = dict.fromkeys(values_under(keys.get("files"), ("from",)), "")
         setup = keys.get("setup")
-        for command in (words, *map(_words, setup if isinstance(setup, list | tuple) else [setup])):
-            for name in _executable_names(command[0], directory) if command else ():
+        setup_commands = setup if isinstance(setup, list | tuple) else [setup]
+        for command in (words, *map(_words, setup_commands)):
+            if not command:
+                continue
+            for name in _executable_names(command[0], directory):
                 yield Launch((name, *command[1:]), directory, env, (), templates)
 
 
@@ -117,7 +130,8 @@ def _with_admin_commands(sets: Iterator[dict[str, Any]]) -> Iterator[dict[str, A
     for keys in sets:
         yield keys
         timed = keys["run_at"] if isinstance(keys.get("run_at"), Mapping) else {}
-        for command in (keys.get("bootstrap"), *(timed[at] for at in sorted(timed, key=str))):
+        timed_commands = [timed[at] for at in sorted(timed, key=str)]
+        for command in (keys.get("bootstrap"), *timed_commands):
             yield {**keys, "command": command, "files": None, "setup": None}
 
 
@@ -152,14 +166,20 @@ def _parameter_sets(raw: Raw) -> Iterator[dict[str, Any]]:
             **_keys_in(parameters),
             **_keys_in(parameters.get(kind.name) or {}),
         }
-        overrides = [raw.get(key) for key in ("node_parameters", "faults", "draw")]
-        for keys in (own, *({**own, **override} for override in _overrides(overrides))):
+        class_defaults = {key: getattr(cls, key, None) for key in _LAUNCH_KEYS}
+        sections = [raw.get(key) for key in ("node_parameters", "faults", "draw")]
+        overridden = [{**own, **override} for override in _overrides(sections)]
+        for keys in (own, *overridden):
             # A driver's own `files` or `setup` may mean something else, and selects no runtime.
             if any(key in keys and key not in params for key in ("files", "setup")):
                 keys = {"runtime": "ptrace", **keys}
             # Its own `bootstrap` is likely to be an address.
-            keys = {k: v for k, v in keys.items() if k not in _ADMIN_KEYS or k not in params}
-            yield {**{key: getattr(cls, key, None) for key in _LAUNCH_KEYS}, **keys}
+            keys = {
+                key: value
+                for key, value in keys.items()
+                if not (key in _ADMIN_KEYS and key in params)
+            }
+            yield {**class_defaults, **keys}
 
 
 def _keys_in(parameters: Mapping[str, Any]) -> dict[str, Any]:
@@ -170,16 +190,26 @@ def _keys_in(parameters: Mapping[str, Any]) -> dict[str, Any]:
 def _overrides(value: object) -> Iterator[dict[str, Any]]:
     """Yield the keys of commands at any depth. `draw` gives dotted paths and alternatives."""
     if isinstance(value, list | tuple):
-        for one in value:
-            yield from _overrides(one)
+        for item in value:
+            yield from _overrides(item)
     elif isinstance(value, Mapping):
-        keys = _keys_in({name.rpartition(".")[2]: one for name, one in value.items()})
-        drawn = {
-            k: v["one_of"] for k, v in keys.items() if isinstance(v, Mapping) and "one_of" in v
-        }
-        if fixed := {key: one for key, one in keys.items() if key not in drawn}:
+        keys = _keys_in({_last_key(path): item for path, item in value.items()})
+        fixed: dict[str, Any] = {}
+        alternatives: dict[str, Any] = {}
+        for key, setting in keys.items():
+            if isinstance(setting, Mapping) and "one_of" in setting:
+                alternatives[key] = setting["one_of"]
+            else:
+                fixed[key] = setting
+        if fixed:
             yield fixed
-        yield from ({**fixed, key: one} for key, options in drawn.items() for one in options)
-        for name, one in value.items():
-            if name.rpartition(".")[2] not in _KEYS:
-                yield from _overrides(one)
+        for key, options in alternatives.items():
+            for option in options:
+                yield {**fixed, key: option}
+        for path, item in value.items():
+            if _last_key(path) not in _KEYS:
+                yield from _overrides(item)
+
+
+def _last_key(dotted_path: str) -> str:
+    return dotted_path.rpartition(".")[2]
