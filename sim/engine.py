@@ -9,10 +9,11 @@ heap entry and one call (:meth:`Engine.call_later`). Timers use alarms
     engine.process(an_ordinary_simpy_process(engine))
     engine.run_until_us(1_000_000)
 
-Queue entries are ``(time, key, fn, arg)``. ``key`` is a sequence number, offset by 2**40 per
-priority level, so that entries sort as in SimPy: by time, priority and scheduling order. Callbacks
-require integer µs. SimPy programs may use float delays, which make the clock a float unless the
-engine rounds them, as that of a cluster does.
+Queue entries are plain tuples ``(time, key, fn, arg)``, which are the cheapest to create and to
+compare. ``key`` is a sequence number, offset by 2**40 per priority level, so that entries sort as
+in SimPy: by time, priority and scheduling order. Callbacks require integer µs. SimPy programs may
+use float delays, which make the clock a float unless the engine rounds them, as that of a cluster
+does.
 
 The queue has two parts. Normally all entries are in one heap. Once that grows large,
 ``run_until_us`` moves the entries that are due at or after the time ``later.edge`` into time
@@ -149,7 +150,7 @@ class Engine(Environment):
 
         Its tie-breaking key must be unique, and its time must not be in the past.
         """
-        if entry[0] < self.later.edge:
+        if entry[0] < self.later.edge:  # the entry's time
             heappush(self._queue, entry)
         else:
             self.later.add(entry)
@@ -168,7 +169,8 @@ class Engine(Environment):
         if due < later.edge:
             heappush(self._queue, (due, key, alarm.ring, alarm))
         else:  # it needs no entry until its bucket is due, and by then it may be cancelled
-            later.slices[due // later.width][1].append(alarm)
+            _entries, alarms = later.slices[due // later.width]
+            alarms.append(alarm)
             later.count += 1
 
     def call_at_with_priority(
@@ -199,13 +201,14 @@ class Engine(Environment):
     def pending_entries(self) -> list[Entry]:
         """List the pending entries of the event queue, in the order they were scheduled."""
         self._move_buckets_to_heap()
-        return sorted(self._queue, key=lambda entry: entry[1] % _BAND)
+        return sorted(self._queue, key=_sequence_number)
 
     def replace_callback(self, entry: Entry, fn: Callable[[A], object], arg: A) -> None:
         """Replace the callback of an event queue entry without changing when it runs."""
         self._move_buckets_to_heap()
-        at = next(index for index, one in enumerate(self._queue) if one is entry)
-        self._queue[at] = (entry[0], entry[1], fn, arg)
+        position = next(index for index, queued in enumerate(self._queue) if queued is entry)
+        time, key, _, _ = entry
+        self._queue[position] = (time, key, fn, arg)
 
     def _call_later_random_ties(self, delay_us: int, fn: Callable[[A], object], arg: A) -> None:
         if type(delay_us) is not int or delay_us < 0:
@@ -444,6 +447,12 @@ class Engine(Environment):
         """Move all future events from the time buckets back into the event queue's heap."""
         if self.later.edge != NEVER:
             self._push_queue_entries(self.later.stop_bucketing_and_drain())
+
+
+def _sequence_number(entry: Entry) -> int:
+    """Return an entry's key without its priority and its tie-break bits."""
+    _time, key, _fn, _arg = entry
+    return key % _BAND
 
 
 def _round_delay(delay: SimTime) -> int:

@@ -161,8 +161,8 @@ class Cluster:
 
     def leave(self, node: NodeId) -> None:
         """Remove a node from the cluster; messages to it are dropped."""
-        gone = self._require_node(node)
-        gone.remove()
+        target = self._require_node(node)
+        target.remove()
         self.trace_event(node, "leave")
         del self.nodes[node]
         self.departed[node] = None
@@ -185,7 +185,8 @@ class Cluster:
             self._issue_warnings()
 
     def _issue_warnings(self) -> None:
-        issued, self._issued_warnings = self._issued_warnings, len(self.warnings)
+        issued = self._issued_warnings
+        self._issued_warnings = len(self.warnings)
         for message in self.warnings[issued:]:
             warn_user(message)
 
@@ -225,9 +226,9 @@ class Cluster:
         except (Overrun, SystemExit) as error:
             kind = RunHung if isinstance(error, Overrun) else RunError
             what = f"{type(error).__name__}: {error}".removesuffix(": ")
-            found = kind(f"{what} (t = {self.now} µs, after a step)")
-            found.place = error_location(error)
-            raise found from error
+            run_error = kind(f"{what} (t = {self.now} µs, after a step)")
+            run_error.place = error_location(error)
+            raise run_error from error
 
     @property
     def delivered_count(self) -> int:
@@ -255,7 +256,8 @@ class Cluster:
         if not target.up:
             return False
         lost = target.crash()
-        self.trace_event(node, "crash", cause, why=why, **({"lost_writes": lost} if lost else {}))
+        details = {"lost_writes": lost} if lost else {}
+        self.trace_event(node, "crash", cause, why=why, **details)
         return True
 
     def recover(self, node: NodeId, *, cause: int = -1) -> bool:
@@ -269,8 +271,9 @@ class Cluster:
             field = next(iter(target.disk.damaged.values()))
             self.trace_event(node, "disk", cause, why=f"stays down: {field} is corrupt on disk")
             return False
-        number = self.trace_event(node, "recover", cause, **target.read_disk())
-        target.start(number if number >= 0 else cause)
+        disk_changes = target.read_disk()
+        event_id = self.trace_event(node, "recover", cause, **disk_changes)
+        target.start(event_id if event_id >= 0 else cause)
         return True
 
     def pause(self, node: NodeId, *, cause: int = -1) -> None:

@@ -1,8 +1,11 @@
 """The simulated network: delivers messages over links with latency, loss and fault rules.
 
-:meth:`splitbrain.sim.cluster.context.DirectContext.send` inlines the common case: a link with only
-latency, independent loss and duplication, and no active rule. Everything else goes through
-:meth:`Network.transmit`.
+:meth:`Network.transmit` is the general way to send a message, and :meth:`Network.try_deliver` the
+general way for it to arrive. The handler contexts (`context` and `instrumented_step`) bypass both
+in the common case: a link with only latency and independent loss, and no active rule. They draw the
+same random numbers in the same order, so a change to the draws here must be made there too.
+
+The methods that compute a delay return `_NOT_SENT` for a message that was dropped or held.
 """
 
 from __future__ import annotations
@@ -59,6 +62,7 @@ def message_size(message: object) -> int:
 
 NO_LINK = "no link"
 """The reason for dropping a message between nodes that the topology does not connect."""
+_NOT_SENT = -1
 
 
 class Network:
@@ -86,6 +90,7 @@ class Network:
         self._is_lossless = False
         self._placed = frozenset(topology.nodes)
         everywhere = topology.common_link_spec
+        # The link between any two nodes, if all links are alike and keep no state.
         self.uniform = (
             self._link_state_for_spec(everywhere)
             if everywhere and everywhere.has_only_latency_and_loss
@@ -94,7 +99,8 @@ class Network:
 
     def observe_sends(self, observer: SendObserver) -> None:
         """Call ``observer`` with the sender, destination and message whenever a handler sends."""
-        if (earlier := self.on_send) is None:
+        earlier = self.on_send
+        if earlier is None:
             self.on_send = observer
             return
 
@@ -153,7 +159,8 @@ class Network:
                 wire = self._link_state_for_spec(route[0])
             else:
                 wire = Wire(route[0], self._latency_sampler(route[0].latency), self.rng)
-                wire.plain, wire.path = False, self.topology.path(src.id, dst) or (src.id, dst)
+                wire.plain = False
+                wire.path = self.topology.path(src.id, dst) or (src.id, dst)
             src.wires[dst] = wire
         return wire
 
@@ -196,12 +203,14 @@ class Network:
     def transmit(self, src: Node, envelope: Envelope) -> None:
         """Send a message, applying the active fault rules and then link loss and latency."""
         if envelope.dst not in self.cluster.nodes:
-            e = envelope
-            return self.drop_for_departed_node(src, e.dst, e.message, e.cause, e.index)
+            return self.drop_for_departed_node(
+                src, envelope.dst, envelope.message, envelope.cause, envelope.index
+            )
         self.sent += 1
         envelope.number = self.sent
         if src.alias:  # a twin sends over the links of its node
-            envelope.by_twin, src = True, self.cluster.nodes[src.alias]
+            envelope.by_twin = True
+            src = self.cluster.nodes[src.alias]
         wire = self.get_or_create_link(src, envelope.dst)
         if wire is None:
             return self.drop(envelope, NO_LINK)
@@ -222,38 +231,45 @@ class Network:
         The callback ``arrive`` is called with the argument ``what`` for each copy that is
         delivered.
         """
-        delay, copies = self._apply_send_rules(envelope) if self.rules else (0, [])
+        delay, copy_delays = self._apply_send_rules(envelope) if self.rules else (0, [])
         if delay < 0:
             return
         if wire.spec.duplicate and self.rng.random() < wire.spec.duplicate:
-            copies.append(wire.sample())
+            copy_delays.append(wire.sample())
         delay = self._draw_link_delay_or_drop(wire, envelope, delay)
         if delay < 0:
             return
-        later = self.cluster.engine.call_later
-        later(delay, arrive, what)
-        for after in copies:
+        call_later = self.cluster.engine.call_later
+        call_later(delay, arrive, what)
+        for after_original in copy_delays:
             self.duplicated += 1
-            self.cluster.trace_message("duplicate", envelope, by=after)
-            behind = delay + after
+            self.cluster.trace_message("duplicate", envelope, by=after_original)
+            copy_delay = delay + after_original
             if wire.fifo is not None:
-                behind = wire.fifo.extend_delay_for_fifo(self.cluster.engine.now, behind)
-            later(behind, arrive, what)
+                copy_delay = wire.fifo.extend_delay_for_fifo(self.cluster.engine.now, copy_delay)
+            call_later(copy_delay, arrive, what)
 
     def _forward_one_hop(self, progress: tuple[Envelope, tuple[NodeId, ...], int]) -> None:
-        """Forward a routed message from ``path[at]`` to the next node on its path."""
+        """Forward a routed message to the next node on its path.
+
+        ``progress`` is the end-to-end envelope, its path, and its position on that path.
+        """
         whole, path, at = progress
-        here, there = path[at], path[at + 1]
+        here = path[at]
+        there = path[at + 1]
         relay = self.cluster.nodes.get(here)
-        if at and (relay is None or not relay.up):
+        has_left_sender = at > 0
+        if has_left_sender and (relay is None or not relay.up):
             return self.drop(whole, f"relay {here} down")
         hop = Envelope(here, there, whole.message, whole.cause, whole.index, whole.shown)
-        hop.number, hop.whole = whole.number, whole
-        hop.then = (self._arrive_at_hop, (whole, hop, path, at + 1))
+        hop.number = whole.number
+        hop.whole = whole
+        on_arrival = (whole, hop, path, at + 1)
+        hop.then = (self._arrive_at_hop, on_arrival)
         assert relay is not None
         wire = self.get_or_create_link(relay, there)
         assert wire is not None
-        self._send_over_link(wire, hop, self._arrive_at_hop, (whole, hop, path, at + 1))
+        self._send_over_link(wire, hop, self._arrive_at_hop, on_arrival)
 
     def _arrive_at_hop(self, progress: tuple[Envelope, Envelope, tuple[NodeId, ...], int]) -> None:
         whole, hop, path, at = progress
@@ -278,17 +294,17 @@ class Network:
     def _apply_send_rules(self, envelope: Envelope) -> tuple[int, list[int]]:
         """Apply the network fault rules to a message that is being sent.
 
-        Return the message's extra delay and the delays of any duplicates. The extra delay is -1 if
-        a rule dropped or buffered the message.
+        Return the message's extra delay and the delays of any duplicates. The extra delay is
+        `_NOT_SENT` if a rule dropped or buffered the message.
         """
         delay = 0
-        copies: list[int] = []
+        copy_delays: list[int] = []
         for rule in self._rules_for(envelope):
             verdict = rule.decide_message_action(envelope, "sent")
             if verdict is PASS:
                 continue
             if isinstance(verdict, Duplicate):
-                copies.append(verdict.after_us)
+                copy_delays.append(verdict.after_us)
                 verdict = verdict.first or PASS
             if isinstance(verdict, Deliver):
                 delay += verdict.after_us
@@ -297,14 +313,14 @@ class Network:
                 kind = "delay" if verdict.message is None else "corrupt"
                 self.cluster.trace_message(kind, envelope, by=verdict.after_us, why=verdict.why)
             elif isinstance(verdict, Drop):
-                return self._drop_on_link(envelope, verdict.reason), copies
+                return self._drop_on_link(envelope, verdict.reason), copy_delays
             elif isinstance(verdict, Held):
                 self.cluster.trace_message("hold", envelope)
-                return -1, copies
-        return delay, copies
+                return _NOT_SENT, copy_delays
+        return delay, copy_delays
 
     def _draw_link_delay_or_drop(self, wire: Wire, envelope: Envelope, delay: int) -> int:
-        """Apply link loss, corruption, queueing and latency. Return the delay, or -1 if lost."""
+        """Apply link loss, corruption, queueing and latency. Return the total delay."""
         rng = self.rng
         if wire.loss and rng.random() < wire.loss:
             return self._drop_on_link(envelope, "loss")
@@ -323,18 +339,17 @@ class Network:
                 return self._drop_on_link(envelope, "queue full")
             delay += queued
         delay = self._corrupt_or_reorder(wire.spec, envelope, delay)
-        return (
-            wire.fifo.extend_delay_for_fifo(now, delay)
-            if wire.fifo is not None and delay >= 0
-            else delay
-        )
+        if wire.fifo is not None and delay >= 0:
+            return wire.fifo.extend_delay_for_fifo(now, delay)
+        return delay
 
     def _corrupt_or_reorder(self, spec: LinkSpec, envelope: Envelope, delay: int) -> int:
         rng = self.rng
         if spec.corrupt and rng.random() < spec.corrupt:
             if spec.corrupt_mode == "drop":
                 return self._drop_on_link(envelope, "corrupt")
-            envelope.message, envelope.shown = corrupt_random_field(envelope.message, rng), None
+            envelope.message = corrupt_random_field(envelope.message, rng)
+            envelope.shown = None
             self.cluster.trace_message("corrupt", envelope)
         if spec.reorder and rng.random() < spec.reorder:
             delay += self._latency_sampler(spec.reorder_extra or spec.latency)()
@@ -347,7 +362,8 @@ class Network:
         already in flight.
         """
         arrive, what = envelope.then or (self.try_deliver, envelope)
-        src, delay = self.cluster.nodes.get(envelope.src), 0
+        src = self.cluster.nodes.get(envelope.src)
+        delay = 0
         if envelope.number and src is not None:  # else it was held when it was due
             wire = self.get_or_create_link(src, envelope.dst)
             if wire is not None and wire.fifo is not None:
@@ -393,7 +409,7 @@ class Network:
 
     def _drop_on_link(self, envelope: Envelope, reason: str) -> int:
         self.drop(envelope, reason)
-        return -1
+        return _NOT_SENT
 
     def drop(self, envelope: Envelope, reason: str) -> None:
         """Count and record a message that will never arrive."""

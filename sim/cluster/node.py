@@ -13,12 +13,12 @@ from typing import Any
 
 from splitbrain._runtime.error_attribution import RunError as RunError
 from splitbrain.protocols.api import ProtocolError
-from splitbrain.protocols.step import Receive, Start, durable_state, recovered
+from splitbrain.protocols.step import Event, Receive, Start, durable_state, recovered
 from splitbrain.sim.cluster import backlog, step, timers
 from splitbrain.sim.cluster.clocks import NodeClock
 from splitbrain.sim.cluster.disk import CrashDamage, Disk
 from splitbrain.sim.cluster.network_rules import Envelope
-from splitbrain.sim.cluster.node_state import Guest, NodeState
+from splitbrain.sim.cluster.node_state import Guest, NodeState, PendingStep
 from splitbrain.sim.cluster.state_diff import compute_delta, has_changed
 
 
@@ -77,18 +77,17 @@ class Node(NodeState):
         """Crash, losing timers, inbox and volatile state. Return the number of writes lost."""
         self.validate_final_fields()
         lost = 0
-        was_up, self.up = self.up, False
+        was_up = self.up
+        self.up = False
         self._cancel_all_timers()  # first, because the guest may set one for its kernel
         if was_up and (guest := self._guest_even_before_boot()) is not None:
             guest.crash()
         self.crash_fault = None
-        waiting, self.inbox = self.inbox or (), None
-        for event, cause, index, _ in waiting:
-            if type(event) is Receive:
-                gone = Envelope(event.src, self.id, event.message, cause, index)
-                self.cluster.network.drop(gone, "crashed before handling it")
+        self._drop_inbox()
         # A pause does not carry over to the next incarnation.
-        self.paused, self.timers_first, self.interleaves_on_resume = 0, False, False
+        self.paused = 0
+        self.timers_first = False
+        self.interleaves_on_resume = False
         self.left_in_round = 0
         self.work = None
         if self.disk is not None:
@@ -112,6 +111,14 @@ class Node(NodeState):
         self.crash()
         self.kernel = None
         self._cancel_all_timers()
+
+    def _drop_inbox(self) -> None:
+        waiting = self.inbox or ()
+        self.inbox = None
+        for event, cause, index, _timer in waiting:
+            if type(event) is Receive:
+                envelope = Envelope(event.src, self.id, event.message, cause, index)
+                self.cluster.network.drop(envelope, "crashed before handling it")
 
     def _cancel_all_timers(self) -> None:
         for timer in self.timers.values():
@@ -147,13 +154,13 @@ class Node(NodeState):
         self.process = recovered(self.process, dict(self.disk.stored))
         if self.cluster.recorder is None or self.held is None:
             return {}
-        now = durable_state(self.process)
-        lost = {
-            k: compute_delta(was, now[k])
-            for k, was in self.held.items()
-            if has_changed(was, now[k])
+        on_disk = durable_state(self.process)
+        delta = {
+            field: compute_delta(before_crash, on_disk[field])
+            for field, before_crash in self.held.items()
+            if has_changed(before_crash, on_disk[field])
         }
-        return {"delta": lost} if lost else {}
+        return {"delta": delta} if delta else {}
 
     def pause(self) -> None:
         """Pause the node; incoming events queue up in its inbox."""
@@ -168,11 +175,12 @@ class Node(NodeState):
         if not self.paused or self.kernel is None:
             return
         waiting = [*(self.inbox or ())]
-        if self.work is not None and self.kernel.handles(self.work[0]):
-            waiting, self.work = [self.work, *waiting], None
-        self.inbox = deque(work for work in waiting if not self.kernel.handles(work[0]))
+        if self.work is not None and self.kernel.handles(_event_of(self.work)):
+            waiting.insert(0, self.work)
+            self.work = None
+        self.inbox = deque(work for work in waiting if not self.kernel.handles(_event_of(work)))
         for work in waiting:
-            if self.kernel.handles(work[0]):
+            if self.kernel.handles(_event_of(work)):
                 step.run_kernel_step(self, self.kernel, *work)
 
     def resume(self) -> None:
@@ -187,8 +195,8 @@ class Node(NodeState):
             backlog.begin_round(self)
         if self.timers_first and not self.paused:
             self.timers_first = False
-            # `work[3]` is the event's timer, if any. The sort is stable, so a FIFO link stays FIFO.
-            self.inbox = deque(sorted(self.inbox or (), key=lambda work: work[3] is None))
+            # The sort is stable, so a FIFO link stays FIFO.
+            self.inbox = deque(sorted(self.inbox or (), key=lambda work: not _is_timer(work)))
         self.refresh_fast_path_flags()
         if self.stepping is not None and not self.paused:
             self.stepping.resume_sending()
@@ -209,8 +217,9 @@ class Node(NodeState):
         before, self.slowdown = self.slowdown, slowdown
         if self.work is not None:
             left_us = self.work_done_us - self.cluster.engine.now
-            instant = self.service is None and slowdown == 1
-            step.start_service_time(self, 0 if instant else left_us * slowdown // before, self.work)
+            is_instant = self.service is None and slowdown == 1
+            takes_us = 0 if is_instant else left_us * slowdown // before
+            step.start_service_time(self, takes_us, self.work)
         self.refresh_fast_path_flags()
 
     def ensure_disk(self) -> Disk:
@@ -247,3 +256,13 @@ class Node(NodeState):
             self.field_checks.check_new_values(self.process)
         except ProtocolError as error:
             self.raise_run_error(error, None)
+
+
+def _event_of(work: PendingStep) -> Event:
+    event, _cause, _index, _timer = work
+    return event
+
+
+def _is_timer(work: PendingStep) -> bool:
+    _event, _cause, _index, timer = work
+    return timer is not None

@@ -1,4 +1,9 @@
-"""Holds a step's messages and replies until its writes have been fsynced."""
+"""Holds a step's messages and replies until its writes have been fsynced.
+
+A node's writes are numbered from 1. Each step waits for the latest write so far, even if that
+belongs to an earlier step, because its output may reveal what that step has written. One fsync is
+in progress at a time, and covers all writes that began before it.
+"""
 
 from __future__ import annotations
 
@@ -20,6 +25,11 @@ DurabilityCallbacks = Sequence[Callable[[], None]]
 """Callbacks to run once a step is durable."""
 SyncJob = tuple[Disk, int, int]
 """An fsync in progress: the disk, the number of writes, and the last write's sequence number."""
+_WaitingStep = tuple[int, StepOutput, DurabilityCallbacks]
+"""The sequence number of the write that a step waits for, the step's output and its callbacks.
+
+This and `SyncJob` are plain tuples, because a node with a disk creates them in most of its steps.
+"""
 
 
 @dataclass(slots=True)
@@ -54,8 +64,7 @@ class Outbox:
 
     def __init__(self, node: Node) -> None:
         self._node = node
-        # Per step: the sequence number of the write it waits for, its output and its callbacks.
-        self._waiting: deque[tuple[int, StepOutput, DurabilityCallbacks]] = deque()
+        self._waiting: deque[_WaitingStep] = deque()
         self._early: EarlyMessages | None = None  # created for the first declared message
         self._aborted: StepOutput = ()  # what the step that is crashing the node does not send
         self._written = 0  # writes begun so far
@@ -69,18 +78,24 @@ class Outbox:
     def discard_unsent_outputs(self) -> None:
         """Discard all pending output after a crash."""
         # A paused node still holds the output of steps that have become durable meanwhile.
-        for upto, _, callbacks in self._waiting:
-            if upto <= self._synced:
+        for awaited_write, _, callbacks in self._waiting:
+            if awaited_write <= self._synced:
                 self._send_outputs((), callbacks)
         self._waiting.clear()
         self._written = self._synced = self._syncing = 0
-        self._job, self._aborted, self._early = None, (), None
+        self._job = None
+        self._aborted = ()
+        self._early = None
 
     def unsent_messages(self) -> list[Envelope]:
         """Return the messages that wait for an fsync, or that a crash in their step holds back."""
-        steps = (*(leaving for _, leaving, _ in self._waiting), self._aborted)
-        ordinary = [one for leaving in steps for one in leaving if isinstance(one, Envelope)]
-        return ordinary if self._early is None else [one for _, one in self._early.held] + ordinary
+        messages: list[Envelope] = []
+        if self._early is not None:
+            messages += [envelope for _, envelope in self._early.held]
+        for _, outputs, _ in self._waiting:
+            messages += [output for output in outputs if isinstance(output, Envelope)]
+        messages += [output for output in self._aborted if isinstance(output, Envelope)]
+        return messages
 
     def persist_then_send(
         self,
@@ -89,7 +104,14 @@ class Outbox:
         step: int,
         hearers: DurabilityCallbacks = (),
     ) -> None:
-        """Write a step's durable changes to disk, and send its messages after the fsync."""
+        """Write a step's durable changes to disk, and send its messages after the fsync.
+
+        Args:
+            written: The new values of the durable fields that the step has changed.
+            leaving: The step's messages and replies.
+            step: The id of the step's trace event.
+            hearers: Callbacks to run once the step is durable, before its output is sent.
+        """
         disk = self._node.ensure_disk()
         if not (written or self._waiting or self._syncing or disk.unsynced):
             return self._send_outputs(leaving, hearers)
@@ -100,7 +122,7 @@ class Outbox:
         self._waiting.append((self._written, leaving, hearers))
         if not self._syncing:
             self._start_fsync(disk)
-        if not (self._waiting and leaving):
+        if not (self._waiting and leaving):  # the fsync took no time, or there is nothing to send
             return
         for output in leaving:  # inline, because most protocols declare nothing
             if type(output) is Envelope and (
@@ -113,28 +135,28 @@ class Outbox:
 
     def _separate_early_messages(self, disk: Disk) -> None:
         """Let the last step's messages that declare ``depends_on`` wait only for those fields."""
-        upto, leaving, hearers = self._waiting[-1]
-        if all(isinstance(one, Reply) or not is_declared(one.message) for one in leaving):
+        awaited_write, outputs, callbacks = self._waiting[-1]
+        if all(isinstance(output, Reply) or not is_declared(output.message) for output in outputs):
             return
         if self._early is None:
             self._early = EarlyMessages(self._node)
         stalled_since_us = self._began_us if self._extra_us else None
-        others = self._early.take_from(leaving, disk.unsynced, upto, stalled_since_us)
-        self._waiting[-1] = upto, others, hearers
+        others = self._early.take_from(outputs, disk.unsynced, awaited_write, stalled_since_us)
+        self._waiting[-1] = awaited_write, others, callbacks
 
     def _record_last_wait(self, step: int) -> None:
         cluster = self._node.cluster
-        upto, leaving, hearers = self._waiting.pop()
+        awaited_write, outputs, callbacks = self._waiting.pop()
         wait = DiskWait(
-            messages=tuple(one.index for one in leaving if isinstance(one, Envelope)),
-            replies=tuple(one.id for one in leaving if isinstance(one, Reply)),
+            messages=tuple(output.index for output in outputs if isinstance(output, Envelope)),
+            replies=tuple(output.id for output in outputs if isinstance(output, Reply)),
         )
         cluster.get_or_create_shared_state(DiskWaits).by_step[step] = wait
 
         def end_wait() -> None:
             wait.ended_us = cluster.engine.now
 
-        self._waiting.append((upto, leaving, (*hearers, end_wait)))
+        self._waiting.append((awaited_write, outputs, (*callbacks, end_wait)))
 
     def release_synced_messages(self) -> None:
         """Send the messages and replies of steps whose writes are now durable.
@@ -193,43 +215,54 @@ class Outbox:
         If the fsync has zero latency, the messages waiting for it are sent immediately.
         """
         writes = len(disk.unsynced)
-        takes = disk.draw_fsync_latency_us() if writes else 0
-        if takes:
-            self._syncing, self._extra_us = self._written, disk.extra_us
+        takes_us = disk.draw_fsync_latency_us() if writes else 0
+        if takes_us:
+            self._syncing = self._written
+            self._extra_us = disk.extra_us
             self._began_us = self._node.cluster.engine.now
-            self._schedule_sync_end(takes, (disk, writes, self._written))
+            self._schedule_sync_end(takes_us, (disk, writes, self._written))
             return
         if writes:
             disk.sync(writes)
         self._release_outputs_up_to(self._written)
 
     def _schedule_sync_end(self, takes_us: int, job: SyncJob) -> None:
-        self._job, self._ends_us = job, self._node.cluster.engine.now + takes_us
+        self._job = job
+        self._ends_us = self._node.cluster.engine.now + takes_us
         self._node.cluster.engine.call_later(takes_us, self._on_fsync_done, job)
 
     def shorten_current_fsync(self) -> None:
         """Shorten the fsync in progress after a slow-disk fault ends."""
-        if self._job is None or (less_us := self._extra_us - self._job[0].extra_us) <= 0:
+        if self._job is None:
             return
-        self._extra_us -= less_us
+        disk, _, _ = self._job
+        saved_us = self._extra_us - disk.extra_us
+        if saved_us <= 0:
+            return
+        self._extra_us -= saved_us
         left_us = self._ends_us - self._node.cluster.engine.now
-        self._schedule_sync_end(max(0, left_us - less_us), self._job)
+        self._schedule_sync_end(max(0, left_us - saved_us), self._job)
 
     def _on_fsync_done(self, job: SyncJob) -> None:
         if job is not self._job or self._ends_us != self._node.cluster.engine.now:
             return  # stale callback: the node crashed or the fsync was rescheduled
-        disk, writes, upto = job
+        disk, writes, last_write = job
         disk.sync(writes)
-        self._job, self._syncing = None, 0
-        self._synced = upto
+        self._job = None
+        self._syncing = 0
+        self._synced = last_write
         if not self._node.paused:  # a paused node sends the output when it resumes
             self.release_synced_messages()
 
-    def _release_outputs_up_to(self, upto: int) -> None:
+    def _release_outputs_up_to(self, last_write: int) -> None:
         if self._early is not None:
-            self._early.release_up_to(upto)
-        while self._waiting and self._waiting[0][0] <= upto:
-            self._send_outputs(*self._waiting.popleft()[1:])
+            self._early.release_up_to(last_write)
+        while self._waiting:
+            awaited_write, outputs, callbacks = self._waiting[0]
+            if awaited_write > last_write:
+                break
+            self._waiting.popleft()
+            self._send_outputs(outputs, callbacks)
 
     def _send_outputs(self, outputs: StepOutput, callbacks: DurabilityCallbacks) -> None:
         cluster = self._node.cluster

@@ -1,11 +1,11 @@
 """A simulation step: how a message, timer or operation reaches its handler.
 
-`run_handler` is the whole step. An event gets there through `deliver_or_queue`: it waits in the
-inbox while the node is busy or paused, and then for the step's service time. Messages to a node
-that is down are dropped, unless the node runs a program whose kernel takes them.
+`run_handler` is the general form of a step. An event gets there through `deliver_or_queue`: it
+waits in the inbox while the node is busy or paused, and then for the step's service time. Messages
+to a node that is down are dropped, unless the node runs a program whose kernel takes them.
 
-Most events find the node `Node.ready`, and take a shortcut that gives the same results without
-allocating an event object:
+Most messages and timers never reach `run_handler`. They find the node `Node.ready`, and take a
+shortcut that gives the same results without allocating an event object:
 
 * On the fast path (`Node.on_fast_path`), `deliver` and `on_timer_due` call the handler directly.
 * A node whose steps are recorded does the same in its `StepRunner`
@@ -49,7 +49,11 @@ FIRING = -2
 def run_handler(
     node: NodeState, event: Event, cause: int, index: int, timer: TimerState | None
 ) -> None:
-    """Run one step: call the handler, validate the process, run the checks, release the output."""
+    """Run a step on the general path: call the handler, validate, check, and release the output.
+
+    The shortcuts in the module's docstring bypass this function, so whatever must happen in every
+    step belongs in them too.
+    """
     if timer is not None and not _expire_timer(node, timer):
         return
     if type(event) is Receive:

@@ -7,7 +7,7 @@ draws of other messages are unaffected.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -29,8 +29,11 @@ Arrive = Callable[[Any], object]
 class InFlightMessage:
     """A handle to an in-flight message, valid only until the next event is processed.
 
-    The simulator delivers the message by calling ``arrive`` with the argument ``what``. The
-    function ``exchange`` replaces that delivery callback.
+    Attributes:
+        arrive: The callback that the simulator calls when the message is due.
+        what: The argument of that call.
+        exchange: Replaces that callback and its argument with others, which are then called at the
+            same time instead. All changes to the message are made this way.
     """
 
     cluster: Cluster
@@ -41,7 +44,7 @@ class InFlightMessage:
 
     def deliver(self) -> None:
         """Deliver the message now, ignoring any active ``hold`` fault or network partition."""
-        self.exchange(*self._get_callback_for_duplicate())
+        self._cancel_arrival()
         node = self.cluster.nodes.get(self.envelope.dst)
         if node is None:
             self.cluster.network.drop(self.envelope, "destination has left")
@@ -51,7 +54,7 @@ class InFlightMessage:
     def drop(self, reason: str) -> None:
         """Drop the message and record ``reason``."""
         self.cluster.network.drop(self.envelope, reason)
-        self.exchange(*self._get_callback_for_duplicate())
+        self._cancel_arrival()
 
     def delay(self, by_us: int) -> None:
         """Postpone delivery by ``by_us``."""
@@ -64,11 +67,14 @@ class InFlightMessage:
         self.cluster.trace_message("duplicate", self.envelope, by=by_us)
         self.exchange(self._deliver_twice, by_us)
 
-    def _get_callback_for_duplicate(self) -> tuple[Arrive, Any]:
-        """Return the callback that delivers this message's duplicate, or a no-op if it has none."""
+    def _cancel_arrival(self) -> None:
+        """Cancel the scheduled delivery. If the message was duplicated, the copy still arrives."""
         if getattr(self.arrive, "__func__", None) is InFlightMessage._deliver_twice:
-            return self.arrive.__self__._deliver_later, self.what  # type: ignore[attr-defined]
-        return _no_op, None
+            original: InFlightMessage = self.arrive.__self__  # type: ignore[attr-defined]
+            copy_delay_us = self.what
+            self.exchange(original._deliver_later, copy_delay_us)
+        else:
+            self.exchange(_no_op, None)
 
     def _deliver_later(self, by_us: int) -> None:
         self.cluster.engine.call_later(by_us, self.arrive, self.what)
@@ -82,19 +88,6 @@ def _no_op(_: object) -> None:
     """Do nothing. Replaces the delivery callback of a removed message."""
 
 
-_ENVELOPE_GETTERS: Mapping[object, Callable[[Any, Any], Envelope]] = {
-    Node.deliver: lambda _, sent: Envelope(sent[1], sent[0].id, sent[2]),
-    InstrumentedContext.handle_message: lambda context, sent: Envelope(
-        sent[0], context.node.id, *sent[1:]
-    ),
-    Network.try_deliver: lambda network, envelope: envelope,
-    Network._arrive_at_hop: lambda network, way: way[0],
-    InFlightMessage._deliver_later: lambda flying, by_us: flying.envelope,
-    InFlightMessage._deliver_twice: lambda flying, by_us: flying.envelope,
-}
-"""For each delivery callback, a function that extracts the envelope from (self, argument)."""
-
-
 def list_in_flight_messages(cluster: Cluster) -> list[InFlightMessage]:
     """List the in-flight messages in send order, followed by those buffered by hold rules."""
     return [*_scheduled_messages(cluster), *_held_messages(cluster)]
@@ -102,26 +95,46 @@ def list_in_flight_messages(cluster: Cluster) -> list[InFlightMessage]:
 
 def _scheduled_messages(cluster: Cluster) -> Iterator[InFlightMessage]:
     for entry in cluster.engine.pending_entries():
-        _, _, arrive, what = entry
-        if (envelope := _envelope_from_callback(arrive, what)) is not None:
-            yield InFlightMessage(
-                cluster, envelope, arrive, what, partial(cluster.engine.replace_callback, entry)
-            )
+        _time, _key, arrive, what = entry
+        envelope = _envelope_from_callback(arrive, what)
+        if envelope is not None:
+            exchange = partial(cluster.engine.replace_callback, entry)
+            yield InFlightMessage(cluster, envelope, arrive, what, exchange)
 
 
 def _held_messages(cluster: Cluster) -> Iterator[InFlightMessage]:
-    for rule in [rule for rule in cluster.network.rules if isinstance(rule, HoldRule)]:
+    hold_rules = [rule for rule in cluster.network.rules if isinstance(rule, HoldRule)]
+    for rule in hold_rules:
         for held in sorted(rule.held, key=lambda envelope: envelope.number):
+            # What `Network.release_held_message` will call.
             arrive, what = held.then or (cluster.network.try_deliver, held)
-            if (envelope := _envelope_from_callback(arrive, what)) is not None:
-                yield InFlightMessage(
-                    cluster, envelope, arrive, what, partial(_set_release_callback, held)
-                )
+            envelope = _envelope_from_callback(arrive, what)
+            if envelope is not None:
+                exchange = partial(_set_release_callback, held)
+                yield InFlightMessage(cluster, envelope, arrive, what, exchange)
 
 
-def _envelope_from_callback(arrive: Any, what: Any) -> Envelope | None:
-    read = _ENVELOPE_GETTERS.get(getattr(arrive, "__func__", arrive))
-    return None if read is None else read(getattr(arrive, "__self__", None), what)
+def _envelope_from_callback(callback: Any, argument: Any) -> Envelope | None:
+    """Return the message that ``callback(argument)`` delivers, or None if it delivers none.
+
+    For speed, each way of sending has its own callback, and the fastest create no envelope.
+    """
+    function = getattr(callback, "__func__", callback)
+    envelope: Envelope | None = None
+    if function is Node.deliver:  # from `DirectContext.send`
+        node, src, message = argument
+        envelope = Envelope(src, node.id, message)
+    elif function is InstrumentedContext.handle_message:  # from `InstrumentedContext.send`
+        receiver = callback.__self__.node
+        src, message, cause, index, shown = argument
+        envelope = Envelope(src, receiver.id, message, cause, index, shown)
+    elif function is Network.try_deliver:  # from `Network.transmit`
+        envelope = argument
+    elif function is Network._arrive_at_hop:  # on a route of several links
+        envelope, _hop, _path, _position = argument
+    elif function is InFlightMessage._deliver_later or function is InFlightMessage._deliver_twice:
+        envelope = callback.__self__.envelope  # delayed or duplicated by this module
+    return envelope
 
 
 def _set_release_callback(held: Envelope, arrive: Any, what: Any) -> None:
