@@ -102,16 +102,21 @@ def find(name_or_path: str | Path) -> Path:
     with suppress(OSError, ValueError):  # a name too long, or with a null character
         if path.is_file():
             return path
-    if (core := core_protocol(name_or_path)) is not None:
+    core = core_protocol(name_or_path)
+    if core is not None:
         return LIBRARY / f"{core.demo}.yaml"
     fuzzed = core_protocol(text.removeprefix("fuzz-")) if text.startswith("fuzz-") else None
     if fuzzed is not None:
         return FOLDERS["hunts"] / f"fuzz-{fuzzed.registered}.yaml"
+    raise _not_found_error(text, bundled=known)
+
+
+def _not_found_error(text: str, bundled: Iterable[str]) -> ScenarioError:
     demos = [core.name for core in CORE_PROTOCOLS]
     allowed = f"a file, a bundled scenario (`splitbrain list`), or one of {', '.join(demos)}"
-    if path.suffix in _SUFFIXES:
+    if Path(text).suffix in _SUFFIXES:
         allowed = "an existing file; `splitbrain list` shows the bundled scenarios"
-    hint = did_you_mean(text, (*known, *demos, *(core.fuzz for core in CORE_PROTOCOLS)))
+    hint = did_you_mean(text, (*bundled, *demos, *(core.fuzz for core in CORE_PROTOCOLS)))
     if text and isdir(text):
         hint = (
             "this is a folder; name a scenario file in it, or, to continue a campaign, sweep or "
@@ -119,7 +124,7 @@ def find(name_or_path: str | Path) -> Path:
         )
     if text in PROTOCOLS:
         hint = f"{text} is a protocol; `splitbrain list {text}` shows its scenarios"
-    raise ScenarioError([Problem(text, 0, 0, "", text, allowed, hint)])
+    return ScenarioError([Problem(text, 0, 0, "", text, allowed, hint)])
 
 
 def load(name_or_path: str | Path) -> Scenario:
@@ -186,8 +191,9 @@ def scenario_of(wanted: ScenarioLike, changes: Mapping[str, Any] | None = None) 
         return from_value(with_overrides(wanted.raw, changes), wanted.source)
     rereads_graph = not changes.keys().isdisjoint(GRAPH_OPTIONS)
     raw = read_raw(wanted, inline=not rereads_graph)
-    if rereads_graph and isinstance(name := raw.get("topology"), str) and names_graph(name):
-        raw["topology"] = {"graph": name}
+    topology = raw.get("topology")
+    if rereads_graph and isinstance(topology, str) and names_graph(topology):
+        raw["topology"] = {"graph": topology}
     return _warn_of_likely_mistakes(from_value(with_overrides(raw, changes), find(wanted)))
 
 
@@ -260,14 +266,17 @@ def from_value(raw: object, source: Path | None = None, lines: Positions | None 
 
 def _without_shadowed_alias(raw: dict[str, Any], source: Path | None) -> dict[str, Any]:
     """Keep a demo on the bundled protocol if a plugin has taken the alias that it uses."""
-    core = core_protocol(name := raw.get("protocol"))
+    name = raw.get("protocol")
+    core = core_protocol(name)
     if core is not None and source == LIBRARY / f"{core.demo}.yaml" and PROTOCOLS.path_of(name):
         return {**raw, "protocol": core.registered}
     return raw
 
 
 def _may_draw_nemesis(scenario: Scenario) -> bool:
-    return any("nemesis" in one.paths for one in parse_draw(scenario.raw.get("draw")).values())
+    return any(
+        "nemesis" in choice.paths for choice in parse_draw(scenario.raw.get("draw")).values()
+    )
 
 
 def _as_scenario(raw: object) -> dict[str, Any]:
@@ -285,9 +294,9 @@ def _plain(value: object, depth: int) -> Any:
     if depth > MAX_DEPTH:
         raise FieldError("deeply nested data", f"at most {MAX_DEPTH} levels of nesting")
     if isinstance(value, Mapping):
-        return {_key(key): _plain(one, depth + 1) for key, one in value.items()}
+        return {_key(key): _plain(item, depth + 1) for key, item in value.items()}
     if isinstance(value, (list, tuple)):
-        return [_plain(one, depth + 1) for one in value]
+        return [_plain(item, depth + 1) for item in value]
     finite = not isinstance(value, float) or isfinite(value)
     if finite and isinstance(value, (str, int, float, bool, type(None))):
         return value
@@ -317,8 +326,12 @@ def _raise_errors(document: Document, source: Path | None, file: str) -> None:
         errors: Sequence[FieldError] = ()
     except FieldError as error:
         errors = error.errors
-    invalid_paths = [flaw.error.path for flaw in document.flaws]
-    others = [e for e in errors if not any(e.path[: len(path)] == path for path in invalid_paths)]
+    flawed_paths = [flaw.error.path for flaw in document.flaws]
+
+    def is_within_flaw(problem: FieldError) -> bool:
+        return any(problem.path[: len(path)] == path for path in flawed_paths)
+
+    others = [problem for problem in errors if not is_within_flaw(problem)]
     problems = [Problem.of(flaw.error, file, flaw.place) for flaw in document.flaws]
     raise ScenarioError(_in_order([*problems, *_problems(others, file, document.positions)]))
 
@@ -326,13 +339,17 @@ def _raise_errors(document: Document, source: Path | None, file: str) -> None:
 def _problems(errors: Sequence[FieldError], file: str, lines: Positions | None) -> list[Problem]:
     if lines is None:
         return [Problem.of(error, file) for error in errors]
-    return _in_order(Problem.of(e, file, lines.of(e.path, key=_is_key(e))) for e in errors)
+    problems = []
+    for error in errors:
+        place = lines.of(error.path, key=_is_key(error))
+        problems.append(Problem.of(error, file, place))
+    return _in_order(problems)
 
 
 def _in_order(problems: Iterable[Problem]) -> list[Problem]:
     """Deduplicate validation errors and sort them by position in the file."""
-    once = {str(problem): problem for problem in problems}
-    return sorted(once.values(), key=lambda problem: (problem.line, problem.column))
+    by_text = {str(problem): problem for problem in problems}
+    return sorted(by_text.values(), key=lambda problem: (problem.line, problem.column))
 
 
 def _is_key(error: FieldError) -> bool:

@@ -36,24 +36,40 @@ class _Subject(NamedTuple):
 
 def recovery_notes(run: RunResult) -> tuple[str, ...]:
     """Return the notes on a finished run. This may simulate it once more, without faults."""
-    has_finding = any(name == recovers.NAME and found != "ok" for name, found in run.checks)
+    has_finding = any(name == recovers.NAME and result != "ok" for name, result in run.checks)
     if has_finding or run.verdict.verdict == "violated" or not recovers.is_enabled(run.scenario):
         return ()
-    times_us = [
-        record.began_us if record.over_us is None or record.over_us > run.end_us else record.over_us
-        for record in run.fault_records
-        if record.disturbed and not record.fault.is_background
-    ]
-    if not times_us or not (calls := operations_of(run)):
+    since_us = _last_disturbance_us(run)
+    if since_us is None:
         return ()
-    recovery, since_us = recovers.recovery_of(run), max(times_us)
+    calls = operations_of(run)
+    if not calls:
+        return ()
+    recovery = recovers.recovery_of(run)
     late = [call for call in calls if call.outcome is None or (call.completed_us or 0) > since_us]
     if not any(map(has_succeeded, late)):
         return () if run.is_recovery_probed else (*_untested(run, calls, since_us),)
     if recovery is None:
         return ()
-    at_end = [*_final_failures(run, recovery)] or [*_final_silence(run, late)]
-    return (*at_end, *(_stranded(run, recovery) if run.on == "simulator" else ()))
+    notes = list(_final_failures(run, recovery))
+    if not notes:
+        notes += _final_silence(run, late)
+    if run.on == "simulator":
+        notes += _stranded(run, recovery)
+    return tuple(notes)
+
+
+def _last_disturbance_us(run: RunResult) -> int | None:
+    """Return when the last fault that had an effect was over, or began if it outlasts the run."""
+    times_us = []
+    for record in run.fault_records:
+        if not record.disturbed or record.fault.is_background:
+            continue
+        if record.over_us is None or record.over_us > run.end_us:
+            times_us.append(record.began_us)
+        else:
+            times_us.append(record.over_us)
+    return max(times_us, default=None)
 
 
 def _untested(run: RunResult, calls: Calls, since_us: int) -> Iterator[str]:
@@ -64,8 +80,8 @@ def _untested(run: RunResult, calls: Calls, since_us: int) -> Iterator[str]:
         yield f"recovery was not tested: no operation succeeded after the last fault ({outcomes})"
         return
     # With no call to serve, a liveness check that held is enough evidence of recovery.
-    rules = (one for _, found in run.checks if found == "ok" for one in found.evaluated)
-    if not any(rule.liveness and count for rule, count in rules):
+    passed = [result for _, result in run.checks if result == "ok"]
+    if not any(rule.liveness and count for result in passed for rule, count in result.evaluated):
         yield "recovery was not tested: no operation was invoked after the last fault"
 
 
@@ -73,10 +89,10 @@ def _final_failures(run: RunResult, recovery: recovers.Recovery) -> Iterator[str
     """Say why the types of operation that were failing at the end are no violation."""
     is_probed = run.is_recovery_probed and run.scenario.release.judges_end_of_recovery
     generated = run.cluster.get_or_create_shared_state(ClientLoops).latest_by_type()
-    failing = sorted(recovery.final_failures(run).items(), key=lambda one: recovers.name_of(one[0]))
-    for kind, calls in [one for one in failing if len(one[1]) >= recovers.MIN_FAILURES][
-        :_MAX_NAMED
-    ]:
+    failures = recovery.final_failures(run)
+    failing_types = [kind for kind in failures if len(failures[kind]) >= recovers.MIN_FAILURES]
+    for kind in sorted(failing_types, key=recovers.name_of)[:_MAX_NAMED]:
+        calls = failures[kind]
         outcome = "and this run cannot be extended to see whether that lasts"
         if is_probed and kind in generated:
             outcome = "but in a longer run that ends, or happens without the faults too"
@@ -102,26 +118,31 @@ def _final_silence(run: RunResult, late: Calls) -> Iterator[str]:
 def _stranded(run: RunResult, recovery: recovers.Recovery) -> Iterator[str]:
     """Name the servers, clients and keys that keep failing, but succeed in a run without faults."""
     healed_us = recovery.healed_us
-    found = {
+    failing = {
         subject: calls
         for subject, calls in _calls_by_subject(run, healed_us).items()
         if not any(map(has_succeeded, calls)) and _is_persistent(calls, healed_us, run.end_us)
     }
-    if not found:
+    if not failing:
         return
     scenario, plan = without_faults(run)
     control: dict[_Subject, Calls] = {}
     with silence(), suppress(CannotRun):
         again = run_scenario(scenario, run.seed, trace=False, plan=plan, raises=False)
         control = _calls_by_subject(again, healed_us)
-    named = [subject for subject in found if any(map(has_succeeded, control.get(subject, ())))]
+    named = [subject for subject in failing if any(map(has_succeeded, control.get(subject, ())))]
     # If a key is stranded as a whole, its single types of operation add nothing.
-    covered = {call.id for one in named if one.kind == "key" for call in found[one]}
-    named = [one for one in named if one.kind != "type" or found[one][0].id not in covered]
+    keys = [subject for subject in named if subject.kind == "key"]
+    covered = {call.id for key in keys for call in failing[key]}
+    named = [
+        subject
+        for subject in named
+        if subject.kind != "type" or failing[subject][0].id not in covered
+    ]
     for subject in named[:_MAX_NAMED]:
         yield (
             f"{subject.text} has had no success since the last fault ended at "
-            f"{format_duration(healed_us)} ({recovers.describe_calls(run, found[subject])}), "
+            f"{format_duration(healed_us)} ({recovers.describe_calls(run, failing[subject])}), "
             "although it has without the faults"
         )
     if more := len(named[_MAX_NAMED:]):
@@ -130,7 +151,7 @@ def _stranded(run: RunResult, recovery: recovers.Recovery) -> Iterator[str]:
 
 def _is_persistent(calls: Calls, healed_us: int, end_us: int) -> bool:
     """Return whether calls failed too often, or hung too long, to blame a broken connection."""
-    waits_us = ((one.completed_us or end_us) - max(healed_us, one.invoked_us) for one in calls)
+    waits_us = ((call.completed_us or end_us) - max(healed_us, call.invoked_us) for call in calls)
     return len(calls) >= recovers.MIN_FAILURES or 2 * max(waits_us) > end_us - healed_us
 
 

@@ -372,8 +372,9 @@ def run_scenario(
         ScenarioError: If the seed draws an invalid configuration.
         KeyboardInterrupt: On Ctrl-C. If the nodes are programs, its ``run`` is the run so far.
     """
+    drawn = scenario.for_seed(seed)  # may simulate a pilot run, which is not this run's time
     started_s = time.perf_counter()
-    execute = partial(_execute, scenario.for_seed(seed), seed, trace, plan, prepare)
+    execute = partial(_execute, drawn, seed, trace, plan, prepare)
     simulate = partial(
         _simulate_and_check,
         template=scenario,

@@ -72,9 +72,10 @@ class ClusterHandle:
         Each item is a (node, value) pair. Items queue up in the store, so the process misses none
         while it waits for something else.
         """
-        if not observations or not all(isinstance(one, type) for one in observations):
+        if not observations or not all(isinstance(kind, type) for kind in observations):
             raise FieldError(observations, "one or more classes of observations")
-        cluster, store = self._cluster, Store(self._cluster.engine)
+        cluster = self._cluster
+        store = Store(cluster.engine)
 
         def observe(_: int, node: NodeId, value: object) -> None:
             if isinstance(value, observations) and node in cluster.nodes:
@@ -90,11 +91,13 @@ class ClusterHandle:
         The event never occurs if the node crashes before it replies, so combine it with a timeout.
         """
         process = self._cluster.nodes[self._require_node(node)].process
-        if type(operation) not in (known := spec_of(type(process)).operations):
-            names = ", ".join(one.__name__ for one in known) or "none"
+        supported = spec_of(type(process)).operations
+        if type(operation) not in supported:
+            names = ", ".join(kind.__name__ for kind in supported) or "none"
             hint = "" if node in self.clients else "a command goes to a client, which traffic adds"
             raise FieldError(operation, f"an operation of {node}: {names}", hint=hint)
-        reply, self._has_acted = self._cluster.engine.event(), True
+        reply = self._cluster.engine.event()
+        self._has_acted = True
 
         def begin(_: None) -> None:
             self._replies[len(self._cluster.history)] = reply  # it may complete at once
@@ -122,7 +125,8 @@ class ClusterHandle:
         if isinstance(length := entry.get("for"), Real):
             entry["for"] = format_duration(round(float(length)))
         (parsed,) = self._faults.parse_faults([entry])
-        done, self._has_acted = engine.event(), True
+        done = engine.event()
+        self._has_acted = True
 
         def begin(_: None) -> None:
             self._injector.inject_now(parsed)
@@ -145,7 +149,8 @@ class ClusterHandle:
 def attach_simpy_processes(scenario: Scenario, injector: Injector) -> None:
     """Start the scenario's SimPy processes once its start-up is complete."""
     cluster = injector.cluster
-    engine, supervisor = cluster.engine, _Supervisor(cluster)
+    engine = cluster.engine
+    supervisor = _Supervisor(cluster)
     engine.on_unhandled_failure = supervisor.raise_run_error
     engine.wrap_simpy_events(supervisor.process_event)
     engine.run = _refuse_nested_run  # type: ignore[method-assign]
@@ -184,13 +189,18 @@ class _Supervisor:
     """Turns the exceptions and endless loops of SimPy code into failures of the run."""
 
     def __init__(self, cluster: Cluster) -> None:
-        self._cluster, self._limit = cluster, events_at_once()
-        self._now, self._count = -1, 0
+        self._cluster = cluster
+        self._limit = events_at_once()
+        self._now = -1  # the time of the latest SimPy event
+        self._count = 0  # the SimPy events at that time
 
     @one_step
     def process_event(self, process: Callable[[Event], None], event: Event) -> None:
         now = self._cluster.now
-        self._now, self._count = now, 1 + (self._count if now == self._now else 0)
+        if now != self._now:
+            self._now = now
+            self._count = 0
+        self._count += 1
         if 0 < self._limit < self._count:
             raise RunHung(
                 f"simulated time stands still: {self._limit:,} SimPy events at one instant "
@@ -206,11 +216,11 @@ class _Supervisor:
     def raise_run_error(self, error: BaseException) -> NoReturn:
         if not isinstance(error, Exception) or is_external_stop(error):
             raise error
-        found = RunError(f"{describe_error(error).removesuffix(': ')} ({self._where})")
+        run_error = RunError(f"{describe_error(error).removesuffix(': ')} ({self._where})")
         if place := error_location(error):
-            found.place = place
-            found.add_note(f"at {place}")
-        raise found from error
+            run_error.place = place
+            run_error.add_note(f"at {place}")
+        raise run_error from error
 
     @property
     def _where(self) -> str:

@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
 Pair = tuple[str, NodeId, NodeId]
+"""A detector's name, the node that runs it (the monitor), and the node that it monitors."""
 
 _COLLECTIONS = (tuple, frozenset, Mapping)
 DETECTOR_NEEDS = (
@@ -56,7 +57,7 @@ def declared_detectors(parameters: Mapping[str, Any]) -> list[str]:
     """Return the names in a process's ``detector`` and ``detectors`` parameters."""
     several = parameters.get("detectors")
     entries = several if isinstance(several, (tuple, Mapping)) else ()
-    names = [one[0] if isinstance(one, tuple) and one else one for one in entries]
+    names = [entry[0] if isinstance(entry, tuple) and entry else entry for entry in entries]
     return [name for name in (*names, parameters.get("detector")) if isinstance(name, str)]
 
 
@@ -68,12 +69,12 @@ def _detectors(process: Any, *, intercepted: bool = False) -> dict[str, Any]:
     """
     spec = spec_of(type(process))
     own = {key: field_of(process, key) for key in ("detector", "detectors")}
-    found = dict.fromkeys(declared_detectors(own), process)
+    hosts = dict.fromkeys(declared_detectors(own), process)
     handled = (declaration_of(cls).kind or cls.__name__ for cls in spec.observations)
     if spec.inner and (intercepted or "Suspect" not in handled):
         for name in spec.inner:
-            found |= _detectors(getattr(process, name), intercepted=intercepted)
-    return found
+            hosts |= _detectors(getattr(process, name), intercepted=intercepted)
+    return hosts
 
 
 def detector_names(run: RunResult) -> list[str]:
@@ -89,9 +90,11 @@ def _detector_hosts(run: RunResult, changes: Iterable[Pair]) -> Iterator[tuple[N
     nodes = run.cluster.nodes
     declared = [(node, name) for node in nodes for name in _detectors(nodes[node].process)]
     emitted = [(node, name) for name, node, _ in changes]
-    names, active = {name for _, name in declared}, {name for _, name in emitted}
+    declared_names = {name for _, name in declared}
+    emitted_names = {name for _, name in emitted}
     # A sole detector that is declared under one name and emits under another is not two detectors.
-    if not (len(names) == len(active) == 1 and names != active):
+    is_renamed = len(declared_names) == len(emitted_names) == 1 and declared_names != emitted_names
+    if not is_renamed:
         yield from declared
     yield from emitted
 
@@ -100,8 +103,9 @@ def describe_stray_output(run: RunResult, detector: str, checked: Container[str]
     """Describe an output that may be ``detector``'s, but that no ``checked`` record contains."""
     if is_bundled(run.scenario):
         return ""
-    changes, processes = _changes(run), (node.process for node in run.cluster.nodes.values())
-    declared = {name for one in processes for name in _detectors(one, intercepted=True)}
+    changes = _changes(run)
+    processes = (node.process for node in run.cluster.nodes.values())
+    declared = {name for process in processes for name in _detectors(process, intercepted=True)}
     for name, monitor, _ in changes:
         if detector in declared and name not in declared and name not in checked:
             return (
@@ -111,7 +115,7 @@ def describe_stray_output(run: RunResult, detector: str, checked: Container[str]
     suspicions = [
         (monitor, target)
         for (name, monitor, target), outputs in changes.items()
-        if name == detector and any(suspected for _, _, suspected, _ in outputs)
+        if name == detector and any(output.is_suspected for output in outputs)
     ]
     if suspicions and all(monitor == target for monitor, target in suspicions):
         return "every Suspect names the node that emitted it; expected the suspected node as `peer`"
@@ -133,22 +137,20 @@ def pair_records(
     replaces the run's own, which has only the durable steps.
     """
     changes = _changes(run) if stream is None else _scan_for_changes(run, stream)
-    downs, kinds = down_times(run), run.scenario.kinds
-    hosts, boots = dict.fromkeys(_detector_hosts(run, changes)), boot_times(run)
-    # A restarted monitor has lost its suspicions: it trusts the target until it emits Suspect.
-    resets: dict[NodeId, list[DetectorOutput]] = {node: [] for node in run.cluster.nodes}
-    for position, (at, node, seen, _) in enumerate(run.stream if stream is None else stream):
-        if seen is NodeEvent.RECOVER:
-            resets[node].append(DetectorOutput(position, at, False, -1))
+    downs = down_times(run)
+    kinds = run.scenario.kinds
+    hosts = dict.fromkeys(_detector_hosts(run, changes))
+    boots = boot_times(run)
+    resets = _resets_by_monitor(run, run.stream if stream is None else stream)
     node_kinds = {node: kind.name for kind in kinds for node in kind.nodes}  # not clients
-    hosting = {(node_kinds.get(node), name) for node, name in hosts}
-    named: dict[tuple[str, NodeId], list[NodeId]] = {}
+    hosting_kinds = {(node_kinds.get(node), name) for node, name in hosts}
+    named_targets: dict[tuple[str, NodeId], list[NodeId]] = {}
     for name, monitor, target in changes:
-        named.setdefault((name, monitor), []).append(target)
+        named_targets.setdefault((name, monitor), []).append(target)
 
     def targets(name: str, monitor: NodeId, process: Any) -> Iterable[NodeId]:
         monitored = _monitored(run, process, name) if silent else ()
-        return dict.fromkeys((*monitored, *named.get((name, monitor), ())))
+        return dict.fromkeys((*monitored, *named_targets.get((name, monitor), ())))
 
     pauses = pause_times(run)
 
@@ -157,16 +159,26 @@ def pair_records(
         pair = _record(run, monitor, target, outputs, downs, boots, start_us)
         return replace(pair, monitor_pauses=tuple(pauses[monitor])) if pauses[monitor] else pair
 
-    return {
-        name: [
-            record(name, monitor, target)
-            for monitor, node in run.cluster.non_byzantine_nodes.items()
-            if (node_kinds.get(monitor), name) in hosting
-            for target in targets(name, monitor, node.process)
-            if target != monitor and target not in run.cluster.byzantine
-        ]
-        for name in dict.fromkeys(name for _, name in hosts)
-    }
+    records: dict[str, list[PairRecord]] = {name: [] for _, name in hosts}
+    for name, pairs in records.items():
+        for monitor, node in run.cluster.non_byzantine_nodes.items():
+            if (node_kinds.get(monitor), name) not in hosting_kinds:
+                continue
+            for target in targets(name, monitor, node.process):
+                if target != monitor and target not in run.cluster.byzantine:
+                    pairs.append(record(name, monitor, target))
+    return records
+
+
+def _resets_by_monitor(
+    run: RunResult, stream: Sequence[Record]
+) -> dict[NodeId, list[DetectorOutput]]:
+    """Return a ``Trust`` for each restart, because a restarted monitor has lost its suspicions."""
+    resets: dict[NodeId, list[DetectorOutput]] = {node: [] for node in run.cluster.nodes}
+    for position, (at_us, node, seen, _) in enumerate(stream):
+        if seen is NodeEvent.RECOVER:
+            resets[node].append(DetectorOutput(position, at_us, is_suspected=False, event=-1))
+    return resets
 
 
 def boot_times(run: RunResult) -> dict[NodeId, tuple[int, ...]]:
@@ -181,7 +193,9 @@ def _monitored(run: RunResult, process: Any, detector: str) -> Sequence[NodeId]:
     """Return the nodes that a detector must monitor; by default, all of them."""
     host = _detectors(process, intercepted=True).get(detector, process)
     nodes = _declared_targets(host)
-    if nodes is None and (nodes := _configured_targets(host)) is None:
+    if nodes is None:
+        nodes = _configured_targets(host)
+    if nodes is None:
         return run.scenario.nodes
     known = [node for node in nodes if node in run.cluster.nodes]
     return known if isinstance(nodes, tuple) else sorted(known)
@@ -189,7 +203,8 @@ def _monitored(run: RunResult, process: Any, detector: str) -> Sequence[NodeId]:
 
 def _declared_targets(host: Any) -> Any:
     """Return the value of a declared ``monitors``, or of a state field of that name, or None."""
-    cls, nodes = type(host), field_of(host, "monitors")
+    cls = type(host)
+    nodes = field_of(host, "monitors")
     if "monitors" in declaration_of(cls).fields:
         return (nodes,) if isinstance(nodes, str) else nodes
     if "monitors" not in spec_of(cls).fields or not (nodes and isinstance(nodes, _COLLECTIONS)):
@@ -206,7 +221,8 @@ def _configured_targets(host: Any) -> Any:
 
     State is ignored: a detector that drops a peer from its state must still detect its crash.
     """
-    spec, stateless = spec_of(type(host)), copy(host)
+    spec = spec_of(type(host))
+    stateless = copy(host)
     spec.write_fields(stateless, spec.initial_fields)  # a property may be computed from the state
     for field in ("monitors", "peers", "neighbours", "members", "nodes"):
         with suppress(Exception):  # such a property may not be defined before the first boot
@@ -221,7 +237,8 @@ def _configured_targets(host: Any) -> Any:
 
 def _default_detector(run: RunResult, node: NodeId) -> str:
     host = run.cluster.nodes.get(node)
-    return next(iter(() if host is None else _detectors(host.process)), "detector")
+    names = [] if host is None else list(_detectors(host.process))
+    return names[0] if names else "detector"
 
 
 def _changes(run: RunResult) -> dict[Pair, list[DetectorOutput]]:
@@ -277,7 +294,12 @@ def _record(
     start_us: int,
 ) -> PairRecord:
     spans = downs.get(target, [])
-    crash = spans[-1][0] if spans and spans[-1][1] > run.end_us else None
+    final_crash_us = None
+    if spans:
+        crashed_us, recovered_us = spans[-1]
+        if recovered_us > run.end_us:  # the target never recovers
+            final_crash_us = crashed_us
+            spans = spans[:-1]
     first_boots = (
         min(boots[node], default=run.end_us) for node in (monitor, target) if node in boots
     )
@@ -286,11 +308,11 @@ def _record(
         target,
         min(start_us, run.end_us),
         run.end_us,
-        transitions=tuple((at, suspected) for _, at, suspected, _ in changes),
-        crash_us=crash,
-        downs=tuple(spans[:-1] if crash is not None else spans),
+        transitions=tuple((change.at_us, change.is_suspected) for change in changes),
+        crash_us=final_crash_us,
+        downs=tuple(spans),
         monitor_downs=tuple(downs[monitor]),
-        event_ids=tuple(event for *_, event in changes),
+        event_ids=tuple(change.event for change in changes),
         monitor_boots=boots[monitor],
         booted_us=max(first_boots),
     )
@@ -306,11 +328,12 @@ def rumor_arrivals(
     if rumors is None:
         rumors = collect_rumors(run.honest(run.settled))
     servers = set(run.scenario.nodes)
-    informed = {
-        text: [(one.at_us, one.node) for one in rumor.arrivals.values() if one.node in servers]
-        for text, rumor in rumors.items()
-    }
-    return {text: arrivals for text, arrivals in informed.items() if arrivals}
+    arrivals_by_rumor: dict[str, list[tuple[int, str]]] = {}
+    for text, rumor in rumors.items():
+        arrivals = [arrival for arrival in rumor.arrivals.values() if arrival.node in servers]
+        if arrivals:
+            arrivals_by_rumor[text] = [(arrival.at_us, arrival.node) for arrival in arrivals]
+    return arrivals_by_rumor
 
 
 def correct_nodes(run: RunResult) -> list[NodeId]:

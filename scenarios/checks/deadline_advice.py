@@ -30,28 +30,37 @@ def with_deadline_advice(
     because a run that is long enough for one check may still be too short for the next.
     """
     pending = {
-        index: found
-        for index, (_, found) in enumerate(results)
-        if isinstance(found, Unknown) and found.due_us >= run.end_us > 0
+        index: result
+        for index, (_, result) in enumerate(results)
+        if isinstance(result, Unknown) and result.due_us >= run.end_us > 0
     }
-    # A check without a bound, such as `converged`, has estimated the time that it needs.
-    stable_us, bounds_us = stable_from(run) if pending else 0, [*bounds_us]
-    for index, found in pending.items():
-        bounds_us[index] = bounds_us[index] or max(0, found.due_us - stable_us)
-    # Only a fault that is in force at the end can put a deadline a whole bound after the end.
-    waiting = [i for i, found in pending.items() if found.due_us >= run.end_us + bounds_us[i]]
     advised = list(results)
-    for index, found in pending.items():
-        never = describe_unending_faults(run) if index in waiting else ""
-        why = f"{never}, so the time bound never starts" if never else found.why
-        settings = settings_to_reach(
-            run,
-            max((one.due_us for i, one in pending.items() if i not in waiting), default=0),
-            max((bounds_us[i] for i in waiting), default=None),
-        )
+    if not pending:
+        return advised
+
+    stable_us = stable_from(run)
+    waiting_bounds_us: dict[int, int] = {}  # of the checks whose time bound has not started
+    deadlines_us: list[int] = []  # of the others
+    for index, result in pending.items():
+        # A check without a bound, such as `converged`, has estimated the time that it needs.
+        bound_us = bounds_us[index] or max(0, result.due_us - stable_us)
+        # Only a fault that is in force at the end can put a deadline a whole bound after the end.
+        if result.due_us >= run.end_us + bound_us:
+            waiting_bounds_us[index] = bound_us
+        else:
+            deadlines_us.append(result.due_us)
+    settings = settings_to_reach(
+        run, max(deadlines_us, default=0), max(waiting_bounds_us.values(), default=None)
+    )
+
+    for index, result in pending.items():
+        unending = describe_unending_faults(run) if index in waiting_bounds_us else ""
+        why = f"{unending}, so the time bound never starts" if unending else result.why
         if settings:
-            why += f"; {'give it an end' if never else 'run longer'}: set {_listed(settings)}"
-        advised[index] = results[index][0], replace(found, why=why)
+            advice = "give it an end" if unending else "run longer"
+            why += f"; {advice}: set {_listed(settings)}"
+        name, _ = results[index]
+        advised[index] = name, replace(result, why=why)
     return advised
 
 
@@ -60,7 +69,8 @@ def describe_unending_faults(run: RunResult) -> str:
     texts = []
     for record in awaited_faults(run):
         if record.over_us is None:
-            fault, began = record.fault, format_duration(record.began_us)
+            fault = record.fault
+            began = format_duration(record.began_us)
             verb = "heals" if isinstance(fault, f.Partition | f.Link) else "ends"
             noun = "total loss" if isinstance(fault, f.Link) and fault.loss >= 1 else fault.noun
             texts.append(f"the {noun} at {began} never {verb}")
@@ -73,7 +83,8 @@ def settings_to_reach(run: RunResult, due_us: int, bound_us: int | None) -> dict
     The run must last until ``due_us`` and, unless ``bound_us`` is None, until ``bound_us`` after
     the last fault has ended.
     """
-    scenario, settings = run.scenario, dict[str, str]()
+    scenario = run.scenario
+    settings: dict[str, str] = {}
     nemesis = scenario.nemesis if isinstance(scenario.nemesis, NemesisSpec) else None
     if bound_us is not None:
         unending = endless_faults(run)
@@ -86,30 +97,41 @@ def settings_to_reach(run: RunResult, due_us: int, bound_us: int | None) -> dict
             elif nemesis:
                 settings["nemesis.mode"] = "liveness"
                 ends.append(run.startup_us + nemesis.latest_fault_end_us)
-        due_us = max(due_us, (max(ends, default=0) if unending else stable_from(run)) + bound_us)
+        stable_us = max(ends, default=0) if unending else stable_from(run)
+        due_us = max(due_us, stable_us + bound_us)
         until_us = scenario.traffic.until_us if type(scenario.traffic) is Traffic else None
         needs_load = any(check.id == "progress" for check in scenario.checks)
         if unending and needs_load and until_us and run.startup_us + until_us < due_us:
             settings["traffic.until"] = format_duration(due_us - run.startup_us)
     if due_us >= run.end_us and not scenario.from_auto_nemesis:  # `auto` draws its own duration
         settings["duration"] = format_duration(round_up(due_us - run.startup_us, digits=2))
-        for index, entry in enumerate(scenario.raw.get("faults") or ()):
-            # Limit a fault that repeats forever, or a longer run would move the deadline again.
-            count = entry.get("repeat", "all" if "every" in entry else 1)
-            count = count if "message" in entry else entry.get("times", count)
-            if count == "all" and "after" in entry:
-                key = "repeat" if "repeat" in entry else "times"
-                first = run.usage[index]
-                fired = sum(usage.first_repetition is first for usage in run.usage)
-                settings[f"faults.{index}.{key}"] = str(1 + fired)
-            elif count == "all" and "until" not in entry:
-                settings[f"faults.{index}.until"] = format_duration(scenario.duration_us)
-        traffic, needs_quiet = scenario.traffic, any(one.id in _QUIET for one in scenario.checks)
+        settings |= _limits_on_repeating_faults(run)
+        traffic = scenario.traffic
+        needs_quiet = any(check.id in _QUIET for check in scenario.checks)
         if needs_quiet and isinstance(traffic, NodeTraffic) and traffic.until_us is None:
             until_us, _ = traffic.phases(run.plan, scenario.duration_us)  # a share of the duration
             settings["traffic.until"] = format_duration(until_us)
         if nemesis:  # by default, its faults would spread over the longer run
             settings["nemesis.stop"] = format_duration(nemesis.stop_us)
+    return settings
+
+
+def _limits_on_repeating_faults(run: RunResult) -> dict[str, str]:
+    """Limit each fault that repeats forever, or a longer run would move the deadline again."""
+    settings: dict[str, str] = {}
+    for index, entry in enumerate(run.scenario.raw.get("faults") or ()):
+        count = entry.get("repeat", "all" if "every" in entry else 1)
+        if "message" not in entry:  # there, `times` counts messages
+            count = entry.get("times", count)
+        if count != "all":
+            continue
+        if "after" in entry:
+            key = "repeat" if "repeat" in entry else "times"
+            first = run.usage[index]
+            repetitions = sum(usage.first_repetition is first for usage in run.usage)
+            settings[f"faults.{index}.{key}"] = str(1 + repetitions)
+        elif "until" not in entry:
+            settings[f"faults.{index}.until"] = format_duration(run.scenario.duration_us)
     return settings
 
 

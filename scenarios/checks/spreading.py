@@ -30,7 +30,8 @@ class TimerSamples:
 
     def __init__(self, cluster: Cluster) -> None:
         self.delays_us: dict[type, int] = {}
-        self._engine, self._steps = cluster.engine, -1
+        self._engine = cluster.engine
+        self._steps = -1  # so that the first step is sampled
 
     def note_step(self, node: Node) -> None:
         """Look at a node's timers after some of its steps."""
@@ -48,9 +49,14 @@ def time_to_spread(run: RunResult) -> tuple[int, int] | None:
     """
     from splitbrain.scenarios.checks.final_values import READS  # imports the protocols
 
-    updates = (one for one in run.history if not isinstance(one.call, READS))
-    updated_us = max((one.invoked_us for one in updates if not is_read_only(one.call)), default=0)
-    since_us, (shortest_us, longest_us) = max(updated_us, stable_from(run)), _rounds_us(run)
+    updates = [
+        record
+        for record in run.history
+        if not isinstance(record.call, READS) and not is_read_only(record.call)
+    ]
+    updated_us = max((update.invoked_us for update in updates), default=0)
+    since_us = max(updated_us, stable_from(run))
+    shortest_us, longest_us = _rounds_us(run)
     limit_us = max(run.scenario.duration_us // 3, _MIN_ROUNDS * shortest_us)
     needed_us = 0 if _is_quiescent(run) else min(_ROUNDS * longest_us, limit_us)
     if run.end_us > since_us and run.end_us - since_us >= needed_us:
@@ -65,16 +71,23 @@ def _rounds_us(run: RunResult) -> tuple[int, int]:
         return scale_us, scale_us
     delays_us = run.cluster.get_or_create_shared_state(TimerSamples).delays_us.values()
     # A timer that outlasts the run, such as one that expires tombstones, spreads nothing in it.
-    within_run = (one for one in delays_us if one < run.scenario.duration_us)
-    shortest_us, latency_us = min(delays_us, default=0), max(1, _latency_us(run))
-    return shortest_us + latency_us, max(within_run, default=shortest_us) + latency_us
+    within_run = [delay_us for delay_us in delays_us if delay_us < run.scenario.duration_us]
+    shortest_us = min(delays_us, default=0)
+    longest_us = max(within_run, default=shortest_us)
+    latency_us = max(1, _latency_us(run))
+    return shortest_us + latency_us, longest_us + latency_us
 
 
 def _latency_us(run: RunResult) -> int:
     """Estimate the longest delay of a message from the first node to some of the others."""
-    (first, *others), rng = run.scenario.nodes[:_MAX_ROUTES], Random(0)
-    routes = (run.scenario.topology.links_on_route(first, other) or () for other in others)
-    return max((sum(link.latency.make_sampler(rng)() for link in one) for one in routes), default=0)
+    first, *others = run.scenario.nodes[:_MAX_ROUTES]
+    rng = Random(0)
+    delays_us = []
+    for other in others:
+        links = run.scenario.topology.links_on_route(first, other) or ()
+        samplers = (link.latency.make_sampler(rng) for link in links)
+        delays_us.append(sum(sample() for sample in samplers))
+    return max(delays_us, default=0)
 
 
 def _is_quiescent(run: RunResult) -> bool:

@@ -45,8 +45,9 @@ class TransactionNames:
             if stop.kind != "pause":
                 self._outages.setdefault(stop.node, []).append(stop)
         self.invocations = self._match_invocations(found, history) if found else {}
-        calls = {type(one.call) for one in self.invocations.values()}
-        other_ids = [one.id for one in history if type(one.call) not in calls]
+        transaction_types = {type(record.call) for record in self.invocations.values()}
+        # Operations of other types, such as reads, use up no number.
+        other_ids = [record.id for record in history if type(record.call) not in transaction_types]
 
         def numbered(call: OperationRecord) -> str:
             return f"T{call.id - bisect_left(other_ids, call.id) + 1}"
@@ -56,35 +57,44 @@ class TransactionNames:
         for place, tx in enumerate(found, 1):
             if type(tx) in (str, int) and tx != "":
                 self.by_id[tx] = str(tx)
+            elif are_all_invoked:
+                self.by_id[tx] = numbered(self.invocations[tx])
             else:
-                self.by_id[tx] = numbered(self.invocations[tx]) if are_all_invoked else f"T{place}"
+                self.by_id[tx] = f"T{place}"
         is_numbered = are_all_invoked and not any(type(tx) in (str, int) for tx in found)
-        begun = {one.id for one in self.invocations.values()}
-        self.refused = [
-            (one, numbered(one) if is_numbered else "")
-            for one in history
-            if type(one.call) in calls and one.id not in begun and self._was_refused(one)
-        ]
+        begun = {record.id for record in self.invocations.values()}
+        self.refused: list[tuple[OperationRecord, str]] = []
+        for record in history:
+            is_transaction = type(record.call) in transaction_types
+            if is_transaction and record.id not in begun and self._was_refused(record):
+                name = numbered(record) if is_numbered else ""
+                self.refused.append((record, name))
 
     def has_crashed(self, node: str, from_us: int, to_us: int) -> bool:
         """Return whether a node went down from ``from_us`` on, and before ``to_us``."""
         outages = self._outages.get(node, ())
-        return any(from_us <= one.from_us < to_us and one.until_us != from_us for one in outages)
+        return any(
+            from_us <= outage.from_us < to_us and outage.until_us != from_us for outage in outages
+        )
 
     def _match_invocations(
-        self, found: Mapping[Any, Transaction], history: Sequence[OperationRecord]
+        self, transactions: Mapping[Any, Transaction], history: Sequence[OperationRecord]
     ) -> dict[Any, OperationRecord]:
         waiting: dict[str, list[OperationRecord]] = {}
         for call in history:
             if not self._was_refused(call):
                 waiting.setdefault(call.node, []).append(call)
         matched = {}
-        for tx, one in found.items():
-            queue = waiting.get(one.coordinator, [])
-            place = bisect_left(queue, one.began_us, key=lambda call: call.invoked_us)
-            if place == len(queue) or queue[place].invoked_us > one.began_us:
+        for tx, transaction in transactions.items():
+            queue = waiting.get(transaction.coordinator, [])
+            place = bisect_left(queue, transaction.began_us, key=lambda call: call.invoked_us)
+            if place == len(queue) or queue[place].invoked_us > transaction.began_us:
                 # No call came at that instant. A paused node begins its calls late, in order.
-                waited = (n for n in range(place) if self._waited(queue[n], one.began_us))
+                waited = (
+                    earlier
+                    for earlier in range(place)
+                    if self._waited(queue[earlier], transaction.began_us)
+                )
                 place = next(waited, -1)
             if place >= 0:
                 matched[tx] = queue.pop(place)

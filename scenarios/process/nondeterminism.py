@@ -113,7 +113,7 @@ class NondeterminismMonitor:
         self._before = [scan.snapshots() for scan in self._scans]
         # A predicate may read a node's clock with `p.read`; `RealClockWatch` reports the rest.
         self._has_programs = any(issubclass(cls, ProgramNode) for cls in samples)
-        scans = dict.fromkeys(_scan_predicate(_hashable(one)) for one in predicates)
+        scans = dict.fromkeys(_scan_predicate(_hashable(predicate)) for predicate in predicates)
         self._predicates = [(scan, scan.snapshots()) for scan in scans]
 
     def report(self, *, has_failed: bool = True) -> tuple[Finding, ...]:
@@ -123,7 +123,9 @@ class NondeterminismMonitor:
                 # The scan keeps the finding: a repeated run may only write the same values again.
                 if after != before[finding]:
                     scan.add(finding)
-        findings = {name: one for scan in self._scans for name, one in scan.findings.items()}
+        findings: dict[str, Finding] = {}
+        for scan in self._scans:
+            findings |= scan.findings
         for predicate, before in self._predicates:
             unseeded = () if self._has_programs else predicate.findings.values()
             for finding in (*unseeded, *predicate.find_leaks(before, has_failed=has_failed)):
@@ -138,6 +140,7 @@ class _Scan:
 
     def __init__(self, process: object, *parameters: type) -> None:
         self.findings: dict[str, Finding] = {}
+        # A function that reads each shared object, by the finding that a change to it implies.
         self._shared: dict[Finding, Callable[[], object]] = {}
         self._package = str(getattr(process, "__module__", "")).partition(".")[0]
         self._pending = deque(Reference("", cls, "") for cls in (process, *parameters))
@@ -167,7 +170,9 @@ class _Scan:
         return package == self._package or not library
 
     def _follow(self, reference: Reference) -> None:
-        value, related = reference.value, list[object]()
+        """Queue what an object leads to, and register the object as shared if it is mutable."""
+        value = reference.value
+        related: list[object] = []
         if isinstance(value, type):
             related += value.__bases__
             if self._is_user_module(value.__module__):
@@ -177,9 +182,8 @@ class _Scan:
             if self._is_user_module(value.__globals__.get("__name__")):
                 self._follow_function(value)
                 name = f"an attribute of {value.__qualname__}"
-                self._shared[Finding("shared-state", name, reference.location)] = partial(
-                    vars, value
-                )
+                finding = Finding("shared-state", name, reference.location)
+                self._shared[finding] = partial(vars, value)
         elif isinstance(value, MethodType):
             related += (value.__func__, value.__self__)
         elif isinstance(value, property):
@@ -187,13 +191,13 @@ class _Scan:
         elif isinstance(value, partial):
             related += (value.func, *value.args, *value.keywords.values())
         elif (parts := self._parts(value)) is not None:
-            self._shared[Finding("shared-state", reference.name, reference.location)] = lambda: (
-                value
-            )
+            finding = Finding("shared-state", reference.name, reference.location)
+            self._shared[finding] = lambda: value
             related += (type(value), *filter(callable, islice(parts, _MAX_VALUES)))
         if callable(value) and not self._is_user_module(type(value).__module__):
             related.append(getattr(value, "__wrapped__", None))
-        self._pending += (Reference(reference.name, one, reference.location) for one in related)
+        for target in related:
+            self._pending.append(Reference(reference.name, target, reference.location))
 
     def _follow_function(self, function: FunctionType) -> None:
         self._pending += references(function)
@@ -223,8 +227,8 @@ class _Scan:
         if isinstance(value, count):
             return (repr(value),)
         owner = value.__name__ if isinstance(value, ModuleType) else type(value).__module__
-        ours = isinstance(value, SimpleNamespace) or self._is_user_module(owner)
-        if not ours or isinstance(value, type | Enum):
+        is_users = isinstance(value, SimpleNamespace) or self._is_user_module(owner)
+        if not is_users or isinstance(value, type | Enum):
             return None
         if is_dataclass(value):
             return [getattr(value, field.name, None) for field in fields(value)]
@@ -235,7 +239,8 @@ class _Scan:
         ]
 
     def _snapshot(self, root: object) -> list[object]:
-        values, snapshot = [root], list[object]()
+        values = [root]
+        snapshot: list[object] = []
         for value in values:  # breadth-first: the list grows
             if isinstance(value, int | float | str | bytes):
                 snapshot.append(value)
@@ -263,21 +268,27 @@ class _PredicateScan(_Scan):
 
         One that a passing run does not change again is probably a cache, and is left out.
         """
-        kept = [one for one, left in self._left.items() if before[one] == left]
-        now = self.snapshots()
-        self._left = {one: now[one] for one in now if one in kept or now[one] != before[one]}
-        leaks = [one for one in kept if has_failed or now[one] != before[one]]
-        return [
-            Finding("leaked-state", one.name or "the invariant's state", one.location or "a check")
-            for one in leaks
-        ]
+        inherited = [finding for finding, left in self._left.items() if before[finding] == left]
+        after = self.snapshots()
+        changed = [finding for finding in after if after[finding] != before[finding]]
+        self._left = {
+            finding: contents
+            for finding, contents in after.items()
+            if finding in inherited or finding in changed
+        }
+        leaks = []
+        for finding in inherited:
+            if has_failed or finding in changed:
+                name = finding.name or "the invariant's state"
+                leaks.append(Finding("leaked-state", name, finding.location or "a check"))
+        return leaks
 
     def _follow_function(self, function: FunctionType) -> None:
-        for one in references(function):
-            self._pending.append(one)
-            if one.use == "assignment":
-                finding = Finding("shared-state", one.name, one.location)
-                self._shared[finding] = partial(function.__globals__.get, one.name)
+        for reference in references(function):
+            self._pending.append(reference)
+            if reference.use == "assignment":
+                finding = Finding("shared-state", reference.name, reference.location)
+                self._shared[finding] = partial(function.__globals__.get, reference.name)
 
 
 def _hashable(predicate: Any) -> object:
@@ -297,7 +308,8 @@ def _finding_for(reference: Reference) -> Finding | None:
         return Finding("shared-state", written, reference.location)
     if not isinstance(value, FunctionType | BuiltinFunctionType | MethodType | type):
         return None
-    owner, name = getattr(value, "__self__", None), getattr(value, "__name__", "")
+    owner = getattr(value, "__self__", None)
+    name = getattr(value, "__name__", "")
     module = value.__module__
     if isinstance(owner, CONTAINERS) and name in _MUTATORS:
         return Finding("shared-state", written.removesuffix(f".{name}"), reference.location)

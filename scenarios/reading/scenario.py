@@ -108,15 +108,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
 
     An optional key with a null value counts as absent, so a section's lines can be commented out.
     """
-    optional = [key for key in KEYS if key not in REQUIRED_KEYS]
-    raw = {key: value for key, value in raw.items() if not (value is None and key in optional)}
-    # The defaults become part of the data, so that a stored copy in another file keeps its name.
-    name = raw["name"] if isinstance(raw.get("name"), str) and raw["name"] else default_name(source)
-    defaults = {"name": name, "title": name}
-    raw = {**{key: value for key, value in defaults.items() if key not in raw}, **raw}
-    if CLIENT in protocols_named(raw.get("protocol")):
-        raw = {**raw, "traffic": raw.get("traffic", {})}
-    raw = with_absolute_directories(raw, source)
+    raw = with_absolute_directories(_with_defaults(raw, source), source)
     fields = Fields(raw, KEYS, "a scenario", {"link": LINK_KEYS})
     values: dict[str, Any] = {
         "name": fields.read_required("name", parse_name, "a name such as my-scenario"),
@@ -138,8 +130,9 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
         "disk_sync": fields.read_optional("disk", parse_disk, None),
     }
     context = _read_context(fields)
+    release = values["release"] or CURRENT  # None if it is invalid
     values["traffic"] = context.traffic
-    if not (values["release"] or CURRENT).derives_timing:
+    if not release.derives_timing:
         values["traffic"] = fix_defaults(context.traffic)
     nodes, duration_us, kinds = context.nodes, context.duration_us, context.kinds
     values["parameters"] = _read_parameters(fields, context)
@@ -153,7 +146,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
         roles=context.roles or (),
     )
     values["workload"] = fields.read_optional("workload", parse_calls, ())
-    values["faults"] = _read_faults(fields, context, values["release"] or CURRENT)
+    values["faults"] = _read_faults(fields, context, release)
     values["nemesis"] = _read_nemesis(fields, context)
     parse_model = partial(parse_assumptions, kinds=tuple(kinds.named if kinds else ()))
     values["assumptions"] = fields.read_optional("assumptions", parse_model, {})
@@ -175,7 +168,25 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     )
 
 
+def _with_defaults(raw: Mapping[str, Any], source: Path | None) -> dict[str, Any]:
+    """Drop the optional keys that are null, and add a name, a title and any implied traffic.
+
+    The defaults become part of the data, so that a stored copy in another file keeps its name.
+    """
+    optional = [key for key in KEYS if key not in REQUIRED_KEYS]
+    given = {key: value for key, value in raw.items() if not (value is None and key in optional)}
+    name = given.get("name")
+    if not (isinstance(name, str) and name):
+        name = default_name(source)
+    completed: dict[str, Any] = {key: name for key in ("name", "title") if key not in given}
+    completed.update(given)
+    if CLIENT in protocols_named(completed.get("protocol")):
+        completed.setdefault("traffic", {})
+    return completed
+
+
 def _read_context(fields: Fields) -> _ParseContext:
+    """Parse the sections on which others depend: protocol, nodes, traffic, duration and network."""
     kinds: Kinds | None = fields.read_required("protocol", parse_kinds, EXPECTED)
     kinds, nodes = _read_nodes(fields, kinds)
     parameters: Any = fields.value.get("parameters") or {}
@@ -193,30 +204,29 @@ def _read_context(fields: Fields) -> _ParseContext:
         "duration", parse_positive_duration, 'a duration such as "60s"'
     )
     fields.errors += _client_id_errors(fields.value.get("nodes"), nodes, traffic)
-    fields.errors += _kind_name_errors(kinds, (*(nodes or ()), *(traffic.names if traffic else ())))
+    clients = traffic.names if traffic else ()
+    fields.errors += _kind_name_errors(kinds, (*(nodes or ()), *clients))
     if traffic is not None and kinds is not None:
         fields.errors += _traffic_errors(kinds, traffic, duration_us or 0)
-    context = _ParseContext(nodes, duration_us, kinds, _roles(kinds), None, traffic, kinds)
+    context = _ParseContext(
+        nodes, duration_us, kinds, _roles(kinds), topology=None, traffic=traffic, right=kinds
+    )
     if kinds is not None and fields.value.get("mistake") is not None:
         buggy: Kinds | None = fields.read_or_record_error(
             "mistake", partial(with_seeded_bug, kinds)
         )
         context.kinds = buggy or kinds
-    link = (
-        fields.read_optional("link", partial(parse_link, base=DEFAULT_LINK), None) or DEFAULT_LINK
-    )
+    given_link = fields.read_optional("link", partial(parse_link, base=DEFAULT_LINK), None)
+    link = given_link or DEFAULT_LINK
     context.loss = fields.read_optional(LOSS_UNTIL, partial(parse_loss_until, loss=link.loss), None)
     if context.loss is not None:
         link = replace(link, loss=0.0)
     if nodes is not None:
-        clients = traffic.names if traffic else ()
         parse_links = partial(parse_topology, nodes=nodes, link=link, clients=clients)
-        has_topology = "topology" in fields.value
-        context.topology = (
-            fields.read_or_record_error("topology", parse_links)
-            if has_topology
-            else parse_links(None)
-        )
+        if "topology" in fields.value:
+            context.topology = fields.read_or_record_error("topology", parse_links)
+        else:
+            context.topology = parse_links(None)
     return context
 
 
@@ -227,20 +237,23 @@ def _read_nodes(
 
     Return the groups of nodes that share a protocol, and the ids of all nodes.
     """
-    written, allowed = fields.value.get("nodes"), "a number such as 5, or a list of ids"
-    names = () if kinds is None else tuple(kinds.named)
+    written = fields.value.get("nodes")
+    allowed = "a number such as 5, or a list of ids"
+    kind_names = () if kinds is None else tuple(kinds.named)
     if kinds is None and isinstance(written, Mapping):  # invalid protocol: accept any kind names
-        names = tuple(map(str, written))
-    if not names:
+        kind_names = tuple(map(str, written))
+    if not kind_names:
         nodes: tuple[NodeId, ...] | None = fields.read_required("nodes", parse_nodes, allowed)
-        found = None if nodes is None else {"": nodes}
+        nodes_by_kind = None if nodes is None else {"": nodes}
     else:
-        found = fields.read_required("nodes", partial(parse_nodes_of, kinds=names), allowed)
-    if found is None:
+        nodes_by_kind = fields.read_required(
+            "nodes", partial(parse_nodes_of, kinds=kind_names), allowed
+        )
+    if nodes_by_kind is None:
         return kinds, None
     if kinds is not None:
-        kinds = kinds.with_nodes(found)
-    return kinds, tuple(chain(*found.values()))
+        kinds = kinds.with_nodes(nodes_by_kind)
+    return kinds, tuple(chain(*nodes_by_kind.values()))
 
 
 def _client_id_errors(
@@ -261,10 +274,12 @@ def _kind_name_errors(kinds: Kinds | None, ids: tuple[NodeId, ...]) -> list[Fiel
 
     Such a name would be ambiguous as a fault target.
     """
+    if kinds is None:
+        return []
     allowed = "a node kind name that is not also a node or client id"
     return [
         FieldError(kind, allowed, path=("protocol", kind))
-        for kind, nodes in ({} if kinds is None else kinds.named).items()
+        for kind, nodes in kinds.named.items()
         if kind in ids and nodes != (kind,)
     ]
 
@@ -275,9 +290,12 @@ def _node_path(written: object, node: NodeId) -> tuple[str | int, ...]:
     Return the keys and list indexes that lead to the id, or () if it is not listed explicitly.
     """
     if isinstance(written, Mapping):
-        places = ((kind, *_node_path(ids, node)) for kind, ids in written.items())
-        return next((place for place in places if len(place) > 1), ())
-    return (written.index(node),) if isinstance(written, (list, tuple)) and node in written else ()
+        for kind, ids in written.items():
+            if path := _node_path(ids, node):
+                return (kind, *path)
+    elif isinstance(written, (list, tuple)) and node in written:
+        return (written.index(node),)
+    return ()
 
 
 def _has_maelstrom_client(kinds: Kinds) -> bool:
@@ -301,8 +319,12 @@ def _traffic_errors(kinds: Kinds, traffic: Traffic, duration_us: int) -> list[Fi
     if not kinds.serving:
         # The error lists the protocols that do serve clients. It leaves out those that run a
         # command: they need a driver to serve clients, and the browser lab cannot import them.
-        bundled = {name: one for name, one in PROTOCOLS.items() if name not in COMMAND_PROTOCOLS}
-        serving = [name for name, one in bundled.items() if Kinds((Kind("", one),)).serving]
+        bundled = {
+            name: protocol for name, protocol in PROTOCOLS.items() if name not in COMMAND_PROTOCOLS
+        }
+        serving = [
+            name for name, protocol in bundled.items() if Kinds((Kind("", protocol),)).serving
+        ]
         allowed = (
             f"a protocol that serves clients: {', '.join(serving)}, or one that handles Request"
         )
@@ -312,12 +334,14 @@ def _traffic_errors(kinds: Kinds, traffic: Traffic, duration_us: int) -> list[Fi
             hint = f"remove traffic, and use {instead}" if instead else "remove traffic"
         return [FieldError(str(kinds), allowed, path=("traffic",), hint=hint)]
     supported = spec_of(client_class_for_commands(kinds.client, traffic.commands)).operations
-    cannot = [c.__name__ for c in traffic.commands if c not in supported]
-    if cannot:
+    unsupported = [
+        command_type.__name__ for command_type in traffic.commands if command_type not in supported
+    ]
+    if unsupported:
         allowed = (
             f"a state machine whose commands the client class {kinds.client.__name__} supports"
         )
-        hint = f"it lacks {', '.join(cannot)}"
+        hint = f"it lacks {', '.join(unsupported)}"
         return [FieldError(traffic.machine, allowed, path=("traffic", "machine"), hint=hint)]
     return []
 
@@ -348,8 +372,8 @@ def _read_parameters(fields: Fields, context: _ParseContext) -> dict[str, Any]:
             machine = None if context.traffic is None else context.traffic.initial_machine()
             context.make = ProcessFactories(kinds, parameters, topology, machine)
     except FieldError as error:
-        hinted = (_with_node_hint(one, kinds, per_node) for one in error.errors)
-        fields.errors += [one.with_path_prefix("parameters") for one in hinted]
+        hinted = [_with_node_hint(problem, kinds, per_node) for problem in error.errors]
+        fields.errors += [problem.with_path_prefix("parameters") for problem in hinted]
         return {}
     return dict(parameters)
 
@@ -370,9 +394,13 @@ def _with_node_hint(error: FieldError, kinds: Kinds, node_parameters: object) ->
     *section, key = error.path or ("",)
     nodes = [node for kind in kinds if section in ([], [kind.name]) for node in kind.nodes]
     by_node = node_parameters if isinstance(node_parameters, Mapping) else {}
-    unset = [n for n in nodes if not isinstance(by_node.get(n), Mapping) or key not in by_node[n]]
+    unset = [
+        node
+        for node in nodes
+        if not isinstance(by_node.get(node), Mapping) or key not in by_node[node]
+    ]
     # As in `port: {n1: 7001, n2: 7002}`.
-    is_keyed_by_node = isinstance(given, Mapping) and given and all(one in nodes for one in given)
+    is_keyed_by_node = isinstance(given, Mapping) and given and all(name in nodes for name in given)
     # As in `command: [server --id 1, server --id 2]`, where a list should hold one command's words.
     words = given if key == "command" and isinstance(given, tuple) else ()
     is_command_per_node = len(words) == len(nodes) and all(" " in str(word) for word in words)
@@ -442,9 +470,9 @@ def _read_faults(fields: Fields, context: _ParseContext, release: Release) -> Pl
     before = len(fields.errors)
     plan = fields.read_optional("faults", _fault_context(context).parse_faults, None) or Plan()
     if context.topology is None:  # invalid topology: racks, zones and regions cannot be checked
-        fault_errors = [one for error in fields.errors[before:] for one in error.errors]
+        fault_errors = [error for group in fields.errors[before:] for error in group.errors]
         fields.errors[before:] = [
-            one for one in fault_errors if not any(domain in one.path for domain in DOMAINS)
+            error for error in fault_errors if not any(domain in error.path for domain in DOMAINS)
         ]
     # A scenario that was derived from a loaded one, as by `nemesis: auto`, lists the loss already.
     if context.loss is None or context.loss in plan.faults:

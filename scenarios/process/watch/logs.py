@@ -39,9 +39,11 @@ _LOST_FRONT = (
 )
 
 
-def _count_identical(one: Sequence[object], other: Sequence[object]) -> int:
+def _count_identical(first: Sequence[object], second: Sequence[object]) -> int:
     """Return the length of the prefix in which two sequences hold the same objects."""
-    return next(compress(count(), map(is_not, one, other)), min(len(one), len(other)))
+    # This runs over the whole log after every step, so the loop is left to iterators in C.
+    differing_positions = compress(count(), map(is_not, first, second))
+    return next(differing_positions, min(len(first), len(second)))
 
 
 class _State(NamedTuple):
@@ -67,7 +69,8 @@ class _Numbering:
         self.base: int | None = None  # the program's index of the first entry
         self.believes_indexes = False  # whether to trust the indexes stored in a list's entries
         self.may_compact = False  # whether some log may have lost entries to a snapshot
-        self.is_lost = self.has_led = False  # `is_lost`: the logs can no longer be interpreted
+        self.is_lost = False  # whether the logs can no longer be interpreted
+        self.has_led = False  # whether some node has been the leader
         self.before_election: _State | None = None  # stands in for a first reading that is late
         self.latest: dict[str, Reading] = {}
         self.seen: set[tuple[int, LogEntry]] = set()  # each (index, entry) that some log has held
@@ -88,9 +91,10 @@ class RaftLog(Feed):
         self._objects: list[object] = []  # the program's entries
         self._contents: list[object] = []  # their fields when they were parsed
         self._parsed: list[Parsed] = []
-        self._settled = self._next_audit = 0  # the entries before `_settled` are examined in turn
+        self._settled = 0  # the entries before this position are examined only in turn
+        self._next_audit = 0  # the first of those whose turn is next
         self._standardized: tuple[tuple[Parsed, ...], Log[LogEntry]] | None = None
-        self._last: object = None
+        self._last: object = None  # the state at the last full reading, and the term if leading
         self._peeked: _State | None = None
         self._before: Reading | None = None  # the previous reading of this incarnation
         self._before_state: _State | None = None
@@ -124,11 +128,14 @@ class RaftLog(Feed):
         A node typically stores a new term before it changes its log. That it has the term does not
         suffice, because it may have removed entries for a deposed leader earlier, also unread.
         """
-        before, old, term = self._before, self._before_state, self._host.process.term
-        if before is None or old is None or term <= max(before.term, self._peeked_term):
+        before = self._before
+        before_state = self._before_state
+        term = self._host.process.term
+        if before is None or before_state is None or term <= max(before.term, self._peeked_term):
             return
         self._peeked_term = term
-        if isinstance(state := peek(), _State) and state.extends(old):
+        state = peek()
+        if isinstance(state, _State) and state.extends(before_state):
             self._intact_in_term = term
 
     def read(self, evaluate: Evaluate) -> _State | None:
@@ -136,12 +143,13 @@ class RaftLog(Feed):
         commit = evaluate("commit") if "commit" in self._host.process._watched else None
         if commit is not None and type(commit) is not int:
             raise UnusableValue(f"gave {describe_value(commit)}; expected an integer")
-        if (log := evaluate("log")) is None:
+        log = evaluate("log")
+        if log is None:
             return None
         if isinstance(log, str | bytes | set) or not isinstance(log, Iterable):
             raise UnusableValue(f"gave {describe_value(log)}; expected a list or dict of entries")
         if not isinstance(log, Mapping):
-            return _State(self._parse(log), False, None, commit)
+            return _State(self._parse(log), is_dict=False, first_key=None, commit=commit)
         by_index = log
         if {*map(type, log)} != {int}:
             by_index = {entries.index_of_key(key): entry for key, entry in log.items()}
@@ -152,18 +160,22 @@ class RaftLog(Feed):
             gap = next(index + 1 for index in indexes if index + 1 not in by_index)
             raise UnusableValue(f"has no entry {gap}, but later ones; a Raft's log has no gaps")
         first_key = indexes[0] if indexes else None
-        return _State(self._parse(map(by_index.get, indexes)), True, first_key, commit)
+        parsed = self._parse(map(by_index.get, indexes))
+        return _State(parsed, is_dict=True, first_key=first_key, commit=commit)
 
     def _parse(self, log: Iterable[object]) -> tuple[Parsed, ...]:
         """Parse the entries whose fields have changed. A program may update one in place."""
-        objects, known = list(log), len(self._objects)
+        objects = list(log)
+        known = len(self._objects)
         has_only_grown = _count_identical(objects, self._objects) == known
         settled = min(self._settled, known) if has_only_grown else 0
         audited = range(self._next_audit, min(self._next_audit + _AUDITED_ENTRIES, settled))
-        del self._contents[len(objects) :], self._parsed[len(objects) :]
+        del self._contents[len(objects) :]
+        del self._parsed[len(objects) :]
         self._objects = []  # so that a call after an early exit examines every entry
         for place in chain(audited, range(settled, len(objects))):
-            entry, slot = objects[place], slice(place, place + 1)
+            entry = objects[place]
+            slot = slice(place, place + 1)  # assigning to it appends, if the entry is new
             content = entry if isinstance(entry, str | bytes) else entries.fields_of(entry)
             if self._contents[slot] != [content]:
                 if settled and place < known:  # others may have changed with it
@@ -185,10 +197,17 @@ class RaftLog(Feed):
             return
         at_us, event = host.cluster.now, host.node.step_cause
         current = state, process.term if leads else None
-        if (before := self._before) and current == self._last:
+        before = self._before
+        if before and current == self._last:
             if process.term != before.term:  # nothing else is new, so the log is not read anew
-                same = before._replace(is_after_boot=False, intact_in_term=0)
-                self._add(same._replace(at_us=at_us, event=event, term=process.term))
+                in_new_term = before._replace(
+                    at_us=at_us,
+                    event=event,
+                    term=process.term,
+                    is_after_boot=False,
+                    intact_in_term=0,
+                )
+                self._add(in_new_term)
             return
         if numbering.placeholders is None:
             self._learn_numbering(numbering.before_election or state)
@@ -198,7 +217,7 @@ class RaftLog(Feed):
         if is_by_position and (
             self._has_lost_front(log, commit) or self._notice_unread_compaction(state, log)
         ):
-            indexed = (one.own_index is not None for one in state.entries if one.marks)
+            indexed = (entry.own_index is not None for entry in state.entries if entry.marks)
             if numbering.base is None or not all(indexed):
                 numbering.is_lost = True
                 raise UnusableValue(_LOST_FRONT)
@@ -206,7 +225,7 @@ class RaftLog(Feed):
             log = self._standardize(state, commit)
         # Without an entry, nothing shows how much a snapshot covers.
         is_placed = bool(log) or not numbering.may_compact
-        now = Reading(
+        reading = Reading(
             at_us,
             host.node.id,
             event,
@@ -218,8 +237,8 @@ class RaftLog(Feed):
             shows_snapshot=self._shows_snapshot(state, log),
             intact_in_term=self._intact_in_term,
         )
-        self._check_interpretation(now)
-        self._add(now)
+        self._check_interpretation(reading)
+        self._add(reading)
         self._last, self._before_state = current, state
         stable = log.last_index if state.commit is None else min(commit, log.last_index)
         self._settled = max(0, stable - log.first - _AUDITED_ENTRIES)
@@ -256,8 +275,8 @@ class RaftLog(Feed):
         """Return the log with indexes from 1, sharing what it can with the previous one."""
         numbering, parsed = self._numbering, state.entries
         placeholders = numbering.placeholders or 0
-        first = 1 - placeholders
-        stated = state.first_key
+        first = 1 - placeholders  # the standard index of `parsed[0]`
+        stated = state.first_key  # the program's index of `parsed[0]`, if it shows one
         if not state.is_dict and parsed and parsed[-1].own_index is not None:
             stated = parsed[-1].own_index - len(parsed) + 1
         if numbering.base is None and stated is not None and len(parsed) > placeholders:
@@ -272,17 +291,23 @@ class RaftLog(Feed):
                 first = commit + 1 - len(parsed)
         # Drop a placeholder. After a snapshot, the first entry may also be a stand-in for that
         # snapshot, which holds either no command or all the commands that it covers.
-        if parsed and (first < 1 or ((placeholders or first > 1) and len(parsed[0].marks) != 1)):
-            parsed, first = parsed[1:], first + 1
+        if parsed:
+            may_be_stand_in = placeholders or first > 1
+            if first < 1 or (may_be_stand_in and len(parsed[0].marks) != 1):
+                parsed = parsed[1:]
+                first += 1
         first = max(first, 1)
         known, log = self._standardized or ((), self._host.process.raft_log)
         if log.first != first:
-            known, log = (), Log(first=first)
+            known = ()
+            log = Log(first=first)
         start = first + _count_identical(parsed, known)
-        new = [self._entry(one, index) for index, one in enumerate(parsed[start - first :], start)]
-        kept = next(
-            (at for at, one in enumerate(new) if one != entry_at(log, start + at)), len(new)
-        )
+        new = [
+            self._entry(entry, index) for index, entry in enumerate(parsed[start - first :], start)
+        ]
+        kept = 0  # parsed again, but equal to the entries that the previous log has there
+        while kept < len(new) and new[kept] == entry_at(log, start + kept):
+            kept += 1
         log = log.truncate(start + kept).extend(new[kept:])
         self._standardized = parsed, log
         return log
@@ -291,10 +316,8 @@ class RaftLog(Feed):
         if parsed.term is None:
             raise UnusableValue(f"does not show the term of entry {index}; {entries.PAIRS}")
         for mark in parsed.marks:
-            if (
-                self._numbering.commands.setdefault((parsed.term, mark), parsed.marks)
-                != parsed.marks
-            ):
+            first_seen_with = self._numbering.commands.setdefault((parsed.term, mark), parsed.marks)
+            if first_seen_with != parsed.marks:
                 what = f"has cmd{mark}x in entries with different commands, perhaps as results"
                 raise UnusableValue(f"{what}; {entries.PAIRS}")
         return LogEntry(parsed.term, " ".join(f"cmd{mark}x" for mark in parsed.marks))
@@ -302,7 +325,8 @@ class RaftLog(Feed):
     def _has_lost_front(self, log: Log[LogEntry], commit: int) -> bool:
         """Return whether a list may have been compacted since this node's previous reading."""
         numbering = self._numbering
-        if (before := numbering.latest.get(self._host.node.id)) is None:
+        before = numbering.latest.get(self._host.node.id)
+        if before is None:
             return False
         old = before.log
         index = log.shared_prefix(old) + 1
@@ -319,7 +343,8 @@ class RaftLog(Feed):
         # A follower may also remove a conflicting entry before it gets the right one.
         others = numbering.latest.values()
         is_committed = any(
-            one.commit_index >= index and entry_at(one.log, index) == old[index] for one in others
+            other.commit_index >= index and entry_at(other.log, index) == old[index]
+            for other in others
         )
         return is_committed or commit >= index or "commit" not in self._host.process._watched
 
@@ -348,8 +373,9 @@ class RaftLog(Feed):
         In a list without commands, the last entry's own index decides.
         """
         numbering, seen = self._numbering, self._numbering.seen
-        commands = (pair for pair in enumerate(log, log.first) if pair[1].command)
-        if (first := next(commands, None)) is None:
+        commands = ((index, entry) for index, entry in enumerate(log, log.first) if entry.command)
+        first = next(commands, None)
+        if first is None:
             last = state.entries[-1] if state.entries else None
             # An entry without a term is the original placeholder, whose index may be arbitrary.
             if last is None or not last.term or last.own_index is None or numbering.base is None:
@@ -358,7 +384,7 @@ class RaftLog(Feed):
         if first in seen:
             return False
         index, entry = first
-        own_index = next(one.own_index for one in state.entries if one.marks)
+        own_index = next(parsed.own_index for parsed in state.entries if parsed.marks)
         if own_index is not None and numbering.base is not None:
             return own_index - numbering.base + 1 > index
         return any((later, entry) in seen for later in range(index + 1, len(seen) + 1))
