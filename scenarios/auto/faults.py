@@ -44,12 +44,12 @@ _FOREVER = 2**63
 
 def possible_kinds(model: FaultModel, has_clients: bool) -> list[str]:
     """Return the kinds of fault that fit the assumptions and the size of the cluster."""
-    crashes = model.assumptions.max_failures != 0
+    may_crash = model.assumptions.max_failures != 0
     is_limited = model.assumptions.max_failures is not None
-    may_stop = any(some and (size or is_limited) for some, size in model.minorities("stop"))
+    may_stop = any(nodes and (size or is_limited) for nodes, size in model.minorities("stop"))
     holds: dict[Condition, object] = {
-        "recovery": crashes and model.nodes_that("recover"),
-        "stop": crashes and may_stop,
+        "recovery": may_crash and model.nodes_that("recover"),
+        "stop": may_crash and may_stop,
         "asynchrony": model.is_asynchronous,
         "loss": model.allows_loss,
         "lost replies": model.allows_loss and has_clients,
@@ -160,12 +160,14 @@ class FaultPlanner:
         A stale message shows what a node has forgotten, such as a vote or a request's id. If the
         assumptions rule out duplicates, the messages themselves come late.
         """
-        line, assumptions, self.draw = self.line, self.model.assumptions, draw
+        self.draw = draw
+        line, assumptions = self.line, self.model.assumptions
         may_be_late = self.model.is_asynchronous and not assumptions.fifo and len(self._nodes) > 1
         if not (may_be_late and draw.chance(_SHARE_LATE_DUPLICATES)):
             return []
         late_us = min(self._scaled(0.3, 10), draw.time((line.heal_us - line.start_us) / 2))
-        at_us, until_us = line.start_us, line.heal_us - late_us
+        at_us = line.start_us
+        until_us = line.heal_us - late_us
         if at_us >= until_us:
             return []
         effect = "duplicate" if assumptions.duplicates else "reorder"
@@ -191,17 +193,23 @@ class FaultPlanner:
     def _add_timed_faults(self, kinds: Sequence[str]) -> None:
         """Start a fault every few time scales: at random, or each in place of the last."""
         draw, line = self.draw, self.line
-        is_rolling, follows_calls = draw.chance(), draw.chance(0.6)
+        is_rolling = draw.chance()
+        follows_calls = draw.chance(0.6)
         gap_us = min(self._scaled(1, 3), draw.time((line.heal_us - line.start_us) / _MIN_FAULTS))
         at_us = line.start_us + draw.time(gap_us * draw.log_uniform(0.02, 1))
         while at_us < line.heal_us:
-            step_us = draw.time(gap_us * draw.between(*((0.6, 1.4) if is_rolling else (0, 2))))
-            for_us = step_us * draw.between(0.9, 1.3) if is_rolling else self._scaled(0.7, 4)
+            if is_rolling:
+                step_us = draw.time(gap_us * draw.between(0.6, 1.4))
+                for_us = step_us * draw.between(0.9, 1.3)
+            else:
+                step_us = draw.time(gap_us * draw.between(0, 2))
+                for_us = self._scaled(0.7, 4)
             start_us = self._during_next_call(at_us, gap_us) if follows_calls else at_us
             until_us = min(start_us + draw.time(for_us), line.heal_us)
             if start_us < until_us:
-                sampler = getattr(self, f"_{draw.choice(kinds).replace('-', '_')}")
-                self._faults += sampler(start_us, until_us)
+                kind = draw.choice(kinds)
+                draw_faults = getattr(self, f"_{kind.replace('-', '_')}")
+                self._faults += draw_faults(start_us, until_us)
             at_us += step_us
 
     def _during_next_call(self, at_us: int, within_us: int) -> int:
@@ -219,11 +227,9 @@ class FaultPlanner:
     # -- targets --------------------------------------------------------------------------
 
     def _target(self) -> Targets:
-        return (
-            self._leader
-            if self._aims_at_leader()
-            else node_targets([self.draw.choice(self._nodes)])
-        )
+        if self._aims_at_leader():
+            return self._leader
+        return node_targets([self.draw.choice(self._nodes)])
 
     def _aims_at_leader(self) -> bool:
         return self.draw.chance(self._leader_share)
@@ -244,11 +250,12 @@ class FaultPlanner:
     def _ends(self) -> tuple[Targets, Targets]:
         """Draw the senders and the receivers of some links."""
         if self.draw.chance(0.25):
-            one = self.draw.choice(self._nodes)
-            return node_targets([one]), node_targets(
-                [self.draw.choice([n for n in self._nodes if n != one])]
-            )
-        return (self._target(), (ALL,)) if self.draw.chance() else ((ALL,), self._target())
+            sender = self.draw.choice(self._nodes)
+            receiver = self.draw.choice([node for node in self._nodes if node != sender])
+            return node_targets([sender]), node_targets([receiver])
+        if self.draw.chance():
+            return self._target(), (ALL,)
+        return (ALL,), self._target()
 
     # -- crashes --------------------------------------------------------------------------
 
@@ -263,18 +270,25 @@ class FaultPlanner:
                 for nodes, size in self.model.minorities(*models)
                 for node in draw.subset(nodes, max(0, size - len(down)))
             ]
-            candidates, limit = (spare, len(spare)) if spare else (candidates, at_least)
+            if spare:
+                candidates = spare
+                limit = len(spare)
+            else:
+                limit = at_least
         else:
             limit = min(limit, len(self._nodes) - 1) - len(down)
-        if (limit := min(limit, len(candidates))) > 0:
-            for node in draw.subset(candidates, draw.choice(range(1, limit + 1))):
+        limit = min(limit, len(candidates))
+        if limit > 0:
+            n_crashes = draw.choice(range(1, limit + 1))
+            for node in draw.subset(candidates, n_crashes):
                 at_us = draw.time(draw.between(line.start_us, line.heal_us))
                 at_us = min(self._during_next_call(at_us, 2 * line.pace_us), line.heal_us)
                 self._faults.append(Crash(at_us=at_us, targets=node_targets([node])))
 
     def _crash(self, at_us: int, until_us: int) -> Iterator[Fault]:
         draw, limit = self.draw, self.model.assumptions.max_failures
-        may_crash, down = self.model.nodes_that("recover"), self._crashed_between(at_us, until_us)
+        may_crash = self.model.nodes_that("recover")
+        down = self._crashed_between(at_us, until_us)
         candidates = [node for node in may_crash if Target("node", node) not in down]
         size = draw.choice((1, 1, 1, 1, 1, 2, len(candidates)))
         if limit is not None:
@@ -294,9 +308,14 @@ class FaultPlanner:
         for index, fault in enumerate((*self.listed, *self._faults)):
             if not isinstance(fault, Crash | CrashLoop | Restart):
                 continue
-            for target in fault.targets if _overlaps(fault, from_us, until_us) else ():
-                count = target.count if target.kind in ("role", "random") else len(self._nodes)
-                down |= {target} if target.kind == "node" else {(index, n) for n in range(count)}
+            if not _overlaps(fault, from_us, until_us):
+                continue
+            for target in fault.targets:
+                if target.kind == "node":
+                    down.add(target)
+                else:
+                    count = target.count if target.kind in ("role", "random") else len(self._nodes)
+                    down |= {(index, number) for number in range(count)}
         return down
 
     def _restart(self, at_us: int, until_us: int) -> Iterator[Fault]:
@@ -366,7 +385,8 @@ class FaultPlanner:
         chosen = draw.subset(effects, draw.choice((1, 2, 2, 3)))
         options = {key: value for effect in chosen for key, value in effect.items()}
         late_us = sum(value for key, value in options.items() if key.endswith("_us"))
-        at_us, until_us = self.line.start_us, self.line.heal_us - late_us
+        at_us = self.line.start_us
+        until_us = self.line.heal_us - late_us
         if at_us < until_us:
             self._faults.append(
                 Link(at_us=at_us, until_us=until_us, src=(ALL,), dst=(ALL,), **options)

@@ -46,8 +46,10 @@ class Load:
     last_us: int | None = field(init=False)
 
     def __post_init__(self) -> None:
-        traffic, self.workload = self.scenario.traffic, self.scenario.workload
-        times, is_endless = self.calls_us(), False
+        traffic = self.scenario.traffic
+        self.workload = self.scenario.workload
+        times = self.calls_us()
+        is_endless = False
         if traffic is not None and not traffic.calls:
             times += [traffic.from_us, traffic.until_us or traffic.from_us]
             is_endless = traffic.until_us is None
@@ -68,7 +70,8 @@ class Load:
 
     def to_value(self) -> dict[str, Any]:
         """Serialize to the sections ``traffic`` and ``workload`` of a scenario."""
-        raw, sections = self.scenario.raw, dict[str, Any]()
+        raw = self.scenario.raw
+        sections: dict[str, Any] = {}
         if self.traffic_changes:
             sections["traffic"] = {**(raw.get("traffic") or {}), **self.traffic_changes}
         if self.workload and raw.get("workload"):
@@ -119,16 +122,20 @@ class Load:
         The workload's entries keep their order, except that repeated ones may be shifted against
         each other by up to ``spread_us``.
         """
-        traffic, self.first_us = self.scenario.traffic, 0
+        traffic = self.scenario.traffic
+        self.first_us = 0
         if traffic is not None:
             self.traffic_changes["from"] = "0s"
-        if traffic is not None and traffic.until_us is not None:
-            self.traffic_changes["until"] = format_duration(end_us)
+            if traffic.until_us is not None:
+                self.traffic_changes["until"] = format_duration(end_us)
         if self.workload:
             factor = self.draw.log_uniform(0.25, 1) * end_us / max(1, self.calls_us()[-1])
             # Only some seeds spread the calls; the others keep simultaneous calls simultaneous.
-            spread_us *= self.draw.chance()
-            self.workload = tuple(self._scaled(i, factor, spread_us, end_us) for i in self.workload)
+            if not self.draw.chance():
+                spread_us = 0
+            self.workload = tuple(
+                self._scaled(item, factor, spread_us, end_us) for item in self.workload
+            )
         if self.last_us is not None:
             self.last_us = max([*self.calls_us()[-1:], end_us if traffic else 0])
 
@@ -136,22 +143,26 @@ class Load:
         at_us = self.draw.time(item.at_us * factor) if item.at_us else 0
         if item.times == 1:
             return replace(item, at_us=at_us)
-        every_us, times = self.draw.time(item.every_us * factor), item.times
+        every_us = self.draw.time(item.every_us * factor)
+        times = item.times
         if spread_us:
             at_us += self.draw.time(self.draw.between(0, min(spread_us, every_us / 2)))
         if not self.needs.same_calls:
-            times = max(times, min(_MAX_REPEATS * times, 1 + (end_us - at_us) // every_us))
+            times_that_fit = 1 + (end_us - at_us) // every_us
+            times = max(times, min(_MAX_REPEATS * times, times_that_fit))
         return replace(item, at_us=at_us, every_us=every_us, times=times)
 
     def stop_traffic(self, until_us: int) -> None:
         """Let the clients invoke no operation after ``until_us``."""
-        self.traffic_changes["until"], self.last_us = format_duration(until_us), until_us
+        self.traffic_changes["until"] = format_duration(until_us)
+        self.last_us = until_us
 
     # -- clients --------------------------------------------------------------------------
 
     def vary_clients(self, pace_us: int, operation_us: int) -> None:
         """Vary the number and the speed of the clients, and make their operations collide."""
-        traffic, varied = self.scenario.traffic, dict[str, Any]()
+        traffic = self.scenario.traffic
+        varied: dict[str, Any] = {}
         if traffic is None or traffic.calls or traffic.also or self.needs.same_times:
             return
         if isinstance(traffic, MaelstromTraffic) and traffic.rate is not None:
@@ -188,7 +199,8 @@ class Load:
 
     def _client_nodes(self, traffic: NodeTraffic) -> dict[str, Any]:
         """Vary the settings of ``protocol: client`` that the scenario does not give."""
-        draw, varied = self.draw, dict[str, Any]()
+        draw = self.draw
+        varied: dict[str, Any] = {}
         if traffic.loop == "closed" and traffic.operations is None:
             # Averaged over the seeds, the think time is about the default. Some seeds use a fixed
             # think time, which makes the clients call at the same moments.
@@ -204,7 +216,8 @@ class Load:
         return {key: value for key, value in varied.items() if key not in written}
 
     def _closed_loop(self, traffic: Traffic, pace_us: int, operation_us: int) -> dict[str, Any]:
-        scenario, draw, written = self.scenario, self.draw, self.scenario.raw["traffic"]
+        scenario, draw = self.scenario, self.draw
+        written = scenario.raw["traffic"]
         varied: dict[str, Any] = {}
         clients = traffic.clients
         if scenario.service is None:
@@ -218,7 +231,8 @@ class Load:
         timeout_us = draw.time(max(3 * operation_us, pace_us * draw.log_uniform(0.3, 2)))
         options = traffic.options
         # A client that cannot retry would fail operations that are merely slow.
-        if timeout_us < options.timeout_us and options.attempts_max is options.hedge_us is None:
+        can_retry = options.attempts_max is None and options.hedge_us is None
+        if timeout_us < options.timeout_us and can_retry:
             base_us = draw.time(pace_us / 20)
             backoff = {"base": format_duration(base_us), "cap": format_duration(10 * base_us)}
             impatient = {"timeout": format_duration(timeout_us), "backoff": backoff}
@@ -232,8 +246,8 @@ class Load:
     def _is_drawn(self, path: str) -> bool:
         """Return whether the scenario's ``draw`` section chose this setting or a part of it."""
         return any(
-            f"{one}.".startswith(f"{path}.") or path.startswith(f"{one}.")
-            for one in self.scenario.drawn
+            f"{drawn_path}.".startswith(f"{path}.") or path.startswith(f"{drawn_path}.")
+            for drawn_path in self.scenario.drawn
         )
 
 

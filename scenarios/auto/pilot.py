@@ -107,14 +107,18 @@ def run_pilot(scenario: Scenario) -> Pilot:
     if is_traced and not scenario.time_scale_us and any(len(nodes) > 1 for nodes in electing):
         cluster, events, recovery_us = _record_failover(bare)
     else:
-        (cluster, events), recovery_us = _record(bare, ()), 0
+        cluster, events = _record(bare, ())
+        recovery_us = 0
     client_kinds = _client_kinds(scenario, cluster)
-    servers = [node for k in scenario.kinds if k.name not in client_kinds for node in k.nodes]
+    servers = [
+        node for kind in scenario.kinds if kind.name not in client_kinds for node in kind.nodes
+    ]
     latency_us = _latency(events, set(scenario.nodes))
     # A server's timers are the ticks of its runtime, which say nothing about its timeouts.
     timeouts = [] if is_traced else _timeouts(scenario, events)
     limit_us = scenario.duration_us // SCALES_PER_RUN
     timer_us = max((us for us in timeouts if us <= limit_us), default=0)
+    slow_timer_us = max((us for us in timeouts if limit_us < us < scenario.duration_us), default=0)
     startup_us = cluster.startup.offset_us
     end_us = max(0, cluster.now - startup_us)
     if not (is_traced or scenario.time_scale_us):
@@ -122,19 +126,23 @@ def run_pilot(scenario: Scenario) -> Pilot:
     is_assumed = is_traced and not recovery_us
     timeout_us = _SERVER_TIMEOUT_US if is_assumed else timer_us or min(timeouts, default=0)
     waits_us = min(limit_us, max(timeout_us, recovery_us))
-    calls = [max(0, operation.invoked_us - startup_us) for operation in cluster.history] or [0]
-    took = sorted(op.completed_us - op.invoked_us for op in cluster.history if op.completed_us)
+    invocations_us = [
+        max(0, operation.invoked_us - startup_us) for operation in cluster.history
+    ] or [0]
+    durations_us = sorted(
+        op.completed_us - op.invoked_us for op in cluster.history if op.completed_us
+    )
     leader_role, is_leader_fixed = _find_leader(bare, cluster, end_us)
     return Pilot(
         time_scale_us=_rounded(max(waits_us, 2 * _ROUND_TRIPS * latency_us, MS)),
         latency_us=_rounded(latency_us),
         timer_us=timer_us,
-        slow_timer_us=max((t for t in timeouts if limit_us < t < scenario.duration_us), default=0),
+        slow_timer_us=slow_timer_us,
         recovery_us=recovery_us,
-        operation_us=_rounded(took[len(took) * 9 // 10] if took else 0),
-        operation_gap_us=_rounded((calls[-1] - calls[0]) // len(calls)),
-        first_operation_us=_rounded(calls[0]),
-        last_operation_us=_rounded(calls[-1]) if end_us >= scenario.duration_us else 0,
+        operation_us=_rounded(durations_us[len(durations_us) * 9 // 10] if durations_us else 0),
+        operation_gap_us=_rounded((invocations_us[-1] - invocations_us[0]) // len(invocations_us)),
+        first_operation_us=_rounded(invocations_us[0]),
+        last_operation_us=_rounded(invocations_us[-1]) if end_us >= scenario.duration_us else 0,
         leader_role=leader_role,
         client_kinds=client_kinds,
         leader_candidates=frozenset().union(*electing),
@@ -151,7 +159,7 @@ def _rounded(us: int) -> int:
     if us < _STEPS[0]:
         return us
     unit: int = 10 ** (len(str(us)) - 2)
-    return min((step * unit for step in _STEPS), key=lambda one: abs(one - us))
+    return min((step * unit for step in _STEPS), key=lambda candidate: abs(candidate - us))
 
 
 class _EnoughEvents(Exception):
@@ -172,12 +180,12 @@ def _record(
     def stop_if_enough(cluster: Cluster) -> None:
         nonlocal startup_events
         count = cluster.recorder.next_id if cluster.recorder else 0
-        if not cluster.startup.is_complete and scenario.kinds.has_asyncio:
+        if cluster.startup.is_complete:
+            is_enough = is_done(cluster) if is_done else count > startup_events + _MAX_EVENTS
+            if is_enough:
+                raise _EnoughEvents
+        elif scenario.kinds.has_asyncio:
             startup_events = count
-        elif cluster.startup.is_complete and (
-            is_done(cluster) if is_done else count > startup_events + _MAX_EVENTS
-        ):
-            raise _EnoughEvents
         cluster.engine.call_later(MS + cluster.now // 16, stop_if_enough, cluster)
 
     def prepare(cluster: Cluster) -> None:
@@ -212,7 +220,7 @@ def _record_failover(scenario: Scenario) -> tuple[Cluster, list[Event], int]:
 
     fault = Partition(at_us=at_us, shape="isolate", groups=((Target("role", "leader"),),))
     cluster, events = _record(scenario, (fault,), is_done)
-    claims = [e["t"] for e in events if e.get("delta", {}).get("role") == "leader"]
+    claims = [event["t"] for event in events if event.get("delta", {}).get("role") == "leader"]
     # Without a leader before the fault, the next claim is the first election, not a failover.
     if not claims or claims[0] > at_us:
         return cluster, events, 0
@@ -223,7 +231,10 @@ def _latency(events: Sequence[Event], nodes: set[NodeId]) -> int:
     """Return the median delay between the nodes or, if they only serve clients, from those."""
     received = [event for event in events if event["kind"] == "message" and event["node"] in nodes]
     internal = [event for event in received if event["src"] in nodes]
-    delays: list[int] = [e["t"] - events[e["cause"]]["t"] for e in internal or received]
+    delays: list[int] = []
+    for arrival in internal or received:
+        sending_step = events[arrival["cause"]]
+        delays.append(arrival["t"] - sending_step["t"])
     return median_low(delays or [0])
 
 
@@ -231,13 +242,15 @@ def _timeouts(scenario: Scenario, events: Iterable[Event]) -> list[int]:
     """Return the typical delay of each type of timer that the nodes set."""
     delays: dict[str, list[int]] = defaultdict(list)
     nodes = set(scenario.nodes)
-    for event in (event for event in events if event["node"] in nodes and event["t"] >= 0):
+    for event in events:
+        if event["node"] not in nodes or event["t"] < 0:
+            continue
         for effect in event.get("effects", ()):
             if "set" in effect:
                 delays[_type_name(effect["set"])].append(effect["after"])
     # A program's host sets timers of its own, once per node, to boot and initialize it.
     least = len(nodes) if scenario.kinds.has_programs else 0
-    return [median_low(some) for some in delays.values() if len(some) > least]
+    return [median_low(samples) for samples in delays.values() if len(samples) > least]
 
 
 def _type_name(value: object) -> str:
@@ -254,32 +267,42 @@ def _recovery(
 
     This finds timeouts that no timer shows, such as those that a program polls for.
     """
-    at_us, programs = end_us // 3, scenario.kinds.has_programs
-    sent = Counter(e["src"] for e in fault_free if e["kind"] == "message" and e["t"] < at_us)
+    at_us = end_us // 3
+    has_programs = scenario.kinds.has_programs
+    sent = Counter(
+        event["src"] for event in fault_free if event["kind"] == "message" and event["t"] < at_us
+    )
     busiest = max(servers, key=lambda node: sent[node])
-    fault, others = _failure(scenario, busiest, at_us), set(servers) - {busiest}
+    fault = _failure(scenario, busiest, at_us)
+    others = set(servers) - {busiest}
     if fault is None or not others:
         return 0
 
     def first_times(events: Iterable[Event]) -> dict[object, int]:
         first: dict[object, int] = {}
-        for event in (e for e in events if e["t"] >= at_us and e["node"] in others):
+        for event in events:
+            if event["t"] < at_us or event["node"] not in others:
+                continue
             for effect in event.get("effects", ()):
                 # A program's messages are opaque, so new behaviour shows only in who talks to whom.
-                if programs and effect.get("send") in others:
+                if has_programs and effect.get("send") in others:
                     first.setdefault((event["node"], effect["send"]), event["t"])
-                elif not programs and ("send" in effect or "observe" in effect):
+                elif not has_programs and ("send" in effect or "observe" in effect):
                     value = effect.get("observe") or effect.get("value")
                     first.setdefault(_type_name(value), event["t"])
         return first
 
-    usual, now = first_times(fault_free), first_times(_record(scenario, (fault,))[1])
-    return min((time - at_us for what, time in now.items() if what not in usual), default=0)
+    usual = first_times(fault_free)
+    _, events_with_fault = _record(scenario, (fault,))
+    after_fault = first_times(events_with_fault)
+    new_times_us = [time for behaviour, time in after_fault.items() if behaviour not in usual]
+    return min((time - at_us for time in new_times_us), default=0)
 
 
 def _failure(scenario: Scenario, node: NodeId, at_us: int) -> Fault | None:
     """Return a crash of a node, or else its isolation, if the assumptions allow either."""
-    model, target = fault_model(scenario), (Target("node", node),)
+    model = fault_model(scenario)
+    target = (Target("node", node),)
     if model.crashes[node] != "none":
         return Crash(at_us=at_us, targets=target)
     if model.allows_loss:
@@ -366,7 +389,8 @@ def _leader_role(scenario: Scenario, cluster: Cluster) -> str:
 
 def _client_kinds(scenario: Scenario, cluster: Cluster) -> frozenset[str]:
     """Return the kinds of program that record operations, provided that other kinds do not."""
-    kinds, callers = scenario.kinds, {operation.node for operation in cluster.history}
+    kinds = scenario.kinds
+    callers = {operation.node for operation in cluster.history}
     calling = frozenset(kind.name for kind in kinds if callers.intersection(kind.nodes))
     return calling if kinds.has_asyncio and len(calling) < len(kinds.each) else frozenset()
 
@@ -377,9 +401,11 @@ def _has_tcp_data(events: Iterable[Event]) -> bool:
 
 
 def _file_kinds(scenario: Scenario, events: Iterable[Event]) -> frozenset[str]:
+    if not scenario.kinds.has_asyncio:
+        return frozenset()
     writers = {
         event["node"]
-        for event in (events if scenario.kinds.has_asyncio else ())
+        for event in events
         for effect in event.get("effects", ())
         if "observe" in effect and _type_name(effect["observe"]) in FILE_OPERATION_NAMES
     }

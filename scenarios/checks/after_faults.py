@@ -27,8 +27,8 @@ def checks_history(results: Results) -> bool:
 
 def has_restart_after_success(run: RunResult) -> bool:
     """Return whether some node recovered from a crash that followed a successful operation."""
-    outages = [crash for crash, back in _outages(run) if back <= run.end_us]
-    return bool(outages) and any(end_us <= max(outages) for _, end_us in _successes(run))
+    crashes_us = [crash_us for crash_us, recovery_us in _outages(run) if recovery_us <= run.end_us]
+    return bool(crashes_us) and any(end_us <= max(crashes_us) for _, end_us in _successes(run))
 
 
 def spans_crash(run: RunResult) -> bool | None:
@@ -41,17 +41,26 @@ def spans_crash(run: RunResult) -> bool | None:
     if not run.cluster.lifecycle or not (answers := _answers(run)):
         return None
     first_us = min(end_us for _, end_us in answers)
-    backs = [back for crash, back in _outages(run) if first_us <= crash and back <= run.end_us]
-    if not backs:
+    recoveries_us = [
+        recovery_us
+        for crash_us, recovery_us in _outages(run)
+        if first_us <= crash_us and recovery_us <= run.end_us
+    ]
+    if not recoveries_us:
         return None
-    back_us = min(backs)
-    if any(start_us >= back_us for start_us, _ in answers):
+    first_recovery_us = min(recoveries_us)
+    if any(start_us >= first_recovery_us for start_us, _ in answers):
         return True
-    latest = (one for one in reversed(run.history) if not is_administrative(one))
-    last_failures = takewhile(lambda one: not has_succeeded(one), latest)
-    is_tried = any(one.completed_us is None or one.completed_us >= back_us for one in last_failures)
+    latest = (call for call in reversed(run.history) if not is_administrative(call))
+    last_failures = takewhile(lambda call: not has_succeeded(call), latest)
+    is_tried = any(
+        call.completed_us is None or call.completed_us >= first_recovery_us
+        for call in last_failures
+    )
     has_random_faults = run.scenario.nemesis is not None or run.scenario.from_auto_nemesis
-    return False if is_tried or (has_random_faults and checks_history(run.checks)) else None
+    if is_tried or (has_random_faults and checks_history(run.checks)):
+        return False
+    return None
 
 
 def reads_across_crash(run: RunResult) -> bool:
@@ -63,19 +72,22 @@ def reads_across_crash(run: RunResult) -> bool:
     first_us = min((end_us for _, end_us in _successes(run)), default=run.end_us)
     written_us: dict[tuple[Any, Any], int] = {}
     first_results: dict[str, Any] = {}
-    for one in run.history:
-        result = one.outcome.value if one.outcome and has_succeeded(one) else None
+    for record in run.history:
+        result = record.outcome.value if record.outcome and has_succeeded(record) else None
         try:
-            name, key, value = call_to_op_key_value(one.call)
-            written_us[key, value] = one.invoked_us
+            name, key, value = call_to_op_key_value(record.call)
+            written_us[key, value] = record.invoked_us
             since_us = written_us.get((key, result), first_us if result else run.end_us)
         except (HistoryError, TypeError):  # the values cannot be traced, so assume such a read
             return True
-        if result is None or is_administrative(one):
+        if result is None or is_administrative(record):
             continue
         if value is not None and first_results.setdefault(name, result) == result:
             continue  # an update's constant acknowledgement
-        if any(since_us <= crash and back <= one.invoked_us for crash, back in outages):
+        if any(
+            since_us <= crash_us and recovery_us <= record.invoked_us
+            for crash_us, recovery_us in outages
+        ):
             return True
     return False
 
@@ -83,9 +95,9 @@ def reads_across_crash(run: RunResult) -> bool:
 def _successes(run: RunResult) -> list[tuple[int, int]]:
     """Return when each successful client operation began and ended."""
     return [
-        (one.invoked_us, one.completed_us or 0)
-        for one in run.history
-        if has_succeeded(one) and not is_administrative(one)
+        (record.invoked_us, record.completed_us or 0)
+        for record in run.history
+        if has_succeeded(record) and not is_administrative(record)
     ]
 
 
@@ -101,9 +113,9 @@ def _answers(run: RunResult) -> list[tuple[int, int]]:
     from_us = min(end for _, end in successes)
     until_us = first_fault_us(run.fault_records) or 0
     refusals = [
-        (one.invoked_us, one.completed_us or 0, repr(one.outcome.value))
-        for one in run.history
-        if one.outcome and one.outcome.kind == "fail" and not is_administrative(one)
+        (record.invoked_us, record.completed_us or 0, repr(record.outcome.value))
+        for record in run.history
+        if record.outcome and record.outcome.kind == "fail" and not is_administrative(record)
     ]
     ordinary = {reason for start, end, reason in refusals if from_us <= start and end < until_us}
     return successes + [(start, end) for start, end, reason in refusals if reason in ordinary]
@@ -111,7 +123,8 @@ def _answers(run: RunResult) -> list[tuple[int, int]]:
 
 def _outages(run: RunResult) -> list[tuple[int, int]]:
     """Return the times of each crash and its recovery, which may lie after the end of the run."""
-    outages, down = [], {}
+    outages = []
+    down: dict[str, int] = {}  # since when
     for at_us, node, kind in run.cluster.lifecycle:
         if kind == "crash":
             down[node] = at_us

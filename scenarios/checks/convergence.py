@@ -58,16 +58,17 @@ class _ChangedFields(set[str]):
 
 def watch_field(cluster: Cluster, p: Mapping[str, Any]) -> None:
     """Note whether a field ever changes, because its final value may equal its first."""
-    field, changed = str(p["field"]), cluster.get_or_create_shared_state(_ChangedFields)
-    booted: dict[NodeId, object] = {}
-
+    field = str(p["field"])
+    changed = cluster.get_or_create_shared_state(_ChangedFields)
+    first_values: dict[NodeId, object] = {}
     note_step = cluster.get_or_create_shared_state(TimerSamples).note_step
 
     def compare(node: Node) -> None:
         note_step(node)
         if field not in changed:
             value = getattr(node.process, field)
-            if value is not booted.setdefault(node.id, value) and value != booted[node.id]:
+            first_value = first_values.setdefault(node.id, value)
+            if value is not first_value and value != first_value:
                 changed.add(field)
 
     for node in cluster.non_byzantine_nodes.values():
@@ -82,65 +83,70 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
     are ignored, because nodes discard them at different times. For the bundled CRDTs and
     anti-entropy, the common value must also match the updates that were acknowledged to clients.
     """
-    field, nodes, kinds = str(p["field"]), run.cluster.nodes, run.scenario.kinds
+    field = str(p["field"])
+    nodes, kinds = run.cluster.nodes, run.scenario.kinds
     evidence = Evidence(EQUAL_REPLICAS)
-    with_field = [k for k in kinds if all(hasattr(nodes[name].process, field) for name in k.nodes)]
+    with_field = [
+        kind for kind in kinds if all(hasattr(nodes[name].process, field) for name in kind.nodes)
+    ]
     if not with_field:
         classes = " and ".join(cls.__name__ for cls in kinds.classes)
-        available = ", ".join(
-            dict.fromkeys(f for cls in kinds.classes for f in spec_of(cls).fields)
-        )
+        field_names = (name for cls in kinds.classes for name in spec_of(cls).fields)
+        available = ", ".join(dict.fromkeys(field_names))
         why = f"{classes} has no field {field!r}; available fields: {available}"
         why += "; choose one with `converged: {field: NAME}`"
         return evidence.undecided(EQUAL_REPLICAS, f"nothing to compare: {why}")
     correct = run.cluster.non_byzantine_nodes  # includes clients
-    up = [n for kind in with_field for n in kind.nodes if n in correct and correct[n].up]
+    up = [
+        name for kind in with_field for name in kind.nodes if name in correct and correct[name].up
+    ]
     if len(up) < 2:
         live = f"only {up[0]} is up" if up else "no node is up"
         why = f"{live} at the end; comparing {field} needs two nodes that are running"
         return evidence.lacks(EQUAL_REPLICAS, f"nothing to compare: {why}")
     values = {name: getattr(nodes[name].process, field) for name in up}
-    found = difference(values, field)
-    problems = None if found else _value_problems(run, up, field)
+    divergence = difference(values, field)
+    problems = None if divergence else _value_problems(run, up, field)
     if problems is not None:  # only the bundled data types have a known final value
         evidence.count(ACKNOWLEDGED_UPDATES)
-    for problem in problems or ():
-        why = f"all live nodes agree, but {problem}"
-        keys = _wrong_keys(run, up)[:1]
-        return evidence.violate(
-            ACKNOWLEDGED_UPDATES, why, up, run.end_us, fields=[field], keys=keys
-        )
-    why = _describe_inactivity(run, values, field, differ=found is not None)
+        problem = next(iter(problems), None)
+        if problem is not None:
+            why = f"all live nodes agree, but {problem}"
+            keys = _wrong_keys(run, up)[:1]
+            return evidence.violate(
+                ACKNOWLEDGED_UPDATES, why, up, run.end_us, fields=[field], keys=keys
+            )
+    why = _describe_inactivity(run, values, field, differ=divergence is not None)
     if why and not (problems is not None and _is_emptied_by_deletes(run, up, field)):
         return evidence.lacks(EQUAL_REPLICAS, f"nothing to compare: {why} ({', '.join(up)})")
     stable_us = stable_from(run)
-    spreading = time_to_spread(run) if found is not None or run.end_us < stable_us else None
+    spreading = time_to_spread(run) if divergence is not None or run.end_us < stable_us else None
     since_us, due_us = spreading or (0, 0)
-    if found is not None and run.end_us <= stable_us:
+    if divergence is not None and run.end_us <= stable_us:
         why = "the run ended before the last fault did, so convergence cannot be checked"
         return evidence.undecided(EQUAL_REPLICAS, why, due_us=due_us)
     if run.end_us < stable_us:
         why = "the run ended while a fault was in force, so convergence cannot be checked"
         return evidence.undecided(EQUAL_REPLICAS, why, due_us=due_us)
-    is_lenient = run.scenario.release.allows_for_unfinished_work
-    if (
-        found is not None
-        and is_lenient
-        and (cure := _advice_on_endless_traffic(run, due_us - since_us))
-    ):
-        why = f"{found[1]}, but operations went on until then, so updates may be in flight; {cure}"
-        return evidence.undecided(EQUAL_REPLICAS, why)
-    if found is not None and spreading and run.scenario.release.allows_for_spreading:
-        what = "the last fault ended" if since_us == stable_us > 0 else "the last update was"
-        why = f"{found[1]}, but {what} at {format_duration(since_us)}, so updates may be in flight"
-        return evidence.undecided(EQUAL_REPLICAS, why, due_us=due_us)
-    evidence.count(EQUAL_REPLICAS, len(up))
-    if found is not None:
-        pair, why = found
-        keys, disputed = _disputed(*(_without_tombstones(values[node]) for node in pair))
+    if divergence is not None:
+        pair, how = divergence
+        release = run.scenario.release
+        if release.allows_for_unfinished_work:
+            cure = _advice_on_endless_traffic(run, due_us - since_us)
+            if cure:
+                why = f"{how}, but operations went on until then, so updates may be in flight"
+                return evidence.undecided(EQUAL_REPLICAS, f"{why}; {cure}")
+        if spreading and release.allows_for_spreading:
+            what = "the last fault ended" if since_us == stable_us > 0 else "the last update was"
+            why = f"{how}, but {what} at {format_duration(since_us)}, so updates may be in flight"
+            return evidence.undecided(EQUAL_REPLICAS, why, due_us=due_us)
+        evidence.count(EQUAL_REPLICAS, len(up))
+        first, second = (_without_tombstones(values[node]) for node in pair)
+        keys, disputed = _disputed(first, second)
         return evidence.violate(
-            EQUAL_REPLICAS, why, pair, run.end_us, fields=[field], keys=keys, values=disputed
+            EQUAL_REPLICAS, how, pair, run.end_us, fields=[field], keys=keys, values=disputed
         )
+    evidence.count(EQUAL_REPLICAS, len(up))
     verified = "" if problems is None else ", which matches the acknowledged updates"
     return evidence.verdict(f"{len(values)} nodes hold the same {field}{verified}")
 
@@ -155,12 +161,15 @@ def _advice_on_endless_traffic(run: RunResult, needed_us: int) -> str:
     if traffic is None or traffic.calls or traffic.from_us >= end_us:
         return ""
     # By default, the load of `protocol: client` stops in time for its final reads.
-    is_endless = (
-        not scenario.kinds.callers if traffic.until_us is None else traffic.until_us >= end_us
-    )
-    made, limit = Counter(one.node for one in run.history), traffic.operations
+    if traffic.until_us is None:
+        is_endless = not scenario.kinds.callers
+    else:
+        is_endless = traffic.until_us >= end_us
+    calls_by_client = Counter(record.node for record in run.history)
+    limit = traffic.operations
     clients = scenario.kinds.callers or traffic.names
-    if not is_endless or (limit is not None and all(made[name] >= limit for name in clients)):
+    are_all_done = limit is not None and all(calls_by_client[name] >= limit for name in clients)
+    if not is_endless or are_all_done:
         return ""
     until_us = (traffic.from_us + end_us) // 2
     advice = f"end them earlier: set `traffic.until: {format_duration(until_us)}`"
@@ -230,7 +239,7 @@ def _without_tombstones(value: object) -> object:
     """Return a map without its tombstones, or any other value unchanged."""
     if not isinstance(value, Mapping):
         return value
-    return {key: one for key, one in value.items() if not _is_tombstone(one)}
+    return {key: entry for key, entry in value.items() if not _is_tombstone(entry)}
 
 
 def _is_tombstone(entry: object) -> bool:
@@ -240,17 +249,17 @@ def _is_tombstone(entry: object) -> bool:
     )
 
 
-def _first_difference(a: str, one: object, b: str, other: object) -> str:
-    keys, values = _disputed(one, other)
-    return f"; {keys[0]}: {values[0]!r} at {a}, {values[1]!r} at {b}" if keys else ""
+def _first_difference(node: str, value: object, other_node: str, other_value: object) -> str:
+    keys, values = _disputed(value, other_value)
+    return f"; {keys[0]}: {values[0]!r} at {node}, {values[1]!r} at {other_node}" if keys else ""
 
 
-def _disputed(one: object, other: object) -> tuple[list[Any], list[Any]]:
+def _disputed(first: object, second: object) -> tuple[list[Any], list[Any]]:
     """Return the first key at which two maps differ and its values, or one element of two sets."""
-    if isinstance(one, Mapping) and isinstance(other, Mapping):
-        for key in dict.fromkeys((*one, *other)):
-            if one.get(key) != other.get(key):
-                return [key], [one.get(key), other.get(key)]
-    if isinstance(one, frozenset) and isinstance(other, frozenset):
-        return [], sorted(one ^ other, key=stable_repr)[:1]
-    return [], [one, other]
+    if isinstance(first, Mapping) and isinstance(second, Mapping):
+        for key in dict.fromkeys((*first, *second)):
+            if first.get(key) != second.get(key):
+                return [key], [first.get(key), second.get(key)]
+    if isinstance(first, frozenset) and isinstance(second, frozenset):
+        return [], sorted(first ^ second, key=stable_repr)[:1]
+    return [], [first, second]

@@ -34,68 +34,81 @@ def per_detector(
     """Return a checker that applies ``check_records`` to each detector, or to the selected one."""
 
     def checker(run: RunResult, parameters: Parameters) -> Result | dict[str, Result]:
-        records, wanted = pair_records(run), parameters["detector"]
+        records = pair_records(run)
+        wanted = parameters["detector"]
         results = {
-            name: check_records(found, run, parameters)
-            for name, found in records.items()
+            name: check_records(pairs, run, parameters)
+            for name, pairs in records.items()
             if wanted in ("", name)
         }
         if not results:
             why = f"no detector {wanted!r} in this run; available: {', '.join(records)}"
             return Evidence().undecided(rule, why)
-        for name, found in results.items():
-            if found.verdict == "ok" and (why := describe_stray_output(run, name, results)):
+        for name, result in results.items():
+            if result.verdict == "ok" and (why := describe_stray_output(run, name, results)):
                 results[name] = Evidence().undecided(rule, why)
-            elif isinstance(found, Violated):
-                results[name] = _with_crash_events(found, run)
+            elif isinstance(result, Violated):
+                results[name] = _with_crash_events(result, run)
             else:
-                scoped = _with_scope(found, run, records[name])
+                scoped = _with_scope(result, run, records[name])
                 results[name] = _with_paused_monitors(scoped, records[name])
-        return results if len(records) > 1 else results.popitem()[1]
+        if len(records) > 1:
+            return results
+        (only_result,) = results.values()
+        return only_result
 
     return checker
 
 
-def _with_crash_events(found: Violated, run: RunResult) -> Violated:
+def _with_crash_events(violation: Violated, run: RunResult) -> Violated:
     """Blame the crashes for a violation in which the monitor, too, is down for good."""
-    shown = found.counterexample
-    if shown.event_ids or run.cluster.nodes[shown.nodes[0]].up:
-        return found
+    counterexample = violation.counterexample
+    if counterexample.event_ids or run.cluster.nodes[counterexample.nodes[0]].up:
+        return violation
     crashes = {
         node: event
         for at_us, node, seen, event in run.stream
-        if seen is NodeEvent.CRASH and node in shown.nodes and at_us <= shown.time_us and event >= 0
+        if seen is NodeEvent.CRASH
+        and node in counterexample.nodes
+        and at_us <= counterexample.time_us
+        and event >= 0
     }
-    return replace(found, counterexample=replace(shown, event_ids=tuple(sorted(crashes.values()))))
+    return replace(
+        violation, counterexample=replace(counterexample, event_ids=tuple(sorted(crashes.values())))
+    )
 
 
-def _with_scope(found: Ok | Unknown, run: RunResult, records: Sequence[PairRecord]) -> Result:
+def _with_scope(result: Ok | Unknown, run: RunResult, records: Sequence[PairRecord]) -> Result:
     """Add to a result which pairs and crashes it does not cover, because nobody monitors them."""
     nodes = dict.fromkeys(correct_nodes(run))
-    pairs = [(r.monitor, r.target) for r in records if r.monitor in nodes and r.target in nodes]
+    pairs = [
+        (pair.monitor, pair.target)
+        for pair in records
+        if pair.monitor in nodes and pair.target in nodes
+    ]
     if len(pairs) == len(nodes) * (len(nodes) - 1):
-        return found
-    targets = {one.target for one in records}
+        return result
+    targets = {record.target for record in records}
     unmonitored = [node for node in nodes if node not in targets]
-    if isinstance(found, Unknown):
-        if not (found.vacuous and unmonitored):
-            return found
+    if isinstance(result, Unknown):
+        if not (result.vacuous and unmonitored):
+            return result
         why = (
-            f"{found.why}. This leaves out {describe_unmonitored(unmonitored)} (the parameter "
+            f"{result.why}. This leaves out {describe_unmonitored(unmonitored)} (the parameter "
             "`monitors` lists the nodes that a node watches)"
         )
-        return replace(found, why=why)
+        return replace(result, why=why)
     neighbours = run.scenario.topology.neighbours
     links = {(node, other) for node in nodes for other in neighbours(node) if other in nodes}
     scope = "between neighbours only" if links == set(pairs) else "for monitored pairs only"
-    facts = {**found.facts(), "scope": scope, "unmonitored": unmonitored}
-    why = f"{found.why}, {scope}"
+    facts = {**result.facts(), "scope": scope, "unmonitored": unmonitored}
+    why = f"{result.why}, {scope}"
     if unmonitored:
         why += f"; not tested: {describe_unmonitored(unmonitored)}"
-    return replace(found, why=why, evidence=facts)
+    return replace(result, why=why, evidence=facts)
 
 
-def _with_paused_monitors(found: Result, records: Sequence[PairRecord]) -> Result:
+def _with_paused_monitors(result: Result, records: Sequence[PairRecord]) -> Result:
     """Add to a result that it demands nothing more of a monitor that never resumes."""
     paused = dict.fromkeys(
         record.monitor
@@ -103,14 +116,14 @@ def _with_paused_monitors(found: Result, records: Sequence[PairRecord]) -> Resul
         if any(resumed_us > record.end_us for _, resumed_us in record.monitor_pauses)
     )
     if not paused:
-        return found
+        return result
     verb = "is" if len(paused) == 1 else "are"
     untested = f"not tested: the detector of {format_nodes(paused)}, which {verb} paused for good"
-    if isinstance(found, Ok):
-        return replace(found, evidence={**found.facts(), "caveat": untested})
-    if isinstance(found, Unknown) and found.vacuous:
-        return replace(found, why=f"{untested}; give the pause an end")
-    return found
+    if isinstance(result, Ok):
+        return replace(result, evidence={**result.facts(), "caveat": untested})
+    if isinstance(result, Unknown) and result.vacuous:
+        return replace(result, why=f"{untested}; give the pause an end")
+    return result
 
 
 def describe_unmonitored(nodes: Sequence[str]) -> str:

@@ -58,14 +58,14 @@ def measure(run: RunResult, others: Iterable[RunResult] = ()) -> dict[str, Any]:
     ``others`` holds runs with other seeds, for metrics that are aggregated over several seeds.
     A metric whose observations are malformed is empty; ``run.skipped_metrics`` records why.
     """
-    metrics = {
-        family: {}
-        if not is_measurable(run, family)
-        else _qos_over_seeds(run, others)
-        if family == OVER_SEEDS
-        else METRICS[family](run)
-        for family in run.scenario.metrics
-    }
+    metrics: dict[str, Any] = {}
+    for family in run.scenario.metrics:
+        if not is_measurable(run, family):
+            metrics[family] = {}
+        elif family == OVER_SEEDS:
+            metrics[family] = _qos_over_seeds(run, others)
+        else:
+            metrics[family] = METRICS[family](run)
     run.skipped_metrics = skipped_metrics(run, metrics)
     return metrics
 
@@ -127,9 +127,12 @@ def _qos(run: RunResult) -> dict[str, Any]:
 def _qos_over_seeds(run: RunResult, others: Iterable[RunResult] = ()) -> dict[str, Any]:
     """Measure failure-detector quality of service over all seeds, treating runs as independent."""
     pooled: dict[str, list[PairRecord]] = {}
-    for one in chain((run,), others):
-        for name, records in _pair_records(one).items() if is_measurable(one, OVER_SEEDS) else ():
-            pooled.setdefault(name, []).extend(replace(r, run=str(one.seed)) for r in records)
+    for seed_run in chain((run,), others):
+        if not is_measurable(seed_run, OVER_SEEDS):
+            continue
+        for name, records in _pair_records(seed_run).items():
+            labelled = [replace(record, run=str(seed_run.seed)) for record in records]
+            pooled.setdefault(name, []).extend(labelled)
     return {
         name: {
             **summarise_pooled_qos(records, by="run").to_json(),
@@ -143,7 +146,10 @@ def _qos_over_seeds(run: RunResult, others: Iterable[RunResult] = ()) -> dict[st
 def _qos_pairs(run: RunResult) -> dict[str, Any]:
     """Measure failure-detector quality of service for each (monitor, target) pair."""
     return {
-        name: {f"{r.monitor}→{r.target}": summarise_pooled_qos((r,)).to_json() for r in records}
+        name: {
+            f"{record.monitor}→{record.target}": summarise_pooled_qos((record,)).to_json()
+            for record in records
+        }
         for name, records in _pair_records(run).items()
     }
 
@@ -153,17 +159,19 @@ def _false_suspicions(run: RunResult) -> dict[str, Any]:
 
     These are the mistakes of ``qos``, summed over all detectors.
     """
-    found: dict[str, Counter[str]] = {}
+    mistakes_by_monitor: dict[str, Counter[str]] = {}
     for record in chain.from_iterable(_pair_records(run, silent=False).values()):
         if mistakes := len(record.mistakes()):
-            found.setdefault(record.monitor, Counter())[record.target] += mistakes
+            mistakes_by_monitor.setdefault(record.monitor, Counter())[record.target] += mistakes
+    most_first = sorted(mistakes_by_monitor, key=lambda node: -mistakes_by_monitor[node].total())
+    return {node: _summarize_mistakes(mistakes_by_monitor[node]) for node in most_first}
+
+
+def _summarize_mistakes(by_peer: Counter[str]) -> dict[str, Any]:
     return {
-        node: {
-            "nodes": len(accused),
-            "times": sum(accused.values()),
-            "whom": sorted(accused, key=lambda peer: -accused[peer])[:_MAX_LISTED_SUSPECTS],
-        }
-        for node, accused in sorted(found.items(), key=lambda one: -sum(one[1].values()))
+        "nodes": len(by_peer),
+        "times": by_peer.total(),
+        "whom": sorted(by_peer, key=lambda peer: -by_peer[peer])[:_MAX_LISTED_SUSPECTS],
     }
 
 
@@ -176,21 +184,23 @@ def _gossip(run: RunResult) -> dict[str, Any]:
       ``total_traffic`` counts all messages of the run instead, such as requests and feedback.
     * ``t_ave`` and ``t_last`` are the mean and the longest delay until a node had the rumor, in µs.
     """
-    nodes, downs = correct_nodes(run), down_times(run)
+    nodes = correct_nodes(run)
+    downs = down_times(run)
     live = {node for node in nodes if all(end <= run.end_us for _, end in downs[node])}
-    counter, found = run.attached.get(RUMOR_TRAFFIC), {}
+    counter = run.attached.get(RUMOR_TRAFFIC)
+    by_rumor = {}
     for rumor, informed in rumor_arrivals(run, facts_of(run).rumors).items():
         reached = {node for _, node in informed}
         messages = None if counter is None else counter.messages[rumor]
         if not messages and len(reached) > 1:  # it travelled in some encoding
             messages = None
-        found[rumor] = {
+        by_rumor[rumor] = {
             **measure_spread(informed, len(nodes), messages=messages).to_json(),
             "live_residue": len(live - reached) / len(live) if live else 0.0,
             "live_nodes": len(live),
             "total_traffic": run.cluster.network.sent / len(nodes),
         }
-    return found
+    return by_rumor
 
 
 def _operations(run: RunResult) -> dict[str, Any]:
@@ -215,7 +225,8 @@ def _operations(run: RunResult) -> dict[str, Any]:
     lifecycle = run.cluster.lifecycle
     counted = discount_client_pauses(operations_of(run), lifecycle, {*run.scenario.nodes})
     served = to_client_operations(counted, lifecycle)
-    threshold_us, fault_us = run.scenario.unavailable_after_us, first_fault_us(run.fault_records)
+    threshold_us = run.scenario.unavailable_after_us
+    fault_us = first_fault_us(run.fault_records)
     gaps = find_outages(served, run.end_us, threshold_us, first_fault_us=fault_us).to_json()
     return {
         **summarize_operations(to_client_operations(run.history, lifecycle)),

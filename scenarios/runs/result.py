@@ -142,7 +142,7 @@ class RunResult:
 
     def _without_injected(self, plan: Plan) -> Plan:
         injected = {usage.index for usage in self.usage if usage.is_injected}
-        return Plan(tuple(one for at, one in enumerate(plan) if at not in injected))
+        return Plan(tuple(fault for index, fault in enumerate(plan) if index not in injected))
 
     def topology_graph(self) -> nx.Graph[str]:
         """Return the network as a networkx graph, which a scenario accepts as its ``topology``.
@@ -200,16 +200,22 @@ class RunResult:
         """
         if not self.unstored:
             return self.observations
-        return [seen for n, seen in enumerate(self.observations) if n not in self.unstored]
+        return [
+            observation
+            for index, observation in enumerate(self.observations)
+            if index not in self.unstored
+        ]
 
     def honest(self, observations: list[Observation]) -> list[Observation]:
         """Remove the observations of Byzantine nodes and their twins."""
         byzantine = self.cluster.byzantine
-        return (
-            [seen for seen in observations if seen[1] not in byzantine]
-            if byzantine
-            else observations
-        )
+        if not byzantine:
+            return observations
+        return [
+            (at_us, node, value, event)
+            for at_us, node, value, event in observations
+            if node not in byzantine
+        ]
 
     @property
     def stream(self) -> list[Observation]:
@@ -263,7 +269,9 @@ class RunResult:
         """Return the first fault of each entry that had to act, and did not."""
         if not self.scenario.faults and not any(usage.is_injected for usage in self.usage):
             return []  # spare campaigns the records of their nemesis's faults
-        return [one.first for one in self.fault_entries if one.is_required and not one.acted]
+        return [
+            entry.first for entry in self.fault_entries if entry.is_required and not entry.acted
+        ]
 
     @property
     def verdict(self) -> Result:
@@ -275,21 +283,27 @@ class RunResult:
         ``optional`` are exempt. If one has no effect, such as a crash of the leader when there is
         none, it is only listed in ``unused``. A fault that repeats needs an effect only once.
         """
-        checks = combine_results(found for _, found in self.checks)
+        checks = combine_results(check for _, check in self.checks)
         evidence = Evidence()
         # These come first, because they may also be why a check is inconclusive.
         for rule, reason in self.cluster.inconclusive.items():
             evidence.undecided(Obligation(rule, "runs"), reason)
         evidence.include(checks, CHECKS_HOLD)
         if idle := self._idle_required_faults():
-            faults = [describe(u.fault) + u.trigger_status_suffix for u in idle]
-            which, each = ("a fault", "it") if len(idle) == 1 else (f"{len(idle):,} faults", "each")
+            faults = [describe(usage.fault) + usage.trigger_status_suffix for usage in idle]
+            which = "a fault" if len(idle) == 1 else f"{len(idle):,} faults"
+            each = "it" if len(idle) == 1 else "each"
             why = f"the checks hold, but {which} had no effect: {join_first(faults, 2, '; ')}"
             why += f"; change {each}, or give it `optional: true`"
             evidence.undecided(FAULTS_TAKE_EFFECT, why)
         optional = optional_operations(self.scenario)
-        if never := [one for one in self.refused if one.always and one.operation not in optional]:
-            texts = join_first([f"{one.operation}: {one.last}" for one in never], 2, "; ")
+        never_succeeded = [
+            count for count in self.refused if count.always and count.operation not in optional
+        ]
+        if never_succeeded:
+            texts = join_first(
+                [f"{count.operation}: {count.last}" for count in never_succeeded], 2, "; "
+            )
             why = f"the checks hold, but an operation never succeeded: {texts}"
             evidence.undecided(OPERATIONS_SUCCEED, why)
         result = evidence.verdict()
@@ -348,15 +362,15 @@ class RunResult:
             "verdict": self.verdict.verdict,
             "why": self.verdict.why,
             **({"notes": notes} if (notes := self.notes) else {}),
-            "checks": [{"check": name, **found.to_json()} for name, found in self.checks],
+            "checks": [{"check": name, **check.to_json()} for name, check in self.checks],
             "metrics": self.metrics,
             **({"skipped_metrics": self.skipped_metrics} if self.skipped_metrics else {}),
             **({"situations": self.situations} if self.situations else {}),
             **({"nondeterminism": findings} if findings else {}),
             **({"warnings": warned} if warned else {}),
-            "faults": [_usage_to_json(one, effects.get(one.index, 0)) for one in self.usage],
+            "faults": [_usage_to_json(usage, effects.get(usage.index, 0)) for usage in self.usage],
             "unused_faults": [describe(usage.fault) for usage in self.unused],
-            "refused_operations": [one.to_json() for one in self.refused],
+            "refused_operations": [count.to_json() for count in self.refused],
             "simulated_us": self.end_us,
             "messages": {
                 "sent": network.sent,
@@ -380,8 +394,8 @@ class RunResult:
 
     def __repr__(self) -> str:
         """Summarize the run in one line; the default dataclass repr would be far too long."""
-        found = f"{self.verdict.verdict}, digest {self.digest}"
-        return f"<RunResult {self.scenario.name} seed {self.seed}: {found}>"
+        outcome = f"{self.verdict.verdict}, digest {self.digest}"
+        return f"<RunResult {self.scenario.name} seed {self.seed}: {outcome}>"
 
 
 def _usage_to_json(usage: Usage, effects: int) -> dict[str, Any]:

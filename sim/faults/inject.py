@@ -93,41 +93,44 @@ class Injector:
         """Return the faults that are active, have ended, or are waiting for a triggering event."""
         if not self.cluster.startup.is_complete:
             return []
-        coming = {id(entry[3]) for entry in self._scheduled_fault_starts()}
+        coming = {id(usage) for _time, _key, _callback, usage in self._scheduled_fault_starts()}
         return [usage for usage in self.usage if id(usage) not in coming]
 
     def upcoming_faults(self) -> list[f.Fault]:
         """Return the faults that have not started yet, in start order."""
         if not self.cluster.startup.is_complete:
             return [usage.fault for usage in self.usage]
-        return [entry[3].fault for entry in sorted(self._scheduled_fault_starts())]
+        starts = sorted(self._scheduled_fault_starts())
+        return [usage.fault for _time, _key, _callback, usage in starts]
 
     def replace_upcoming_faults(self, plan: Sequence[f.Fault], texts: Sequence[str] = ()) -> None:
         """Replace the faults that have not started yet with those of ``plan``.
 
         Active faults end as scheduled. Raises ValueError if a new fault starts in the past.
         """
-        engine, begun = self.cluster.engine, self.started_faults()
+        engine = self.cluster.engine
+        begun = self.started_faults()
         for entry in self._scheduled_fault_starts():
             engine.replace_callback(entry, _no_op, None)
         self.texts = [self.texts[usage.index] for usage in begun]
         self.texts += list(texts) or [repr(fault) for fault in plan]
         rules = self._network.rules
         self._network.rules = {
-            n: rules[one.index] for n, one in enumerate(begun) if one.index in rules
+            new_index: rules[usage.index]
+            for new_index, usage in enumerate(begun)
+            if usage.index in rules
         }
         coming = [Usage(0, fault) for fault in plan]
         self.usage = [*begun, *coming]
         for index, usage in enumerate(self.usage):
             usage.index = index
         self._prepare_cluster_for_plan([usage.fault for usage in self.usage])
-        for rank, usage in enumerate(
-            coming if self.cluster.startup.is_complete else (), self._ranks
-        ):
-            usage.postpone(self.cluster.startup.offset_us)
-            engine.call_at_with_priority(
-                usage.start_time_us, rank, self._start_fault_or_arm_trigger, usage
-            )
+        if self.cluster.startup.is_complete:  # otherwise `_schedule_plan` will schedule them
+            for rank, usage in enumerate(coming, self._ranks):
+                usage.postpone(self.cluster.startup.offset_us)
+                engine.call_at_with_priority(
+                    usage.start_time_us, rank, self._start_fault_or_arm_trigger, usage
+                )
         self._ranks += len(coming)
 
     def inject_now(self, fault: f.Fault) -> None:
@@ -142,22 +145,26 @@ class Injector:
         self._start_fault(usage)
 
     def _scheduled_fault_starts(self) -> list[Entry]:
-        return [
-            entry
-            for entry in self.cluster.engine.pending_entries()
-            if entry[2] == self._start_fault_or_arm_trigger
-        ]
+        starts = []
+        for entry in self.cluster.engine.pending_entries():
+            _time, _key, callback, _argument = entry
+            if callback == self._start_fault_or_arm_trigger:
+                starts.append(entry)
+        return starts
 
     def _find_nodes_to_instrument(self, plan: Sequence[f.Fault]) -> list[NodeId]:
         """Return the nodes that need the slower, instrumented execution mode.
 
         All nodes need it if the plan has disk faults or crashes in the middle of a step.
         """
-        disks = any(isinstance(fault, f.Disk) for fault in plan)
-        escapes = any(isinstance(fault, f.Crash) and fault.escape is not None for fault in plan)
-        for node in self.cluster.nodes.values() if disks else ():
-            node.ensure_disk()
-        return list(self.cluster.nodes) if disks or escapes else []
+        has_disk_faults = any(isinstance(fault, f.Disk) for fault in plan)
+        has_mid_step_crashes = any(
+            isinstance(fault, f.Crash) and fault.escape is not None for fault in plan
+        )
+        if has_disk_faults:
+            for node in self.cluster.nodes.values():
+                node.ensure_disk()
+        return list(self.cluster.nodes) if has_disk_faults or has_mid_step_crashes else []
 
     # -- beginning and ending -------------------------------------------------------------
 
