@@ -36,11 +36,12 @@ def advice_for(run: RunResult) -> list[str]:
 
     A check that is waiting for a deadline has advice of its own, which keeps the user's checks.
     """
-    scenario, core = run.scenario, core_protocol(run.scenario.protocol)
-    unknown = [found for _, found in run.checks if isinstance(found, Unknown)]
+    scenario = run.scenario
+    core = core_protocol(scenario.protocol)
+    unknown = [result for _, result in run.checks if isinstance(result, Unknown)]
     if core is None or run.verdict.verdict != "unknown" or (scenario.checks and not unknown):
         return []
-    is_waiting = bool(unknown) and all(found.due_us for found in unknown)
+    is_waiting = bool(unknown) and all(result.due_us for result in unknown)
     keep_checks = is_waiting or not _lacks_checks(scenario, core)
     if _wants_gossip_detector(scenario, core):
         core, keep_checks = GOSSIP_HEARTBEAT, False
@@ -72,9 +73,9 @@ def _lacks_checks(scenario: Scenario, core: CoreProtocol) -> bool:
     """Return whether no check is a suitable one, or reads the same observations as one."""
     suitable = [CHECKS[check.id] for check in _suitable_checks(core)]
     return not any(
-        check is one or (one.contract is not None and check.contract is one.contract)
+        check is wanted or (wanted.contract is not None and check.contract is wanted.contract)
         for check in (CHECKS[spec.id] for spec in scenario.checks)
-        for one in suitable
+        for wanted in suitable
     )
 
 

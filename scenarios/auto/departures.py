@@ -19,21 +19,26 @@ def departures(scenario: Scenario) -> frozenset[str]:
     Shrinking adds no kind of fault, but it merges and widens faults, removes nodes and simplifies
     links. A failure that needs any of that would not be the protocol's.
     """
-    model, link = fault_model(scenario), scenario.topology.common_link_spec
+    model = fault_model(scenario)
+    link = scenario.topology.common_link_spec
     # A trigger with `max_down` keeps to the limit by itself.
-    unguarded = (one for one in scenario.faults if one.after is None or one.after.max_down is None)
-    crashes = [fault for fault in unguarded if isinstance(fault, Crash)]
+    crashes = [
+        fault
+        for fault in scenario.faults
+        if isinstance(fault, Crash) and (fault.after is None or fault.after.max_down is None)
+    ]
     delays = [fault for fault in scenario.faults if isinstance(fault, Link)]
-    down = max((_nodes_hit(_active(crashes, one.at_us)) for one in crashes), default=0)
+    down = max((_nodes_hit(_active(crashes, crash.at_us)) for crash in crashes), default=0)
     gone = {target.name for crash in crashes if crash.until_us is None for target in crash.targets}
     has_majorities = all(2 * len(gone.intersection(nodes)) < len(nodes) for nodes in model.groups)
-    assumptions, limit = model.assumptions, model.assumptions.max_failures
+    has_overlapping_delays = any(len(_active(delays, delay.at_us)) > 1 for delay in delays)
+    assumptions = model.assumptions
+    limit = assumptions.max_failures
     exceeded = {
         "fifo": assumptions.fifo and link is not None and not link.fifo,
         "max_failures": limit is not None and down > limit,
         "minority": limit is None and not has_majorities,
-        "max_delay": assumptions.max_delay is not None
-        and any(len(_active(delays, one.at_us)) > 1 for one in delays),
+        "max_delay": assumptions.max_delay is not None and has_overlapping_delays,
         "max_clock_skew": 0 < assumptions.max_clock_skew < _worst_skew_us(scenario),
     }
     return frozenset(name for name, is_exceeded in exceeded.items() if is_exceeded)
@@ -41,17 +46,24 @@ def departures(scenario: Scenario) -> frozenset[str]:
 
 def _worst_skew_us(scenario: Scenario) -> int:
     steps = [fault for fault in scenario.faults if isinstance(fault, ClockOffset)]
-    stepped = (sum(abs(step.by_us) for step in _active(steps, one.at_us)) for one in steps)
-    drifted = (
-        abs(one.ppm) * ((one.until_us or scenario.duration_us) - one.at_us) // SECOND
-        for one in scenario.faults
-        if isinstance(one, ClockDrift)
-    )
-    return max(stepped, default=0) + sum(drifted)
+    stepped_us = 0
+    for step in steps:
+        together = _active(steps, step.at_us)
+        stepped_us = max(stepped_us, sum(abs(other.by_us) for other in together))
+    drifted_us = 0
+    for fault in scenario.faults:
+        if isinstance(fault, ClockDrift):
+            length_us = (fault.until_us or scenario.duration_us) - fault.at_us
+            drifted_us += abs(fault.ppm) * length_us // SECOND
+    return stepped_us + drifted_us
 
 
 def _active(faults: Sequence[F], at_us: int) -> list[F]:
-    return [f for f in faults if f.at_us <= at_us and (f.until_us is None or at_us < f.until_us)]
+    return [
+        fault
+        for fault in faults
+        if fault.at_us <= at_us and (fault.until_us is None or at_us < fault.until_us)
+    ]
 
 
 def _nodes_hit(crashes: Sequence[Crash]) -> int:

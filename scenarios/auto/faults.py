@@ -352,7 +352,8 @@ class FaultPlanner:
         yield Hold(at_us=at_us, until_us=until_us, src=src, dst=dst, both=self.draw.chance())
 
     def _delay(self, at_us: int, until_us: int) -> Iterator[Fault]:
-        (src, dst), delay_us = self._ends(), self._scaled(0.3, 2)
+        src, dst = self._ends()
+        delay_us = self._scaled(0.3, 2)
         if not self.model.is_asynchronous:
             delay_us = round(self.model.spare_delay_us * self.draw.between(0.3, 1))
             links = (fault for fault in (*self.listed, *self._faults) if isinstance(fault, Link))

@@ -76,7 +76,8 @@ class HostFaults:
                 writes = self._has_declared_fsync or kind.name in self.pilot.file_kinds
             else:
                 writes = not files and bool(spec_of(kind.protocol.cls).durable)
-            writers += kind.nodes if writes and kind.name not in self.pilot.client_kinds else ()
+            if writes and kind.name not in self.pilot.client_kinds:
+                writers += kind.nodes
         return writers
 
     @property
@@ -99,7 +100,9 @@ class HostFaults:
         """Map each kind that could affect the system to the assumptions that switch it on."""
         scenario, model = self.scenario, self.model
         # More errors on top of the scenario's own could exceed the bounds.
-        is_set = scenario.clocks or any(isinstance(x, f.CLOCK_FAULTS) for x in scenario.faults)
+        is_set = scenario.clocks or any(
+            isinstance(fault, f.CLOCK_FAULTS) for fault in scenario.faults
+        )
         may_slow_down = (
             scenario.release.aims_at_fsync_window
             or scenario.disk_sync is None
@@ -117,7 +120,7 @@ class HostFaults:
         holds["aimed crashes"] = is_aimed and scenario.release.tears_aimed_writes
         holds["power losses"] = holds["aimed crashes"] and self._crash_modes() - {"kill"}
         holds["lone writer"] = holds["aimed crashes"] and len(self._crash_targets) == 1
-        return {name: one.enabled_by for name, one in AUTO_KINDS.items() if holds.get(one.needs)}
+        return {name: auto.enabled_by for name, auto in AUTO_KINDS.items() if holds.get(auto.needs)}
 
     def not_tried(self) -> dict[str, list[str]]:
         """Map each kind that could affect the system, but is off, to the assumptions it lacks."""
@@ -140,14 +143,19 @@ class HostFaults:
         The returned faults begin with ``others``, the seed's other generated faults. A
         ``disk-only`` seed keeps only the permanent ones among those.
         """
-        kinds, clocks, faults = self.kinds(), dict[str, Any](), list[f.Fault]()
+        kinds = self.kinds()
+        clocks: dict[str, Any] = {}
+        faults: list[f.Fault] = []
         if not kinds or line.start_us >= line.heal_us:
             return clocks, [*others]
         # With separate streams, switching off one of these leaves the others as they were.
         clock, disk, crash, threads, resets = _split(draw, 5)
         # A seed has only one kind of clock fault, or their errors would add up.
         weighted = [kind for kind in kinds for _ in range(AUTO_KINDS[kind].weight)]
-        match clock.choice(weighted) if weighted and clock.chance(_SHARE_CLOCKS) else None:
+        clock_kind = None
+        if weighted and clock.chance(_SHARE_CLOCKS):
+            clock_kind = clock.choice(weighted)
+        match clock_kind:
             case "clock-skew":
                 clocks = self._skew(clock)
             case "clock-step":
@@ -211,7 +219,8 @@ class HostFaults:
             server = f.node_targets([draw.choice(servers)])
             reset = f.Reset(at_us=at_us, src=server, dst=(ALL,))
             if at_us < line.heal_us and draw.chance(0.75):
-                skip, within_us = draw.choice((0, 0, 1, 2)), line.heal_us - at_us
+                skip = draw.choice((0, 0, 1, 2))
+                within_us = line.heal_us - at_us
                 after = f.Trigger("sends", Tcp.__name__, server, skip, within_us=within_us)
                 yield replace(reset, after=after)
             elif at_us < line.heal_us:
@@ -219,7 +228,8 @@ class HostFaults:
 
     def _slow_threads(self, line: Timeline, draw: Sampler) -> f.Fault:
         """Widen races, which need a request to arrive while another thread is preempted."""
-        nodes, factor = f.node_targets(self._threaded), draw.choice((4, 6, 8))
+        nodes = f.node_targets(self._threaded)
+        factor = draw.choice((4, 6, 8))
         return f.Slow(
             at_us=line.start_us, until_us=line.heal_us, targets=nodes, factor=factor, threads=True
         )
@@ -263,7 +273,8 @@ class HostFaults:
         ppm = min(assumptions.max_drift, SECOND - 1)  # at a million, a slow clock would stop
         if assumptions.max_clock_skew:  # drift builds up skew
             until_us = min(until_us, line.start_us + assumptions.max_clock_skew * SECOND // ppm)
-        nodes, ppm = f.node_targets(self._some_servers(draw)), draw.choice((-ppm, ppm))
+        nodes = f.node_targets(self._some_servers(draw))
+        ppm = draw.choice((-ppm, ppm))
         return f.ClockDrift(at_us=line.start_us, until_us=until_us, targets=nodes, ppm=ppm)
 
     # -- disks ----------------------------------------------------------------------------
@@ -318,7 +329,8 @@ class HostFaults:
         """Make some crashes cut the power, because a kill loses nothing that was written."""
         may_tear = bool(self._crash_modes() & {"any", "power"})
         for crash in crashes:
-            power_loss, torn = draw.chance(share), draw.chance(_SHARE_TORN)
+            power_loss = draw.chance(share)
+            torn = draw.chance(_SHARE_TORN)
             yield replace(crash, power_loss=power_loss, torn=power_loss and torn and may_tear)
 
     def _last_restart(

@@ -111,7 +111,9 @@ class Recovery:
         owed = [kind for kind in generated if kind not in served]
         if not (can_extend and run.scenario.release.judges_end_of_recovery):
             owed = [kind for kind in owed if not _is_always_refused(run, kind)]
-        return owed or ([ANY] if self.is_stalled(run, with_pending=can_extend) else [])
+        if not owed and self.is_stalled(run, with_pending=can_extend):
+            return [ANY]
+        return owed
 
     def final_failures(self, run: RunResult) -> dict[type, list[OperationRecord]]:
         """Return each type's calls that failed after both the faults and its last success."""
@@ -145,7 +147,11 @@ class Recovery:
         may_loop = bool(loops) or run.scenario.kinds.has_programs
         if with_pending and may_loop and not all(call.outcome for call in calls):
             return True
-        tried = [c for c in calls if c.invoked_us > self.healed_us and (with_pending or c.outcome)]
+        tried = [
+            call
+            for call in calls
+            if call.invoked_us > self.healed_us and (with_pending or call.outcome)
+        ]
         return len(tried) >= MIN_FAILURES
 
     def failing_types(self, run: RunResult, owed: Sequence[type]) -> list[type]:
@@ -163,10 +169,15 @@ class Recovery:
         have failed by chance. The failure rate is that of all the control's calls or of its latest
         ones, whichever is higher, because a resource such as seats may have only just run out.
         """
-        calls, failed = self._late_calls(control, kind), self._late_calls(run, kind)
-        successes = [call for call in calls if self.is_shown_by(call)]
+        control_calls = self._late_calls(control, kind)
+        failed = self._late_calls(run, kind)
+        successes = [call for call in control_calls if self.is_shown_by(call)]
         slowest_us = max((_elapsed_us(call, control) for call in successes), default=-1)
-        ended = [call for call in calls if call.outcome or _elapsed_us(call, control) > slowest_us]
+        ended = [
+            call
+            for call in control_calls
+            if call.outcome or _elapsed_us(call, control) > slowest_us
+        ]
         refusals = [_reason(call) for call in ended if call.outcome and not has_succeeded(call)]
         if not (successes or refusals):  # there is nothing to compare with
             return True
@@ -181,7 +192,8 @@ class Recovery:
 
     def verdict(self, run: RunResult, failing: Sequence[type], excused: Collection[type]) -> Result:
         """Return the result, given the failing types and those that fail without faults too."""
-        evidence, healed = Evidence(), format_duration(self.healed_us)
+        evidence = Evidence()
+        healed = format_duration(self.healed_us)
         if ANY in failing:
             return self._stall(run)
         if failing:
@@ -192,7 +204,8 @@ class Recovery:
         if silent := [kind for kind in excused if not self._has_answer(run, kind)]:
             why = f"even without faults, a {_names(silent)} may take longer than the bound"
             return evidence.lacks(SERVICE_RESUMES, f"{why}; raise the `bound` of `recovers`")
-        if not (count := len(self._served_types(run)) + len(excused)):
+        count = len(self._served_types(run)) + len(excused)
+        if not count:
             why = f"no operation succeeded after the last fault ended at {healed}"
             return evidence.lacks(SERVICE_RESUMES, f"{why}, and too few were invoked to tell")
         evidence.count(RECOVERS, count)
@@ -269,15 +282,14 @@ class Recovery:
     def _lasting_calls(self, run: RunResult, kind: type) -> list[OperationRecord]:
         """Return a type's calls that ended in the second half of the bound, or that hang."""
         sent_us = sending_times(run) if self.backlog else {}
-        return [
-            call
-            for call in self._late_calls(run, kind)
-            if (
-                (call.completed_us or 0) > self._halfway_us
-                if call.outcome
-                else run.end_us - (sent_us.get(call.id) or call.invoked_us) >= self.bound_us // 10
-            )
-        ]
+
+        def is_lasting(call: OperationRecord) -> bool:
+            if call.outcome:
+                return (call.completed_us or 0) > self._halfway_us
+            pending_us = run.end_us - (sent_us.get(call.id) or call.invoked_us)
+            return pending_us >= self.bound_us // 10
+
+        return [call for call in self._late_calls(run, kind) if is_lasting(call)]
 
     def _has_answer(self, run: RunResult, kind: type) -> bool:
         calls = self._late_calls(run, kind)
@@ -309,8 +321,10 @@ class Relapse(Recovery):
         return self.recovered_us
 
     def _describe_absence(self, run: RunResult, failing: Sequence[type]) -> str:
-        successes = (one for one in run.history if type(one.call) in failing and has_succeeded(one))
-        last_us = max(one.completed_us or 0 for one in successes)
+        successes = [
+            call for call in run.history if type(call.call) in failing and has_succeeded(call)
+        ]
+        last_us = max(call.completed_us or 0 for call in successes)
         return (
             f"the service came back after the last fault ended at "
             f"{format_duration(self.recovered_us)}, but no {_names(failing)} succeeded from "
@@ -329,7 +343,10 @@ def is_enabled(scenario: Scenario) -> bool:
 def recovery_of(run: RunResult) -> Recovery | None:
     """Return the period in which a run must recover, or None if the check does not apply."""
     scenario = run.scenario
-    if not (is_enabled(scenario) and run.history) or (healed_us := healed_at(run)) is None:
+    if not (is_enabled(scenario) and run.history):
+        return None
+    healed_us = healed_at(run)
+    if healed_us is None:
         return None
     bound_us = listed_bound_us(scenario) or default_bound_us(scenario)
     return Recovery(healed_us, bound_us, _backlog(run, healed_us))
@@ -413,7 +430,10 @@ def check_recovers(run: RunResult, parameters: Parameters) -> Result | dict[str,
 
 def implicit_result(run: RunResult) -> Result | None:
     """Return the result of the implicit check if the run, as it is, has stalled."""
-    if listed_bound_us(run.scenario) is not None or (recovery := recovery_of(run)) is None:
+    if listed_bound_us(run.scenario) is not None:
+        return None
+    recovery = recovery_of(run)
+    if recovery is None:
         return None
     is_stalled = recovery.is_stalled(run, with_pending=False)
     return recovery.verdict(run, [ANY], ()) if is_stalled else None
@@ -422,10 +442,13 @@ def implicit_result(run: RunResult) -> Result | None:
 def set_result(run: RunResult, result: Result | None) -> None:
     """Replace a run's result of the check. An implicit check is shown only if it has a finding."""
     is_listed = listed_bound_us(run.scenario) is not None
-    shown = [] if result is None or (result.verdict == "ok" and not is_listed) else [(NAME, result)]
-    at = next((i for i, (name, _) in enumerate(run.checks) if name == NAME), len(run.checks))
-    run.checks = [*run.checks[:at], *shown, *run.checks[at + 1 :]]
-    run.stall = "".join(one.why for _, one in shown if one.verdict != "ok")
+    shown: list[tuple[str, Result]] = []
+    if result is not None and (is_listed or result.verdict != "ok"):
+        shown.append((NAME, result))
+    names = [name for name, _ in run.checks]
+    position = names.index(NAME) if NAME in names else len(names)
+    run.checks = [*run.checks[:position], *shown, *run.checks[position + 1 :]]
+    run.stall = "" if result is None or result.verdict == "ok" else result.why
 
 
 def name_of(kind: type) -> str:

@@ -23,30 +23,39 @@ if TYPE_CHECKING:
 
 def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
     """Check that each rumor reaches every correct node in time."""
-    downs, stable_us = down_times(run), stable_from(run)
-    results: dict[str, Result] = {
-        rumor: gossip.check_eventual_delivery(
+    downs = down_times(run)
+    stable_us = stable_from(run)
+    results: dict[str, Result] = {}
+    for rumor, informed in rumor_arrivals(run).items():
+        published_us = min(at_us for at_us, _ in informed)
+        result = gossip.check_eventual_delivery(
             informed,
             correct_nodes(run),
-            start_us=min(max(min(at for at, _ in informed), stable_us), run.end_us),
+            start_us=min(max(published_us, stable_us), run.end_us),
             bound_us=p["bound_us"],
             end_us=run.end_us,
             downs=downs,
         )
-        for rumor, informed in rumor_arrivals(run).items()
-    }
-    for rumor, found in results.items():
-        if isinstance(found, Violated):
-            *_, seen, event = next(
-                one
-                for one in run.settled
-                if kind_of(one[2]) == "Learned" and str(field_of(one[2], "rumor")) == rumor
-            )
-            values = (to_trace_form(field_of(seen, "rumor")),)
-            events = (event,) if event >= 0 else ()
-            shown = replace(found.counterexample, event_ids=events, values=values)
-            results[rumor] = replace(found, counterexample=shown)
+        if isinstance(result, Violated):
+            result = _with_publication(result, run, rumor)
+        results[rumor] = result
     if not results:
         why = "no rumor was published, so there is no delivery to check"
         return Evidence().lacks(gossip.DELIVERY, why)
-    return results if len(results) > 1 else results.popitem()[1]
+    if len(results) > 1:
+        return results
+    (only_result,) = results.values()
+    return only_result
+
+
+def _with_publication(violation: Violated, run: RunResult, rumor: str) -> Violated:
+    """Point a counterexample to the rumor's value, and to the event in which it first appeared."""
+    observation, event = next(
+        (seen, event)
+        for _, _, seen, event in run.settled
+        if kind_of(seen) == "Learned" and str(field_of(seen, "rumor")) == rumor
+    )
+    values = (to_trace_form(field_of(observation, "rumor")),)
+    events = (event,) if event >= 0 else ()
+    counterexample = replace(violation.counterexample, event_ids=events, values=values)
+    return replace(violation, counterexample=counterexample)

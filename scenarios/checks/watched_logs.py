@@ -29,14 +29,15 @@ _MAX_UNREAD_US = 1 * SECOND
 
 def check_watched_logs(run: RunResult, parameters: Mapping[str, Any]) -> Result:
     """Check the logs that ``watch`` has read."""
-    record, watched = run.attached[NAME], run.scenario.kinds.watched
+    record = run.attached[NAME]
+    watched = run.scenario.kinds.watched
     if "log" not in watched:
         needs = command_needs(run, ("role", "term", "log", "commit"))
         needs = needs or "a command with `watch`; for a protocol class, check `replicated-log`"
         return Evidence().undecided(MATCHING, f"no log is known: expected {needs}", needs)
-    readings = [one for one in record.readings if one.node not in run.cluster.byzantine]
+    readings = [reading for reading in record.readings if reading.node not in run.cluster.byzantine]
     if record.commit_doubt:
-        readings = [one._replace(commit_index=0) for one in readings]
+        readings = [reading._replace(commit_index=0) for reading in readings]
     doubt = record.why_stopped or record.commit_doubt or _why_unread(record)
     result = check_logs(
         readings,
@@ -60,11 +61,11 @@ def _why_separate(run: RunResult, readings: list[Reading], violation: Violated) 
         return ""
     commands: dict[str, set[str]] = {name: set() for name in kinds}
     latest: dict[str, Reading] = {}
-    for now in readings:
-        added = now.log[first_changed_index(latest.get(now.node), now) :]
-        latest[now.node] = now
+    for reading in readings:
+        added = reading.log[first_changed_index(latest.get(reading.node), reading) :]
+        latest[reading.node] = reading
         for name, nodes in kinds.items():
-            if now.node in nodes:
+            if reading.node in nodes:
                 commands[name].update(entry.command for entry in added if entry.command)
     if set.intersection(*commands.values()):
         return ""
@@ -87,30 +88,31 @@ def _why_unread(record: LogRecord) -> str:
 def _why_misplaced(readings: list[Reading]) -> str:
     """Describe a log that lacks its first entries, unless the program is seen to compact logs."""
     latest: dict[str, Reading] = {}
-    for now in readings:
-        before, latest[now.node] = latest.get(now.node, now), now
-        if before.log and now.log.first > before.log.first:
+    for reading in readings:
+        before = latest.get(reading.node, reading)
+        latest[reading.node] = reading
+        if before.log and reading.log.first > before.log.first:
             return ""
-    for now in readings:
-        if now.log.first > 1:
+    for reading in readings:
+        if reading.log.first > 1:
             return (
-                f"at {format_seconds(now.at_us)} the log of {now.node} began at index "
-                f"{now.log.first}, although no node was seen to take a snapshot; it may have "
+                f"at {format_seconds(reading.at_us)} the log of {reading.node} began at index "
+                f"{reading.log.first}, although no node was seen to take a snapshot; it may have "
                 "accepted entries without their predecessors"
             )
     return ""
 
 
 def _why_unshared(run: RunResult, record: LogRecord) -> str:
-    if not any(getattr(one.process, "command_submit", "") for one in run.cluster.nodes.values()):
+    if not any(getattr(node.process, "command_submit", "") for node in run.cluster.nodes.values()):
         return f"give the parameter `submit`, which hands a command to a leader ({GUIDE})"
     if not record.first_election_us:
         return "no node ever led, so none was submitted"
     if not record.submitted:
         return "no node led for long enough to get one; raise `duration`, or lower `time_scale`"
-    holders = (one.node for one in record.readings if any(entry.command for entry in one.log))
-    if holder := next(holders, None):
-        return f"{holder} appended one, but did not replicate it"
+    for reading in record.readings:
+        if any(entry.command for entry in reading.log):
+            return f"{reading.node} appended one, but did not replicate it"
     outcome = f"last {record.last_outcome}" if record.last_outcome else "never returned"
     return (
         f"`submit` was called {pluralize(record.submitted, 'time')} and {outcome}, but no entry "

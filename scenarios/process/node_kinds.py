@@ -83,7 +83,7 @@ class Kinds:
         ``nodes`` maps each group's name to its node ids, and determines the order of the groups.
         """
         protocols = {kind.name: kind.protocol for kind in self.each}
-        return Kinds(tuple(Kind(name, protocols[name], its) for name, its in nodes.items()))
+        return Kinds(tuple(Kind(name, protocols[name], members) for name, members in nodes.items()))
 
     @property
     def classes(self) -> tuple[type, ...]:
@@ -105,7 +105,9 @@ class Kinds:
         """The names of the roles, such as "leader", by which a fault can select its target node."""
         words = (role for cls in self.classes for role in _string_roles(cls))
         kinds = {kind.name for kind in self}
-        return tuple(dict.fromkeys((*self.enum_roles, *(w for w in words if w not in kinds))))
+        return tuple(
+            dict.fromkeys((*self.enum_roles, *(word for word in words if word not in kinds)))
+        )
 
     @property
     def has_open_roles(self) -> bool:
@@ -135,7 +137,9 @@ class Kinds:
 
         It is not meant for clients, and a kind or a class's own parameter may have taken the name.
         """
-        is_taken = "watch" in self.named or any("watch" in spec_of(c).params for c in self.classes)
+        is_taken = "watch" in self.named or any(
+            "watch" in spec_of(cls).params for cls in self.classes
+        )
         return not is_taken and kind.protocol.name != CLIENT
 
     # -- clients --------------------------------------------------------------------------
@@ -147,26 +151,37 @@ class Kinds:
         These are the kinds that declare a client class or, if none does, the kinds that handle
         ``Request`` messages.
         """
-        kinds = [k for k in self.each if getattr(k.protocol.cls, "_serves_traffic", lambda: True)()]
-        own = tuple(k for k in kinds if spec_of(k.protocol.cls).client is not None)
-        return own or tuple(k for k in kinds if Request in spec_of(k.protocol.cls).handlers)
+        kinds = [kind for kind in self.each if _may_serve_traffic(kind.protocol.cls)]
+        with_client = tuple(kind for kind in kinds if spec_of(kind.protocol.cls).client is not None)
+        if with_client:
+            return with_client
+        return tuple(kind for kind in kinds if Request in spec_of(kind.protocol.cls).handlers)
 
     @property
     def client(self) -> type:
         """The process class of the simulated clients; `SessionClient` by default."""
-        for kind in self.serving:
-            return spec_of(kind.protocol.cls).client or SessionClient
-        return SessionClient
+        serving = self.serving
+        if not serving:
+            return SessionClient
+        return spec_of(serving[0].protocol.cls).client or SessionClient
 
     @property
     def callers(self) -> tuple[NodeId, ...]:
         """The nodes of ``protocol: client``, which perform the traffic in place of c1, c2, …"""
-        return tuple(n for kind in self.each if kind.protocol.name == CLIENT for n in kind.nodes)
+        return tuple(
+            node for kind in self.each if kind.protocol.name == CLIENT for node in kind.nodes
+        )
 
     @property
     def servers(self) -> tuple[NodeId, ...]:
         """The nodes to which clients send requests."""
         return tuple(node for kind in self.serving for node in kind.nodes)
+
+
+def _may_serve_traffic(cls: type) -> bool:
+    """Return True unless a class opts out with its method ``_serves_traffic``."""
+    serves_traffic = getattr(cls, "_serves_traffic", lambda: True)
+    return bool(serves_traffic())
 
 
 def _string_roles(cls: type) -> tuple[str, ...]:
@@ -180,7 +195,8 @@ def _declared_string_roles(cls: type) -> tuple[str, ...] | None:
     spec = spec_of(cls)
     if _roles(cls) or not ("role" in spec.declared or hasattr(cls, "role")):
         return None
-    hint, default = hints_of(cls).get("role"), spec.defaults.get("role")
+    hint = hints_of(cls).get("role")
+    default = spec.defaults.get("role")
     if isinstance(default, Enum):
         return tuple(member.name.lower() for member in type(default))
     literals = (word for option in (hint, *get_args(hint)) for word in get_args(option))
@@ -210,7 +226,7 @@ def parse_kinds(value: object) -> Kinds:
     if not value:
         raise FieldError(value, "a protocol, or one per node kind: {monitor: heartbeat}")
     protocols = parse_each_value(value.items(), resolve)
-    kinds = Kinds(tuple(Kind(_name(name), one) for name, one in protocols.items()))
+    kinds = Kinds(tuple(Kind(_name(name), protocol) for name, protocol in protocols.items()))
     if taken := [role for role in kinds.roles if role in protocols]:
         allowed = "a node kind name that is not also one of the protocol's roles"
         raise FieldError(taken[0], allowed, path=(taken[0],))
@@ -248,8 +264,8 @@ def with_command_fields(kinds: Kinds, parameters: object, node_parameters: objec
     """Give each kind of command the fields that its unparsed ``roles`` and ``watch`` ask for."""
 
     def mapping_at(value: object, key: str) -> Mapping[object, object]:
-        found = value.get(key) if isinstance(value, Mapping) else None
-        return found if isinstance(found, Mapping) else {}
+        section = value.get(key) if isinstance(value, Mapping) else None
+        return section if isinstance(section, Mapping) else {}
 
     def keys_of(kind: Kind, alias: str, field: str) -> tuple[str, ...]:
         spec = spec_of(kind.protocol.cls)
@@ -275,8 +291,8 @@ def with_command_fields(kinds: Kinds, parameters: object, node_parameters: objec
 
 
 def _bundled_variants(kinds: Kinds, name: object) -> dict[str, Protocol]:
-    affected = [one for one in kinds.protocols if name in seeded_bugs_for(one)]
+    affected = [protocol for protocol in kinds.protocols if name in seeded_bugs_for(protocol)]
     if not affected and len(kinds.protocols) > 1:
-        fits = [bug for one in kinds.protocols for bug in seeded_bugs_for(one)]
+        fits = [bug for protocol in kinds.protocols for bug in seeded_bugs_for(protocol)]
         raise SEEDED_BUGS.unknown(name, fits, f"a seeded bug of {kinds}")
-    return {one: buggy_variant(name, one) for one in affected or kinds.protocols}
+    return {protocol: buggy_variant(name, protocol) for protocol in affected or kinds.protocols}

@@ -27,7 +27,9 @@ from splitbrain.sim.topology.topology import DEFAULT_LINK
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
 
-_MAX_VALUES, _MAX_BYTES = MAX_VALUES * 9 // 10, MAX_BYTES // 2  # a stored scenario must still load
+# Below the limits of a scenario file, so that a stored scenario still loads.
+_MAX_VALUES = MAX_VALUES * 9 // 10
+_MAX_BYTES = MAX_BYTES // 2
 _MAX_EDGES = _MAX_VALUES // 3
 _DATA = "node_link"
 _UNITS_US = {"us": 1, "ms": 1_000, "s": 1_000_000}
@@ -74,7 +76,10 @@ def _stable_label(node: Any, position: int) -> object:
 def _attributes(data: Mapping[Any, Any]) -> dict[str, Any]:
     """Keep the values of the attributes that have a meaning here, and the names of the others."""
     named = {str(key).lower(): value for key, value in data.items()}
-    return {k: _plain(v) if k in (*LINK_KEYS, *_DOMAINS) else None for k, v in named.items()}
+    return {
+        name: _plain(attribute) if name in (*LINK_KEYS, *_DOMAINS) else None
+        for name, attribute in named.items()
+    }
 
 
 def _plain(value: Any) -> Any:
@@ -88,7 +93,9 @@ def _plain(value: Any) -> Any:
         return format_duration(value // timedelta(microseconds=1))
     if isinstance(value, float | Decimal | Fraction):
         value = float(value)
-        return value if isfinite(value) else None if isnan(value) else str(value)
+        if isnan(value):
+            return None
+        return value if isfinite(value) else str(value)
     return None if value in ("", "nan", "NaN") else value
 
 
@@ -130,19 +137,9 @@ def _explicit_topology(
         raise FieldError(unit, "us, ms or s", path=("latency_unit",))
     data = _read_graph(topology.pop("graph"), folder, topology.pop("directed", None))
     labels = _labels_by_id(label for label, _ in data["nodes"])
-    ids, directed = list(labels), data["directed"]
-    edges: dict[tuple[int, int], tuple[float, list[Any]]] = {}
-    for a, b, attributes in data["edges"]:
-        try:
-            link = _link_value(attributes, unit)
-            mean_us = parse_link(link, DEFAULT_LINK).latency.expected_us
-        except FieldError as error:
-            raise error.with_path_prefix("graph", f"edge {ids[a]} to {ids[b]}") from None
-        pair = (a, b) if directed or a < b else (b, a)
-        if a != b and (pair not in edges or mean_us < edges[pair][0]):
-            ends = [ids[pair[0]], ids[pair[1]]]
-            edges[pair] = mean_us, ([*ends, link] if link else ends)
-    explicit: dict[str, Any] = {"edges": [edge for _, edge in edges.values()]}
+    ids = list(labels)
+    directed = data["directed"]
+    explicit: dict[str, Any] = {"edges": _explicit_edges(data, ids, unit)}
     for node, (_, attributes) in zip(ids, data["nodes"], strict=True):
         for attribute, key in _DOMAINS.items():
             if (name := attributes.get(attribute)) is not None:
@@ -156,6 +153,27 @@ def _explicit_topology(
     _note_ignored_attributes(data)
     warn_if_disconnected(ids, explicit["edges"])
     return labels, explicit | topology
+
+
+def _explicit_edges(data: Mapping[str, Any], ids: Sequence[str], unit: str | None) -> list[Any]:
+    """Return a graph's edges as a topology lists them: no loops, and the fastest of parallels."""
+    edges: dict[tuple[int, int], list[Any]] = {}
+    latencies_us: dict[tuple[int, int], float] = {}
+    for src, dst, attributes in data["edges"]:
+        try:
+            link = _link_value(attributes, unit)
+            mean_us = parse_link(link, DEFAULT_LINK).latency.expected_us
+        except FieldError as error:
+            raise error.with_path_prefix("graph", f"edge {ids[src]} to {ids[dst]}") from None
+        if src == dst:
+            continue
+        if src > dst and not data["directed"]:
+            src, dst = dst, src
+        if (src, dst) not in edges or mean_us < latencies_us[src, dst]:
+            ends = [ids[src], ids[dst]]
+            edges[src, dst] = [*ends, link] if link else ends
+            latencies_us[src, dst] = mean_us
+    return list(edges.values())
 
 
 def _count_values(value: object) -> int:
@@ -194,15 +212,15 @@ def _labels_by_id(labels: Iterable[str]) -> dict[str, str]:
     """Give each label a node id that resembles it: 7 becomes n7, and "São Paulo" Sao-Paulo."""
     wanted = [(_node_id(label), label) for label in labels]
     unchanged = {node for node, label in wanted if node == label}
-    found: dict[str, str] = {}
+    by_id: dict[str, str] = {}
     suffixes: dict[str, int] = {}
     for stem, label in wanted:
         node = stem
-        while node in found or (node in unchanged and node != label):
+        while node in by_id or (node in unchanged and node != label):
             suffixes[stem] = suffixes.get(stem, 1) + 1
             node = f"{stem[:56]}-{suffixes[stem]}"
-        found[node] = label
-    return found
+        by_id[node] = label
+    return by_id
 
 
 def _node_id(label: str) -> str:
@@ -246,10 +264,13 @@ def _nodes_value(given: object, labels: Mapping[str, str]) -> object:
         are_labels = isinstance(nodes, list) and {*map(str, nodes)} <= {*ids, *labels.values()}
         return nodes if are_labels else expand_node_ranges(nodes)
 
-    given = {k: expand(v) for k, v in given.items()} if isinstance(given, dict) else expand(given)
+    if isinstance(given, dict):
+        given = {kind: expand(nodes) for kind, nodes in given.items()}
+    else:
+        given = expand(given)
     if isinstance(given, list):
         return _ids_of_listed_nodes({"": given}, labels)[""]
-    if isinstance(given, dict) and all(isinstance(one, list) for one in given.values()):
+    if isinstance(given, dict) and all(isinstance(listed, list) for listed in given.values()):
         return _ids_of_listed_nodes(given, labels)
     counts: dict[str, Any]
     counts = given if isinstance(given, dict) else {"": len(ids) if given is None else given}
@@ -270,18 +291,18 @@ def _ids_of_listed_nodes(
 ) -> dict[str, list[str]]:
     """Replace labels by ids, and require the graph's nodes: any other would have no links."""
     id_of = {node: node for node in labels} | {label: node for node, label in labels.items()}
-    for one in chain(*groups.values()):
-        if str(one) not in id_of:
-            raise FieldError(one, "a node of the graph", path=("nodes",), hint="or omit the key")
-    found = {kind: [id_of[str(one)] for one in listed] for kind, listed in groups.items()}
-    if missing := sorted(labels.keys() - {*chain(*found.values())}):
+    for name in chain(*groups.values()):
+        if str(name) not in id_of:
+            raise FieldError(name, "a node of the graph", path=("nodes",), hint="or omit the key")
+    ids_by_kind = {kind: [id_of[str(name)] for name in listed] for kind, listed in groups.items()}
+    if missing := sorted(labels.keys() - {*chain(*ids_by_kind.values())}):
         raise FieldError(
             f"a list without {missing[0]}",
             "all nodes of the graph",
             path=("nodes",),
             hint="omit the key, or pass a subgraph",
         )
-    return found
+    return ids_by_kind
 
 
 def warn_if_disconnected(ids: Sequence[str], edges: Iterable[Sequence[Any]]) -> None:
@@ -292,7 +313,7 @@ def warn_if_disconnected(ids: Sequence[str], edges: Iterable[Sequence[Any]]) -> 
         if small is not large:
             large += small
             component.update(dict.fromkeys(small, large))
-    distinct = {one[0]: one for one in component.values()}
+    distinct = {members[0]: members for members in component.values()}
     largest, *others = sorted(distinct.values(), key=len, reverse=True)
     if others:
         apart = [node for node in ids if component[node] is not largest]

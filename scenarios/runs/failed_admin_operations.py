@@ -57,7 +57,7 @@ class RejectionCount:
 
         The data includes the reason for the most recent rejection.
         """
-        return {name.name: getattr(self, name.name) for name in fields(self)}
+        return {field.name: getattr(self, field.name) for field in fields(self)}
 
 
 def rejected_operations(
@@ -68,17 +68,17 @@ def rejected_operations(
     The list is ordered by first call. An unanswered membership change counts as successful if
     ``observations`` show that it took effect.
     """
-    kinds: dict[str, RejectionCount] = {}
+    counts: dict[str, RejectionCount] = {}
     for record in history:
         if not is_administrative(record):
             continue
         name = kind_of(record.call)
-        one = kinds.setdefault(name, RejectionCount(name))
-        one.calls += 1
+        count = counts.setdefault(name, RejectionCount(name))
+        count.calls += 1
         if not _succeeded(record, observations):
-            one.refused += 1
-            one.last = "no answer" if record.outcome is None else str(record.outcome.value)
-    return [one for one in kinds.values() if one.refused]
+            count.refused += 1
+            count.last = "no answer" if record.outcome is None else str(record.outcome.value)
+    return [count for count in counts.values() if count.refused]
 
 
 def optional_operations(scenario: Scenario) -> list[str]:
@@ -99,8 +99,11 @@ def optional_successes(
 ) -> dict[str, int]:
     """Count the successful calls of each of the `optional_operations`."""
     counts = dict.fromkeys(optional_operations(scenario), 0)
-    for record in filter(is_administrative, history) if counts else ():
-        if (name := kind_of(record.call)) in counts:
+    if not counts:
+        return counts
+    for record in filter(is_administrative, history):
+        name = kind_of(record.call)
+        if name in counts:
             counts[name] += _succeeded(record, observations)
     return counts
 
@@ -135,8 +138,9 @@ def kind_of(call: object) -> str:
 
 def _parts(call: object) -> Iterator[str]:
     """Yield the class names of the dataclass values in an operation's tuple fields."""
-    for field in fields(call) if is_dataclass(call) else ():
+    if not is_dataclass(call):
+        return
+    for field in fields(call):
         value = getattr(call, field.name)
-        for one in value if isinstance(value, tuple) else ():
-            if is_dataclass(one):
-                yield type(one).__name__
+        if isinstance(value, tuple):
+            yield from (type(item).__name__ for item in value if is_dataclass(item))

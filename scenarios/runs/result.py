@@ -211,11 +211,12 @@ class RunResult:
         byzantine = self.cluster.byzantine
         if not byzantine:
             return observations
-        return [
-            (at_us, node, value, event)
-            for at_us, node, value, event in observations
-            if node not in byzantine
-        ]
+        kept = []
+        for observation in observations:
+            _at_us, node, _value, _event = observation
+            if node not in byzantine:
+                kept.append(observation)
+        return kept
 
     @property
     def stream(self) -> list[Observation]:

@@ -53,8 +53,11 @@ class FileWatcher:
     """
 
     def __init__(self, references: Sequence[str]) -> None:
-        named = (name for name, colon, _ in (one.partition(":") for one in references) if colon)
-        self._named = [name for name in named if not is_ours(name)]
+        self._named: list[str] = []  # the user's modules among the references
+        for reference in references:
+            module, colon, _ = reference.partition(":")
+            if colon and not is_ours(module):
+                self._named.append(module)
         self._roots = dict.fromkeys(self._named)
         self._packages = {name.partition(".")[0] for name in self._roots}
         self._written: set[str] = set()
@@ -117,7 +120,8 @@ class FileWatcher:
         """
         self._module_count = len(sys.modules)
         self._roots |= dict.fromkeys(filter(self._is_users, new))
-        waiting, seen = list(self._roots), set[str]()
+        waiting = list(self._roots)
+        seen: set[str] = set()
         while waiting:
             name = waiting.pop()
             if name and name not in seen:
@@ -148,7 +152,9 @@ def _files_of_import(names: Sequence[str]) -> dict[str, str]:
                 [sys.executable, "-B", "-P", "-c", _IMPORT_AGAIN],
                 input=request, capture_output=True, check=True, timeout=_IMPORT_LIMIT_S,
             ).stdout  # fmt: skip
-            files: dict[str, str] = json.loads(output.rpartition(b"\0")[2].partition(b"\n")[0])
+            _, _, after_marker = output.rpartition(b"\0")  # see `_print_imported_files`
+            line, _, _ = after_marker.partition(b"\n")
+            files: dict[str, str] = json.loads(line)
             return files
     return {UNOBSERVED: ""}
 
@@ -194,18 +200,23 @@ def _watch_data_files() -> None:
 def _record_open(event: str, arguments: tuple[Any, ...]) -> None:
     # Python calls this for every audited operation, including id(), so the first test is cheap.
     # The rest avoids the file system and the clock, which a simulated program has replaced.
-    if event != "open" or not _opened or isinstance(arguments[0], int):
+    if event != "open" or not _opened:
         return
-    replaced = bool(arguments[2] & (os.O_TRUNC | os.O_EXCL))
-    if arguments[2] & os.O_WRONLY and not replaced:
+    path, _mode, flags = arguments[:3]
+    if isinstance(path, int):  # a file descriptor
+        return
+    replaced = bool(flags & (os.O_TRUNC | os.O_EXCL))
+    if flags & os.O_WRONLY and not replaced:
         return  # appending reads nothing, and keeps the content for a later read
-    callers, frame = set[tuple[str, str]](), sys._getframe().f_back
+    callers: set[tuple[str, str]] = set()
+    frame = sys._getframe().f_back
     while frame is not None and frame.f_code is not FileWatcher._watch.__code__:
-        name, code = frame.f_globals.get("__name__", ""), frame.f_code
+        name = frame.f_globals.get("__name__", "")
+        code = frame.f_code
         if name == "linecache" or code.co_name == "_find_and_load":
             return  # source code, for a traceback or an import
         callers.add((name, code.co_filename))
         if code.co_name == "<module>":
             break  # what a library reads at import is its own, whoever imports it
         frame = frame.f_back
-    _opened[-1][os.fsdecode(arguments[0]), replaced, frozenset(callers)] = None
+    _opened[-1][os.fsdecode(path), replaced, frozenset(callers)] = None

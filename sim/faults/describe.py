@@ -115,7 +115,7 @@ def _describe(fault: Fault, style: _Style) -> str:
 
 
 def _format_trigger(fault: Fault, after: Trigger, style: _Style) -> str:
-    nodes = " or ".join(_format_target(one, every="any") for one in after.nodes)
+    nodes = " or ".join(_format_target(target, every="any") for target in after.nodes)
     until_us = fault.until_us if after.within_us is None else fault.at_us + after.within_us
     armed = style.window(replace(fault, until_us=until_us))
     when = f"{style.duration(after.delay_us)} after" if after.delay_us else "when"
@@ -220,7 +220,9 @@ def _make_start_end_formatter(verb: str, back: str = "") -> Callable[[Any, _Styl
 def _describe_restart(fault: Restart, style: _Style) -> str:
     parameters = ""
     if fault.parameters is not None:
-        changed = (f"{name}: {_format_parameter(one)}" for name, one in fault.parameters.items())
+        changed = (
+            f"{name}: {_format_parameter(value)}" for name, value in fault.parameters.items()
+        )
         parameters = f" with {', '.join(changed) or 'the parameters of the scenario'}"
     if fault.graceful:
         stop = f"{_format_targets_with_verb(fault.targets, 'get')} SIGTERM{style.at(fault)}"
@@ -246,8 +248,17 @@ def _format_parameter(value: object) -> str:
     if isinstance(value, tuple):
         return f"[{', '.join(map(_format_parameter, value))}]"
     if isinstance(value, Map):
-        return f"{{{', '.join(f'{key}: {_format_parameter(one)}' for key, one in value.items())}}}"
-    return "null" if value is None else str(value).lower() if value in (True, False) else str(value)
+        entries = (f"{key}: {_format_parameter(item)}" for key, item in value.items())
+        return "{" + ", ".join(entries) + "}"
+    if value is None:
+        return "null"
+    return (
+        str(value).lower()
+        if value in (True, False)
+        else str(value).lower()
+        if value in (True, False)
+        else str(value)
+    )
 
 
 def _describe_twin(fault: Twin, style: _Style) -> str:
@@ -378,7 +389,7 @@ def _format_link_endpoints(fault: Link | Hold, style: _Style) -> str:
         if fault.src == fault.dst:
             return f"messages between {src}"
         if fault.dst == _ALL:  # "to and from n1 and n2" would read like the link between them
-            owners = join_with_and([f"of {_format_target(one)}" for one in fault.src])
+            owners = join_with_and([f"of {_format_target(target)}" for target in fault.src])
             return f"messages on all links {owners}"
     if fault.dst == _ALL:
         return f"messages to and from {src}"

@@ -182,14 +182,14 @@ class Injector:
         more than ``max_down`` nodes could then be down at once.
         """
         trigger = series[0].fault.after
-        if (limit := trigger.max_down) is not None:
-            fault = _with_resolved_targets(
-                fault, self._targets.resolve(getattr(fault, "targets", ()), fault)
-            )
+        limit = trigger.max_down
+        if limit is not None:
+            nodes = self._targets.resolve(getattr(fault, "targets", ()), fault)
+            fault = _with_resolved_targets(fault, nodes)
             others = [
-                _with_resolved_targets(one.fault_with_actual_times, one.targets)
-                for one in self.usage
-                if one.fault_with_actual_times
+                _with_resolved_targets(other.fault_with_actual_times, other.targets)
+                for other in self.usage
+                if other.fault_with_actual_times
             ]
             if peak_nodes_down(fault, others, self._resolve_without_clients) > limit:
                 return False
@@ -274,9 +274,9 @@ def _with_resolved_targets(fault: Any, nodes: Sequence[NodeId]) -> f.Fault:
 
     ``nodes`` lists the selected nodes. If it is empty, the fault is returned unchanged.
     """
-    dynamic = any(one.kind in ("role", "random") for one in getattr(fault, "targets", ()))
+    is_dynamic = any(target.kind in ("role", "random") for target in getattr(fault, "targets", ()))
     named = f.node_targets(nodes)
-    resolved: f.Fault = replace(fault, targets=named) if dynamic and named else fault
+    resolved: f.Fault = replace(fault, targets=named) if is_dynamic and named else fault
     return resolved
 
 

@@ -157,9 +157,8 @@ class Kind:
     @property
     def coverage_labels(self) -> list[str]:
         """The names under which coverage reports count faults of this kind."""
-        return [after.coverage_label(self.keyword) for after in self.options.after] or [
-            self.base or self.name
-        ]
+        labels = [after.coverage_label(self.keyword) for after in self.options.after]
+        return labels or [self.base or self.name]
 
     @property
     def needs_named_targets(self) -> bool:
@@ -287,15 +286,22 @@ def _draw_twin(sampler: FaultSampler) -> tuple[Fault, ...]:
     nodes = sampler.shuffled_nodes()
     node = sampler.draw_single_target()[0].name if sampler.target_pool else nodes[0]
     others = [other for other in nodes if other != node]
+    # Each peer talks to the first copy, to the second or to both. At least one sees the second.
+    to_second, to_both = 1, 2
     sides = [1 + sampler.rng.randrange(2), *(sampler.rng.randrange(3) for _ in others[1:])]
-    second, both = (
-        sampler.nodes_to_targets(
-            peer for peer, side in zip(others, sides, strict=True) if side == one
-        )
-        for one in (1, 2)
+
+    def peers_on(wanted: int) -> Targets:
+        pairs = zip(others, sides, strict=True)
+        return sampler.nodes_to_targets(peer for peer, side in pairs if side == wanted)
+
+    window = sampler.draw_timing_fields()
+    twin = Twin(
+        **window,
+        targets=sampler.nodes_to_targets([node]),
+        talks_to=peers_on(to_second),
+        both_talk_to=peers_on(to_both),
     )
-    window, targets = sampler.draw_timing_fields(), sampler.nodes_to_targets([node])
-    return (Twin(**window, targets=targets, talks_to=second, both_talk_to=both),)
+    return (twin,)
 
 
 # -- the network ----------------------------------------------------------------------------------
@@ -325,7 +331,8 @@ def _partition(
     shape: Shape, draw_groups: Callable[[FaultSampler], tuple[Targets, ...]], **more: Any
 ) -> Kind:
     def draw(sampler: FaultSampler) -> tuple[Fault, ...]:
-        groups, keep = draw_groups(sampler), sampler.draw_bool_one_in(4)
+        groups = draw_groups(sampler)
+        keep = sampler.draw_bool_one_in(4)
         window = sampler.draw_timing_fields()
         return (Partition(**window, shape=shape, groups=groups, keep_in_flight=keep),)
 
@@ -387,10 +394,8 @@ def _with_duplicate_delay(sampler: FaultSampler) -> FaultSampler:
 
 
 def _draw_late_duplicate(sampler: FaultSampler) -> tuple[Fault, ...]:
-    share, by_us = (
-        sampler.draw_probability(),
-        sampler.draw_duration(sampler.options.by_us or _LATE_BY_US),
-    )
+    share = sampler.draw_probability()
+    by_us = sampler.draw_duration(sampler.options.by_us or _LATE_BY_US)
     return (
         Link(
             **sampler.draw_timing_fields(),
@@ -443,7 +448,8 @@ def _draw_full_disk(sampler: FaultSampler) -> tuple[Fault, ...]:
 
 
 def _draw_disk_corruption(sampler: FaultSampler) -> tuple[Fault, ...]:
-    targets, detected = sampler.draw_targets(sampler.max_down), sampler.draw_bool_one_in(2)
+    targets = sampler.draw_targets(sampler.max_down)
+    detected = sampler.draw_bool_one_in(2)
     return (
         Disk(at_us=sampler.draw_start_time(), targets=targets, kind="corrupt", detected=detected),
     )
@@ -464,9 +470,12 @@ def _draw_disk_wipe(sampler: FaultSampler) -> tuple[Fault, ...]:
 _OPEN_ENDED = "a separate plan entry ends the fault, and shrinking may remove that entry"
 _DATA_LOSS = "data loss is permanent"
 _STAYS_DOWN = "the nodes it crashes stay down"
-_NO_TARGETS, _NO_DURATION = ("targets",), ("for",)
-_SKEW, _FSYNC = ("max_clock_skew",), ("max_fsync",)
-_SHARES, _BEHIND = (1.0, 0.5, 0.1), (10 * MS, 100 * MS, 500 * MS)
+_NO_TARGETS = ("targets",)
+_NO_DURATION = ("for",)
+_SKEW = ("max_clock_skew",)
+_FSYNC = ("max_fsync",)
+_SHARES = (1.0, 0.5, 0.1)
+_BEHIND = (10 * MS, 100 * MS, 500 * MS)
 _CLOCK_ERRORS = {"by_us": (10 * MS, -10 * MS, 100 * MS, -100 * MS, SECOND, -SECOND)}
 _DRIFTS = {"ppm": (100, -100, 1_000, -1_000, 10_000, -10_000)}
 

@@ -119,12 +119,11 @@ def parse_targets(value: object, setting: PlanScope) -> Targets:
     if not value:
         raise FieldError(value, f"at least one target: {_TARGET}")
     targets: Targets = ()
-    for index, found in enumerate(
-        parse_each(value, lambda one: _parse_target_or_group(one, setting))
-    ):
-        if any(target in targets for target in found):
+    groups = parse_each(value, lambda item: _parse_target_or_group(item, setting))
+    for index, group in enumerate(groups):
+        if any(target in targets for target in group):
             raise FieldError(value[index], "each target once", path=(index,))
-        targets += found
+        targets += group
     return targets
 
 
@@ -132,7 +131,9 @@ def _parse_target_or_group(value: object, setting: PlanScope) -> Targets:
     """Parse one target, expanding a range, a list or a node group such as ``worker``."""
     is_text = isinstance(value, str) and value not in setting.nodes
     if is_text and (names := setting.split_names(str(value))) != [value]:
-        targets = tuple(one for name in names for one in _parse_target_or_group(name, setting))
+        targets = tuple(
+            target for name in names for target in _parse_target_or_group(name, setting)
+        )
         if len(set(targets)) < len(targets):
             raise FieldError(value, "each target once")
         return targets
@@ -205,8 +206,10 @@ def _target_syntax_hint(word: str, setting: PlanScope) -> str:
         return f"write {{{domains[0]}: {word}}}"
     choices = []
     ends = re.fullmatch(r"(\w+)\s*(?:[–-]|->|→|<->|to)\s*(\w+)", word)
-    if ends is not None and ends[1] in setting.nodes and ends[2] in setting.nodes:
-        choices.append(f"{{from: {ends[1]}, to: {ends[2]}}} for a link")
+    if ends is not None:
+        src, dst = ends.groups()
+        if src in setting.nodes and dst in setting.nodes:
+            choices.append(f"{{from: {src}, to: {dst}}} for a link")
     if (span := corrected_range(word)) and {*setting.nodes}.issuperset(parse_node_list(span)):
         choices.append(f"{span} for a range of nodes")
     return f"write {', or '.join(choices)}" if choices else ""
@@ -372,8 +375,8 @@ def parse_link_endpoints(value: object, setting: PlanScope) -> Parts:
         return {"src": parse_targets(value, setting), "dst": (ALL,)}
     fields = Fields(value, ("from", "to"), "the endpoints")
 
-    def parse_endpoint(one: object) -> Targets:
-        return parse_targets(one, setting)
+    def parse_endpoint(endpoint: object) -> Targets:
+        return parse_targets(endpoint, setting)
 
     src = fields.read_required("from", parse_endpoint, _TARGET)
     dst = fields.read_required("to", parse_endpoint, _TARGET)
