@@ -99,7 +99,7 @@ def run_and_probe_recovery(
         # Only an open run can be extended, and `execute` closes it when this function returns.
         nonlocal probes
         result = simulate(run)
-        probes = _probes_needed_by(result, probing)
+        probes = Probes(*RecoveryProbe.needed_by(result, probing))
         if probes.main is None:
             return result
         if probing == "in-place" and probes.relapse is None and not probes.main.starts_early:
@@ -128,31 +128,6 @@ def run_and_probe_recovery(
     return result
 
 
-def _probes_needed_by(run: RunResult, probing: Probing) -> Probes:
-    if any(check.verdict == "violated" for _, check in run.checks):
-        return Probes()
-    recovery = recovers.recovery_of(run)
-    if recovery is None:
-        return Probes()
-
-    release = run.scenario.release
-    is_listed = recovers.listed_bound_us(run.scenario) is not None
-    may_extend = probing != "never" and (is_listed or release.extends_runs)
-    if not may_extend:
-        if recovery.is_stalled(run, with_pending=False):
-            # This probe ends where it starts. It serves only to run the control.
-            return Probes(RecoveryProbe(run, recovery, [recovers.ANY], until_us=run.end_us))
-        return Probes()
-
-    periods = [(recovery, recovery.owed_types(run))]
-    if release.judges_end_of_recovery and (relapse := recovery.relapse(run)):
-        periods.append(relapse)
-    needed = [
-        RecoveryProbe(run, period, owed, period.deadline_us) for period, owed in periods if owed
-    ]
-    return Probes(*needed)
-
-
 class RecoveryProbe:
     """Extends a finished run until the ``owed`` types of operation succeed or the bound passes."""
 
@@ -177,6 +152,29 @@ class RecoveryProbe:
         self._error: RunError | None = None
         self._is_valid = True
         self.is_cut_short = False  # whether an exception has left a listed check inconclusive
+
+    @classmethod
+    def needed_by(cls, run: RunResult, probing: Probing) -> list[RecoveryProbe]:
+        """Return the probes that a finished run needs: for a first success, and for a relapse."""
+        if any(check.verdict == "violated" for _, check in run.checks):
+            return []
+        recovery = recovers.recovery_of(run)
+        if recovery is None:
+            return []
+
+        release = run.scenario.release
+        is_listed = recovers.listed_bound_us(run.scenario) is not None
+        may_extend = probing != "never" and (is_listed or release.extends_runs)
+        if not may_extend:
+            if recovery.is_stalled(run, with_pending=False):
+                # This probe ends where it starts. It serves only to run the control.
+                return [cls(run, recovery, [recovers.ANY], until_us=run.end_us)]
+            return []
+
+        periods = [(recovery, recovery.owed_types(run))]
+        if release.judges_end_of_recovery and (relapse := recovery.relapse(run)):
+            periods.append(relapse)
+        return [cls(run, period, owed, period.deadline_us) for period, owed in periods if owed]
 
     def extend(self, run: Simulation, result: RunResult) -> None:
         """Continue a run under the light load, and update its result."""

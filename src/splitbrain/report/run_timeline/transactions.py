@@ -443,7 +443,7 @@ def _describe_outcomes(facts: Sequence[Fact]) -> str:
     if counts["refused"]:
         total += f", {counts['refused']} cannot begin"
     reasons = {fact.data for fact in facts if fact.label == "abort"}
-    details = []
+    details: list[str] = []
     if len(reasons) == 1 and all(reasons) and not counts["refused"]:
         details.extend(reasons)
     if locked := sum(bool(fact.causes) for fact in facts):
