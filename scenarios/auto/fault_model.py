@@ -101,13 +101,16 @@ def fault_model(scenario: Scenario, client_kinds: frozenset[str] = frozenset()) 
     The nodes of ``client_kinds`` belong to the test rather than to the system, so they crash only
     if the scenario names their kind under ``crashes``. A one-shot command never restarts.
     """
-    make, overrides = scenario.maker(), dict(scenario.assumptions)
+    make = scenario.maker()
+    overrides = dict(scenario.assumptions)
     crashes = overrides.pop("crashes", {})
     if not scenario.release.draws_disk_faults:
         overrides.setdefault("max_fsync", 0)
     one_shot = frozenset(spared_nodes(scenario))
     by_kind: dict[str, Assumptions] = {}
-    for kind in (kind for kind in scenario.kinds if kind.nodes):
+    for kind in scenario.kinds:
+        if not kind.nodes:
+            continue
         declared = common_assumptions(map(make, kind.nodes))
         if kind.name in client_kinds:
             declared = replace(declared, crashes="none")
@@ -121,7 +124,7 @@ def fault_model(scenario: Scenario, client_kinds: frozenset[str] = frozenset()) 
     common = reduce(and_, by_kind.values())
     if scenario.traffic is not None and not scenario.traffic.options.network_duplicates:
         common = replace(common, duplicates=False)
-    models = {name: one.crashes for name, one in by_kind.items()}
+    models = {name: assumptions.crashes for name, assumptions in by_kind.items()}
     by_node = {node: models[kind.name] for kind in scenario.kinds for node in kind.nodes}
     for node, model in by_node.items():  # `node_parameters` may single out some nodes of a kind
         if model == "recover" and node in one_shot:

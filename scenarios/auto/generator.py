@@ -60,7 +60,9 @@ class AutoSettings:
         """
         scenario, pilot, model, scale_us = self.scenario, self.pilot, self.model, self.time_scale_us
         finest_us = max(1, min(scale_us // 100, (pilot.latency_us or scale_us) // 10))
-        draw, needs = Sampler(rng, 10 ** (len(str(finest_us)) - 1)), Needs.of(scenario.checks)
+        grain_us = 10 ** (len(str(finest_us)) - 1)  # rounded down to a power of ten
+        draw = Sampler(rng, grain_us)
+        needs = Needs.of(scenario.checks)
         load = Load(scenario, needs, draw)
         seed = seed if scenario.release.draws_easy_cases else None
         is_burst = vary_load and seed is not None and is_burst_seed(seed) and may_burst(load)
@@ -103,8 +105,10 @@ class AutoSettings:
         elif vary_load and may_shorten_load(load):
             shorten_load(load, line, pilot, scale_us, short_load)
         raw = {key: value for key, value in scenario.raw.items() if key not in ("nemesis", "draw")}
-        if model.assumptions.fifo and not (link := link_mapping(raw.get("link"))).get("reorder"):
-            raw["link"] = {**link, "fifo": True}
+        if model.assumptions.fifo:
+            link = link_mapping(raw.get("link"))
+            if not link.get("reorder"):
+                raw["link"] = {**link, "fifo": True}
         return {
             **raw,
             **load.to_value(),
@@ -151,14 +155,10 @@ class AutoSettings:
     def lines(self) -> list[str]:
         """Describe the settings, and name the keys that override them."""
         pilot = self.pilot
-        measured = {"timers": pilot.timer_us, "latency": pilot.latency_us}
-        measured["recovery"] = pilot.recovery_us
-        basis = ", ".join(f"{name} {_roughly(us)}" for name, us in measured.items() if us)
-        basis = "a default for servers" if pilot.is_assumed else basis
-        basis = "given" if self.scenario.time_scale_us else basis or "no timers and no messages"
+        source = self._describe_time_scale_source()
         lines = [
             "nemesis: auto",
-            f"  time_scale:  {format_duration(self.time_scale_us)} ({basis})",
+            f"  time_scale:  {format_duration(self.time_scale_us)} ({source})",
             f"  assumptions: {self.model}",
             f"  faults:      {', '.join(self.to_json()['faults']) or 'none fit the assumptions'}",
         ]
@@ -173,6 +173,20 @@ class AutoSettings:
         scale = format_duration(self.time_scale_us)
         heading = f"nemesis: auto, with time_scale {scale} and assumptions: {self.model}"
         return [heading, *(f"  note: {note}" for note in self._notes())]
+
+    def _describe_time_scale_source(self) -> str:
+        pilot = self.pilot
+        if self.scenario.time_scale_us:
+            return "given"
+        if pilot.is_assumed:
+            return "a default for servers"
+        measured = {
+            "timers": pilot.timer_us,
+            "latency": pilot.latency_us,
+            "recovery": pilot.recovery_us,
+        }
+        parts = [f"{name} {_roughly(us)}" for name, us in measured.items() if us]
+        return ", ".join(parts) or "no timers and no messages"
 
     def _describe_leader(self) -> str:
         role = f"the node whose role is {self.pilot.leader_role}"

@@ -59,11 +59,13 @@ def draw_timeline(load: Load, pilot: Pilot, scale_us: int, *, vary_load: bool) -
         load.vary_clients(pace_us, pilot.operation_us)
     if varies and load.is_movable:
         load.fit_into(length_us + tail_us, spread_us=pace_us // 4)
-        start_us, least_us = 0, 2 * pilot.timer_us
+        start_us = 0
+        min_duration_us = 2 * pilot.timer_us
     else:
         # Running for the whole duration also reaches what the system does only late in a run.
-        least_us = scenario.duration_us
-        length_us *= 3 if load.has_own_pace else 1
+        min_duration_us = scenario.duration_us
+        if load.has_own_pace:
+            length_us *= 3
         start_us = _draw_start(load, pilot, length_us, pace_us)
     heal_us = min(start_us + length_us, _latest_heal(load, pilot, scale_us, tail_us))
     start_us = min(start_us, max(0, heal_us - 2 * pace_us))
@@ -73,7 +75,7 @@ def draw_timeline(load: Load, pilot: Pilot, scale_us: int, *, vary_load: bool) -
     if needs.final_state:  # exponential backoff waits for about as long as the faults lasted
         quiet_us = max(quiet_us, heal_us - start_us)
     end_us = max(heal_us, scenario.last_planned_end_us) + max(quiet_us, needs.bound_us + tail_us)
-    end_us = max(end_us, (load.last_us or 0) + quiet_us, least_us, *load.calls_us()[-1:])
+    end_us = max(end_us, (load.last_us or 0) + quiet_us, min_duration_us, *load.calls_us()[-1:])
     if vary_load and must_stop_traffic(scenario):
         # The user's own check may count on every operation that fits into the scenario's duration.
         until_us = end_us if needs.same_times else end_us - quiet_us
@@ -143,20 +145,22 @@ def _draw_pace(draw: Sampler, pilot: Pilot, scale_us: int, duration_us: int) -> 
     Short faults interrupt more exchanges of messages, and long ones outlast rarely used timeouts.
     """
     if draw.chance(_SHARE_FAST):
-        return draw.time(scale_us * draw.log_uniform(max(0.05, _least(pilot, scale_us)), 1))
+        min_fraction = max(0.05, _shortest_pace_fraction(pilot, scale_us))
+        return draw.time(scale_us * draw.log_uniform(min_fraction, 1))
     if draw.chance(_SHARE_SLOW):
         return draw.time(scale_us * draw.log_uniform(1, max(1, duration_us / 4 / scale_us)))
     return scale_us
 
 
-def _least(pilot: Pilot, scale_us: int) -> float:
+def _shortest_pace_fraction(pilot: Pilot, scale_us: int) -> float:
     """Return the shortest pace, four message latencies, as a fraction of the time scale."""
     return min(1, 4 * pilot.latency_us / scale_us)
 
 
 def load_after_faults_us(load: Load, pilot: Pilot, scale_us: int) -> int:
     """Return how long the load should go on after the faults."""
-    traffic, tail_us = load.scenario.traffic, 2 * scale_us
+    traffic = load.scenario.traffic
+    tail_us = 2 * scale_us
     if load.has_own_pace:
         tail_us = max(tail_us, _OPERATIONS_AFTER_FAULTS * pilot.operation_gap_us)
     # A client starts its next operation only when the one that the faults hit has ended.
