@@ -30,7 +30,8 @@ def check_reliable_broadcast(
     Integrity (no duplicated or invented messages) is checked first, because the delivery check is
     not meaningful if integrity is violated.
     """
-    events, evidence = _broadcast_events(run), Evidence(*RELIABLE_OBLIGATIONS)
+    events = _broadcast_events(run)
+    evidence = Evidence(*RELIABLE_OBLIGATIONS)
     result = check_integrity(events, evidence=evidence)
     if result.verdict == "violated":
         return result
@@ -55,7 +56,8 @@ def order_checker(
 
     def checker(run: RunResult, parameters: Mapping[str, Any]) -> Result:
         exempt = run.cluster.byzantine if needs_sends else ()
-        return demands([one for one in _broadcast_events(run) if one.message.sender not in exempt])
+        steps = [step for step in _broadcast_events(run) if step.message.sender not in exempt]
+        return demands(steps)
 
     return checker
 
@@ -76,16 +78,22 @@ def broadcasts(run: RunResult) -> dict[str, Any]:
     delays: dict[Message, dict[str, int]] = {}
     for step in _broadcast_events(run):
         if step.sent:
-            sent[step.message], delays[step.message] = step.at_us, {}
+            sent[step.message] = step.at_us
+            delays[step.message] = {}
         elif step.message in sent and step.node in up:
             delays[step.message].setdefault(step.node, step.at_us - sent[step.message])
-    others = [delay for m, times in delays.items() for n, delay in times.items() if n != m.sender]
+    to_one = [
+        delay
+        for message, times in delays.items()
+        for node, delay in times.items()
+        if node != message.sender
+    ]
     to_all = [max(times.values()) for times in delays.values() if times and len(times) == len(up)]
     return {
         "broadcasts": len(sent),
         "to_all": len(to_all),
         "messages_each": round(run.cluster.network.sent / len(sent), 1) if sent else None,
-        "to_one_us": _latency_summary(others),
+        "to_one_us": _latency_summary(to_one),
         "to_all_us": _latency_summary(to_all),
     }
 

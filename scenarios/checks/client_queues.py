@@ -27,7 +27,9 @@ def sending_times(run: RunResult) -> dict[int, int | None]:
     free_us: dict[str, float] = dict.fromkeys(kinds.callers or traffic.names, 0)
     crashed_us = _last_crashes(run)
     sent_us: dict[int, int | None] = {}
-    for call in (call for call in run.history if call.node in free_us):
+    for call in run.history:
+        if call.node not in free_us:
+            continue
         if call.outcome is None and call.invoked_us <= crashed_us.get(call.node, -1):
             continue
         end_us = math.inf if call.completed_us is None else call.completed_us
@@ -43,17 +45,16 @@ def answerable_calls(run: RunResult, since_us: int) -> list[OperationRecord]:
     """Return the calls that ended after a time or may still end, except those never sent."""
     crashed_us = _last_crashes(run)
     sent_us = sending_times(run) if run.scenario.release.judges_end_of_recovery else {}
-    return [
-        call
-        for call in run.history
-        # A call without an outcome may still end, unless its node has crashed since.
-        if (
-            (call.completed_us or 0) > since_us
-            if call.outcome
-            else call.invoked_us > crashed_us.get(call.node, -1)
-        )
-        if sent_us.get(call.id, 0) is not None and not is_administrative(call)
-    ]
+    answerable = []
+    for call in run.history:
+        if call.outcome:
+            is_open_after = (call.completed_us or 0) > since_us
+        else:  # it may still end, unless its node has crashed since
+            is_open_after = call.invoked_us > crashed_us.get(call.node, -1)
+        is_never_sent = call.id in sent_us and sent_us[call.id] is None
+        if is_open_after and not is_never_sent and not is_administrative(call):
+            answerable.append(call)
+    return answerable
 
 
 def _last_crashes(run: RunResult) -> dict[str, int]:
@@ -65,13 +66,17 @@ def warn_of_client_queues(run: RunResult) -> None:
     traffic = run.scenario.traffic
     if traffic is None or traffic.loop != "open" or traffic.rate is None or traffic.calls:
         return
-    options, free_us = traffic.options, dict.fromkeys(traffic.names, 0)
-    longest_wait_us, in_flight_us = 0, []
-    for one in (one for one in run.history if one.node in free_us and one.completed_us):
-        end_us = one.completed_us or 0
-        sent_us = min(end_us, max(one.invoked_us, free_us[one.node]))
-        free_us[one.node] = max(end_us, free_us[one.node])
-        longest_wait_us = max(longest_wait_us, sent_us - one.invoked_us)
+    options = traffic.options
+    free_us = dict.fromkeys(traffic.names, 0)
+    longest_wait_us = 0
+    in_flight_us = []
+    for call in run.history:
+        if call.node not in free_us or not call.completed_us:
+            continue
+        end_us = call.completed_us
+        sent_us = min(end_us, max(call.invoked_us, free_us[call.node]))
+        free_us[call.node] = max(end_us, free_us[call.node])
+        longest_wait_us = max(longest_wait_us, sent_us - call.invoked_us)
         in_flight_us.append(end_us - sent_us)
     # Random arrivals always queue briefly.
     if longest_wait_us < options.timeout_us / 2 or run.verdict.verdict == "violated":

@@ -24,7 +24,8 @@ def stable_from(run: RunResult) -> int:
 
     A fault that disturbed no node does not count. If one is never over, this is the run's end.
     """
-    return max((_over_or_end_us(run, one) for one in awaited_faults(run)), default=run.startup_us)
+    ends_us = (_over_or_end_us(run, record) for record in awaited_faults(run))
+    return max(ends_us, default=run.startup_us)
 
 
 def disturbances(run: RunResult) -> list[Span]:
@@ -86,7 +87,8 @@ def written_end_us(record: FaultRecord) -> int | None:
         end_us += fault.duplicate_us
     elif isinstance(fault, f.OneMessage):
         has_count = fault.in_flight or record.usage.used_up_us is not None
-        end_us += fault.by_us if has_count else 0
+        if has_count:
+            end_us += fault.by_us
     elif not fault.longest_delay_us and not fault.stops:
         return record.over_us
     return min(end_us, record.over_us)

@@ -41,7 +41,7 @@ def value_problems(
     def calls(*types: type) -> list[ClientCall]:
         return select_non_failed_calls(history, live, *types)
 
-    if not all(isinstance(one.call, _KNOWN_OPERATIONS) for one in history):
+    if not all(isinstance(record.call, _KNOWN_OPERATIONS) for record in history):
         return None
     match process, field:
         case AntiEntropy(store=store), "store":
@@ -125,7 +125,8 @@ def _counter(value: int, adds: list[ClientCall]) -> Iterator[str]:
 
 
 def _set(value: frozenset[str], adds: list[ClientCall], removes: list[ClientCall]) -> Iterator[str]:
-    added, removed = _grouped(adds, "item"), _grouped(removes, "item")
+    added = _grouped(adds, "item")
+    removed = _grouped(removes, "item")
     for item in sorted(value):
         if item not in added:
             yield f"the set contains {item!r}, which no client added"
@@ -175,13 +176,16 @@ def _written_value(call: ClientCall) -> object:
 
 
 def _text(text: Text, inserts: list[ClientCall], erases: list[ClientCall]) -> Iterator[str]:
-    total, visible = len(text.letters), text.value
+    total = len(text.letters)
+    visible = text.value
     lengths = ((len(call.operation.text), call.required) for call in inserts)
     if expected := describe_sum_mismatch(total, lengths):
         yield f"the text has {total} characters including tombstones, where {expected}"
-    if extra := Counter(visible) - Counter("".join(call.operation.text for call in inserts)):
+    inserted = "".join(call.operation.text for call in inserts)
+    if extra := Counter(visible) - Counter(inserted):
         yield f"the text contains {min(extra)!r} more often than clients inserted it"
-    erased, limit = total - len(visible), sum(max(call.operation.count, 0) for call in erases)
+    erased = total - len(visible)
+    limit = sum(max(call.operation.count, 0) for call in erases)
     if erased > limit:
         yield f"{erased} characters are missing from the text, where clients erased at most {limit}"
     if erased:

@@ -96,7 +96,7 @@ def check_so_far(run: RunResult) -> RunResult:
     # Checking clears the cache, and the page of the run still needs what its narration put there.
     partial = replace(run, scenario=replace(run.scenario, checks=specs), known=dict(run.known))
     # Only an extension of the run can confirm what the implicit `recovers` suspects.
-    checks = [one for one in evaluate_checks(partial) if one[0] != recovers.NAME]
+    checks = [(name, result) for name, result in evaluate_checks(partial) if name != recovers.NAME]
     checked = replace(run, checks=checks)
     withdraw_if_log_was_dropped(checked)
     return checked

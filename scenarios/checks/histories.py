@@ -82,8 +82,8 @@ def consistency_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], R
             if isinstance(result, Unknown) and result.due_us:
                 return _with_time_for_reads(run, result, within or 0)
             listed = {spec.id for spec in run.scenario.checks}
-            if lacks_premise(result) and (more := listed.intersection(stronger_models(name))):
-                return check(history, model, [*sorted(more), name])[name]
+            if lacks_premise(result) and (stronger := listed.intersection(stronger_models(name))):
+                return check(history, model, [*sorted(stronger), name])[name]
             return result
         except ModelError as error:
             return Evidence().undecided(CONSISTENCIES[name].rule, str(error))
@@ -106,7 +106,7 @@ def _with_time_for_reads(run: RunResult, result: Unknown, within_us: int) -> Unk
 
 def _time_from_last_update_to_healing(run: RunResult, history: History, model: Model) -> int:
     """Final reads begin as the last fault ends, but replicas may only then begin to catch up."""
-    updates = (one for one in history.operations if one.op not in model.reads)
+    updates = (operation for operation in history.operations if operation.op not in model.reads)
     last_us = max(map(end_time_or_start, updates), default=0)
     return max(0, stable_from(run) - last_us)
 
@@ -135,8 +135,8 @@ def _history(run: RunResult, model: str) -> tuple[History, Model]:
         names = tuple(dict.fromkeys(call_to_op_key_value(record.call)[0] for record in records))
         chosen = model_of(run.scenario.traffic, model, names)
         run.known["history", model] = history_from_records(records, model=chosen.name), chosen
-    found: tuple[History, Model] = run.known["history", model]
-    return found
+    cached: tuple[History, Model] = run.known["history", model]
+    return cached
 
 
 def _analysis(run: RunResult, history: History, model: Model, budget: Budget) -> Analysis:
@@ -149,8 +149,8 @@ def _analysis(run: RunResult, history: History, model: Model, budget: Budget) ->
     key = "linearizable", model.name, budget.steps
     if key not in run.known:
         run.known[key] = analyse_linearizability(history, model, budget)
-    found: Analysis = run.known[key]
-    return found
+    analysis: Analysis = run.known[key]
+    return analysis
 
 
 def operations_of(run: RunResult) -> list[OperationRecord]:

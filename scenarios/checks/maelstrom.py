@@ -77,7 +77,11 @@ def failure_reason(run: RunResult, operation: Operation) -> str:
 
 def is_register_error(o: Operation) -> bool:
     """Return whether a lin-kv result stands for the error 20 or 22, a failure in Maelstrom."""
-    return o.kind == "ok" and o.op != "write" and o.result is (False if o.op == "cas" else None)
+    if o.kind != "ok" or o.op == "write":
+        return False
+    if o.op == "cas":
+        return o.result is False
+    return o.result is None
 
 
 def check_maelstrom(run: RunResult, parameters: Mapping[str, Any]) -> Result | dict[str, Result]:
@@ -99,7 +103,8 @@ def check_maelstrom(run: RunResult, parameters: Mapping[str, Any]) -> Result | d
 def _check_workload(
     run: RunResult, history: Sequence[Operation], parameters: Mapping[str, Any]
 ) -> dict[str, Result]:
-    workload, budget = workload_of(run), search_budget(run, parameters)
+    workload = workload_of(run)
+    budget = search_budget(run, parameters)
     if workload.startswith("txn-"):
         return check_isolation(history, parameters["consistency_models"].split(","), budget)
     if workload == "lin-kv":
@@ -131,7 +136,9 @@ def _check_echoes(run: RunResult, history: Sequence[Operation]) -> Result:
         evidence.count(_ECHOES)
         if o.kind != "ok":
             return build_finding(_NO_ECHO, failure_reason(run, o), o).record(evidence)
-        if (got := to_json_text(o.result)) != (sent := to_json_text(o.value)):
+        got = to_json_text(o.result)
+        sent = to_json_text(o.value)
+        if got != sent:
             return build_finding(_WRONG_ECHO, f"expected {sent}, got {got}", o).record(evidence)
     return evidence.verdict(f"all {len(history):,} payloads came back")
 
@@ -140,11 +147,11 @@ def _check_ids(history: Sequence[Operation]) -> Result:
     ids = [replace(o, result="null") if o.result is None else o for o in history if o.kind == "ok"]
     evidence = Evidence()
     evidence.count(_IDS, len(ids))
-    found = check_unique_ids(ids, None) if ids else None
-    if isinstance(found, Finding):
-        found.record(evidence)
-    elif found is not None:
-        evidence.undecided(DUPLICATE_ID, found)
+    outcome = check_unique_ids(ids, None) if ids else None
+    if isinstance(outcome, Finding):
+        outcome.record(evidence)
+    elif outcome is not None:
+        evidence.undecided(DUPLICATE_ID, outcome)
     return evidence.verdict(f"all {len(ids):,} ids are unique")
 
 
@@ -157,11 +164,12 @@ def _check_replies(run: RunResult, history: Sequence[Operation]) -> Result:
     answered = [o for o in history if o.kind == "ok"]
     succeeded = frozenset(o.op for o in answered if not (registers and is_register_error(o)))
     failed = [(o, failure_reason(run, o)) for o in history if o.kind != "ok"]
-    others = [(o, reason) for o, reason in failed if o.op not in succeeded]
+    never_succeeded = [(o, reason) for o, reason in failed if o.op not in succeeded]
     evidence = Evidence()
     evidence.count(_REPLIES, len(answered))
-    for o, reason in others:
-        if _split_error(reason)[0] in (MALFORMED, _NOT_SUPPORTED):
+    for o, reason in never_succeeded:
+        error, _ = _split_error(reason)
+        if error in (MALFORMED, _NOT_SUPPORTED):
             title = f"{NO_VALID_REPLY.title} to {o.op}"
             rule = NO_VALID_REPLY._replace(title=title, kind=title)
             return build_finding(rule, reason, o).record(evidence)
@@ -169,7 +177,9 @@ def _check_replies(run: RunResult, history: Sequence[Operation]) -> Result:
         error, text = _split_error(reason)
         if error == MALFORMED:  # the workload's checker never saw this result
             return build_finding(MALFORMED_REPLY, text, o).record(evidence)
-    for (name, reason), _ in Counter((o.op, reason) for o, reason in others).most_common(1):
+    if never_succeeded:
+        counts = Counter((o.op, reason) for o, reason in never_succeeded)
+        (name, reason), _ = counts.most_common(1)[0]
         why = f"no {name} succeeded ({reason}), which Maelstrom reports as invalid"
         if reason == "timeout":
             faults = "either the faults prevented it, or " if run.plan else ""
@@ -190,7 +200,8 @@ def _split_error(reason: str) -> tuple[str, str]:
 
 
 def _check_availability(run: RunResult, history: Sequence[Operation], required: float) -> Result:
-    succeeded, total = sum(o.kind == "ok" for o in history), len(history)
+    succeeded = sum(o.kind == "ok" for o in history)
+    total = len(history)
     failed = [o for o in history if o.kind != "ok" and o.end is not None]
     text = f"{succeeded:,} of {total:,} operations succeeded"
     evidence = Evidence()

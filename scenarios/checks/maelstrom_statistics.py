@@ -49,10 +49,11 @@ def maelstrom_statistics(run: RunResult) -> dict[str, Any]:
     """Measure a Maelstrom workload: outcomes, messages per operation and stable latencies."""
     if not (workload := workload_of(run)):
         return {}
-    history, runtime = history_of(run), runtime_used_by_run(run.cluster)
+    history = history_of(run)
+    runtime = runtime_used_by_run(run.cluster)
     errors = Counter(f"{o.op}: {failure_reason(run, o)}" for o in history if o.kind != "ok")
     net = count_messages(run, history)
-    found: dict[str, Any] = {
+    statistics: dict[str, Any] = {
         "workload": workload,
         "runtime": str(runtime),
         "replayable": runtime is not None and runtime.is_replayable,
@@ -63,20 +64,37 @@ def maelstrom_statistics(run: RunResult) -> dict[str, Any]:
         "warnings": list(_throughput_warnings(run, history)),
     }
     if workload in SETS:
-        latencies, lost = stable_latencies_and_lost(history)
-        size = len(latencies)
-        ranks = {name: min(size - 1, int(size * q)) for name, q in QUANTILES.items() if size}
-        found["stable_latencies_ms"] = {name: latencies[at] // MS for name, at in ranks.items()}
-        found |= {"stable_count": size, "lost_count": len(lost)}
-    for _, violation in failures(run) if run.error is None else ():
-        if difference := _difference(found, history, violation.rule):
-            found["notes"].append(f"stricter than Maelstrom, which {difference}")
-        found["notes"] += [*dict.fromkeys(_stale_reads(run, violation))][-_LISTED:]
-        if workload == "txn-rw-register" and violation.rule == "G0":
-            found["notes"].append(_G0_ASSUMPTION)
-        if violation.rule == _UNWRITTEN_READ and _reads_zero(violation):
-            found["notes"].append("a key that has not been written must read as null, not 0")
-    return found
+        statistics |= _set_statistics(history)
+    if run.error is None:
+        for _, violation in failures(run):
+            statistics["notes"] += _notes_on_violation(run, statistics, history, violation)
+    return statistics
+
+
+def _set_statistics(history: Sequence[Operation]) -> dict[str, Any]:
+    latencies, lost = stable_latencies_and_lost(history)
+    count = len(latencies)
+    latencies_ms = {}
+    if count:
+        for name, quantile in QUANTILES.items():
+            rank = min(count - 1, int(count * quantile))
+            latencies_ms[name] = latencies[rank] // MS
+    return {"stable_latencies_ms": latencies_ms, "stable_count": count, "lost_count": len(lost)}
+
+
+def _notes_on_violation(
+    run: RunResult, statistics: dict[str, Any], history: Sequence[Operation], violation: Violated
+) -> list[str]:
+    notes = []
+    if difference := _difference(statistics, history, violation.rule):
+        notes.append(f"stricter than Maelstrom, which {difference}")
+    distinct_stale_reads = list(dict.fromkeys(_stale_reads(run, violation)))
+    notes += distinct_stale_reads[-_LISTED:]
+    if statistics["workload"] == "txn-rw-register" and violation.rule == "G0":
+        notes.append(_G0_ASSUMPTION)
+    if violation.rule == _UNWRITTEN_READ and _reads_zero(violation):
+        notes.append("a key that has not been written must read as null, not 0")
+    return notes
 
 
 def _throughput_warnings(run: RunResult, history: Sequence[Operation]) -> Iterator[str]:
@@ -115,11 +133,12 @@ def count_messages(run: RunResult, history: Sequence[Operation]) -> dict[str, An
     counts = run.cluster.get_or_create_shared_state(MessageCounts)
     groups = {"all": (counts.sent.total(), counts.received.total())}
     groups |= {name: (counts.sent[name], counts.received[name]) for name in ("clients", "servers")}
-    return {
-        name: {"send_count": sent, "recv_count": received, "msg_count": sent}
-        | ({"msgs_per_op": round(sent / operations, 4)} if operations else {})
-        for name, (sent, received) in groups.items()
-    }
+    net: dict[str, dict[str, float]] = {}
+    for name, (sent, received) in groups.items():
+        net[name] = {"send_count": sent, "recv_count": received, "msg_count": sent}
+        if operations:
+            net[name]["msgs_per_op"] = round(sent / operations, 4)
+    return net
 
 
 def _difference(statistics: dict[str, Any], history: Sequence[Operation], rule: str) -> str:

@@ -29,7 +29,8 @@ def parse_checks(value: object) -> tuple[CheckSpec, ...]:
 
 
 def _parse_check(value: object) -> CheckSpec:
-    name, given = value, None
+    name = value
+    given: object = None
     if isinstance(value, Mapping):
         if len(value) != 1:
             raise FieldError(dict(value), "one check per list item: an id or {id: {bound: 10s}}")
@@ -37,7 +38,8 @@ def _parse_check(value: object) -> CheckSpec:
     try:
         return _parse_check_parameters(CHECKS.find(name), {} if given is None else given)
     except FieldError as error:
-        raise error.with_path_prefix(*([str(name)] if isinstance(value, Mapping) else [])) from None
+        prefix = [str(name)] if isinstance(value, Mapping) else []
+        raise error.with_path_prefix(*prefix) from None
 
 
 def _parse_check_parameters(check: Check, given: object) -> CheckSpec:
@@ -90,13 +92,15 @@ def check_names(
     """
     detectors = [name for cls, given in nodes for name in _detectors(cls, given)]
     fields = [name for cls, _ in nodes for name in _fields(cls)]
-    errors = [
-        unknown_name_error(name, known, f"{what} of this protocol", (index, spec.id, what))
-        for index, spec in enumerate(checks)
-        if spec.id in CHECKS  # bundled
-        for what, known in (("detector", detectors), ("field", fields))
-        if known and (name := spec.parameters.get(what)) not in (None, "", *known)
-    ]
+    errors = []
+    for index, spec in enumerate(checks):
+        if spec.id not in CHECKS:  # a user's check
+            continue
+        for key, known in (("detector", detectors), ("field", fields)):
+            name = spec.parameters.get(key)
+            if known and name not in (None, "", *known):
+                path = (index, spec.id, key)
+                errors.append(unknown_name_error(name, known, f"{key} of this protocol", path))
     if errors:
         raise FieldErrors(errors)
 

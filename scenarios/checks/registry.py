@@ -149,7 +149,7 @@ def _evaluate(spec: CheckSpec, run: RunResult) -> list[tuple[str, Result]]:
                 raise
             outcome = spec.parameters[DEFERRAL].record()
     if isinstance(outcome, dict):
-        return [(str(CheckName(spec.id, about)), found) for about, found in outcome.items()]
+        return [(str(CheckName(spec.id, about)), result) for about, result in outcome.items()]
     return [(display_name(spec.id, spec.parameters), outcome)]
 
 
@@ -168,7 +168,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
         named = evaluate_by_either_deadline(run, partial(_evaluate, spec))
         named = [(name, _withdraw_if_ambiguous(run, check, result)) for name, result in named]
         results += [(name, _withdraw_if_unread(check, result, unread)) for name, result in named]
-        bounds_us += [_parameters(spec).get("bound_us") or 0] * (len(results) - len(bounds_us))
+        bounds_us += [_parameters(spec).get("bound_us") or 0] * len(named)
     stall = None if _why_untested(run) else recovers.implicit_result(run)
     run.stall = "" if stall is None else stall.why
     run.known.clear()  # drop the cache: the run may continue and be checked again

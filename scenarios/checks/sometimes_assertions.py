@@ -40,9 +40,9 @@ def parse_coverage_conditions(value: object) -> dict[str, CoverageCondition]:
         raise FieldError(value, f"a mapping from names to conditions, each {_FORMS}")
     names = tuple(map(str, value))
     fields = Fields(dict(zip(names, value.values(), strict=True)), names, KEY)
-    found = {name: fields.read_or_record_error(name, _parse) for name in names}
+    conditions = {name: fields.read_or_record_error(name, _parse) for name in names}
     fields.raise_errors()
-    return found
+    return conditions
 
 
 def _parse(condition: object) -> CoverageCondition:
@@ -86,7 +86,7 @@ def _outcome(value: object) -> str:
 def monitor_coverage_conditions(cluster: Cluster, scenario: Scenario) -> dict[str, CoverageMonitor]:
     """Install a runtime monitor for each coverage condition that consists of predicates."""
     return {
-        name: CoverageMonitor(cluster, [invariant_of(one) for one in condition])
+        name: CoverageMonitor(cluster, [invariant_of(path) for path in condition])
         for name, condition in scenario.sometimes.items()
         if isinstance(condition, tuple)
     }
@@ -135,15 +135,15 @@ def coverage_results(run: RunResult) -> dict[str, list[int | None]]:
     total steps, time in µs at which the last step was reached].
     """
     watched: Mapping[str, CoverageMonitor] = run.attached.get(KEY, {})
-    found: dict[str, list[int | None]] = {}
+    progress: dict[str, list[int | None]] = {}
     for name, condition in run.scenario.sometimes.items():
         if name in watched:
-            one = watched[name]
-            found[name] = [one.reached, one.steps, one.at_us]
+            monitor = watched[name]
+            progress[name] = [monitor.reached, monitor.steps, monitor.at_us]
         elif isinstance(condition, Mapping):
             at_us = _called_during(run, condition)
-            found[name] = [int(at_us is not None), 1, at_us]
-    return found
+            progress[name] = [int(at_us is not None), 1, at_us]
+    return progress
 
 
 def _called_during(run: RunResult, condition: Mapping[str, Any]) -> int | None:
@@ -158,17 +158,16 @@ def _called_during(run: RunResult, condition: Mapping[str, Any]) -> int | None:
         for record in run.fault_records
         if record.acted and f.NAMES[type(record.fault)] == condition["during"]
     ]
-    return next(
-        (
-            one.invoked_us
-            for one in run.history
-            if type(one.call).__name__ == condition["operation"]
-            and condition["outcome"] in ("", one.outcome.kind if one.outcome else "info")
-            and any(
-                start <= one.invoked_us < end
-                and (not condition["outcome"] or (one.completed_us or start) < end)
-                for start, end in spans
-            )
-        ),
-        None,
-    )
+    for record in run.history:
+        if type(record.call).__name__ != condition["operation"]:
+            continue
+        wanted_outcome = condition["outcome"]
+        outcome = record.outcome.kind if record.outcome else "info"
+        if wanted_outcome not in ("", outcome):
+            continue
+        for start_us, end_us in spans:
+            is_invoked_during = start_us <= record.invoked_us < end_us
+            completes_later = (record.completed_us or start_us) >= end_us
+            if is_invoked_during and not (wanted_outcome and completes_later):
+                return record.invoked_us
+    return None

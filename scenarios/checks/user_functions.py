@@ -36,12 +36,13 @@ class RunFunction:
     """
 
     def __init__(self, name: str, path: str) -> None:
-        self.name, self._function = name, import_object(path)
+        self.name = name
+        self._function = import_object(path)
         try:
             _, *parameters = signature(self._function).parameters.values()
         except (TypeError, ValueError):
             raise FieldError(name, "a function whose first argument is the run") from None
-        self.defaults = {one.name: self._default(one) for one in parameters}
+        self.defaults = {parameter.name: self._default(parameter) for parameter in parameters}
         self.text = (self._function.__doc__ or name).strip().partition("\n")[0].rstrip(".")
 
     def _default(self, parameter: Parameter) -> Any:

@@ -89,9 +89,9 @@ def error_kind(error: BaseException) -> str:
 
 def error_as_violation(error: RunError, at_us: int) -> tuple[str, Violated]:
     """Convert an exception raised by a protocol into a (failure kind, violation) pair."""
-    found = Evidence().violate(NO_EXCEPTION, str(error.__cause__ or error), time_us=at_us)
-    assert isinstance(found, Violated)
-    return error_kind(error), found
+    violation = Evidence().violate(NO_EXCEPTION, str(error.__cause__ or error), time_us=at_us)
+    assert isinstance(violation, Violated)
+    return error_kind(error), violation
 
 
 def failures(run: RunResult) -> list[tuple[str, Violated]]:
