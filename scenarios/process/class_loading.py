@@ -136,7 +136,7 @@ def module_of(path: str, what: str) -> tuple[ModuleType, str]:
     module_name, _, name = path.partition(":")
     if _user_imports_blocked.get():
         return _trusted_module(module_name), name
-    limit_s = _IMPORT_TIMEOUT_FACTOR * handler_s() or inf
+    limit_s = (_IMPORT_TIMEOUT_FACTOR * handler_s()) or inf
     try:
         if "" not in sys.path:
             extend_import_path([getcwd()])
@@ -145,14 +145,17 @@ def module_of(path: str, what: str) -> tuple[ModuleType, str]:
         why = f"{type(error).__name__}: {error}"
         if isinstance(error, TimeUp):
             why = f"the import timed out after {limit_s:g} s"
-        if isinstance(error, ModuleNotFoundError) and f"{module_name}.".startswith(
-            f"{error.name}."
-        ):
+        if _is_missing_module(error, module_name):
             why += "; run from the module's folder, or add that folder to PYTHONPATH"
         elif place := error_location(error):
             why += f" ({place})"
         allowed = f"package.module:{what} that can be imported from the current folder"
         raise FieldError(path, allowed, hint=why) from error
+
+
+def _is_missing_module(error: BaseException, module_name: str) -> bool:
+    """Return whether the module or one of its packages is missing, not something it imports."""
+    return isinstance(error, ModuleNotFoundError) and f"{module_name}.".startswith(f"{error.name}.")
 
 
 def _import_user_module(name: str) -> ModuleType:

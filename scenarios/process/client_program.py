@@ -65,19 +65,21 @@ def _parameters_for_one_node(script: str) -> list[str]:
     with suppress(OSError, SyntaxError, ValueError), warnings.catch_warnings(action="ignore"):
         for node in ast.parse("".join(linecache.getlines(script))).body:
             if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef) and node.name == "connect":
-                return [
-                    one.arg
-                    for one in (*node.args.args, *node.args.kwonlyargs)
-                    if one.annotation is None or ast.unparse(one.annotation) in ("str", "'str'")
-                ]
+                parameters = (*node.args.args, *node.args.kwonlyargs)
+                return [parameter.arg for parameter in parameters if _takes_one_node(parameter)]
     return []
+
+
+def _takes_one_node(parameter: ast.arg) -> bool:
+    return parameter.annotation is None or ast.unparse(parameter.annotation) in ("str", "'str'")
 
 
 class _Calls:
     """The operations of one incarnation. The script performs them one at a time, in order."""
 
     def __init__(self, host: Host) -> None:
-        self._host, self._console = host, host.get_or_create_component(Console)
+        self._host = host
+        self._console = host.get_or_create_component(Console)
         self._console.filter_line = self._take_reply
         self._unanswered: deque[tuple[int, object]] = deque()
 
@@ -97,12 +99,11 @@ class _Calls:
             "choice": process.members.index(process.me) if settings.is_pinned else drawn,
             "reconnect": process.me in settings.reconnecting,
         }
-        kinds = (
-            process._kinds.get(name) for name in self._host.get_or_create_component(_ChosenKinds)
-        )
-        settings.servers[number] = [
-            nodes[request["choice"] % len(nodes)] for nodes in kinds if nodes
-        ]
+        servers = []
+        for kind in self._host.get_or_create_component(_ChosenKinds):
+            if nodes := process._kinds.get(kind):
+                servers.append(nodes[request["choice"] % len(nodes)])
+        settings.servers[number] = servers
         settings.reconnecting.discard(process.me)
         self._unanswered.append((number, command))
         self._console.type_line(json.dumps(request))
@@ -111,7 +112,8 @@ class _Calls:
         output, marker, reply = line.partition(client_script.MARKER)
         if not marker:
             return line
-        host, (number, command) = self._host, self._unanswered.popleft()
+        host = self._host
+        number, command = self._unanswered.popleft()
         kind, value, *text = json.loads(reply)
         settings = host.machine.node.cluster.get_or_create_shared_state(ClientSettings)
         if text:
@@ -210,7 +212,8 @@ class Client(Command):
         return entry.target, *entry.argv[1:]
 
     def _attach_new_host(self, machine: Machine) -> Host:
-        host, nodes = super()._attach_new_host(machine), machine.node.cluster.nodes
+        host = super()._attach_new_host(machine)
+        nodes = machine.node.cluster.nodes
         launch = launch_of(self, lambda node: nodes[node].process, str, self._placeholder_node())
         script = os.path.join(launch.directory, self._script_and_arguments(launch)[0])
         host.get_or_create_component(_ChosenKinds).extend(_parameters_for_one_node(script))

@@ -203,7 +203,8 @@ class Command(CommandKeys, Program):
             raise FieldError(self.command, allowed, path=("command",), hint=str(error)) from None
 
     def _attach_new_host(self, machine: Machine) -> Host:
-        host, nodes = super()._attach_new_host(machine), machine.node.cluster.nodes
+        host = super()._attach_new_host(machine)
+        nodes = machine.node.cluster.nodes
         try:
             me = self._placeholder_node()
             launch = launch_of(self, lambda node: nodes[node].process, machine.world.ip_of, me)
@@ -233,7 +234,8 @@ class Command(CommandKeys, Program):
 
         To prepare files first, override this method and end with ``await super().main(node)``.
         """
-        interpreter, machine = interpreter_of(self._host), self._host.machine
+        interpreter = interpreter_of(self._host)
+        machine = self._host.machine
         if interpreter is None:
             if self._host.app is None:  # an override may have assigned its own
                 self._host.app = _NoApp(machine)

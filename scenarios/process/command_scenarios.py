@@ -65,17 +65,22 @@ def with_directories(raw: Raw, convert: Callable[[str], str]) -> Raw:
         return raw
     is_ambiguous = any("directory" in spec_of(kind.protocol.cls).params for kind in others)
     defaults = {kind.name: spec_of(kind.protocol.cls).params["directory"] for kind in commands}
-    opaque = {"env", "files"} - {kind.name for kind in commands} | {kind.name for kind in others}
+    # A `directory` below one of these keys is not that of a command.
+    opaque = {"env", "files"} - {kind.name for kind in commands}
+    opaque |= {kind.name for kind in others}
 
     def visit(value: Any) -> Any:
         if isinstance(value, list):
             return list(map(visit, value))
         if not isinstance(value, Mapping):
             return value
-        return {
-            key: convert(one) if key == "directory" and isinstance(one, str) else visit(one)
-            for key, one in value.items()
-        } | {key: value[key] for key in value if key in opaque}
+        converted = {}
+        for key, child in value.items():
+            if key == "directory" and isinstance(child, str):
+                converted[key] = convert(child)
+            else:
+                converted[key] = visit(child)
+        return converted | {key: value[key] for key in value if key in opaque}
 
     if is_ambiguous or len({*defaults.values()}) > 1:
         parameters = dict(parameters)
@@ -135,7 +140,7 @@ def values_under(value: object, keys: tuple[str, ...], inside: bool = False) -> 
         for key in sorted(value):
             yield from values_under(value[key], keys, inside or key.split(".")[-1] in keys)
     elif isinstance(value, list | tuple):
-        for one in value:
-            yield from values_under(one, keys, inside)
+        for item in value:
+            yield from values_under(item, keys, inside)
     elif inside:
         yield str(value)

@@ -35,7 +35,7 @@ def parse_detectors(value: object) -> tuple[tuple[str, Estimator], ...]:
     if not isinstance(value, Mapping) or not value:
         raise FieldError(value, _EXAMPLE)
     named = ((str(name), (str(name), options)) for name, options in value.items())
-    return tuple(parse_each_value(named, lambda one: _parse_one(*one)).items())
+    return tuple(parse_each_value(named, lambda entry: _parse_one(*entry)).items())
 
 
 def configured_detectors(

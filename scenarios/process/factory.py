@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from functools import partial
-from typing import Any, get_origin
+from typing import Any, NamedTuple, get_origin
 
 from splitbrain.protocols.machines import Machine
 from splitbrain.protocols.process_state import with_fixed_defaults
@@ -37,6 +37,13 @@ from splitbrain.scenarios.process.parameters import (
 from splitbrain.scenarios.releases import CURRENT, Release
 from splitbrain.sim.topology.topology import GraphTopology, Topology
 from splitbrain.sim.validation import FieldError
+
+
+class _NodeParameters(NamedTuple):
+    """One node's overrides as written, and all its parameters as parsed with them."""
+
+    overrides: Mapping[str, Any]
+    parsed: dict[str, Any]
 
 
 class ProcessFactory:
@@ -65,8 +72,11 @@ class ProcessFactory:
         kinds: Mapping[str, tuple[NodeId, ...]] | None = None,
         release: Release = CURRENT,
     ) -> None:
-        self._protocol, self._cls, self._raw = protocol, protocol.cls, parameters
-        self._machine, self._kinds = machine, kinds or {}
+        self._protocol = protocol
+        self._cls = protocol.cls
+        self._raw = parameters
+        self._machine = machine
+        self._kinds = kinds or {}
         self._nodes = tuple(node for kind in self._kinds.values() for node in kind) or nodes
         self._given = self._read(parameters)
         self._automatic = {
@@ -78,7 +88,7 @@ class ProcessFactory:
         self._senders = _senders_to_monitor(self._cls, nodes, topology, release)
         start = _read_start_parameters(self._cls, parameters)
         self._start = _initial_durable_fields(self._cls, parameters, nodes, start)
-        self._own: dict[NodeId, tuple[Mapping[str, Any], dict[str, Any]]] = {}
+        self._own: dict[NodeId, _NodeParameters] = {}
         check_nodes(self._cls, self._given, self._nodes)
         first = self._create_checked(nodes[0], self._given, parameters, first=True)
         self.initial_terms = InitialTerms.of(first, start)
@@ -88,7 +98,8 @@ class ProcessFactory:
 
     def __call__(self, me: NodeId) -> Any:
         """Create the process for a node's first start."""
-        return self._create_initial(me, self._own[me][1] if me in self._own else self._given)
+        given = self._own[me].parsed if me in self._own else self._given
+        return self._create_initial(me, given)
 
     def _create_initial(self, me: NodeId, given: Mapping[str, Any]) -> Any:
         process = self._process(me, given)
@@ -106,7 +117,7 @@ class ProcessFactory:
         given = self._read(raw)
         check_nodes(self._cls, given, self._nodes)
         self._create_checked(me, given, raw)
-        self._own[me] = changed, given
+        self._own[me] = _NodeParameters(changed, given)
 
     def restarted(self, me: NodeId, changed: Mapping[str, Any]) -> Any:
         """Create the process for a node that restarts with changed parameters.
@@ -114,12 +125,13 @@ class ProcessFactory:
         Raises:
             FieldError: If a parameter is invalid or incompatible with the node's durable state.
         """
-        own = self._own[me][0] if me in self._own else {}
+        own = self._own[me].overrides if me in self._own else {}
         reconfigurable = hook_of(self._cls, "reconfigurable_parameters")
         raw = self._merge_parameters(own, changed, reconfigurable() if reconfigurable else ())
         given = self._read(raw)
         check_nodes(self._cls, given, self._nodes)
-        process, before = self._create_checked(me, given, raw), self(me)
+        process = self._create_checked(me, given, raw)
+        before = self(me)
         for name, value in given.items():
             if isinstance(value, Machine) and type(value) is not type(getattr(before, name)):
                 allowed = "the node's original state machine, whose state is on its disk"
@@ -146,7 +158,8 @@ class ProcessFactory:
                     changed[key], "a parameter that can be set per node", path=(key,), hint=hint
                 )
         shared = hook_of(self._cls, "shared_parameters")
-        fixed = [name for name in (() if shared is None else shared()) if name not in exempt]
+        shared_names = () if shared is None else shared()
+        fixed = [name for name in shared_names if name not in exempt]
         for key in (key for name in fixed for key in spellings(self._cls, name)):
             if key in changed:
                 hint = f"all nodes need the same {key}; set it in the top-level `parameters`"
@@ -172,7 +185,7 @@ class ProcessFactory:
     ) -> Any:
         """Create a process and run its ``check_parameters`` hook, or raise FieldError."""
         try:
-            process = (self._create_initial if first else self._process)(me, given)
+            process = self._create_initial(me, given) if first else self._process(me, given)
             check = hook_of(self._cls, "check_parameters")
             if check is not None:
                 check(process)
@@ -202,13 +215,15 @@ class ProcessFactories:
     ) -> None:
         self._derives_timing = release.derives_timing
 
-        def of(kind: Kind, raw: object) -> dict[NodeId, ProcessFactory]:
+        def factories_by_node(kind: Kind, raw: object) -> dict[NodeId, ProcessFactory]:
             make = ProcessFactory(
                 kind.protocol, raw, kind.nodes, topology, machine, kinds.named, release
             )
             return dict.fromkeys(kind.nodes, make)
 
-        self._of = {k: v for made in by_kind(kinds, parameters, of) for k, v in made.items()}
+        self._of: dict[NodeId, ProcessFactory] = {}
+        for factories in by_kind(kinds, parameters, factories_by_node):
+            self._of.update(factories)
 
     def __call__(self, me: NodeId) -> Any:
         """Create the process for a node's first start."""

@@ -31,7 +31,9 @@ class InitialTerms(NamedTuple):
         is_raft = isinstance(process, RaftServer)
         if not is_raft or start_parameters(type(process)) != start_parameters(RaftServer):
             return None
-        voters = process.voters or [one for one in process.members if one not in process.learners]
+        voters = process.voters or [
+            node for node in process.members if node not in process.learners
+        ]
         logs = {node: log for node, log in given["logs"].items() if log}
         return InitialTerms(voters, logs, given.get("terms", {})) if logs else None
 
@@ -69,13 +71,14 @@ class InitialTerms(NamedTuple):
             ranks = sorted(map(self.log_rank, able), reverse=True)[: len(self.voters) // 2 + 1]
             for node in able:
                 if node not in self.explicit and self.log_rank(node) >= ranks[-1]:
-                    terms[node] = fields[node]["current_term"] = last
+                    terms[node] = last
+                    fields[node]["current_term"] = last
         # A server with a lower term can still become a candidate in the last term. Voters with an
         # entry of that term refuse it, because its log is out of date. The other voters in that
         # term would grant it their vote, so they must start as having already voted.
         if any(term < last for term in terms.values()):
             for node in self.voters:
-                if terms[node] == last > self.log_term(node):
+                if terms[node] == last and self.log_term(node) < last:
                     fields[node]["voted_for"] = self.last_leader
         return fields
 

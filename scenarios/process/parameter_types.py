@@ -62,7 +62,8 @@ def read_named(
     """
     values: dict[str, Any] = {}
     errors: list[FieldError] = []
-    standard = {name: name for name in known} | {n: a for a, n in (aliases or {}).items()}
+    standard = {name: name for name in known}
+    standard |= {name: standard_name for standard_name, name in (aliases or {}).items()}
     accepted = {spelling: name for name in known for spelling in (name, standard[name])}
     keys: dict[str, str] = {}
     for key, value in raw.items():
@@ -116,10 +117,10 @@ def check_nodes(cls: type, values: Mapping[str, Any], nodes: Iterable[NodeId]) -
     ``values`` maps field names to values. Nested dataclasses are checked too.
     """
     known = dict.fromkeys(nodes)
-    found = [(path, name) for path, name in _nodes_named(cls, values) if name not in known]
-    if found:
+    unknown = [(path, name) for path, name in _nodes_named(cls, values) if name not in known]
+    if unknown:
         raise FieldErrors(
-            [unknown_name_error(name, known, "the nodes", path) for path, name in found]
+            [unknown_name_error(name, known, "the nodes", path) for path, name in unknown]
         )
 
 
@@ -131,14 +132,17 @@ def _nodes_named(cls: type, values: Mapping[str, Any]) -> Iterator[tuple[Path, s
         for field, annotation in _own_annotations(base).items():
             if field not in values:
                 continue
-            value, key = values[field], written_name(field)
-            listed = enumerate(value) if isinstance(value, tuple) else ()
-            for path, one in [((key,), value), *(((key, at), one) for at, one in listed)]:
-                if isinstance(one, str) and "NodeId" in str(annotation):
-                    yield path, one
-                elif is_dataclass(one) and not isinstance(one, type):
-                    inside = {part.name: getattr(one, part.name) for part in fields(one)}
-                    yield from ((path, name) for _, name in _nodes_named(type(one), inside))
+            value = values[field]
+            key = written_name(field)
+            candidates: list[tuple[Path, Any]] = [((key,), value)]
+            if isinstance(value, tuple):
+                candidates += [((key, index), item) for index, item in enumerate(value)]
+            for path, item in candidates:
+                if isinstance(item, str) and "NodeId" in str(annotation):
+                    yield path, item
+                elif is_dataclass(item) and not isinstance(item, type):
+                    inside = {part.name: getattr(item, part.name) for part in fields(item)}
+                    yield from ((path, name) for _, name in _nodes_named(type(item), inside))
 
 
 class _ScenarioParser(ValueParser):

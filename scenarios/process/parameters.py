@@ -129,18 +129,18 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
     if not isinstance(raw, Mapping):
         allowed = f"a mapping, with kind-specific parameters under {', '.join(kinds.named)}"
         raise FieldError(raw, allowed)
-    having = {
+    keys_of = {
         kind.name: () if has_custom_parser(kind.protocol) else accepted_keys(kind.protocol)
         for kind in kinds
     }
-    common = {key: value for key, value in raw.items() if key not in having}
-    known = dict.fromkeys((*having, *chain(*having.values())))
+    common = {key: value for key, value in raw.items() if key not in keys_of}
+    known = dict.fromkeys((*keys_of, *chain(*keys_of.values())))
     what = "a node kind or a parameter name"
     errors = [unknown_name_error(key, known, what, (key,)) for key in common if key not in known]
-    taken = [
+    taken_by_classes = [
         key
         for key in _YIELDING_KEYS
-        if any(key in having[kind.name] and not _is_key_of_command(kind, key) for kind in kinds)
+        if any(key in keys_of[kind.name] and not _is_key_of_command(kind, key) for kind in kinds)
     ]
     made: list[T] = []
     for kind in kinds:
@@ -148,22 +148,21 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
         if not isinstance(own, Mapping):
             errors.append(FieldError(own, "a mapping of its parameters", path=(kind.name,)))
             continue
-        shared = {key: common[key] for key in common if key in having[kind.name]}
+        shared = {key: common[key] for key in common if key in keys_of[kind.name]}
         if "watch" in spec_of(kind.protocol.cls).aliases and not kinds.shares_watch_with(kind):
             shared.pop("watch", None)
             if _is_key_of_command(kind, "submit") and "watch" not in own:
                 shared.pop("submit", None)
-        for key in taken:
+        for key in taken_by_classes:
             if _is_key_of_command(kind, key):
                 shared.pop(key, None)
         try:
             made.append(read(kind, override_parameters(kind.protocol.cls, shared, own)))
         except FieldError as error:
-            of_all = shared.keys() - own.keys()
-            errors += [
-                e if e.path[:1] and e.path[0] in of_all else e.with_path_prefix(kind.name)
-                for e in error.errors
-            ]
+            top_level_keys = shared.keys() - own.keys()
+            for problem in error.errors:
+                is_top_level = bool(problem.path) and problem.path[0] in top_level_keys
+                errors.append(problem if is_top_level else problem.with_path_prefix(kind.name))
     if errors:
         raise FieldErrors(errors)
     return made
@@ -180,17 +179,20 @@ def with_required_from_nodes(kinds: Kinds, raw: Any, node_parameters: object) ->
     for kind in kinds:
         own = [node_parameters.get(node) for node in kind.nodes]
         section = (raw.get(kind.name) or {}) if kinds.named else raw
-        mappings = [one for one in own if isinstance(one, Mapping)]
-        if own and len(mappings) == len(own) and isinstance(section, Mapping):
-            added = {
-                name: mappings[0][name]
-                for name, default in spec_of(kind.protocol.cls).params.items()
-                if default is _MISSING or (name == "port" and default is None)
-                if name not in raw and name not in section
-                if all(name in one for one in mappings)
-            }
-            if added:
-                raw = {**raw, **({kind.name: {**section, **added}} if kinds.named else added)}
+        mappings = [entry for entry in own if isinstance(entry, Mapping)]
+        all_have_overrides = bool(own) and len(mappings) == len(own)
+        if not all_have_overrides or not isinstance(section, Mapping):
+            continue
+        added = {}
+        for name, default in spec_of(kind.protocol.cls).params.items():
+            is_required = default is _MISSING or (name == "port" and default is None)
+            has_common_value = name in raw or name in section
+            if is_required and not has_common_value and all(name in entry for entry in mappings):
+                added[name] = mappings[0][name]
+        if added and kinds.named:
+            raw = {**raw, kind.name: {**section, **added}}
+        elif added:
+            raw = {**raw, **added}
     return raw
 
 
@@ -296,7 +298,8 @@ def parameters_schema(protocol: Protocol) -> Schema:
     cls = protocol.cls
     if has_custom_parser(protocol):
         return {"type": "object"}
-    params, known = spec_of(cls).params, _annotations(cls)
+    params = spec_of(cls).params
+    known = _annotations(cls)
     needed = [written_name(name) for name in known if params.get(name) is _MISSING]
     properties = {written_name(n): _schema(cls, n, hint) for n, hint in known.items()}
     for alias, key in key_aliases(cls).items():
@@ -337,5 +340,5 @@ def parameter_error(
         return FieldError(raw, f"valid protocol parameters ({type(error).__name__}: {why})")
     key = written_name(named[0])
     if cls is not None:
-        key = next((one for one in spellings(cls, key) if one in raw), key)
+        key = next((spelling for spelling in spellings(cls, key) if spelling in raw), key)
     return FieldError(raw.get(key), why.partition(": ")[2] or why, path=(key,))

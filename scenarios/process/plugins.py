@@ -42,14 +42,21 @@ def installed_plugins() -> tuple[Plugin, ...]:
     packages: dict[str, list[Plugin]] = {}
     for package in distributions():
         try:
-            points = [one for one in package.entry_points if one.group.startswith("splitbrain.")]
+            points = [
+                point for point in package.entry_points if point.group.startswith("splitbrain.")
+            ]
         except (TypeError, ValueError) as error:
             warn_user(f"cannot read the entry points of {package.name}: {error}")
             continue
         if points and package.name not in packages:  # the first on sys.path is the one imported
             packages[package.name] = [
-                Plugin(one.group.partition(".")[2], one.name, _path(one.value), package.name)
-                for one in points
+                Plugin(
+                    point.group.removeprefix("splitbrain."),
+                    point.name,
+                    _path(point.value),
+                    package.name,
+                )
+                for point in points
             ]
     return tuple(sorted(plugin for plugins in packages.values() for plugin in plugins))
 

@@ -356,13 +356,16 @@ def _seeded_bug(protocol: str, module: str, cls: str, where: tuple[str, ...] | s
 
 
 def _load(name: str, path: str) -> SeededBug:
-    return SeededBug(name, Protocol(name, path).cls.__mro__[1].__name__, path)
+    base_class = Protocol(name, path).cls.__mro__[1]
+    return SeededBug(name, base_class.__name__, path)
 
 
 _BUNDLED: dict[str, SeededBug] = {
     bug.name: bug
-    for (protocol, module), found in _CAUGHT_BY.items()
-    for bug in (_seeded_bug(protocol, module, cls, where) for cls, where in found.items())
+    for (protocol, module), catchers_by_class in _CAUGHT_BY.items()
+    for bug in (
+        _seeded_bug(protocol, module, cls, where) for cls, where in catchers_by_class.items()
+    )
 }
 SEEDED_BUGS: Registry[SeededBug] = Registry("seeded_bugs", "a seeded bug", _load, _BUNDLED)
 """All seeded bugs by name, ordered by protocol and topic."""
@@ -371,7 +374,9 @@ SEEDED_BUGS: Registry[SeededBug] = Registry("seeded_bugs", "a seeded bug", _load
 def seeded_bugs_for(protocol: str) -> list[str]:
     """Return the names of the seeded bugs that a scenario for ``protocol`` can enable."""
     registered = registered_name(protocol)
-    return [m.name for m in SEEDED_BUGS.values() if m.protocol == registered and m.scenarios]
+    return [
+        bug.name for bug in SEEDED_BUGS.values() if bug.protocol == registered and bug.scenarios
+    ]
 
 
 def buggy_variant(name: object, protocol: str) -> Protocol:
@@ -398,6 +403,8 @@ def user_variants(name: object, protocols: Sequence[Protocol]) -> dict[str, Prot
         return {}
     path = SEEDED_BUGS.find(name).path
     for base in Protocol(path, path).cls.__mro__[1:]:
-        if variants := {one.name: Protocol(one.name, path) for one in protocols if one.cls is base}:
-            return variants
-    raise FieldError(name, f"a subclass of {' or '.join(one.path for one in protocols)}")
+        names = [protocol.name for protocol in protocols if protocol.cls is base]
+        if names:
+            return {protocol_name: Protocol(protocol_name, path) for protocol_name in names}
+    expected_bases = " or ".join(protocol.path for protocol in protocols)
+    raise FieldError(name, f"a subclass of {expected_bases}")

@@ -30,7 +30,8 @@ _MAX_PACKED = MAX_BYTES * 9 // 10  # a stored scenario must still load
 def inline_data_files(raw: dict[str, Any], source: Path | None) -> dict[str, Any]:
     """Replace the names of graphs, recordings and tables, relative to ``source``, with data."""
     folder = Path() if source is None else source.parent
-    raw, inliner = inline_graph(raw, folder), _RecordingInliner(folder)
+    raw = inline_graph(raw, folder)
+    inliner = _RecordingInliner(folder)
     links = {key: raw[key] for key in ("link", "topology") if key in raw}
     return inline_rtt_table({**raw, **inliner.visit(links)}, source)
 
@@ -44,13 +45,15 @@ def _as_keys(message: str) -> str:
 
 class _RecordingInliner:
     def __init__(self, folder: Path) -> None:
-        self._folder, self._packed = folder, 0
+        self._folder = folder
+        self._packed = 0
 
     def visit(self, value: Any) -> Any:
         if isinstance(value, list):
             return list(parse_each(value, self.visit))
         if isinstance(value, dict):
-            return parse_each_value(((item[0], item) for item in value.items()), self._entry)
+            items_by_key = ((key, (key, child)) for key, child in value.items())
+            return parse_each_value(items_by_key, self._entry)
         return value
 
     def _entry(self, item: tuple[str, Any]) -> Any:

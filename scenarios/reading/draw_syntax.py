@@ -47,7 +47,7 @@ class Choices:
     @property
     def paths(self) -> tuple[str, ...]:
         """The dotted paths of all scenario settings that any of these alternatives changes."""
-        return tuple(dict.fromkeys(path for one in self.alternatives for path in one))
+        return tuple(dict.fromkeys(path for settings in self.alternatives for path in settings))
 
     def samples(self) -> dict[Path, Settings]:
         """Return every alternative of this random choice, so that the loader can validate each.
@@ -55,7 +55,7 @@ class Choices:
         Each key is the alternative's relative path in the scenario file, for use in error messages.
         """
         prefix = ("one_of",) if self.grouped else ()
-        return {(*prefix, index): one for index, one in enumerate(self.alternatives)}
+        return {(*prefix, index): settings for index, settings in enumerate(self.alternatives)}
 
     def index(self, settings: Settings) -> int | None:
         """Return the index of the first alternative equal to ``settings``, if any."""

@@ -144,7 +144,8 @@ class _ConfigurationSpace:
         """
         # Each entry has its own stream, so that pinning one does not shift the others. Both names
         # of a parameter select the same stream.
-        streams, raw = Streams(seed), self.base.raw
+        streams = Streams(seed)
+        raw = self.base.raw
         choices = tuple(
             int(streams[f"draw/{without_alias(raw, name)}"].random() * len(dimension))
             for name, dimension in self.dimensions.items()
@@ -158,7 +159,9 @@ class _ConfigurationSpace:
         except FieldError as error:
             hint = f"seed {seed} drew {format_settings(settings)}; {_CORRELATE}"
             file = str(scenario.source or scenario.name)
-            problems = (Problem.of(_with_hint(one, hint, one.path), file) for one in error.errors)
+            problems = (
+                Problem.of(_with_hint(cause, hint, cause.path), file) for cause in error.errors
+            )
             raise ScenarioError(problems) from None
         if self.known is not None:
             self.known[choices] = concrete
@@ -175,7 +178,8 @@ class _ConfigurationSpace:
         for name, dimension in self.dimensions.items():
             if isinstance(dimension, Choices) and dimension.grouped:
                 base = values_at(self.base.raw, dimension.paths)
-                record[name] = {"one_of": [{**base, **one} for one in dimension.alternatives]}
+                completed = [{**base, **settings} for settings in dimension.alternatives]
+                record[name] = {"one_of": completed}
         return record
 
     # -- validation ---------------------------------------------------------------------------
@@ -193,7 +197,11 @@ class _ConfigurationSpace:
                 except FieldError as error:
                     at: FieldPath = ()
                     if isinstance(dimension, Choices) and dimension.grouped:
-                        at = next((*i, path) for i, s in dimension.samples().items() if path in s)
+                        at = next(
+                            (*position, path)
+                            for position, settings in dimension.samples().items()
+                            if path in settings
+                        )
                     yield FieldError(path, error.allowed, path=(name, *at), hint=error.hint)
 
     def _check_path(self, path: str, seen: Mapping[FieldPath, str]) -> FieldPath:
@@ -223,13 +231,15 @@ class _ConfigurationSpace:
             for error in errors:
                 causes = (n for n in first if str(error) not in self._messages({**first, n: {}}))
                 name = next(causes, next(iter(first)))
-                yield self._locate(error, name, next(iter(self.dimensions[name].samples())), first)
+                first_position = next(iter(self.dimensions[name].samples()))
+                yield self._locate(error, name, first_position, first)
             return
         for name, dimension in self.dimensions.items():
             for at, settings in dimension.samples().items():
                 chosen = {**first, name: settings}
-                if at[-1] != 0:
-                    yield from (self._locate(e, name, at, chosen) for e in self._errors(chosen))
+                if at[-1] != 0:  # the first value was tried above
+                    for error in self._errors(chosen):
+                        yield self._locate(error, name, at, chosen)
 
     def _errors(self, chosen: Mapping[str, Settings]) -> tuple[FieldError, ...]:
         try:

@@ -166,7 +166,9 @@ class Election(Feed):
             process.term = term
 
     def _lead(self, term: int | None) -> None:
-        before, self._leads, self._claim = self._leads, term, None
+        before = self._leads
+        self._leads = term
+        self._claim = None
         if before != term and before is not None:
             self._host.observe(SteppedDown(before))
         if before != term and term is not None:
@@ -183,8 +185,10 @@ def _shows_failure(record: object) -> bool:
     else:
         fields = (record if isinstance(record, dict) else getattr(record, "__dict__", {})).items()
     for name, value in fields:
+        # Matches a flag such as `alive=False` or `dead=True`, or a status such as "dead".
         pattern = _UP if value is False else _FAILED
-        if pattern.fullmatch(_word(name if isinstance(value, bool) else value) or ""):
+        word = _word(name if isinstance(value, bool) else value)
+        if pattern.fullmatch(word or ""):
             return True
     return False
 
@@ -235,7 +239,8 @@ class Membership(Feed):
         """Report a list only when it is complete, because a program may empty and refill it."""
         if checkpoint < Checkpoint.WAITING:
             return
-        host, listed = self._host, set()
+        host = self._host
+        listed: set[str] = set()
         for entry in state:
             if (node := self._peers.find(entry)) is None:  # perhaps it has yet to bind its port
                 self._peers.unknown.setdefault(entry, host.name)
@@ -278,7 +283,7 @@ class Commitment(Feed):
             raise UnusableValue(
                 f"has {describe_value(odd[0])} as a key; expected a transaction's id"
             )
-        return {str(tx): self._parse_state(one) for tx, one in table.items() if tx is not None}
+        return {str(tx): self._parse_state(value) for tx, value in table.items() if tx is not None}
 
     @staticmethod
     def _parse_state(value: object) -> str:
@@ -296,7 +301,8 @@ class Commitment(Feed):
 
     def update(self, state: dict[str, str], checkpoint: Checkpoint) -> None:
         """Report a state once its update is complete, or as the program forgets it."""
-        previous, self._previous = self._previous, state
+        previous = self._previous
+        self._previous = state
         if previous != state:
             for tx, old in previous.items():
                 if state.get(tx, "over") == "over" and self._reported.get(tx) not in _OUTCOMES:
@@ -316,7 +322,8 @@ class Commitment(Feed):
                 )
 
     def _report(self, tx: Any, state: str) -> None:
-        before, observe = self._reported.get(tx), self._host.observe
+        before = self._reported.get(tx)
+        observe = self._host.observe
         if self._is_coordinator and state not in _OUTCOMES:
             state = "open"  # it does not vote
         if state in (before, "over"):

@@ -109,8 +109,10 @@ class Watcher:
     """Evaluates ``watch`` in one incarnation, without disturbing its schedule."""
 
     def __init__(self, host: Host) -> None:
-        self._host, self._gaps = host, host.cluster.get_or_create_shared_state(_Gaps)
-        interpreter, watch = interpreter_of(host), host.process.command_watch
+        self._host = host
+        self._gaps = host.cluster.get_or_create_shared_state(_Gaps)
+        interpreter = interpreter_of(host)
+        watch = host.process.command_watch
         assert interpreter is not None
         self._expressions = {key: Expression(interpreter, text) for key, text in watch.items()}
         self._older_instances = OlderInstances(host, watch.values())
