@@ -34,13 +34,11 @@ _NO_SOCKETS = "no node runs a program with sockets; to lose messages, use `messa
 
 def _reject_admin_commands(process: object, fault: Restart) -> None:
     """Raise FieldError for commands that would never run: a run schedules them when it begins."""
-    for key in ("bootstrap", "run_at") if isinstance(process, CommandKeys) else ():
+    if not isinstance(process, CommandKeys) or not fault.parameters:
+        return
+    for key in ("bootstrap", "run_at"):
         # A driver may have a parameter of its own with this name.
-        if (
-            fault.parameters
-            and fault.parameters.get(key)
-            and key not in spec_of(type(process)).params
-        ):
+        if fault.parameters.get(key) and key not in spec_of(type(process)).params:
             hint = "a restart runs no such command; add it to `run_at` in the scenario's parameters"
             raise FieldError(fault.parameters[key], "nothing", path=(key,), hint=hint)
 
@@ -152,7 +150,8 @@ class FaultContext:
         elif Inner.__name__ in known or Signed.__name__ in known:  # contents are not declared
             known = sorted({*known, *value_class_names(classes)})
         elif trigger.event == "receives":  # clients do not trigger faults
-            known = sorted({one.__name__ for cls in classes for one in spec_of(cls).handlers})
+            handled = [message for cls in classes for message in spec_of(cls).handlers]
+            known = sorted({message.__name__ for message in handled})
         if trigger.type not in known:
             whose = f"{what} of {' or '.join(cls.__name__ for cls in classes)}"
             raise unknown_name_error(trigger.type, known, whose, (*path, trigger.event))
@@ -203,5 +202,5 @@ class FaultContext:
             classes += spec.handlers if messages else spec.timers
         if messages and self.traffic is not None:
             classes += spec_of(kinds.client).handlers
-        names = dict.fromkeys(one.__name__ for one in classes)
+        names = dict.fromkeys(cls.__name__ for cls in classes)
         return sorted(names), "a message" if messages else "a timer"

@@ -69,9 +69,11 @@ def with_overrides(raw: Mapping[str, Any], changes: Mapping[str, Any]) -> Raw:
         changed = without_node_ids(changed)
     errors: list[FieldError] = []
     spelled: dict[str, str] = {}
-    for path, value in sorted(changes.items(), key=lambda change: change[0] != "draw"):
+    draw_first = sorted(changes.items(), key=lambda change: change[0] != "draw")
+    for path, value in draw_first:
         try:
-            if (first := spelled.setdefault(without_alias(changed, path), path)) != path:
+            first = spelled.setdefault(without_alias(changed, path), path)
+            if first != path:
                 raise given_twice(first, path, tuple(path.split(".")))
             changed = with_values(_pin(changed, path, value), {path: value})
         except FieldError as error:
@@ -105,23 +107,34 @@ def _pin_entry(raw: Raw, name: str, dimension: Dimension, path: str, value: Any)
     enclosing: list[str] = []
     for drawn in dimension.paths:
         with suppress(FieldError):  # the loader reports it
-            if overlap(resolved := resolve_path(raw, drawn), target):
-                (replaced if len(resolved) >= len(target) else enclosing).append(drawn)
+            resolved = resolve_path(raw, drawn)
+            if not overlap(resolved, target):
+                continue
+            if len(resolved) >= len(target):
+                replaced.append(drawn)
+            else:
+                enclosing.append(drawn)
     if not replaced and not enclosing:
         return raw
     if isinstance(dimension, Range):
         return _with_entry(raw, name, None)
-    left = []
-    for one in _agreeing(raw, dimension, replaced, {path: value}):
-        pinned = with_values(with_values(raw, one), {path: value})
-        left.append(values_at(pinned, [drawn for drawn in one if drawn not in replaced]))
-    if not any(left):
+    remaining = []  # each alternative, without the settings that the override replaces
+    for alternative in _agreeing(raw, dimension, replaced, {path: value}):
+        pinned = with_values(with_values(raw, alternative), {path: value})
+        still_drawn = [drawn for drawn in alternative if drawn not in replaced]
+        remaining.append(values_at(pinned, still_drawn))
+    if not any(remaining):
         return _with_entry(raw, name, None)
     if not dimension.grouped:
-        return _with_entry(raw, name, [one[name] for one in left])
-    if len(left) < len(dimension):  # the base configuration must stay valid with the override
-        raw = with_values(raw, {p: v for p, v in left[0].items() if all(p in one for one in left)})
-    return _with_entry(raw, name, {"one_of": left})
+        return _with_entry(raw, name, [alternative[name] for alternative in remaining])
+    if len(remaining) < len(dimension):  # the base configuration must stay valid with the override
+        common_settings = {
+            drawn: setting
+            for drawn, setting in remaining[0].items()
+            if all(drawn in alternative for alternative in remaining)
+        }
+        raw = with_values(raw, common_settings)
+    return _with_entry(raw, name, {"one_of": remaining})
 
 
 def _with_entry(raw: Raw, name: str, entry: object) -> Raw:
@@ -129,7 +142,8 @@ def _with_entry(raw: Raw, name: str, entry: object) -> Raw:
 
     If ``entry`` is None, the setting is removed from the ``draw`` section instead.
     """
-    entries = {key: one for key, one in {**raw["draw"], name: entry}.items() if one is not None}
+    updated = {**raw["draw"], name: entry}
+    entries = {key: value for key, value in updated.items() if value is not None}
     return {**raw, "draw": entries or None}
 
 
@@ -142,5 +156,10 @@ def _agreeing(
     override does. If none is compatible, all alternatives are returned.
     """
     wanted = values_at(with_values(raw, override), paths)
-    every = list(choices.alternatives)
-    return [one for one in every if values_at(with_values(raw, one), wanted) == wanted] or every
+    alternatives = list(choices.alternatives)
+    compatible = [
+        alternative
+        for alternative in alternatives
+        if values_at(with_values(raw, alternative), wanted) == wanted
+    ]
+    return compatible or alternatives

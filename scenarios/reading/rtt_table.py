@@ -62,8 +62,9 @@ def parse_rtt_table(data: bytes) -> dict[str, Any]:
         raise FieldError(str(error), "a CSV table") from None
     if len(rows) < 2:
         raise FieldError(text, "a table with a header such as from,east,west and a row per region")
-    (_, (_, *header)), *body = rows
-    columns = _trimmed(header)
+    _, header = rows[0]
+    body = rows[1:]
+    columns = _trimmed(header[1:])
     labels = [cells[0] for _, cells in body]
     names: dict[str, str] = {}
     for name in (*columns, *labels):
@@ -71,8 +72,8 @@ def parse_rtt_table(data: bytes) -> dict[str, Any]:
     if all(len(cells) > 2 and _is_region_name(cells[1]) for _, cells in body):
         allowed = "a square table, with a row and a column for each region"
         hint = "this one seems to list pairs; begin with a header such as from,east,west"
-        raise FieldError(",".join(rows[0][1]), allowed, hint=hint)
-    has_duplicates = any(len({*map(str.casefold, one)}) < len(one) for one in (columns, labels))
+        raise FieldError(",".join(header), allowed, hint=hint)
+    has_duplicates = _has_duplicates(columns) or _has_duplicates(labels)
     if has_duplicates or "" in names or len(names) ** 2 > MAX_BYTES:
         allowed = f"at most one row for each column of the table: {', '.join(columns[:20])}"
         raise FieldError(labels, allowed)
@@ -82,6 +83,10 @@ def parse_rtt_table(data: bytes) -> dict[str, Any]:
     times = {cells[0].casefold(): _durations(line, cells[1:], columns) for line, cells in body}
     rtt = [[times.get(src, {}).get(dst) for dst in names] for src in names]
     return {"names": [*names.values()], "rtt": rtt}
+
+
+def _has_duplicates(names: list[str]) -> bool:
+    return len({name.casefold() for name in names}) < len(names)
 
 
 def _is_region_name(cell: str) -> bool:
@@ -100,7 +105,11 @@ def table_rows(text: str, separator: str, *, min_cells: int = 2, trim: bool = Tr
 
 
 def _trimmed(cells: list[str]) -> list[str]:
-    return cells[: max((at for at, cell in enumerate(cells, 1) if cell), default=0)]
+    """Drop the empty cells at the end of a row."""
+    end = len(cells)
+    while end and not cells[end - 1]:
+        end -= 1
+    return cells[:end]
 
 
 def _durations(line: int, cells: list[str], names: list[str]) -> dict[str, str]:
@@ -114,7 +123,9 @@ def _durations(line: int, cells: list[str], names: list[str]) -> dict[str, str]:
             continue
         # A comma before exactly three digits may separate thousands, so it is refused.
         text = re.sub(r",(?!\d{3}(?!\d))", ".", cell).replace(" ", "")
-        durations[name.casefold()] = text = f"{text}ms" if text[-1:].isdigit() else text
+        if text[-1:].isdigit():
+            text += "ms"
+        durations[name.casefold()] = text
         try:
             parse_duration(text)
         except FieldError:

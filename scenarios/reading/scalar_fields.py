@@ -150,8 +150,12 @@ def expand_node_ranges(value: object) -> object:
         return value
     expanded: list[object] = []
     for item in value:
-        found = item if _is_node_id(item) or len(expanded) > MAX_NODES else expand_node_ranges(item)
-        expanded += found if isinstance(item, str) and isinstance(found, list) else [item]
+        may_be_range = isinstance(item, str) and not _is_node_id(item)
+        if may_be_range and len(expanded) <= MAX_NODES:
+            item_ids = expand_node_ranges(item)
+            expanded += item_ids if isinstance(item_ids, list) else [item]
+        else:
+            expanded.append(item)
     return expanded
 
 
@@ -203,7 +207,9 @@ def _parse_node(value: object) -> NodeId:
         return str(value)
     allowed = "a node id: a letter, then letters, digits, _ and -, not the word all"
     tried = corrected_range(str(value)) or "-".join(re.findall(r"[A-Za-z0-9_]+", str(value)))
-    hint = f"try {tried if tried[0].isalpha() else f'n{tried}'}" if tried not in ("", "all") else ""
+    hint = ""
+    if tried not in ("", "all"):
+        hint = f"try {tried}" if tried[0].isalpha() else f"try n{tried}"
     if isinstance(value, str) and re.fullmatch(r"[\w-]+(\.[\w-]+)+", value):
         hint = "use no dots; give a command such an address with the parameter `ip` or `hostnames`"
     raise FieldError(value, allowed, hint=hint)

@@ -48,7 +48,9 @@ def schema() -> Schema:
     definitions["fault"] = fault
     keys = _keys()
     assert keys.keys() == set(KEYS)
-    aliases = [one for name, one in PROTOCOLS.aliases.items() if not PROTOCOLS.path_of(name)]
+    aliases = [
+        protocol for name, protocol in PROTOCOLS.aliases.items() if not PROTOCOLS.path_of(name)
+    ]
     return {
         "$schema": "https://json-schema.org/draft/2020-12/schema",
         "title": "splitbrain scenario",
@@ -68,7 +70,7 @@ def schema() -> Schema:
 
 _NUMBER = r"[0-9]{1,18}(\.[0-9]{1,18})?"
 _STRING: Schema = {"type": "string"}
-_ANY_CASE = ("".join(f"[{c}{c.upper()}]" for c in one[1:]) for one in SUFFIXES)
+_ANY_CASE = ("".join(f"[{c}{c.upper()}]" for c in suffix[1:]) for suffix in SUFFIXES)
 _GRAPH_FILE: Schema = {**_STRING, "pattern": rf"\.({'|'.join(_ANY_CASE)})$"}
 _HAS_GRAPH: Schema = {"type": "object", "required": ["graph"]}
 _FLOAT: Schema = {"type": "number"}
@@ -154,7 +156,9 @@ def _keys() -> dict[str, Schema]:
             _mapping({"at": _ref("positive_duration")}, {"if_loss": _ref("probability")}),
         ),
     }
-    nullable = {key: one if key in REQUIRED_KEYS else _any(one, _NULL) for key, one in keys.items()}
+    nullable = {
+        key: form if key in REQUIRED_KEYS else _any(form, _NULL) for key, form in keys.items()
+    }
     return described(nullable, descriptions.SCENARIO)
 
 
@@ -164,13 +168,13 @@ def _draw() -> Schema:
     return {"type": "object", "additionalProperties": _any(_list(minItems=1), span, group, _NULL)}
 
 
-def _per_kind(one: Schema) -> Schema:
-    """Return the JSON Schema of a mapping keyed by node kind; ``one`` is the schema of a value."""
+def _per_kind(value: Schema) -> Schema:
+    """Return the JSON Schema of a mapping from node kinds to values of the schema ``value``."""
     names = {"pattern": f"^{KIND}$"}
     return {
         "type": "object",
         "propertyNames": names,
-        "additionalProperties": one,
+        "additionalProperties": value,
         "minProperties": 1,
     }
 
@@ -243,7 +247,11 @@ def _parameters(check: Check) -> Schema:
             kind = {"enum": [*MAY_BLOCK]}
         if (check.id, name) == ("training-goodput", "at_least"):
             kind = _ref("probability")
-        (required if default is None else optional)[name.removesuffix("_us")] = kind
+        key = name.removesuffix("_us")
+        if default is None:
+            required[key] = kind
+        else:
+            optional[key] = kind
     mapping = _mapping(required, optional)
     return mapping if required else _any(mapping, _NULL)
 
@@ -305,7 +313,7 @@ def _latency() -> Schema:
 
 
 def _link() -> Schema:
-    share, time = _ref("probability"), _ref("duration")
+    share = _ref("probability")
     burst = _any(
         _mapping({"loss": share, "length": {**_FLOAT, "minimum": 1}}),
         _mapping(
@@ -326,27 +334,7 @@ def _link() -> Schema:
         "bandwidth": quantity,
         "queue": quantity,
         "fifo": {"type": "boolean"},
-        "recording": _any(
-            _STRING,
-            _mapping(
-                {"file": _STRING},
-                {
-                    "interval": time,
-                    "start": time,
-                    "loss_time": time,
-                    "host": _STRING,
-                    "columns": {"type": "object"},
-                    "date_order": {"enum": list(DATE_ORDERS)},
-                    "rtt_unit": {"enum": list(RTT_UNITS)},
-                    **dict.fromkeys(
-                        ("reply_text", "loss_text", "ignore_text"),
-                        _any(_STRING, {"type": "array", "items": _STRING}),
-                    ),
-                },
-            ),
-            _mapping({"data": _STRING, "interval": time}, {"start": time}),
-            _NULL,
-        ),
+        "recording": _recording(),
     }
     assert tuple(keys) == LINK_KEYS
     keys = described(keys, descriptions.LINK)
@@ -354,11 +342,32 @@ def _link() -> Schema:
     return {"description": text, **_any(_ref("latency"), _mapping({}, keys))}
 
 
+def _recording() -> Schema:
+    time = _ref("duration")
+    texts = _any(_STRING, _list(_STRING))
+    file_options: dict[str, Schema] = {
+        "interval": time,
+        "start": time,
+        "loss_time": time,
+        "host": _STRING,
+        "columns": {"type": "object"},
+        "date_order": {"enum": list(DATE_ORDERS)},
+        "rtt_unit": {"enum": list(RTT_UNITS)},
+        "reply_text": texts,
+        "loss_text": texts,
+        "ignore_text": texts,
+    }
+    from_file = _mapping({"file": _STRING}, file_options)
+    inline = _mapping({"data": _STRING, "interval": time}, {"start": time})
+    return _any(_STRING, from_file, inline, _NULL)
+
+
 def _topology() -> Schema:
     nothing = _any(_NULL, {"type": "object", "maxProperties": 0})
     edge = _list(prefixItems=[_STRING, _STRING, _ref("link")], minItems=2, maxItems=3)
     groups = {"type": "object", "additionalProperties": _list(_STRING)}
-    share, seed = _ref("probability"), {"seed": _integer(0)}
+    share = _ref("probability")
+    seed = {"seed": _integer(0)}
     bare = ("full", "ring", "line", "star")
     shapes: dict[str, Schema] = {
         **dict.fromkeys(bare, nothing),
@@ -392,7 +401,8 @@ def _topology() -> Schema:
 
 
 def _regions() -> Schema:
-    listed, share = _list(minItems=1), _ref("probability")
+    listed = _list(minItems=1)
+    share = _ref("probability")
     rows = _list(_list(_any(_ref("duration"), _NULL)))
     inline = _mapping({"names": listed, "rtt": rows}, {"zone": _ref("duration")})
     own = _any(inline, {"type": "string", "pattern": r"\.[cCtT][sS][vV]$"})

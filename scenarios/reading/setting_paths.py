@@ -47,7 +47,8 @@ def values_at(raw: Mapping[str, Any], paths: Iterable[str]) -> Raw:
 
     Paths that are invalid or have no value are omitted.
     """
-    scratch, values = deepcopy(dict(raw)), {}
+    scratch = deepcopy(dict(raw))  # `_locate` modifies it
+    values: Raw = {}
     for dotted in paths:
         with suppress(FieldError, KeyError):
             container, path = _locate(scratch, dotted)
@@ -61,8 +62,9 @@ def resolve_path(raw: Mapping[str, Any], dotted: str) -> Path:
     Paths that name the same setting give the same tuple. For example, a check can be named by its
     id or by its index.
     """
-    path = _locate(deepcopy({**raw, "draw": None}), dotted)[1]
-    return (*path[:-1], _aliases(raw, path[:-1]).get(str(path[-1]), path[-1]))
+    _, path = _locate(deepcopy({**raw, "draw": None}), dotted)
+    parents, last = path[:-1], path[-1]
+    return (*parents, _aliases(raw, parents).get(str(last), last))
 
 
 def without_alias(raw: Mapping[str, Any], dotted: str) -> str:
@@ -82,7 +84,9 @@ def _aliases(raw: Mapping[str, Any], path: Path) -> dict[str, str]:
             return {}
     try:
         kinds = [kind for kind in parse_kinds(raw.get("protocol")) if only in (None, kind.name)]
-        return {a: key for kind in kinds for a, key in key_aliases(kind.protocol.cls).items()}
+        return {
+            alias: key for kind in kinds for alias, key in key_aliases(kind.protocol.cls).items()
+        }
     except FieldError:  # the loader reports an invalid protocol later
         return {}
 
@@ -159,7 +163,7 @@ def _nested_setting(raw: Raw, name: str, top_level: Iterable[str]) -> str | None
 def _index(container: list[Any], path: Path, step: str) -> int:
     if step.isascii() and step.isdigit() and len(step) < 9 and int(step) < len(container):
         return int(step)
-    ids = [check_id(one) for one in container] if path == ("checks",) else []
+    ids = [check_id(check) for check in container] if path == ("checks",) else []
     if step in ids:
         return ids.index(step)
     if not container:
@@ -225,6 +229,7 @@ def _valid_keys(raw: Raw, path: Path) -> tuple[str, ...] | None:
         kinds = parse_kinds(raw.get("protocol"))
         if any(has_custom_parser(kind.protocol) for kind in kinds):
             return None
-        return (*kinds.named, *(name for k in kinds for name in parameter_names(k.protocol)))
+        parameters = [name for kind in kinds for name in parameter_names(kind.protocol)]
+        return (*kinds.named, *parameters)
     except FieldError:  # the loader reports an invalid protocol later
         return None

@@ -139,7 +139,8 @@ class _Builder:
         self.count_one(position)
         if not _is_unicode(key):
             raise unreadable(key, "valid Unicode characters", position)
-        parent.key, parent.duplicate = key, key in parent.values
+        parent.key = key
+        parent.duplicate = key in parent.values
         if parent.duplicate:
             first = self.positions.keys[path][0]
             hint = f"already defined on line {first}"
@@ -301,5 +302,10 @@ def _represent_string(representer: Any, text: str) -> Any:
 
     Strings that look like numbers are already quoted by ruamel.yaml.
     """
-    style = None if _PLAIN.fullmatch(text) else "|" if "\n" in text else '"'
+    if _PLAIN.fullmatch(text):
+        style = None
+    elif "\n" in text:
+        style = "|"
+    else:
+        style = '"'
     return representer.represent_scalar("tag:yaml.org,2002:str", text, style=style)
