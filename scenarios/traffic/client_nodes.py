@@ -74,7 +74,9 @@ class FinalReads:
     def _begin(self, _: None) -> None:
         commands = [record.call for record in self._cluster.history]
         self._reads = self._traffic.caller.final_reads(commands)
-        for client in self._traffic.callers if self._reads else ():
+        if not self._reads:
+            return
+        for client in self._traffic.callers:
             self._positions[client] = 0
             self._read(client)
 
@@ -118,7 +120,11 @@ class FinalReads:
         unread, records = self._unread()
         if self._reads is None or unread:
             what = f" of {unread[0].key}" if unread and type(unread[0]) is kv.Get else ""
-            errors = [one.outcome.value for one in records if one.outcome and one.call in unread]
+            errors = [
+                record.outcome.value
+                for record in records
+                if record.outcome and record.call in unread
+            ]
             advice = "end the faults and `traffic` earlier, or raise `duration`"
             if errors:
                 advice = f"the last attempt gave {errors[-1]}. If a fault caused that, {advice}"

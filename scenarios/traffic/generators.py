@@ -115,7 +115,10 @@ class Commands:
     def interface(self) -> str:
         """The name of the bundled machine with the same commands as ``machine``, or ""."""
         commands = frozenset(CommandGenerator.initial(self).commands)
-        return next((n for n, cls in MACHINES.items() if frozenset(cls.commands) == commands), "")
+        for name, cls in MACHINES.items():
+            if frozenset(cls.commands) == commands:
+                return name
+        return ""
 
     @property
     def commands(self) -> tuple[type, ...]:
@@ -183,7 +186,9 @@ class CommandGenerator:
     @classmethod
     def final_reads(cls, commands: Sequence[Any]) -> Sequence[Any]:
         """Return the reads that show the effects of ``commands``, for ``protocol: client``."""
-        keys = (one.key for one in commands if isinstance(one, Put | Append | Cas | Delete))
+        keys = (
+            command.key for command in commands if isinstance(command, Put | Append | Cas | Delete)
+        )
         return [Get(key) for key in dict.fromkeys(keys)]
 
     @classmethod
@@ -197,10 +202,10 @@ def command_of_type(generator: CommandGenerator, kind: type) -> Any:
 
     A generator that chooses its commands itself may depend on their order, so it keeps the choice.
     """
-    cls, builder = type(generator), generator._builders.get(kind.__name__.lower())
-    follows_mix = (cls.next_command, cls.word) == (
-        CommandGenerator.next_command,
-        CommandGenerator.word,
+    cls = type(generator)
+    builder = generator._builders.get(kind.__name__.lower())
+    follows_mix = (
+        cls.next_command == CommandGenerator.next_command and cls.word == CommandGenerator.word
     )
     return builder() if builder is not None and follows_mix else generator.next_command()
 

@@ -205,6 +205,12 @@ def _parse_present(fields: Fields, keys: Keys) -> dict[str, Any]:
     }
 
 
+def _without(
+    keys: Keys, omitted: tuple[str, ...]
+) -> dict[str, tuple[str, Callable[[object], Any]]]:
+    return {key: option for key, option in keys.items() if key not in omitted}
+
+
 def _retry_budget(value: object) -> Any:
     if value == "unlimited":
         return None
@@ -319,7 +325,7 @@ def parse_traffic(value: object, own: Machine | None = None) -> Traffic:
         return _parse_maelstrom(value)
     fields = Fields(value, _KEYS, "traffic", {"client": _CLIENT})
     given = _command_source(fields, own)
-    keys = {key: one for key, one in _KEYS.items() if key not in _COMMAND_SOURCE}
+    keys = _without(_KEYS, _COMMAND_SOURCE)
     if not fields.errors:
         commands = {**COMMANDS, **by_name(Commands(**given).commands)}
         keys |= {key: (key, partial(parse_calls, commands=commands)) for key in ("calls", "also")}
@@ -331,17 +337,18 @@ def parse_traffic(value: object, own: Machine | None = None) -> Traffic:
 def parse_node_traffic(value: object, callers: tuple[NodeId, ...]) -> Traffic:
     """Parse the traffic that the nodes ``callers`` of ``protocol: client`` perform."""
     # `nodes` gives their number, and they never retry.
-    keys = {key: one for key, one in _KEYS.items() if key not in ("clients", "balance", "amount")}
+    keys = _without(_KEYS, ("clients", "balance", "amount"))
     timeout = {"timeout": _CLIENT["timeout"]}
     keys["client"] = "options", partial(_options, keys=timeout, what="options", make=ClientOptions)
     value = with_defaults(value) if isinstance(value, Mapping) else value
     fields = Fields(value, keys, "the traffic of `protocol: client`", {"client": timeout})
     given = _command_source(fields, None)
     fields.raise_errors()
-    commands = {n: partial(_command, c) for n, c in by_name(Commands(**given).commands).items()}
+    classes = by_name(Commands(**given).commands)
+    commands = {word: partial(_command, cls) for word, cls in classes.items()}
     scripted = partial(_parse_calls, commands, client=_one_of(callers, "a client"))
     keys |= {key: (key, scripted) for key in ("calls", "also")}
-    given |= _parse_present(fields, {k: v for k, v in keys.items() if k not in _COMMAND_SOURCE})
+    given |= _parse_present(fields, _without(keys, _COMMAND_SOURCE))
     fields.errors += _inapplicable_keys({"machine": given.get("machine", "kv"), **fields.value})
     return fields.build_or_raise_errors(lambda: NodeTraffic(callers=callers, **given))
 

@@ -175,9 +175,10 @@ def _make_calls(cluster: ClientHost, calls: Sequence[ScriptedCall], offset_us: i
 def _loop(cluster: ClientHost, traffic: Traffic, rng: Random, names: Sequence[NodeId]) -> None:
     loops: dict[NodeId, ClientLoop] = {}
     for name in names:
-        own = cluster.streams.new_child_stream(rng)
-        kind = _ClosedLoop if traffic.loop == "closed" else _OpenLoop
-        loops[name] = kind(cluster, traffic, traffic.caller(name, traffic, own), own)
+        client_rng = cluster.streams.new_child_stream(rng)
+        loop_class = _ClosedLoop if traffic.loop == "closed" else _OpenLoop
+        generator = traffic.caller(name, traffic, client_rng)
+        loops[name] = loop_class(cluster, traffic, generator, client_rng)
     _listen(cluster, loops)
     if isinstance(cluster, Cluster):
         cluster.get_or_create_shared_state(ClientLoops).loops = loops
@@ -194,7 +195,10 @@ class ClientLoops:
 
     def latest_by_type(self) -> dict[type, Any]:
         """Return a command of each type that the loops have generated so far."""
-        return {k: one for loop in self.loops.values() for k, one in loop.latest_by_type.items()}
+        latest: dict[type, Any] = {}
+        for loop in self.loops.values():
+            latest.update(loop.latest_by_type)
+        return latest
 
 
 def _listen(cluster: ClientHost, loops: dict[NodeId, ClientLoop]) -> None:

@@ -73,7 +73,8 @@ def call_value(call: ScriptedCall) -> dict[str, Any]:
 
 def _plain(value: object) -> object:
     if isinstance(value, tuple | frozenset):
-        return [_plain(one) for one in (value if isinstance(value, tuple) else in_order(value))]
+        items = value if isinstance(value, tuple) else in_order(value)
+        return [_plain(item) for item in items]
     return value.name.lower() if isinstance(value, Enum) else value
 
 

@@ -39,7 +39,9 @@ def operations_of(protocol: type) -> dict[str, type]:
 def operation_class(kinds: Kinds, name: object, node: NodeId | None = None) -> type:
     """Look up an operation that ``node`` (default: any node) handles, or raise FieldError."""
     classes = [kind.protocol.cls for kind in kinds.at(node)]
-    known = {key: one for cls in reversed(classes) for key, one in operations_of(cls).items()}
+    known = {
+        key: operation for cls in reversed(classes) for key, operation in operations_of(cls).items()
+    }
     if not isinstance(name, str) or name not in known:
         whose = " or ".join(dict.fromkeys(cls.__name__ for cls in classes))
         error = unknown_name_error(name, known, f"an operation of {whose}")
@@ -51,7 +53,7 @@ def operation_class(kinds: Kinds, name: object, node: NodeId | None = None) -> t
 
 def nodes_handling(kinds: Kinds, operation: type) -> tuple[NodeId, ...]:
     """Return the nodes whose process class handles ``operation``."""
-    having = (k for k in kinds if operation in spec_of(k.protocol.cls).operations)
+    having = (kind for kind in kinds if operation in spec_of(kind.protocol.cls).operations)
     return tuple(node for kind in having for node in kind.nodes)
 
 
@@ -171,13 +173,18 @@ _argument_types = lru_cache(maxsize=256)(get_type_hints)  # a seed may read the 
 
 def _parse_arguments(operation: type, given: Mapping[object, object]) -> dict[str, Any]:
     fields = {field.name: field for field in dataclasses.fields(operation)}
-    hints, none = _argument_types(operation), dataclasses.MISSING
+    hints = _argument_types(operation)
+    without_default = [
+        name
+        for name, field in fields.items()
+        if field.default is dataclasses.MISSING and field.default_factory is dataclasses.MISSING
+    ]
     arguments = read_named(
         given,
         fields,
         lambda name, value: parse_as(hints[name], value, duration=name.endswith("_us")),
         what=f"the arguments of {operation.__name__}",
-        needed=[n for n, f in fields.items() if f.default is none and f.default_factory is none],
+        needed=without_default,
         missing=f"an argument of {operation.__name__}",
         kind="key",
     )
@@ -227,8 +234,11 @@ def schedule(cluster: Cluster, workload: Sequence[WorkItem], kinds: Kinds) -> No
 
     def call(due: tuple[WorkItem, type, int, tuple[NodeId, ...]]) -> None:
         item, operation, number, nodes = due
-        node = item.node or (_node_with_role(cluster, nodes, item.role) if item.role else None)
-        node = node or cluster.streams["workload"].choice(nodes)
+        node = item.node
+        if not node and item.role:
+            node = _node_with_role(cluster, nodes, item.role)
+        if not node:
+            node = cluster.streams["workload"].choice(nodes)
         cluster.invoke(node, call_of(item, operation, number))
 
     rank = CALLS

@@ -75,12 +75,15 @@ class _Registers(Generator):
         self._cost: Counter[int] = Counter()  # of checking each key's history
 
     def next_call(self, client: int) -> object:
-        draw, size = self.rng.randrange, 2 * self.nodes
-        group, position = divmod(client, size)
+        draw = self.rng.randrange
+        group_size = 2 * self.nodes
+        group, position = divmod(client, group_size)
         if group not in self._keys or self._cost[self._keys[group]] >= _REGISTER_BUDGET:
             self._keys[group] = next(self.numbers)
-        key, complete = self._keys[group], (group + 1) * size <= self.traffic.clients
-        if position < self.nodes if complete else draw(2):
+        key = self._keys[group]
+        is_group_complete = (group + 1) * group_size <= self.traffic.clients
+        is_read = position < self.nodes if is_group_complete else bool(draw(2))
+        if is_read:
             return ops.Read(key)
         return ops.Cas(key, draw(5), draw(5)) if draw(3) else ops.Write(key, draw(5))
 

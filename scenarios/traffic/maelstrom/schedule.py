@@ -29,11 +29,11 @@ def schedule_maelstrom(
 ) -> None:
     """Add the clients and services, and generate operations unless the calls are scripted."""
     for index, name in enumerate(traffic.names):
-        server, workload = servers[index % len(servers)], traffic.maelstrom
+        server = servers[index % len(servers)]
         client = MaelstromClient(
             me=name,
             servers=(server,),
-            workload=workload,
+            workload=traffic.maelstrom,
             timeout_us=traffic.timeout_us,
             counts_requests=traffic.msg_ids == "per-client",
         )
@@ -57,7 +57,8 @@ class _Driver:
         self, cluster: Cluster, traffic: MaelstromTraffic, rng: Random, servers: Sequence[NodeId]
     ) -> None:
         self.cluster, self.engine, self.traffic, self.rng = cluster, cluster.engine, traffic, rng
-        self.starting, self.names = list(servers), traffic.names
+        self.starting = list(servers)
+        self.names = traffic.names
         self.generator = GENERATORS[traffic.maelstrom](traffic, len(servers), rng)
         self.idle = list(range(traffic.clients))
         self.pending: dict[int, int] = {}  # the client of each operation
