@@ -52,9 +52,8 @@ def reuse_inspection(run: RunResult) -> None:
 
     if has_app(run):
         run.known[record_app_snapshots] = run.cluster.get_or_create_shared_state(AppSnapshots)
-    run.known[ActingLines, *run.cluster.get_or_create_shared_state(ActingLines).wanted] = (
-        run.cluster
-    )
+    steps = run.cluster.get_or_create_shared_state(ActingLines).wanted
+    run.known[ActingLines, *steps] = run.cluster
 
 
 def rerun_with_trace(run: RunResult, names_in: NamesIn) -> RunResult | None:
@@ -100,7 +99,8 @@ def rerun_program(run: RunResult, steps: Collection[int] = ()) -> dict[int, Sour
 
     def prepare(cluster: Cluster) -> None:
         acting = cluster.get_or_create_shared_state(ActingLines)
-        acting.wanted, acting.snapshots = steps, run.known.get(record_app_snapshots)
+        acting.wanted = steps
+        acting.snapshots = run.known.get(record_app_snapshots)
 
     if run.known.get(record_app_snapshots, True) is None:  # it differed even without tracing
         return None
@@ -143,6 +143,6 @@ def fingerprint(run: RunResult) -> object:
 
 
 def _outcome(run: RunResult) -> object:
-    violations = [(kind, found.counterexample.time_us) for kind, found in failures(run)]
-    operations = [(one.invoked_us, one.completed_us) for one in run.history]
+    violations = [(kind, failure.counterexample.time_us) for kind, failure in failures(run)]
+    operations = [(record.invoked_us, record.completed_us) for record in run.history]
     return run.cluster.delivered_count, violations, operations

@@ -70,7 +70,8 @@ def choose_runtimes(scenario: Scenario, limit_s: float = 0) -> dict[str, str]:
 
 def _choose(scenario: Scenario, first: _Refusal | None, limit_s: float = 0) -> dict[str, str]:
     chosen: dict[str, str] = {}
-    written, reasons = scenario, []
+    written = scenario
+    reasons: list[str] = []
     while refusal := first or _trial(scenario, limit_s or _TRIAL_S):
         first = None
         if (path := _runtime_path(scenario, refusal.node)) in chosen:  # a fault overrides it
@@ -133,7 +134,10 @@ def run_with_chosen_runtimes(scenario: Scenario, seed: int, run: Callable[[Scena
             raise
         if why := why_no_tracer():
             raise _untraceable(refusal, f"the tracer {why}") from error.__cause__
-        if not (chosen := _choose(scenario, refusal if seed == scenario.seeds[0] else None)):
+        # A run of the first seed has already done the work of the first trial.
+        first_refusal = refusal if seed == scenario.seeds[0] else None
+        chosen = _choose(scenario, first_refusal)
+        if not chosen:
             raise
     return run(scenario_of(scenario, chosen), seed)
 
@@ -160,7 +164,8 @@ def _processes(scenario: Scenario) -> dict[str, Any]:
     from splitbrain.scenarios.process.admin_schedule import admin_processes
 
     nodes = dict(zip(scenario.nodes, map(scenario.maker(), scenario.nodes), strict=True))
-    return nodes | {one.me: one for _, one in admin_processes(nodes, scenario.node_parameters)}
+    admins = admin_processes(nodes, scenario.node_parameters)
+    return nodes | {process.me: process for _, process in admins}
 
 
 def _may_need_tracer(scenario: Scenario) -> bool:
@@ -178,8 +183,10 @@ def _runtime_path(scenario: Scenario, node: str) -> str:
         return ".".join(filter(None, ("parameters", kind.name, "admin_runtime")))
     [kind] = scenario.kinds.at(node)
     key = "command_runtime" if "runtime" in spec_of(kind.protocol.cls).params else "runtime"
-    own = [name for one in kind.nodes for name in scenario.node_parameters.get(one, ())]
-    if {"command", "command_runtime", key}.intersection(own):
+    set_per_node = [
+        name for member in kind.nodes for name in scenario.node_parameters.get(member, ())
+    ]
+    if {"command", "command_runtime", key}.intersection(set_per_node):
         return f"node_parameters.{node}.{key}"
     return ".".join(filter(None, ("parameters", kind.name, key)))
 

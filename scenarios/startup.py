@@ -54,12 +54,12 @@ def await_startup(cluster: Cluster, scenario: Scenario, plan: Plan) -> None:
     """Make the run wait for the nodes that report their readiness, and hold their clients back."""
     if not scenario.kinds.has_programs:
         return
-    timeouts = {
-        name: timeout_us
-        for name, node in cluster.nodes.items()
-        if isinstance(node.process, ProgramNode)
-        and (timeout_us := node.process._startup_timeout_us())
-    }
+    timeouts: dict[str, int] = {}
+    for name, hosted in cluster.nodes.items():
+        if isinstance(hosted.process, ProgramNode):
+            node_timeout_us = hosted.process._startup_timeout_us()
+            if node_timeout_us:
+                timeouts[name] = node_timeout_us
     if not timeouts:
         return
     timeout_us = max(scenario.duration_us, *timeouts.values())
@@ -90,7 +90,8 @@ def _allowance_us(scenario: Scenario, plan: Plan) -> int:
     times += [item.at_us for item in scenario.workload]
     if traffic is not None:
         times += [call.at_us for call in (*traffic.calls, *traffic.also)]
-        times += [] if traffic.calls else [traffic.from_us]
+        if not traffic.calls:
+            times.append(traffic.from_us)
     return min(times)
 
 
@@ -102,11 +103,13 @@ def report_unready_nodes(run: RunResult) -> None:
     if startup.awaited:
         first, *others = startup.awaited
         why = f"{first} was not ready after {format_duration(run.end_us)}"
-        why += f" (nor {', '.join(others)})" if others else ""
+        if others:
+            why += f" (nor {', '.join(others)})"
         if startup.held:
             why += f", so the nodes without `ready` ({', '.join(startup.held)}) never started"
         if first in startup.unready:
-            why += f": {startup.unready[first][1]()}"
+            _, describe = startup.unready[first]
+            why += f": {describe()}"
         cluster.inconclusive["never-ready"] = why
         return
     for node, (since_us, describe) in startup.unready.items():

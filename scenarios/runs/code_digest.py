@@ -80,15 +80,17 @@ def modules_named(raw: Mapping[str, Any]) -> tuple[str, ...]:
 def _drawn_code(value: object, keys: tuple[str, ...] = ()) -> Iterator[str]:
     """Yield the protocols and check functions that a scenario may select at random per seed."""
     if isinstance(value, Mapping):
-        for key, one in value.items():
-            yield from _drawn_code(one, () if key == "one_of" else (*keys, *key.split(".")))
+        for key, item in value.items():
+            item_keys = () if key == "one_of" else (*keys, *key.split("."))
+            yield from _drawn_code(item, item_keys)
     elif isinstance(value, (list, tuple)):
-        for one in value:
-            yield from _drawn_code(one, keys)
-    elif isinstance(value, str) and (
-        keys[:1] == ("protocol",) or (keys[:1] == ("checks",) and keys[-1] == "that")
-    ):
-        yield value
+        for item in value:
+            yield from _drawn_code(item, keys)
+    elif isinstance(value, str):
+        is_protocol = keys[:1] == ("protocol",)
+        is_check_function = keys[:1] == ("checks",) and keys[-1] == "that"
+        if is_protocol or is_check_function:
+            yield value
 
 
 def user_module_sources(*paths: str) -> dict[str, bytes]:
@@ -115,19 +117,23 @@ def _collect(name: str, file: Path, sources: dict[str, bytes]) -> None:
 
     Modules that it imports from the same directory tree are added recursively.
     """
-    depth = name.count(".") + (file.stem == "__init__")
-    root, own = file.parents[depth], name.partition(".")[0]
-    shared = any(root.glob("*.dist-info"))  # a site-packages directory: skip other packages
+    depth = name.count(".")
+    if file.stem == "__init__":
+        depth += 1
+    root = file.parents[depth]
+    own_package = name.partition(".")[0]
+    is_site_packages = any(root.glob("*.dist-info"))
     waiting = [name]
     while waiting:
         module = waiting.pop()
         top = module.partition(".")[0]
-        if top != own and (shared or is_ours(top)):
+        if top != own_package and (is_site_packages or is_ours(top)):
             continue
-        for inside, path in _files(root, module):
+        for package, path in _files(root, module):
             if path.as_posix() not in sources:
-                sources[path.as_posix()] = data = (root / path).read_bytes()
-                waiting += imported_names(data, inside)
+                source = (root / path).read_bytes()
+                sources[path.as_posix()] = source
+                waiting += imported_names(source, package)
 
 
 def _files(root: Path, module: str) -> Iterator[tuple[str, Path]]:

@@ -33,15 +33,16 @@ def importing_for(
     """
     folder = (run if run.is_dir() else run.parent).resolve()
     artifacts = (result or {}).get("artifacts") or {}
-    source, written = artifacts.get("source"), artifacts.get("location", artifacts.get("folder"))
-    beside = [str(Path(source).parent)] if isinstance(source, str) else []
+    source = artifacts.get("source")
+    written = artifacts.get("location", artifacts.get("folder"))
+    import_dirs = [str(Path(source).parent)] if isinstance(source, str) else []
     # Resolving would let a relative path or a symlink match a copy of the run anywhere.
     recorded = Path(str(written)) if trusted is None else Path(str(written)).resolve()
     if recorded != folder:
-        beside = [one for one in beside if folder.is_relative_to(Path(one).resolve())]
+        import_dirs = [path for path in import_dirs if folder.is_relative_to(Path(path).resolve())]
     if trusted is not None:
-        beside.append(str(folder))
-    sys.path += [one for one in beside if Path(one).is_absolute() and one not in sys.path]
+        import_dirs.append(str(folder))
+    sys.path += [path for path in import_dirs if Path(path).is_absolute() and path not in sys.path]
     finder = _Finder(folder, trusted)
     sys.meta_path.insert(_finder_index(), finder)
     try:
@@ -88,7 +89,8 @@ class _Finder:
         if self._trusted is not None:
             self._trusted(str(spec.origin))
             return spec
-        for entry in sys.path if path is None else path:
+        search_path = sys.path if path is None else path
+        for entry in search_path:
             other = PathFinder.find_spec(name, [entry], target)
             if other is not None and other.origin is not None and not self._holds(other):
                 return other

@@ -33,8 +33,11 @@ def known_files(folder: Path) -> FileManifest:
     known: dict[str, tuple[str, ...]] = {}
     for line in lines:
         entry = re.fullmatch("([0-9a-f]{64})  (.+)", line)
-        if entry is not None and _is_inside(entry[2]):
-            known[entry[2]] = (*known.get(entry[2], ()), entry[1])
+        if entry is None:
+            continue
+        digest, name = entry.groups()
+        if _is_inside(name):
+            known[name] = (*known.get(name, ()), digest)
     return known
 
 
@@ -196,8 +199,10 @@ def move_staged_files(
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             (new / name).replace(folder / name)
         old = {name: known[name] for name in known if name not in digests}
-        _remove(folder, {name: old[name] for name in old if not keeps(name)})
-        write_manifest(folder, {**{name: old[name] for name in old if keeps(name)}, **digests})
+        obsolete = {name: old[name] for name in old if not keeps(name)}
+        _remove(folder, obsolete)
+        kept = {name: old[name] for name in old if keeps(name)}
+        write_manifest(folder, {**kept, **digests})
 
 
 def _files(folder: Path) -> list[Path]:

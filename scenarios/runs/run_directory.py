@@ -103,9 +103,9 @@ def trace_file(path: Path) -> Path:
     """Resolve a run directory or trace path to the trace file, or raise FieldError."""
     allowed = "the folder of a run (runs/...), or a trace (.jsonl, .jsonl.gz)"
     if path.is_dir():
-        traces = [p for name in (TRACE, "trace.jsonl") if (p := path / name).is_file()]
-        if traces:
-            return traces[0]
+        for name in (TRACE, "trace.jsonl"):
+            if (path / name).is_file():
+                return path / name
         if (path / "campaign.json").is_file():
             hint = "this is a campaign, which stores no traces; record one of its seeds with "
             raise FieldError(str(path), allowed, hint=f"{hint}`splitbrain run SCENARIO --seed N`")
