@@ -3,7 +3,7 @@
 Keys are submitted in batches called chunks, and each key yields exactly one outcome:
 
     pool = ProcessPool(4)
-    for outcome in ChunkScheduler(job, range(1, 10_001), pool).outcomes():
+    for outcome in ChunkScheduler(job, range(1, 10_001), pool).run_and_yield_outcomes():
         ...
 
 Outcomes arrive in any order, but their values do not depend on the pool, worker count or chunk
@@ -15,6 +15,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
+from math import ceil
 from queue import Empty, SimpleQueue
 from typing import Any
 
@@ -99,8 +100,9 @@ class ChunkScheduler:
                     raise
                 yield from self._requeue_lost_chunk(keys)
             else:
-                self._update_time_estimate(len(keys), done[1])
-                yield from map(Outcome, keys, done[0])
+                values, took_s = done
+                self._update_time_estimate(len(keys), took_s)
+                yield from map(Outcome, keys, values)
 
     def _fill_pool(self) -> bool:
         """Submit batches of keys until the pool is full; return whether any batch is running."""
@@ -111,7 +113,7 @@ class ChunkScheduler:
         # A pool queues one chunk per worker, to hide the dispatch. For a slow key that gains
         # nothing, and a campaign that stops would have to wait for it.
         is_slow = self._key_s is not None and self._key_s > 2 * CHUNK_S
-        slots = -(-self._pool.slots // 2) if is_slow else self._pool.slots
+        slots = ceil(self._pool.slots / 2) if is_slow else self._pool.slots
         while len(self._in_flight) < slots and self._next < len(self._keys):
             if self._stop():
                 break

@@ -17,7 +17,7 @@ systems", ACM Computing Surveys 49(1), 2016, figure 1), as does Jepsen's.
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
@@ -182,18 +182,20 @@ def models_for_history_kind(kind: Kind) -> tuple[str, ...]:
 
 def weaker_models(name: str) -> Iterator[str]:
     """Iterate over the consistency models weaker than ``name``, directly implied ones first."""
-    found = [*MODELS[name].implies]
-    for one in found:
-        found += [more for more in MODELS[one].implies if more not in found]
-    return iter(found)
+    weaker = [*MODELS[name].implies]
+    for model in weaker:  # breadth first: the loop also visits what it appends
+        weaker += [implied for implied in MODELS[model].implies if implied not in weaker]
+    return iter(weaker)
 
 
 def stronger_models(name: str) -> Iterator[str]:
     """Iterate over the consistency models that imply ``name``, in registry order."""
-    return (one for one in MODELS if name in weaker_models(one))
+    return (model for model in MODELS if name in weaker_models(model))
 
 
 def strongest_models(names: Iterable[str]) -> tuple[str, ...]:
     """Return the models in ``names`` that no other model in ``names`` implies."""
-    given: Container[str] = (kept := tuple(names))
-    return tuple(name for name in kept if not any(one in given for one in stronger_models(name)))
+    given = tuple(names)
+    return tuple(
+        name for name in given if not any(model in given for model in stronger_models(name))
+    )

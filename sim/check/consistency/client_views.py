@@ -29,7 +29,11 @@ class ClientView:
         self._lane = self._clocks.shift[own[0]]
         self._until = [0] * (len(own) + 1)  # the clock at each position of the client's program
         source = given.registers.source
-        read = {w for n in own if (w := source[n]) is not None and w != n and self._clocks.place[w]}
+        read: set[int] = set()  # the writes that the client read, except initial values
+        for number in own:
+            seen = source[number]
+            if seen is not None and seen != number and self._clocks.place[seen]:
+                read.add(seen)
         # Predecessors of each write that the client read, given or inferred.
         self._before = {w: given.past[w] - (1 << self._clocks.shift[w]) for w in sorted(read)}
         lanes: dict[int, Writes] = {}  # those writes, grouped by writer
@@ -59,14 +63,15 @@ class ClientView:
         clocks, source = self._clocks, self._given.registers.source
         clock = 0
         for place, number in enumerate(self._own, 1):
-            write, past = source[number], self._before.get(number, 0)
+            write = source[number]
+            past = self._before.get(number, 0)
             if write != number:
-                found = self._clock_required_before_write(
+                required = self._clock_required_before_write(
                     write, place, clock, self._given.registers.objects[number]
                 )
-                if found is None:
+                if required is None:
                     return False
-                past = found
+                past = required
             clock = clocks.merge_pair(clock, past)
             clock += 1 << self._lane
             self._until[place] = clock
@@ -101,7 +106,8 @@ class ClientView:
             return None
         if past != known:
             self._before[write] = past
-            shift, place = clocks.shift[write], clocks.place[write]
+            shift = clocks.shift[write]
+            place = clocks.place[write]
             self._new -= max(0, (self._new >> shift & clocks.mask) - place) << shift
         return clocks.merge_pair(past, clocks.program_order_clock(write))
 
@@ -112,9 +118,9 @@ class ClientView:
         operations inferred to precede that write.
         """
         mask, before = self._clocks.mask, self._before
-        found = [clock, self._until[clock >> self._lane & mask]]
+        parts = [clock, self._until[clock >> self._lane & mask]]
         for shift, places, writes in self._read:
             last = bisect_right(places, clock >> shift & mask)
             if last:
-                found.append(before[writes[last - 1]])
-        return self._clocks.merge_all(found)
+                parts.append(before[writes[last - 1]])
+        return self._clocks.merge_all(parts)

@@ -73,9 +73,10 @@ def check_reads_converge(
         return bisect_right(event_times_ns, event_times_ns[last_update] + 1000 * within) - 1
 
     for key, own in objects.items():
-        one = _ObjectHistory(key, own, model, convergence_deadline, after)
-        if (found := one.check_convergence(evidence)) is not None:
-            return found.record(evidence)
+        history = _ObjectHistory(key, own, model, convergence_deadline, after)
+        violation = history.check_convergence(evidence)
+        if violation is not None:
+            return violation.record(evidence)
     why = f"all reads that began {after} the last update agree"
     return evidence.verdict(why, {"objects": len(objects), "reads": evidence[_RULE]})
 

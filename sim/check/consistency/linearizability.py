@@ -49,10 +49,8 @@ def analyse_linearizability(
     if len(history) <= _BRIEF_STEPS:
         brief = replace(budget, steps=min(budget.steps, _BRIEF_STEPS), defer_after=None)
         searched = analyse_history(replace(history, unclear=()), model, brief, orders=orders)
-        if (searched.result.verdict, is_consistent(searched.result)) == (
-            result.verdict,
-            is_consistent(result),
-        ):
+        same_verdict = searched.result.verdict == result.verdict
+        if same_verdict and is_consistent(searched.result) == is_consistent(result):
             analysis = searched
 
     def check_alternative_history(history: History, model: Model) -> Result:
@@ -78,7 +76,8 @@ def _limit_budget_to_memory(history: History, model: Model, budget: Budget) -> B
 
 def _decide_without_search(history: History, model: Model, budget: Budget) -> Result | None:
     name = builtin_model_name(model)
-    title, facts = f"linearizable by model {name!r}", {"model": name, "operations": len(history)}
+    title = f"linearizable by model {name!r}"
+    facts = {"model": name, "operations": len(history)}
     if name == "txn":
         from splitbrain.sim.check.transactions.checker import IsolationChecker
 
@@ -91,13 +90,13 @@ def _decide_without_search(history: History, model: Model, budget: Budget) -> Re
     if name not in _WORKLOADS:
         return None
     tasks = operations_to_linearize(sorted(history, key=lambda o: o.start), model)
-    found = _try_workload_checker(history, tasks, model)
-    if found is False:
+    decision = _try_workload_checker(history, tasks, model)
+    if decision is False:
         return None
     evidence = measure_activity(tasks, model, history)
-    if found is True:
+    if decision is True:
         return evidence.verdict(title, facts)
-    return found.under(f"not {title}").record(evidence)
+    return decision.under(f"not {title}").record(evidence)
 
 
 def _try_workload_checker(history: History, tasks: list[Task], model: Model) -> Finding | bool:
@@ -106,15 +105,18 @@ def _try_workload_checker(history: History, tasks: list[Task], model: Model) -> 
         return False
     invariant = check_invariant_per_key(history, _WORKLOADS[model.name], model.initial)
     if isinstance(invariant, Violated):
-        found = Finding.of(invariant)
+        finding = Finding.of(invariant)
         # The message already names the model; only total-queue has a name of its own.
-        return (
-            found if model.name == "queue" else found._replace(rule=found.rule._replace(title=""))
-        )
+        if model.name == "queue":
+            return finding
+        return finding._replace(rule=finding.rule._replace(title=""))
     if model.name == "queue":
         return False
     objects: dict[Any, list[Task]] = {}
     for task in tasks:
         objects.setdefault(task.call.key, []).append(task)
     results = [check_without_search(own, model) for own in objects.values()]
-    return next((found for found in results if isinstance(found, Finding)), all(results))
+    for result in results:
+        if isinstance(result, Finding):
+            return result
+    return all(results)

@@ -40,7 +40,8 @@ _RULE, _WHY = MODELS["sequential"].rule, "not sequentially consistent"
 
 def check_sequential(analysis: ConsistencyAnalysis) -> Result:
     """Check whether the history is sequentially consistent."""
-    evidence, meter = analysis.new_evidence("sequential"), analysis.new_budget_meter()
+    evidence = analysis.new_evidence("sequential")
+    meter = analysis.new_budget_meter()
     try:
         programs = analysis.operations_in_program_order
     except UncheckableHistory as why:
@@ -55,11 +56,11 @@ def search_for_sequential_order(
     if evidence is None:
         evidence = measure_activity(programs.tasks, model, (t.operation for t in programs.tasks))
     try:
-        found = _find_violation(programs, model, meter) if programs.completed_count else None
+        violation = _find_violation(programs, model, meter) if programs.completed_count else None
     except BudgetExhausted as why:
         return evidence.undecided(_RULE, str(why))
-    if found is not None:
-        return found.record(evidence)
+    if violation is not None:
+        return violation.record(evidence)
     facts = {"model": model.name, "returned": programs.completed_count, "steps": meter.steps}
     return evidence.verdict(f"sequentially consistent by model {model.name!r}", facts)
 
@@ -72,8 +73,9 @@ def _find_violation(programs: Programs, model: Model, meter: BudgetMeter) -> Fin
             return order
         hints = pruning_hints(order)
     except UncheckableHistory:  # not a register with unique values: search without hints
-        if (found := _find_single_object_violation(programs, model, meter)) is not None:
-            return found
+        violation = _find_single_object_violation(programs, model, meter)
+        if violation is not None:
+            return violation
     search = Search(programs, model, hints)
     _run_search_within_budget(search, meter, meter.steps_left)
     if search.found is None:
@@ -99,7 +101,9 @@ def _find_single_object_violation(
     """Search briefly for an object that violates sequential consistency on its own."""
     objects = range(len(programs.keys))
     share = min(_STEPS_PER_OBJECT, meter.steps_left // (2 * len(objects)))
-    for which in objects if len(objects) > 1 else ():
+    if len(objects) == 1:
+        return None
+    for which in objects:
         pairs = zip(programs.tasks, programs.objects, strict=True)
         own = build_program_order([task for task, about in pairs if about == which], model)
         search = Search(own, model)
@@ -125,7 +129,8 @@ def _describe_dead_end(search: Search, programs: Programs, of: str = "") -> Find
     placed = _format_progress(search, programs, of)
     tasks = [programs.tasks[number] for number in search.best[1]]
     named = [format_operation_briefly(task) for task in tasks[:_MAX_LISTED]]
-    named += [f"{len(tasks) - _MAX_LISTED} more"] if len(tasks) > _MAX_LISTED else []
+    if len(tasks) > _MAX_LISTED:
+        named.append(f"{len(tasks) - _MAX_LISTED} more")
     text = f"at most {placed} can be ordered; none of these can come next: {'; '.join(named)}"
     operations = tuple(task.operation for task in tasks)
     return Finding(_RULE, _WHY, operations, text, min(task.end or 0 for task in tasks), text)

@@ -39,7 +39,8 @@ def _required_own_writes(registers: Registers, own: list[int]) -> Iterator[Requi
 def _previously_read_writes(registers: Registers, own: list[int]) -> Iterator[RequiredWrite]:
     last: dict[int, int] = {}
     for number in own:
-        which, source = registers.objects[number], registers.source[number]
+        which = registers.objects[number]
+        source = registers.source[number]
         if source is not None and source != number:
             if which in last:
                 before = registers.source[last[which]]
@@ -73,8 +74,8 @@ def _dependencies_of_observed_writes(
                 if client not in last or last[client].write < write:
                     last[client] = RequiredWrite(number, write, seen)
             earlier = registers.previous[earlier]
-        for one in known.get(registers.objects[number], {}).values():
-            yield one._replace(read=number)
+        for required in known.get(registers.objects[number], {}).values():
+            yield required._replace(read=number)
 
 
 def count_reads_after_own(programs: Programs, register: tuple[str, str], *, write: bool) -> int:
@@ -85,12 +86,18 @@ def count_reads_after_own(programs: Programs, register: tuple[str, str], *, writ
     """
     accessed: set[tuple[str, int]] = set()
     count = 0
+    read_op, write_op = register
     for task, which in zip(programs.tasks, programs.objects, strict=True):
-        if task.end is not None:
-            reads, writes = task.call.op != register[1], task.call.op != register[0]
-            count += reads and (task.operation.client, which) in accessed
-            if writes if write else reads:
-                accessed.add((task.operation.client, which))
+        if task.end is None:
+            continue
+        may_read = task.call.op != write_op
+        may_write = task.call.op != read_op
+        access = (task.operation.client, which)
+        if may_read and access in accessed:
+            count += 1
+        is_relevant = may_write if write else may_read
+        if is_relevant:
+            accessed.add(access)
     return count
 
 

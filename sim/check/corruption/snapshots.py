@@ -62,7 +62,7 @@ def take_snapshot(cluster: Cluster, nodes: Iterable[Node], vocabulary: Vocabular
         process = _copy_process(node.process, vocabulary)
         copies.append(NodeSnapshot(node.id, node.up, process, process, node.local_time()))
     # Only a pending operation still changes.
-    operations = [copy(one) if one.outcome is None else one for one in cluster.history]
+    operations = [copy(record) if record.outcome is None else record for record in cluster.history]
     return Snapshot(copies, operations, cluster.kinds)
 
 
@@ -190,8 +190,8 @@ def _copy_mutable(value: Any, vocabulary: Vocabulary, depth: int) -> Any:
 
 def _named_variables(app: Any, names: Sequence[str]) -> dict[str, object]:
     """Look up each name both as ``app.name`` and as ``app[name]``."""
-    found = {}
+    variables = {}
     for name in names:
         with suppress(Exception):
-            found[name] = getattr(app, name) if hasattr(app, name) else app[name]
-    return found
+            variables[name] = getattr(app, name) if hasattr(app, name) else app[name]
+    return variables
