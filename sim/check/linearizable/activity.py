@@ -94,9 +94,11 @@ def _count_observations(completed: Sequence[Task], model: Model) -> tuple[int, b
             others = [] if observed else states[:-1]
         observed += any(not _step(model, state, call, result)[0] for state in others)
     # An update's result may be ruled out only by later updates, as a fencing token is.
-    observed = observed or sum(
-        not _step(model, s[-1], call, result)[0] for call, result, s in updates
-    )
+    if not observed:
+        for call, result, states in updates:
+            legal, _ = _step(model, states[-1], call, result)
+            if not legal:
+                observed += 1
     return observed, any(reached.values())
 
 

@@ -87,7 +87,7 @@ def lookup_builtin_model(name: str) -> Model:
 def builtin_model_name(model: Model) -> str:
     """Return the name of a built-in container or transaction model, and "" for any other model."""
     containers = (APPEND, QUEUE, SET, COUNTER)
-    known = any(replace(model, initial=one.initial) == one for one in containers)
+    known = any(replace(model, initial=builtin.initial) == builtin for builtin in containers)
     return model.name if known or is_txn_model(model) else ""
 
 

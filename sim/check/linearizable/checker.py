@@ -158,7 +158,8 @@ def analyse_history(
     """
     if not isinstance(history, History):
         history = History.of(history)
-    chosen, budget = select_model(history, model), budget or Budget()
+    chosen = select_model(history, model)
+    budget = budget or Budget()
     analysis = _Checker(history, chosen, budget, orders).analyse_objects()
     quick = replace(budget, explain=0)
 
@@ -218,16 +219,15 @@ class _ObjectCheck:
         """Return this object's current verdict and statistics."""
         words: dict[bool | None, Literal["ok", "violated", "unknown"]]
         words = {True: "ok", False: "violated", None: "unknown"}
-        verdict = words[self.verdict]
-        counts = len(self.tasks), self.returned
         return Part(
-            to_plain_value(self.key),
-            *counts,
-            verdict,
-            self.ordered,
-            self.steps,
-            self.method,
-            self._order,
+            key=to_plain_value(self.key),
+            operations=len(self.tasks),
+            returned=self.returned,
+            verdict=words[self.verdict],
+            ordered=self.ordered,
+            steps=self.steps,
+            method=self.method,
+            order=self._order,
         )
 
 

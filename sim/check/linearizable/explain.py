@@ -83,11 +83,12 @@ class Failure:
 
     def text(self, unit: str = "us") -> str:
         """Format the violation as a multi-line history excerpt, without a trailing newline."""
-        lines = [f"{'object ' + _short_repr(self.key) + ': ' if self.key is not None else ''}"]
-        lines[0] += f"linearized: {self._format_earlier_op_count()}"
+        label = "" if self.key is None else f"object {_short_repr(self.key)}: "
+        lines = [f"{label}linearized: {self._format_earlier_op_count()}"]
         if self.prefix is not None:
             more = len(self.prefix) - _MAX_LISTED
-            lines += [f"  ... {more:,} before"] if more > 0 else []
+            if more > 0:
+                lines.append(f"  ... {more:,} before")
             lines += [
                 f"  {_format_operation(operation, unit)}"
                 for operation in self.prefix[-_MAX_LISTED:]
@@ -110,7 +111,8 @@ class Failure:
                 for operation in self.concurrent[:_MAX_LISTED]
             ]
             more = len(self.concurrent) - _MAX_LISTED
-            lines += [f"  ... {more:,} more"] if more > 0 else []
+            if more > 0:
+                lines.append(f"  ... {more:,} more")
         return "\n".join(lines)
 
 
@@ -140,20 +142,20 @@ def explain_violation(
     at = question.at
     prefix, state = _linearize_prefix(past.prefix_before_completion(at), model, steps)
     possible, complete = _legal_results(question, model, steps)
-    then, count = tasks[past.returns[at]], len(past.returns)
+    failing = tasks[past.returns[at]]
     others = [tasks[n] for n in past.ops_invoked_before_completion(at) if n != past.returns[at]]
-    concurrent = tuple(task.operation for task in others if _is_still_open_at_start_of(task, then))
+    concurrent = [task.operation for task in others if _is_still_open_at_start_of(task, failing)]
     return Failure(
-        to_plain_value(key),
-        then.operation,
-        prefix,
-        to_plain_value(state),
-        tuple(map(to_plain_value, possible)),
-        complete,
-        question.answer is False,
-        concurrent,
-        at,
-        count,
+        key=to_plain_value(key),
+        operation=failing.operation,
+        prefix=prefix,
+        state=to_plain_value(state),
+        possible=tuple(map(to_plain_value, possible)),
+        complete=complete,
+        certain=question.answer is False,
+        concurrent=tuple(concurrent),
+        returned=at,
+        count=len(past.returns),
     )
 
 
@@ -234,8 +236,8 @@ def _first_failing_prefix(
     if prefix_fails(least):
         return asked[least]
     last = len(past.returns) - 1
-    found = bisect_left(range(last), True, lo=least + 1, key=prefix_fails)
-    return asked.get(found) or _PrefixCheck(past, found, model, steps)
+    first_failing = bisect_left(range(last), True, lo=least + 1, key=prefix_fails)
+    return asked.get(first_failing) or _PrefixCheck(past, first_failing, model, steps)
 
 
 def _is_still_open_at_start_of(task: Task, other: Task) -> bool:

@@ -93,15 +93,19 @@ def downgrade_if_padding_matters(
         return result
     if is_consistent(other) == is_consistent(result):
         return result
-    as_text, as_numbers = (
-        "fails" if isinstance(one, Violated) else "passes" if is_consistent(one) else "is undecided"
-        for one in (result, other)
-    )
+    as_text = _describe_verdict(result)
+    as_numbers = _describe_verdict(other)
     return copy_activity(result).undecided(
         _UNAMBIGUOUS,
         f"ambiguous history: the check {as_text} if zero-padded cells are text (01 is not 1), but "
         f"{as_numbers} if they are numbers; use --typed for text, or --untyped for numbers",
     )
+
+
+def _describe_verdict(result: Result) -> str:
+    if isinstance(result, Violated):
+        return "fails"
+    return "passes" if is_consistent(result) else "is undecided"
 
 
 def find_observed_failed_write(history: History, read: Operation) -> Operation | None:
@@ -190,29 +194,37 @@ def _candidate_initial_values(history: History, model: Model) -> list[Any]:
     swaps = [o for o in history if o.kind != "fail" and o.result is not False and _cas_arguments(o)]
     observed = [*((o, o.result) for o in reads), *((o, _cas_arguments(o)[0]) for o in swaps)]
     updates = [o for o in history if o.op not in model.reads]
-    over: dict[Any, int] = {}
-    for o in updates:
-        swap = _cas_arguments(o)
-        idle = o.result is False or (len(swap) == 2 and swap[0] == swap[1])
-        if o.kind == "ok" and o.end is not None and not idle:
-            over[o.key] = min(o.end, over.get(o.key, o.end))
+    first_update_ends = _first_update_ends(updates)
     # Reading a failed write is a real anomaly; only 0 and "" are more likely initial values.
     failed = {_written_key_and_value(o): o.start for o in reversed(updates) if o.kind == "fail"}
     written = {_written_key_and_value(o) for o in updates}
-    found: Counter[Any] = Counter()
-    for o, value in observed:
-        wrote = o.key, to_strict_booleans(value)
-        aborted = bool(value) and wrote in failed and failed[wrote] <= (o.end or 0)
-        early = o.start <= over.get(o.key, o.start) and not aborted
-        unwritten = model.register is not None and wrote not in written
-        if wrote[1] != model.initial and (early or unwritten):
-            found[value] += 1
-    values = [value for value, _ in found.most_common(_MAX_INITIAL_VALUES)]
+    candidates: Counter[Any] = Counter()
+    for operation, value in observed:
+        strict_value = to_strict_booleans(value)
+        write = (operation.key, strict_value)
+        is_aborted = bool(value) and write in failed and failed[write] <= (operation.end or 0)
+        first_update_end = first_update_ends.get(operation.key, operation.start)
+        is_early = operation.start <= first_update_end and not is_aborted
+        is_unwritten = model.register is not None and write not in written
+        if strict_value != model.initial and (is_early or is_unwritten):
+            candidates[value] += 1
+    values = [value for value, _ in candidates.most_common(_MAX_INITIAL_VALUES)]
     if model.register is None:
         values += _infer_initial_contents(history, model, updates)
     if any(o.kind == "ok" and o.result is False and _cas_arguments(o) for o in history):
         values.append(_OTHER)  # a failed cas shows that the value differed, but not what it was
     return [value for value in values if _is_valid_initial_value(value, model)]
+
+
+def _first_update_ends(updates: list[Operation]) -> dict[Any, int]:
+    """Return, for each key, when the first update that may have changed it completed."""
+    ends: dict[Any, int] = {}
+    for update in updates:
+        swap = _cas_arguments(update)
+        changes_nothing = update.result is False or (len(swap) == 2 and swap[0] == swap[1])
+        if update.kind == "ok" and update.end is not None and not changes_nothing:
+            ends[update.key] = min(update.end, ends.get(update.key, update.end))
+    return ends
 
 
 def _infer_initial_contents(history: History, model: Model, updates: list[Operation]) -> list[Any]:

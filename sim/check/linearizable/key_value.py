@@ -19,9 +19,8 @@ def cas_model_step(state: Any, call: Call, result: Any) -> tuple[bool, Any]:
 def validate_cas_call(call: Call, result: Any) -> None:
     """Raise ValueError if the argument of a cas is not an ``(expected, new)`` pair."""
     if call.op == "cas" and not (isinstance(call.value, tuple) and len(call.value) == 2):
-        hint = (
-            "; --keyed reads [key, expected, new]" if len(_tuple_or_empty(call.value)) == 3 else ""
-        )
+        is_triple = len(_tuple_or_empty(call.value)) == 3
+        hint = "; --keyed reads [key, expected, new]" if is_triple else ""
         raise ValueError(f"cas takes [expected, new], got {call.value!r}{hint}")
 
 

@@ -60,9 +60,9 @@ def _acquire_step(state: LockState, owner: Any, result: Any) -> tuple[bool, Any]
         if not _is_fencing_token(result):
             return True, LockState(owner, None, state.last)
         return result > state.last, LockState(owner, result, result)
-    return (
-        _observe_holder_step(state, owner, result) if _is_fencing_token(result) else (False, state)
-    )
+    if not _is_fencing_token(result):
+        return False, state
+    return _observe_holder_step(state, owner, result)
 
 
 def _observe_holder_step(state: LockState, owner: Any, token: Any) -> tuple[bool, Any]:
@@ -85,25 +85,26 @@ def _release_step(state: LockState, call: Call, result: Any) -> tuple[bool, Any]
         owner, token = call.client, call.value
     holds = state.owner is not None and state.owner == owner
     if token is None or state.token is not None:
-        right, unsure, last = holds and token in (None, state.token), False, state.last
+        may_succeed = holds and token in (None, state.token)
+        may_fail = not may_succeed
+        last = state.last
     else:  # the token is unknown: any token above all earlier ones is possible
-        right = unsure = holds and token > state.last
+        may_succeed = holds and token > state.last
+        may_fail = True
         last = token
     if result is False:
-        return unsure or not right, state
-    after = LockState(None, None, last) if right else state
-    return result is PENDING or right, after
+        return may_fail, state
+    after = LockState(None, None, last) if may_succeed else state
+    return result is PENDING or may_succeed, after
 
 
 def _expected_result(state: LockState, call: Call) -> Any:
     if call.op == "acquire":
         if state.owner is None:
             return True
-        return (
-            state.token
-            if state.owner == _owner_of_call(call) and state.token is not None
-            else False
-        )
+        if state.owner == _owner_of_call(call) and state.token is not None:
+            return state.token
+        return False
     if call.op == "release":
         return _release_step(state, call, True)[0]
     return None if state.owner is None else (state.owner, state.token)

@@ -59,11 +59,11 @@ class StateTable:
 
     def intern(self, state: Any) -> int:
         """Return a state's id, assigning one if the state is new."""
-        found = self.ids.setdefault(state, len(self.states))
-        if found == len(self.states):
+        state_id = self.ids.setdefault(state, len(self.states))
+        if state_id == len(self.states):
             self.states.append(state)
             self.places.append(set())
-        return found
+        return state_id
 
 
 class TransitionTable(dict[int, int]):

@@ -34,7 +34,8 @@ class _Store:
 
     def step(self, state: Table, call: Call, result: Any) -> tuple[bool, Any]:
         after = state
-        for name, key, value in call.value if result is PENDING else result:
+        steps = call.value if result is PENDING else result
+        for name, key, value in steps:
             held = self.value_of(after, key)
             if step_function(name) == "w":
                 after = after.set(key, value)

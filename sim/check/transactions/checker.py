@@ -182,14 +182,15 @@ class IsolationChecker:
         result = self.check_dependencies(isolation)
         if result.obligation != _DEPENDENCIES:
             return result
-        title, serial = MODELS[isolation].title, self._linearizability_search_result
+        title = MODELS[isolation].title
+        serial = self._linearizability_search_result
         if is_consistent(serial):
             facts = serial.evidence if isinstance(serial, Ok) else ()
             evidence = self._evidence_without_anomalies(isolation)
             return evidence.verdict(f"{title}: a serial order explains every read", facts)
         if isinstance(serial, Violated) and isolation == STRICT:
-            found = Finding.of(serial)._replace(rule=_anomaly_rule(STRICT, LINEARIZABLE.id))
-            return found.record(copy_activity(result))
+            finding = Finding.of(serial)._replace(rule=_anomaly_rule(STRICT, LINEARIZABLE.id))
+            return finding.record(copy_activity(result))
         return result
 
     @cached_property
@@ -209,7 +210,8 @@ class IsolationChecker:
 
         Some levels need the real-time order of transactions, or their order within each client.
         """
-        evidence, missing = copy_activity(self._activity), self._history.missing
+        evidence = copy_activity(self._activity)
+        missing = self._history.missing
         if isolation == STRICT and "invocations" in missing:
             evidence.undecided(REAL_TIME, NO_INVOCATIONS)
         if isolation in SESSION_LEVELS and (
@@ -229,8 +231,8 @@ class IsolationChecker:
             if (reader := self._find_bogus_empty_list_read()) is None:
                 return evidence.undecided(_DEPENDENCIES, str(why))
             rule = _anomaly_rule(isolation, "unwritten-read")
-            found = build_finding(rule, "a register read [], which was never written", reader)
-            return found.record(evidence)
+            finding = build_finding(rule, "a register read [], which was never written", reader)
+            return finding.record(evidence)
         if anomaly is None:
             facts = {"transactions": len(self._history), "keys": len(self._version_index.keys)}
             summary = f"{MODELS[isolation].title}: found no anomaly that this level prohibits"
@@ -260,7 +262,9 @@ class IsolationChecker:
             # Dependencies take nil and [] for an unwritten list, whatever the initial value.
             initial = self._rw_sets.nothing.value
             for transaction in self._rw_sets.transactions:
-                for _, key, value in transaction.steps if transaction.reads else ():
+                if not transaction.reads:
+                    continue
+                for _, key, value in transaction.steps:
                     if key in self._rw_sets.lists and value in (None, ()) and value != initial:
                         return None
         return result
@@ -329,12 +333,12 @@ class IsolationChecker:
     @cached_property
     def _non_cycle_anomalies(self) -> list[Anomaly]:
         """The anomalies found without a cycle search, such as aborted reads and lost updates."""
-        found = [
+        anomalies = [
             *self._version_index.anomalies,
             *self._rw_sets.anomalies,
             *find_lost_updates(self._version_index),
         ]
-        return list(dict.fromkeys(found))
+        return list(dict.fromkeys(anomalies))
 
     def _find_prohibited_cycle(self, isolation: str) -> list[Dependency] | UncheckableHistory:
         """Return a dependency cycle that ``isolation`` prohibits, or [] if there is none."""

@@ -58,8 +58,10 @@ def add_read_then_write_edges(graph: Graph, versions: Versions) -> None:
         for name, key, value in reversed(transaction.steps):
             if step_function(name) != "r":
                 written_later.add(key)
-            elif key in written_later and (writer := writers.get((key, value), number)) != number:
-                graph.add_edge(writer, number, Reason("ww", key))
+            elif key in written_later:
+                writer = writers.get((key, value))
+                if writer is not None and writer != number:
+                    graph.add_edge(writer, number, Reason("ww", key))
 
 
 def add_all_to_all_edges(

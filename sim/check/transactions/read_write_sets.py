@@ -84,7 +84,9 @@ class ReadWriteSets:
         self.lists: dict[Any, None] = {}
         self.anomalies: list[Anomaly] = []
         assert model.answer is not None
-        ((_, _, absent),) = model.answer(model.initial, Call(TRANSACTION, None, ((":r", 0, None),)))
+        # Ask the model what a key that was never written reads as.
+        single_read = Call(TRANSACTION, None, ((":r", 0, None),))
+        ((_, _, absent),) = model.answer(model.initial, single_read)
         self.nothing = InitialVersion(absent)
         self._begins = absent if isinstance(absent, tuple) else ()
         self._identify_list_keys()
@@ -113,12 +115,13 @@ class ReadWriteSets:
 
     def _scan_transaction(self, number: int, transaction: Transaction) -> None:
         """Collect a transaction's writes and external reads, and check its internal consistency."""
-        writes, ended = transaction.writes, transaction.operation.kind == "ok"
-        found: dict[Any, Any] = {}
+        writes = transaction.writes
+        is_committed = transaction.operation.kind == "ok"
+        first_versions_read: dict[Any, Any] = {}
         for name, key, value in transaction.steps:
             if step_function(name) != "r":
                 writes.setdefault(key, []).append(value)
-            elif ended:
+            elif is_committed:
                 own = writes.get(key, ())
                 if key in self.lists:
                     read = self._parse_list_read(number, key, value, tuple(own))
@@ -129,7 +132,7 @@ class ReadWriteSets:
                     continue
                 else:
                     read = Read(key, self.nothing if value == self.nothing.value else value)
-                before = found.setdefault(key, read.version)
+                before = first_versions_read.setdefault(key, read.version)
                 if before is not read.version and before != read.version:
                     upto = " up to" if key in self.lists else " ="
                     wrong = f"T1 read {format_edn(key)}{upto} {format_edn(before)}, then{upto} "

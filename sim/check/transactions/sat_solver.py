@@ -16,7 +16,18 @@ Pair = tuple[int, int, int]
 
 def negate_literal(pair: Pair) -> Pair:
     """Negate a SAT literal: turn "version chain A precedes B" into "B precedes A"."""
-    return pair[0], pair[2], pair[1]
+    key, earlier, later = pair
+    return key, later, earlier
+
+
+def _undo_last_decision(taken: dict[Pair, None], trail: list[tuple[Pair, bool]]) -> Pair | None:
+    """Retract the last decision and the literals that it forced; return it, or None if none."""
+    while trail:
+        literal, is_decision = trail.pop()
+        del taken[literal]
+        if is_decision:
+            return literal
+    return None
 
 
 class OrderSolver:
@@ -52,10 +63,10 @@ class OrderSolver:
         """
         taken: dict[Pair, None] = {}
         for part in self._independent_components():
-            found = self._find_satisfying_assignment(part, max_steps)
-            if found is None:
+            assignment = self._find_satisfying_assignment(part, max_steps)
+            if assignment is None:
                 return part
-            taken |= found
+            taken |= assignment
         return taken
 
     def _independent_components(self) -> list[list[tuple[Pair, ...]]]:
@@ -64,9 +75,11 @@ class OrderSolver:
         for pairs in self._clauses:
             for pair in pairs:
                 using.setdefault(min(pair, negate_literal(pair)), []).append(pairs)
-        parts, left = [], dict(self._clauses)
+        parts = []
+        left = dict(self._clauses)
         while left:
-            part = [left.popitem()[0]]
+            first_clause, _ = left.popitem()
+            part = [first_clause]
             for pairs in part:  # the list grows during iteration
                 for pair in pairs:
                     for other in using.pop(min(pair, negate_literal(pair)), ()):
@@ -95,13 +108,10 @@ class OrderSolver:
                 order.append((free, True))
                 forced = self._forced_literals(free, taken, against)
                 continue
-            while order and not order[-1][1]:
-                del taken[order.pop()[0]]
-            if not order:
+            decision = _undo_last_decision(taken, order)
+            if decision is None:
                 return None
-            last = order.pop()[0]
-            del taken[last]
-            forced = [negate_literal(last)]
+            forced = [negate_literal(decision)]
         return taken
 
     def _propagate_units(
