@@ -202,8 +202,13 @@ def check_deadlines(
     # A sole correct node cannot disagree with another, and tests delivery unless it is the source.
     arrivals = [have[node] for node in due if node in have]
     has_received = rule is DELIVERY and any(at > min(have.values()) for at in arrivals)
-    evidence.count(rule, len(due) - len(pending) if waiting or has_received or len(due) > 1 else 0)
-    late = [(at, n) for n, at in waiting.items() if at <= end_us and _lacks_update(have, n, at)]
+    is_tested = bool(waiting) or has_received or len(due) > 1
+    evidence.count(rule, len(due) - len(pending) if is_tested else 0)
+    late = [
+        (due_us, node)
+        for node, due_us in waiting.items()
+        if due_us <= end_us and _lacks_update(have, node, due_us)
+    ]
     if late:
         at, node = min(late)
         got = f"got it only at {shown(have[node])}" if node in have else "never got it"

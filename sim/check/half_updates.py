@@ -28,7 +28,8 @@ def copy_containers(value: Any) -> Any:
         return value
     copied: Any = copy(value)
     if not isinstance(value, set):
-        for key, item in value.items() if isinstance(value, dict) else enumerate(value):
+        items = value.items() if isinstance(value, dict) else enumerate(value)
+        for key, item in items:
             copied[key] = copy_containers(item)
     return copied
 
@@ -101,18 +102,20 @@ class HalfUpdates:
 
         One that began just before the end of the run counts only if the predicate never held.
         """
-        doubts = [one for one in self._unresolved if (one.until_us or 0) > from_us]
-        if (last := self._doubt) and (now_us - last.from_us > self._max_update_us or not has_held):
-            doubts.append(last)
+        doubts = [doubt for doubt in self._unresolved if (doubt.until_us or 0) > from_us]
+        ongoing = self._doubt
+        if ongoing and (now_us - ongoing.from_us > self._max_update_us or not has_held):
+            doubts.append(ongoing)
         for doubt in doubts:
             yield (
                 f"the invariant failed at {format_duration(doubt.from_us)} ({doubt.why}), but only "
                 "while a thread was preempted, perhaps halfway through an update; if this is "
                 "frequent, lower the parameter `preemption`"
             )
-        forgotten_us, last_us = self._forgotten_us, self._discarding_from_us
-        if last_us is not None and now_us - last_us > self._max_update_us:
-            forgotten_us = last_us
+        forgotten_us = self._forgotten_us
+        discarding_from_us = self._discarding_from_us
+        if discarding_from_us is not None and now_us - discarding_from_us > self._max_update_us:
+            forgotten_us = discarding_from_us
         if forgotten_us is not None:
             yield (
                 f"what the invariant wrote to state.memory at {format_duration(forgotten_us)} was "

@@ -52,14 +52,16 @@ def check_bounded_progress(
     evidence.count(PROGRESS, len(checked))
     failed = [record for record in checked if _describe_failed_or_late_op(record, bound_us)]
     if failed:
-        record = min(failed, key=lambda one: _failure_time_us(one, bound_us))
+        record = min(failed, key=lambda record: _failure_time_us(record, bound_us))
         failure = _describe_failed_or_late_op(record, bound_us)
         text = f"{record.node}: {record.call} at {format_duration(record.invoked_us)} {failure}"
         at_us = _failure_time_us(record, bound_us)
         calls = [record] if is_dataclass(record.call) else []
         evidence.violate(PROGRESS, text, (record.node,), at_us, operations=calls, roles=[failure])
     stable_time = format_duration(stable_us)
-    for record in (one for one in earlier if one.node in retry_us):
+    for record in earlier:
+        if record.node not in retry_us:
+            continue
         due_us = stable_us + retry_us[record.node] + bound_us
         if due_us <= end_us and (record.completed_us is None or record.completed_us > due_us):
             failure = f"was still being retried at {format_duration(due_us)}"

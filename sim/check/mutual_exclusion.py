@@ -42,32 +42,40 @@ def check_mutual_exclusion(
     run's stream as ``observations``, or else its ``(time in µs, node, kind)`` events as
     ``lifecycle``.
     """
-    evidence, stream = Evidence(EXCLUSION), merge_by_time(observations, lifecycle)
+    evidence = Evidence(EXCLUSION)
+    stream = merge_by_time(observations, lifecycle)
     nested = _nested_exits(stream)
     inside: dict[str, tuple[int, int]] = {}  # node → the time and event of its entry
     entries: Counter[str] = Counter()
     exits: Counter[str] = Counter()
-    contested, lasted = 0, False
+    contested = 0  # entries since a second node first entered
+    lasted = False  # whether any critical section took time
     for position, (at, node, seen, event) in enumerate(stream):
         if kind_of(seen) == "Entered":
             entries[node] += 1
-            contested += len(entries) > 1
+            if len(entries) > 1:
+                contested += 1
             inside.setdefault(node, (at, event))
             if len(inside) > 1:
-                other, (_, since) = next(iter(inside.items()))
-                why = f"{node} entered the critical section while {other} was inside"
-                left = any(kind_of(record[2]) == "Left" for record in stream)
-                hint = "" if left else f"{why}; no node ever emitted Left()"
-                nodes, events = (other, node), (since, event)
+                holder = next(iter(inside))
+                _, holder_event = inside[holder]
+                why = f"{node} entered the critical section while {holder} was inside"
+                has_exit = any(kind_of(observed) == "Left" for _, _, observed, _ in stream)
+                hint = "" if has_exit else f"{why}; no node ever emitted Left()"
                 evidence.count(EXCLUSION, contested)
-                return evidence.violate(EXCLUSION, why, nodes, at, events, explanation=hint)
+                return evidence.violate(
+                    EXCLUSION, why, (holder, node), at, (holder_event, event), explanation=hint
+                )
         elif kind_of(seen) == "Left" or seen in STOPS:
-            exits[node] += seen not in STOPS
+            if seen not in STOPS:
+                exits[node] += 1
             if exits[node] > entries[node]:
                 why = f"{node} emitted Left without Entered, so its critical section is unknown"
                 evidence.undecided(EXCLUSION, why)
             if node in inside and position not in nested:
-                lasted |= inside.pop(node)[0] < at
+                entered_us, _ = inside.pop(node)
+                if entered_us < at:
+                    lasted = True
     if resumed := _find_resumed_holder(stream):
         evidence.undecided(
             EXCLUSION,
@@ -150,8 +158,9 @@ class InsideMonitor:
 
     def check(self, stream: Iterable[ObservationRecord]) -> Result:
         """Check both the observations in ``stream`` and the field; a violation of either counts."""
-        emitted, derived = (check_mutual_exclusion(one, ()) for one in (stream, self._changes))
-        if derived.verdict == "violated" != emitted.verdict:
+        emitted = check_mutual_exclusion(stream, ())
+        derived = check_mutual_exclusion(self._changes, ())
+        if derived.verdict == "violated" and emitted.verdict != "violated":
             return derived
         is_untested = isinstance(emitted, Unknown) and emitted.vacuous
         return derived if is_untested and derived.verdict == "ok" else emitted

@@ -103,7 +103,12 @@ class PairRecord:
         self._validate_downtimes("downs", self.downs)
         self._validate_downtimes("monitor_downs", self.monitor_downs)
         last = self.downs[-1] if self.downs else None
-        if last and self.crash_us is not None and last[1] > self.crash_us != last[0]:
+        if (
+            last
+            and self.crash_us is not None
+            and last[1] > self.crash_us
+            and last[0] != self.crash_us
+        ):
             self._raise_invalid(f"downtime {last} extends beyond the last crash at {self.crash_us}")
 
     def _validate_downtimes(self, name: str, downs: Sequence[Span]) -> None:
@@ -125,7 +130,8 @@ class PairRecord:
 
         Recorded transitions that only repeat the current output are omitted.
         """
-        state, changes = self.initially_suspected, []
+        state = self.initially_suspected
+        changes = []
         for index, (time_us, suspected) in enumerate(self.transitions):
             if time_us > self.end_us:
                 break
@@ -166,15 +172,19 @@ class PairRecord:
         """Return the intervals in which monitor and target have booted and are up, in order."""
         edges = [(*down, "target") for down in self.target_downtimes()]
         edges += [(*down, "monitor") for down in self.monitor_downs]
-        parts, at, after = [], self.observed_from_us(), "start"
-        for start, end, who in sorted(edges):
-            if at < min(start, self.end_us):
-                parts.append(Stretch(at, min(start, self.end_us), after))
-            if end > at:
-                at, after = end, who
-        if at < self.end_us:
-            parts.append(Stretch(at, self.end_us, after))
-        return parts
+        stretches = []
+        up_from_us = self.observed_from_us()
+        after = "start"
+        for down_from_us, down_to_us, who in sorted(edges):
+            up_to_us = min(down_from_us, self.end_us)
+            if up_from_us < up_to_us:
+                stretches.append(Stretch(up_from_us, up_to_us, after))
+            if down_to_us > up_from_us:
+                up_from_us = down_to_us
+                after = who
+        if up_from_us < self.end_us:
+            stretches.append(Stretch(up_from_us, self.end_us, after))
+        return stretches
 
     def observed_from_us(self) -> int:
         """Return the first time in the window at which both nodes have booted."""
@@ -255,7 +265,7 @@ def find_orphans(records: Iterable[PairRecord]) -> list[Orphan]:
             runs_with_survivors.add(record.run)
     orphans = []
     for (run, _, crash_us), own in crashed.items():
-        ends = [_permanent_crash_time(one.monitor_downs, one.end_us) for one in own]
+        ends = [_permanent_crash_time(record.monitor_downs, record.end_us) for record in own]
         if run in runs_with_survivors and None not in ends:
             orphans.append(Orphan(tuple(own), crash_us, max([crash_us, *filter(None, ends)])))
     return orphans
@@ -271,5 +281,8 @@ def count_changes_before(changes: Sequence[Change], time_us: int) -> int:
 
 
 def _permanent_crash_time(downs: Sequence[Span], end_us: int) -> int | None:
-    begun = [down for down in downs if down[0] <= end_us]
-    return begun[-1][0] if begun and begun[-1][1] >= end_us else None
+    begun = [(from_us, to_us) for from_us, to_us in downs if from_us <= end_us]
+    if not begun:
+        return None
+    from_us, to_us = begun[-1]
+    return from_us if to_us >= end_us else None

@@ -53,7 +53,8 @@ class _Ledger:
             self.reclassify_unsaved_time("checkpoints", checkpoints * save_us)
 
     def record_interruption(self) -> None:
-        self.interruptions += self.phase == "training"
+        if self.phase == "training":
+            self.interruptions += 1
         self.phase = "detection"
 
     def detect_stall(self) -> None:
@@ -102,10 +103,8 @@ def training_time_breakdown(
 
     Unsaved work counts as productive if the job is still training at the end.
     """
-    if (
-        len({node for _, node, seen, _ in records if kind_of(seen) == "JobPhase"}) != 1
-        or not end_us
-    ):
+    reporters = {node for _, node, seen, _ in records if kind_of(seen) == "JobPhase"}
+    if len(reporters) != 1 or not end_us:
         return {}
     ledger = _Ledger()
     for at_us, node, seen, _ in merge_by_time(records, lifecycle):

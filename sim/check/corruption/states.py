@@ -40,14 +40,17 @@ class StateCorrupter:
     def corrupt(self, real: Snapshot) -> Snapshot:
         """Return a copy of a state with one or more corruptions."""
         state = Snapshot([copy(node) for node in real.nodes], real.operations, real.kinds)
-        kinds = [self._toggle_node, *2 * [self._copy_node, self._rewind_node]]
-        kinds += 12 * [self._corrupt_field]
+        # A corruption is listed several times to make it more likely.
+        corruptions = [self._toggle_node]
+        corruptions += 2 * [self._copy_node, self._rewind_node]
+        corruptions += 12 * [self._corrupt_field]
         if "local_time" in self._vocabulary.names:
-            kinds += 3 * [self._move_clock]
+            corruptions += 3 * [self._move_clock]
         if "operations" in self._vocabulary.names:
-            kinds += 6 * [self._corrupt_history]
+            corruptions += 6 * [self._corrupt_history]
         for _ in range(self._rng.choice((1, 1, 2, 3, 6))):
-            self._rng.choice(kinds)(state, self._rng.choice(state.nodes))
+            corruption = self._rng.choice(corruptions)
+            corruption(state, self._rng.choice(state.nodes))
         if self._rng.random() < 0.5:  # otherwise, only the memory is corrupted, and not the disk
             for node in state.nodes:
                 node.synced = node.process
@@ -57,7 +60,7 @@ class StateCorrupter:
         """Choose a node alone, or all nodes of its class."""
         if self._rng.random() < 0.7:
             return [node]
-        return [one for one in state.nodes if type(one.process) is type(node.process)]
+        return [other for other in state.nodes if type(other.process) is type(node.process)]
 
     def _toggle_node(self, state: Snapshot, node: NodeSnapshot) -> None:
         node.up = not node.up

@@ -58,7 +58,8 @@ class _Folder:
                 kept += [ast.Expr(node.iter), *self.reachable(node.orelse)]
             elif isinstance(node, ast.If | ast.For):
                 pruned = copy(node)
-                pruned.body, pruned.orelse = self.reachable(node.body), self.reachable(node.orelse)
+                pruned.body = self.reachable(node.body)
+                pruned.orelse = self.reachable(node.orelse)
                 kept.append(pruned)
             else:
                 kept.append(node)
@@ -78,7 +79,8 @@ class _Folder:
 
     def _truth(self, node: ast.expr) -> bool | None:
         if isinstance(node, ast.BoolOp):
-            truths, decisive = set(map(self._truth, node.values)), isinstance(node.op, ast.Or)
+            truths = set(map(self._truth, node.values))
+            decisive = isinstance(node.op, ast.Or)  # the operand value that decides the result
             if decisive in truths:
                 return decisive
             return None if None in truths else not decisive
@@ -106,7 +108,7 @@ class _Folder:
             case ast.Call(keywords=[]):
                 return self._call(node)
             case _ if isinstance(node, COMPREHENSIONS):
-                conditions = (one for loop in node.generators for one in (loop.iter, *loop.ifs))
+                conditions = (part for loop in node.generators for part in (loop.iter, *loop.ifs))
                 if False in map(self._truth, conditions):
                     return _EMPTY[type(node)]()
         return UNKNOWN
@@ -141,9 +143,8 @@ class _Folder:
         if left is UNKNOWN or right is UNKNOWN:
             return UNKNOWN
         # Let Python apply the operator: put it into a template expression, and evaluate that.
-        template: Any = ast.parse(
-            "a < b" if isinstance(node, ast.Compare) else "a + b", mode="eval"
-        )
+        source = "a < b" if isinstance(node, ast.Compare) else "a + b"
+        template: Any = ast.parse(source, mode="eval")
         operator = "ops" if isinstance(node, ast.Compare) else "op"
         setattr(template.body, operator, getattr(node, operator))
         with suppress(Exception):
@@ -151,7 +152,8 @@ class _Folder:
         return UNKNOWN
 
     def _call(self, node: ast.Call) -> Any:
-        name, arguments = called_name(node), [*map(self._value, node.args)]
+        name = called_name(node)
+        arguments = [self._value(argument) for argument in node.args]
         if isinstance(node.func, ast.Attribute):
             return [] if name in VIEWS and self._value(node.func.value) == {} else UNKNOWN
         match name, node.args:

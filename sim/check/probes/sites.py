@@ -48,7 +48,9 @@ class FunctionSource:
     """
 
     def __init__(self, tree: ast.FunctionDef | ast.Lambda, path: str, text: str) -> None:
-        self.tree, self._file, self._text = tree, os.path.basename(path), text
+        self.tree = tree
+        self._file = os.path.basename(path)
+        self._text = text
         self._parents = parents_in(tree)
         lines = text.split("\n")
         self.silenced_lines = {n for n in lines_of(tree) if _SILENCER.search(lines[n - 1])}
@@ -59,8 +61,8 @@ class FunctionSource:
         code = function.__code__
         text = "".join(linecache.getlines(code.co_filename, function.__globals__))
         with warnings.catch_warnings(action="ignore"):  # the import has shown the parser's warnings
-            found = definitions_in(text).get((code.co_name, code.co_firstlineno), ())
-        return cls(found[0], code.co_filename, text) if len(found) == 1 else None
+            definitions = definitions_in(text).get((code.co_name, code.co_firstlineno), ())
+        return cls(definitions[0], code.co_filename, text) if len(definitions) == 1 else None
 
     def key_of(self, node: ast.expr) -> str:
         """Identify an expression in the same way in every run, and on every machine."""
@@ -79,7 +81,7 @@ class FunctionSource:
         if not self.silenced_lines.isdisjoint(self._signature_lines()):
             return []
         wording = _failure_wording(self.tree)
-        found = [
+        comparisons = [
             node
             for node in ast.walk(self.tree)
             if isinstance(node, ast.Compare)
@@ -87,7 +89,7 @@ class FunctionSource:
             and node not in wording
             and self.silenced_lines.isdisjoint(self._lines_around(node))
         ]
-        return sorted(found, key=lambda node: (node.lineno, node.col_offset))
+        return sorted(comparisons, key=lambda node: (node.lineno, node.col_offset))
 
     def exits(self) -> list[Exit]:
         """Return each ``assert`` and failing ``return`` that is not silenced.
@@ -95,11 +97,11 @@ class FunctionSource:
         A comment on an exit, or on the condition of an ``if`` around it, silences that exit. A
         comment anywhere else cannot be attributed to one, and so silences them all.
         """
-        lines_by_exit = {one: self._deciding_lines(one) for one in _exits_in(self.tree)}
+        lines_by_exit = {node: self._deciding_lines(node) for node in _exits_in(self.tree)}
         if self.silenced_lines.difference(*lines_by_exit.values()):
             return []
         return [
-            one for one, lines in lines_by_exit.items() if self.silenced_lines.isdisjoint(lines)
+            node for node, lines in lines_by_exit.items() if self.silenced_lines.isdisjoint(lines)
         ]
 
     def _signature_lines(self) -> range:
@@ -177,7 +179,8 @@ def _failure_wording(function: ast.AST) -> set[ast.AST]:
             roots.append(node.msg)
         elif isinstance(node, ast.If):
             for block in (node.body, node.orelse):
-                roots += block if block and _is_failure(block[-1]) else ()
+                if block and _is_failure(block[-1]):
+                    roots += block
     return {node for root in roots for node in ast.walk(root)}
 
 

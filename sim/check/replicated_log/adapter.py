@@ -135,7 +135,8 @@ class RaftAdapter:
 
     def read_state(self, process: Any) -> State:
         """Return the process's state; raise UnreadableStateError for a bad required field."""
-        vote, role = process.voted_for, role_of(process)
+        vote = process.voted_for
+        role = role_of(process)
         if vote is not None and not isinstance(vote, str):
             raise UnreadableStateError("voted_for", vote)
         if role is None and process.role is not None:
@@ -149,6 +150,7 @@ class RaftAdapter:
         snapshot = self._read_optional_field(process, "snapshot", self._convert_snapshot)
         match = self._read_optional_field(process, "match_index", _convert_match_indexes)
         machine = self._read_optional_field(process, "machine", _require_comparable_machine)
+        # The arguments are positional for speed: this runs after every step. See `State` for names.
         return State(
             process, commit, 0, term, vote or None, _ROLES.get(role, _Role.FOLLOWER), log,
             applied or 0, snapshot, None, match, None, None, None, None, self._configuration,
@@ -170,7 +172,8 @@ class RaftAdapter:
         if field in self.unmet:
             return None
         try:
-            value, last = getattr(process, field), self._converted.get(field)
+            value = getattr(process, field)
+            last = self._converted.get(field)
             if last is None or last[0] is not value:
                 last = self._converted[field] = value, convert(value)
         except (UnreadableStateError, AttributeError):
@@ -194,8 +197,9 @@ class RaftAdapter:
         old = log = self._log
         if process.log is not self._source:
             log = self._convert_log(process.log)
+        seems_cut = commit > log.last_index or (log is not old and log.added_since(old) is None)
         if (
-            (commit > log.last_index or (log is not old and log.added_since(old) is None))
+            seems_cut
             and log.first == 1
             and self.offset_field is None
             and declaration_of(self._spec.cls).fields.get("snapshot", "") is not None
@@ -219,14 +223,16 @@ class RaftAdapter:
         if self._source and (added := _appended_entries(self._source, source)) is not None:
             return self._log.extend(map(_convert_entry, added))
         if isinstance(source, Log):
-            entries, first = tuple(source), source.first + self._shift
+            entries = tuple(source)
+            first = source.first + self._shift
         elif type(source) is tuple:
             entries = source
             sentinel = bool(source) and (source[0] is None or _convert_entry(source[0]).term <= 0)
             first = 0 if sentinel and not self._shift else 1
         else:
             raise UnreadableStateError("log", source)
-        return Log(map(_convert_entry, entries[max(0, 1 - first) :]), first=max(first, 1))
+        skipped = max(0, 1 - first)  # the entries before index 1
+        return Log(map(_convert_entry, entries[skipped:]), first=max(first, 1))
 
 
 def _appended_entries(old: Any, new: Any) -> tuple[Any, ...] | None:

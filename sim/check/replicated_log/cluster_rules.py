@@ -79,7 +79,9 @@ def _check_election_safety(s: Step) -> str | None:
 def _check_elected_by_majority(s: Step) -> str | None:
     if not s.became_leader():
         return None
-    me, term, watched = s.node.id, s.now.term, s.known.latest_states
+    me = s.node.id
+    term = s.now.term
+    watched = s.known.latest_states
     votes = s.known.votes.get(term, {})
     voters = {n for n, candidate in votes.items() if candidate == me}
     unmonitored = {n for n in s.now.configuration.members() if n not in watched}
@@ -309,7 +311,11 @@ def _check_snapshot_configuration(s: Step, snapshot: Any) -> str | None:
 
     A wrong one has no effect until a restart, and then only if no entry in the log replaces it.
     """
-    covered = [one for index, one in s.now.configurations if index <= snapshot.last_index]
+    covered = [
+        configuration
+        for index, configuration in s.now.configurations
+        if index <= snapshot.last_index
+    ]
     if covered and covered[-1] == snapshot.configuration:
         return None
     return (

@@ -70,7 +70,8 @@ class MachineRecord(dict[int, Applied]):
         first = self.setdefault(index, state)
         if len(self) > _MAX_INDEXES:
             del self[next(iter(self))]
-        self.compared += is_changed and first.node != state.node
+        if is_changed and first.node != state.node:
+            self.compared += 1
         return None if (first.machine, first.sessions) == (state.machine, state.sessions) else first
 
     def record_unindexed(self, node: str, commit: int, machine: Any) -> None:
@@ -105,11 +106,12 @@ class MachineRecord(dict[int, Applied]):
         evidence.count(rule, self.compared)
         # Servers may apply committed entries late, so a difference proves nothing. It is least
         # likely to be a delay at the last commit index that both have had.
-        for (a, one), (b, other) in combinations(sorted(self._unindexed.items()), 2):
-            if not (commit := max(one.keys() & other.keys(), default=0)):
+        for (a, states_a), (b, states_b) in combinations(sorted(self._unindexed.items()), 2):
+            commit = max(states_a.keys() & states_b.keys(), default=0)
+            if not commit:
                 continue
-            evidence.count(rule, int(one[commit] not in self._initial))
-            if one[commit] != other[commit]:
+            evidence.count(rule, int(states_a[commit] not in self._initial))
+            if states_a[commit] != states_b[commit]:
                 why = f"{a} and {b} have different state machines after committing index {commit}"
                 evidence.undecided(
                     rule, f"{why}, but one may not have applied it. {_DECLARE_INDEX}"
@@ -119,7 +121,9 @@ class MachineRecord(dict[int, Applied]):
     def _is_comparison_due(self, servers: int, history: Iterable[OperationRecord]) -> bool:
         if self._has_changed:
             return servers > 1
-        calls = (one.call for one in history if one.outcome and one.outcome.kind == "ok")
+        calls = (
+            record.call for record in history if record.outcome and record.outcome.kind == "ok"
+        )
         return any(may_write(call, first) for call in calls for first in self._initial)
 
 

@@ -104,8 +104,8 @@ def _check_leader_append_only(s: Step) -> str | None:
 
 @_rule("terms in a log are monotone", "§5.3", on.LOG_CHANGES, "log")
 def _check_log_terms_monotone(s: Step) -> str | None:
-    found = _find_decrease(s, "term")
-    return found and f"has log terms that decrease at {found}"
+    place = _find_decrease(s, "term")
+    return None if place is None else f"has log terms that decrease at {place}"
 
 
 def _find_decrease(s: Step, field: str) -> str | None:
@@ -131,8 +131,8 @@ def _check_no_future_term(s: Step) -> str | None:
 
 @_rule("timestamps in a log are monotone", "diss. §6.3", on.LOG_CHANGES, "log", needs="bundled")
 def _check_log_times_monotone(s: Step) -> str | None:
-    found = _find_decrease(s, "time_us")
-    return found and f"has log timestamps that decrease at {found} µs"
+    place = _find_decrease(s, "time_us")
+    return None if place is None else f"has log timestamps that decrease at {place} µs"
 
 
 @_rule("snapshots are monotone", "§7", on.SNAPSHOTS, "snapshot", needs="snapshot")
@@ -202,7 +202,9 @@ def _check_match_monotone(s: Step) -> str | None:
     old, now = s.before, s.now
     if old is None or not (old.is_leader and now.is_leader) or old.term != now.term:
         return None
-    for peer, index in old.match.raw_items() if old.match is not now.match else ():
+    if old.match is now.match:
+        return None
+    for peer, index in old.match.raw_items():
         if now.match.get(peer, index) < index:
             return f"decreased the match index of {peer}, {index} → {now.match[peer]}"
     return None
@@ -259,8 +261,11 @@ def _check_sessions_monotone(s: Step) -> str | None:
         known.sampled.pop(s.node.id, None)
     if now.applied % SAMPLE_INTERVAL:
         return None
-    old, known.sampled[s.node.id] = known.sampled.get(s.node.id), now.sessions
-    for client, was in () if old is None else old.items():
+    old = known.sampled.get(s.node.id)
+    known.sampled[s.node.id] = now.sessions
+    if old is None:
+        return None
+    for client, was in old.items():
         session = now.sessions.get(client)
         if session is None or session.number < was.number:
             return f"forgot session {was.number} of {client}"

@@ -211,8 +211,10 @@ class Step:
         self.index, self.entry = index, entry
         for node, state in self.known.latest_states.items():
             log = state.log
-            if node != self.node.id and index in range(log.first, log.last_index + 1):
-                self.other = self.other or ((node, -1) if log[index] == entry else None)
+            if node == self.node.id or index not in range(log.first, log.last_index + 1):
+                continue
+            if self.other is None and log[index] == entry:
+                self.other = (node, -1)
 
 
 RuleCheck = Callable[[Step], str | None]
