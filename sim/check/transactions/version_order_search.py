@@ -31,8 +31,9 @@ class VersionOrderSearch:
     ) -> None:
         self._graph, self._budget = graph, budget
         self._keys = [chains for chains in keys if self._can_order_affect_verdict(chains)]
-        self._used = [
-            [_estimate_chain_time(chain, c, versions) for chain in c.others] for c in self._keys
+        self._chain_times = [
+            [_estimate_chain_time(chain, chains, versions) for chain in chains.others]
+            for chains in self._keys
         ]
 
     def _can_order_affect_verdict(self, chains: Chains) -> bool:
@@ -54,28 +55,31 @@ class VersionOrderSearch:
         Each cycle found adds a clause that reverses at least one of its assumed orderings. Raises
         `UncheckableHistory` if the budget runs out.
         """
-        choices = OrderSolver(self._real_time_inversion_score)
-        because: dict[tuple[Pair, ...], list[Dependency]] = {}
-        until = monotonic() + (self._budget.seconds or 0)
+        solver = OrderSolver(self._real_time_inversion_score)
+        cycle_by_clause: dict[tuple[Pair, ...], list[Dependency]] = {}
+        deadline = monotonic() + (self._budget.seconds or 0)
         steps = min(self._budget.steps, self._budget.defer_after or self._budget.steps)
         decided: dict[Pair, None] = {}
         while cycles := self._cycles_under_order(decided):
             for cycle in cycles:
                 guesses = [d.reason.guess for d in cycle if d.reason.guess is not None]
-                because.setdefault(choices.add_clause(map(negate_literal, guesses)), cycle)
-            choices.steps += 1 + sum(map(len, self._graph.after)) // _EDGES_PER_STEP
-            taken = choices.solve(steps)
-            self._budget.defer_if_spent(choices.steps)
-            late = self._budget.seconds is not None and monotonic() > until
-            if choices.steps >= self._budget.steps or late:
+                clause = solver.add_clause(map(negate_literal, guesses))
+                cycle_by_clause.setdefault(clause, cycle)
+            solver.steps += 1 + sum(map(len, self._graph.after)) // _EDGES_PER_STEP
+            solution = solver.solve(steps)
+            self._budget.defer_if_spent(solver.steps)
+            is_late = self._budget.seconds is not None and monotonic() > deadline
+            if solver.steps >= self._budget.steps or is_late:
                 raise UncheckableHistory(
                     "search budget exhausted: too few reads to infer the version order; "
                     "use a list-append workload, whose reads reveal the order of the "
                     "writes"
                 )
-            if isinstance(taken, list):
-                return min((because[pairs] for pairs in taken), key=self._explanation_cost)
-            decided = taken
+            if isinstance(solution, list):
+                return min(
+                    (cycle_by_clause[pairs] for pairs in solution), key=self._explanation_cost
+                )
+            decided = solution
         return []
 
     def _real_time_inversion_score(self, pair: Pair) -> int:
@@ -84,7 +88,7 @@ class VersionOrderSearch:
         A higher score means that the order is less plausible.
         """
         key, first, second = pair
-        return self._used[key][first] - self._used[key][second]
+        return self._chain_times[key][first] - self._chain_times[key][second]
 
     def _explanation_cost(self, cycle: list[Dependency]) -> tuple[int, int, int, int]:
         """Return a sort key for choosing which dependency cycle to report.
@@ -109,7 +113,7 @@ class VersionOrderSearch:
             by_key.setdefault(pair[0], []).append(pair)
         for place, chains in enumerate(self._keys):
             pairs = by_key.get(place, [])
-            order = _sort_chains_by_time(self._used[place], pairs)
+            order = _sort_chains_by_time(self._chain_times[place], pairs)
             for first, second in pairwise(order):
                 self._add_assumed_edges(chains, (place, first, second))
             for pair in pairs:
@@ -148,27 +152,29 @@ def _estimate_chain_time(chain: list[int], chains: Chains, versions: Versions) -
     return start + min(ends, default=start)
 
 
-def _sort_chains_by_time(used: list[int], pairs: list[Pair]) -> list[int]:
+def _sort_chains_by_time(times: list[int], pairs: list[Pair]) -> list[int]:
     """Sort chains of consecutive versions by when they were probably written.
 
     The result respects the ordering constraints in ``pairs``.
     """
-    order = sorted(range(len(used)), key=used.__getitem__)
+    order = sorted(range(len(times)), key=times.__getitem__)
     if not pairs:
         return order
     later: dict[int, list[int]] = {}
-    waits = [0] * len(used)
+    n_predecessors = [0] * len(times)
     for _, first, second in pairs:
         later.setdefault(first, []).append(second)
-        waits[second] += 1
-    ready = [(used[chain], chain) for chain in order if not waits[chain]]
+        n_predecessors[second] += 1
+    ready = [(times[chain], chain) for chain in order if not n_predecessors[chain]]
     heapify(ready)
-    found = []
+    sorted_chains = []
     while ready:
         _, chain = heappop(ready)
-        found.append(chain)
+        sorted_chains.append(chain)
         for following in later.get(chain, ()):
-            waits[following] -= 1
-            if not waits[following]:
-                heappush(ready, (used[following], following))
-    return found if len(found) == len(used) else order  # the graph will show the contradiction
+            n_predecessors[following] -= 1
+            if not n_predecessors[following]:
+                heappush(ready, (times[following], following))
+    if len(sorted_chains) != len(times):
+        return order  # the pairs contradict each other, which the graph will show
+    return sorted_chains

@@ -157,7 +157,8 @@ class Versions:
         """
         longest: dict[Any, tuple[int, tuple[Any, ...]]] = {}
         for number, read in self._reads_of_lists(steps):
-            if len(read.elements) > len(longest.get(read.key, (0, ()))[1]):
+            _, longest_so_far = longest.get(read.key, (0, ()))
+            if len(read.elements) > len(longest_so_far):
                 longest[read.key] = number, read.elements
         for number, read in self._reads_of_lists(steps):
             if not read.elements:
@@ -167,9 +168,9 @@ class Versions:
                 key, mine = format_edn(read.key), format_edn(read.elements)
                 why = (
                     f"T1 read {key} = {mine}, T2 read {format_edn(elements)}: neither is a "
-                    "prefix of the "
+                    "prefix of the other"
                 )
-                self.anomalies.append(Anomaly("incompatible-order", f"{why}other", (number, other)))
+                self.anomalies.append(Anomaly("incompatible-order", why, (number, other)))
         return longest
 
     def _reads_of_lists(self, steps: ReadWriteSets) -> Iterator[tuple[int, Read]]:
@@ -180,7 +181,9 @@ class Versions:
 
     def _order_list_writers(self, key: Key, reader: int, elements: tuple[Any, ...]) -> None:
         """Derive the order of a list's writers from its elements, recording any anomalies."""
-        name, order, key.elements = format_edn(key.name), key.order, elements
+        name = format_edn(key.name)
+        order = key.order
+        key.elements = elements
         if len(frozenset(elements)) < len(elements):
             why = f"T1 read {name} = {format_edn(elements)}, with a duplicate element"
             self.anomalies.append(Anomaly("duplicate-elements", why, (reader,)))
@@ -190,24 +193,26 @@ class Versions:
             writer = self._writer_of_version(reader, key.name, element)
             if writer == _NO_WRITER:
                 failed = self._aborted.get(key.name, {}).get(element)
-                aborted = aborted if failed is None else (failed, element)
+                if failed is not None:
+                    aborted = (failed, element)
                 continue
             if aborted is not None:
+                aborted_writer, aborted_element = aborted
                 why = (
-                    f"T1 appended {format_edn(element)} to {name} after {format_edn(aborted[1])}, "
+                    f"T1 appended {format_edn(element)} to {name} after "
+                    f"{format_edn(aborted_element)}, which T2 appended and then aborted"
                 )
-                why += "which T2 appended and then aborted"
-                self.anomalies.append(Anomaly("dirty-update", why, (writer, aborted[0])))
+                self.anomalies.append(Anomaly("dirty-update", why, (writer, aborted_writer)))
                 aborted = None
             if not order or order[-1] != writer:
                 order.append(writer)
-            written, place = self.transactions[writer].writes[key.name], appended.get(writer, 0)
+            written = self.transactions[writer].writes[key.name]
+            place = appended.get(writer, 0)
             if written[place : place + 1] != [element]:
                 why = (
                     f"T1 appended {format_edn(tuple(written))} "
-                    f"to {name}, in that order, but T2 read"
+                    f"to {name}, in that order, but T2 read {format_edn(elements)}"
                 )
-                why += f" {format_edn(elements)}"
                 self.anomalies.append(Anomaly("incompatible-order", why, (writer, reader)))
             appended[writer] = place + 1
         key.others = [

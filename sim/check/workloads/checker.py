@@ -82,7 +82,7 @@ def check_workload(history: History, name: str) -> Result:
         return check_invariant_per_key(history, name, model.initial)
 
     model = select_model(history, WORKLOADS[name].model)
-    history = replace(history, unclear=tuple(one for one in history.unclear if one != "initial"))
+    history = replace(history, unclear=tuple(part for part in history.unclear if part != "initial"))
     return downgrade_if_ambiguous(check(history, model), history, model, check)
 
 
@@ -92,17 +92,18 @@ def check_invariant_per_key(history: History, name: str, initial: Any) -> Result
     Unlike `check_workload`, this does not try other interpretations of an ambiguous history file.
     """
     objects = _operations_by_key(history, name)
-    evidence, invariant = Evidence(COMPLETED, OBSERVED), Obligation(name)
+    evidence = Evidence(COMPLETED, OBSERVED)
+    invariant = Obligation(name)
     for key, operations in objects.items():
-        found = _CHECKERS[name](operations, initial)
+        outcome = _CHECKERS[name](operations, initial)
         evidence.count(COMPLETED, sum(o.kind == "ok" for o in operations))
         evidence.count(OBSERVED, _count_observations(operations, name, history))
         subject = name if key is None else f"{name} {stable_repr(key)}"
-        if isinstance(found, Finding):  # a key is part of what happened, not of the title
-            found = found.under(name) if key is None else found.under(subject).under("")
-            return found.record(evidence)
-        if found is not None:
-            evidence.undecided(invariant, f"{subject}: {found}")
+        if isinstance(outcome, Finding):  # a key is part of what happened, not of the title
+            finding = outcome.under(name) if key is None else outcome.under(subject).under("")
+            return finding.record(evidence)
+        if outcome is not None:
+            evidence.undecided(invariant, f"{subject}: {outcome}")
     facts = {"operations": len(history), "objects": len(objects)}
     return evidence.verdict(f"{name}: {WORKLOADS[name].invariant}", facts)
 
@@ -115,11 +116,11 @@ def _count_observations(operations: Sequence[Operation], name: str, history: His
     since = min((end_time_or_start(o) for o in done if o.op == update), default=inf)
     # A bank starts with money, so a balance shows a transfer only if it has changed.
     has_opening = WORKLOADS[name].model == "bank" and any(o.op == update for o in history)
-    return sum(
-        end_time_or_start(o) >= since
-        or (o.result != reads[0].result if has_opening else bool(o.result))
-        for o in reads
-    )
+
+    def shows_update(read: Operation) -> bool:
+        return bool(read.result != reads[0].result if has_opening else read.result)
+
+    return sum(end_time_or_start(read) >= since or shows_update(read) for read in reads)
 
 
 def _operations_by_key(history: History, name: str) -> dict[Any, list[Operation]]:

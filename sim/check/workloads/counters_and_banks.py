@@ -46,15 +46,18 @@ def check_counter(operations: Sequence[Operation], initial: int) -> Finding | st
     """
     adds = [o for o in operations if o.op == "add"]
     acknowledged = sorted((o for o in adds if o.kind == "ok"), key=end_time_or_start)
-    starts, ends = [o.start for o in adds], [end_time_or_start(o) for o in acknowledged]
+    starts = [o.start for o in adds]
+    ends = [end_time_or_start(o) for o in acknowledged]
     may_rise, may_fall = _prefix_sums_by_sign(adds)
     rose, fell = _prefix_sums_by_sign(acknowledged)
     reads = [o for o in operations if o.op == "read" and o.kind == "ok"]
     for read in reads:
         if isinstance(read.result, tuple | frozenset | Map):
             raise invalid_operation_error(read, "read to return a number")
-        done, begun = bisect_left(ends, read.start), bisect_right(starts, end_time_or_start(read))
-        low, high = initial + rose[done] + may_fall[begun], initial + fell[done] + may_rise[begun]
+        n_acknowledged = bisect_left(ends, read.start)
+        n_invoked = bisect_right(starts, end_time_or_start(read))
+        low = initial + rose[n_acknowledged] + may_fall[n_invoked]
+        high = initial + fell[n_acknowledged] + may_rise[n_invoked]
         if not (_is_number(read.result) and low <= read.result <= high):
             expected = low if low == high else f"{low} to {high}"
             why = f"a read returned {read.result!r}; the adds total {expected}"
@@ -101,10 +104,13 @@ def check_bank(
         if not all(map(_is_number, balances.values())):
             raise invalid_operation_error(read, "numeric balances (--untyped converts strings)")
         total = _sum_balances(list(balances.values()))
-        expected = total if expected is None else expected
+        if expected is None:
+            expected = total
         if total != expected:
             why = f"the total {'fell' if total < expected else 'rose'} from {expected} to {total}"
-            return build_finding(_TOTAL, why, *(reads[:1] if initial is None else ()), read)
+            if initial is None:  # the first read set the expected total
+                return build_finding(_TOTAL, why, reads[0], read)
+            return build_finding(_TOTAL, why, read)
         if not overdrafts and (bad := [a for a, balance in balances.items() if balance < 0]):
             why = f"{format_elements(bad)} (--consistency bank-total allows that)"
             return build_finding(_NEGATIVE, why, read)

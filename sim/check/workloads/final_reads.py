@@ -68,8 +68,10 @@ def _count_final_reads(
 def _first_witness_op_by_element(operations: Sequence[Operation]) -> dict[Any, Operation]:
     """Map each element to the first operation to complete that acknowledged or returned it."""
     known: dict[Any, Operation] = {}
-    for o in sorted((o for o in operations if o.kind == "ok"), key=end_time_or_start, reverse=True):
-        known.update(dict.fromkeys(_elements_of_read(o) if o.op == "read" else (o.value,), o))
+    succeeded = [o for o in operations if o.kind == "ok"]
+    for operation in sorted(succeeded, key=end_time_or_start, reverse=True):
+        elements = _elements_of_read(operation) if operation.op == "read" else (operation.value,)
+        known.update(dict.fromkeys(elements, operation))
     return known
 
 
@@ -83,19 +85,19 @@ def check_final_set(
     attempts = {
         o.value: o.start for o in reversed(operations) if o.op != "read" and o.kind != "fail"
     }
-    evidence, known = Evidence(), _first_witness_op_by_element(operations)
+    evidence = Evidence()
+    known = _first_witness_op_by_element(operations)
     final = _count_final_reads(operations, final_from, servers, evidence)
     evidence.count(_ELEMENTS, len(known))
     for read in _successful_reads(operations):
-        if found := check_no_unexpected_elements(read, _elements_of_read(read), attempts):
-            return found.record(evidence)
+        if finding := check_no_unexpected_elements(read, _elements_of_read(read), attempts):
+            return finding.record(evidence)
     for read in final:
         present = frozenset(_elements_of_read(read))
         if lost := sorted(element for element in known if element not in present):
             why = f"the final read of {read.client} lacks {format_elements(lost)}"
-            return (
-                build_finding(LOST, why, known[lost[0]], read).about_lost(lost[0]).record(evidence)
-            )
+            finding = build_finding(LOST, why, known[lost[0]], read)
+            return finding.about_lost(lost[0]).record(evidence)
     summary = f"every final read has all {len(known):,} elements"
     return evidence.verdict(summary, {"final_reads": len(final)})
 
@@ -122,7 +124,9 @@ def stable_latencies_and_lost(operations: Sequence[Operation]) -> tuple[list[int
                 latencies.append(max(0, latency))
             elif latency > 0:
                 lost.append(element)
-    return sorted(latencies + [0] * (len(known) if reads else 0)), sorted(lost)
+    if reads:
+        latencies += [0] * len(known)  # no read lacks the remaining elements
+    return sorted(latencies), sorted(lost)
 
 
 def check_final_counter(
@@ -146,14 +150,22 @@ def check_final_counter(
     for read in final:
         if not (low <= read.result <= high and sums >> (read.result - low) & 1):
             why = f"the final read of {read.client} returned {read.result}; expected {expected}"
-            off = abs(low - read.result) if low == high else None
-            adds = [o for o in operations if o.op == "add" and o.kind != "fail"]
-            suspects = [o for o in adds if abs(o.value) == off and o.kind == "ok"]
-            if len(suspects) == 1:
-                shown, role = suspects, "the only add that equals the difference"
-            else:
-                shown, role = adds if len(adds) <= _MAX_LISTED_ADDS else [], ""
-            found = build_finding(_WRONG_TOTAL, why, read)._replace(operations=(*shown, read))
-            roles = *[role] * len(shown), f"expected {expected}"
-            return found.about(read.result, roles=roles).record(evidence)
+            difference = abs(low - read.result) if low == high else None
+            shown, role = _adds_to_show(operations, difference)
+            finding = build_finding(_WRONG_TOTAL, why, read)._replace(operations=(*shown, read))
+            roles = (role,) * len(shown) + (f"expected {expected}",)
+            return finding.about(read.result, roles=roles).record(evidence)
     return evidence.verdict(f"every final read returned {expected}", {"final_reads": len(final)})
+
+
+def _adds_to_show(
+    operations: Sequence[Operation], difference: int | None
+) -> tuple[list[Operation], str]:
+    """Return the adds to list beside a total that is off by ``difference``, and their role."""
+    adds = [o for o in operations if o.op == "add" and o.kind != "fail"]
+    suspects = [o for o in adds if abs(o.value) == difference and o.kind == "ok"]
+    if len(suspects) == 1:
+        return suspects, "the only add that equals the difference"
+    if len(adds) <= _MAX_LISTED_ADDS:
+        return adds, ""
+    return [], ""

@@ -31,9 +31,10 @@ def check_without_search(tasks: Sequence[Task], model: Model) -> Finding | bool:
     reads = [task for task in tasks if task.call.op == "read"]
     if any(add.operation.result is not None for add in adds):
         return False
-    order = (_build_set_linearization if model.name == "set" else _build_counter_linearization)(
-        adds, reads, model.initial
-    )
+    if model.name == "set":
+        order = _build_set_linearization(adds, reads, model.initial)
+    else:
+        order = _build_counter_linearization(adds, reads, model.initial)
     if not isinstance(order, list):
         return order or False
     latest = None
@@ -68,7 +69,8 @@ def _build_set_linearization(
                 )
             why = "each of two reads has an element that the other lacks"
             return build_finding(LINEARIZABLE, why, order[-1].operation, read.operation)
-        order += [adds[number] for number in sorted(waiting.pop(e) for e in elements - state)]
+        newly_visible = sorted(waiting.pop(element) for element in elements - state)
+        order += [adds[number] for number in newly_visible]
         order.append(read)
         state = elements
     return order + [adds[number] for number in waiting.values() if adds[number].end is not None]
@@ -88,6 +90,7 @@ def _build_counter_linearization(
     if amount <= 0 or amount != max(amounts, default=1):
         return None
     reads = sorted(reads, key=lambda task: task.result)
+    # An add that precedes a read must start before that read and all later ones have ended.
     deadlines = list(accumulate(map(_end_or_infinity, reversed(reads)), min))[::-1]
     order: list[Task] = []
     ready: list[tuple[float, int]] = []
@@ -97,7 +100,8 @@ def _build_counter_linearization(
             heappush(ready, (_end_or_infinity(adds[invoked]), invoked))
             invoked += 1
         while ready and state < read.result:
-            order.append(adds[heappop(ready)[1]])
+            _, number = heappop(ready)
+            order.append(adds[number])
             state += amount
         if state != read.result:
             return build_finding(

@@ -35,8 +35,16 @@ POLL_ORDER = define_anomaly("nonmonotonic poll", "a poll returns increasing offs
 POLL_SKIP = define_anomaly("poll skip", "a poll skips no message")
 _UNSEEN = define_anomaly("unseen", "every acknowledged message is polled in the end", liveness=True)
 OBLIGATIONS = (
-    *(_SENDS, _FINAL_POLLS, UNEXPECTED_MESSAGE, _ABORTED_READ, _INCONSISTENT, _DUPLICATE),
-    *(_SEND_ORDER, POLL_ORDER, POLL_SKIP, _UNSEEN),
+    _SENDS,
+    _FINAL_POLLS,
+    UNEXPECTED_MESSAGE,
+    _ABORTED_READ,
+    _INCONSISTENT,
+    _DUPLICATE,
+    _SEND_ORDER,
+    POLL_ORDER,
+    POLL_SKIP,
+    _UNSEEN,
 )
 _Logs = dict[str, dict[int, tuple[Any, Operation]]]
 """The message at each offset of each key, and the first operation that showed it there."""
@@ -55,20 +63,22 @@ def check_offset_logs(
         why = "a message was sent to the same key twice; messages must be unique"
         return evidence.undecided(_DUPLICATE, why)
     done = sorted((o for o in operations if o.kind == "ok"), key=end_time_or_start)
-    sends, polls = ([o for o in done if o.op == name] for name in ("send", "poll"))
+    sends = [o for o in done if o.op == "send"]
+    polls = [o for o in done if o.op == "poll"]
     polled = frozenset(
         (key, offset) for poll in polls for key, offset, _ in _sent_or_polled_entries(poll)
     )
     unseen = [send for send in sends if (send.key, send.result) not in polled]
     logs: _Logs = {}
     evidence.count(_SENDS, len(sends))
-    for found in chain(
+    findings = chain(
         _record_and_yield_conflicts(logs, done, attempts),
         _check_send_order(sends),
         _check_poll_order(polls, logs),
         _find_lost_sends(unseen, [poll for poll in polls if poll.start >= final_from]),
-    ):
-        return found.record(evidence)
+    )
+    if (first_finding := next(findings, None)) is not None:
+        return first_finding.record(evidence)
     final = [o for o in operations if o.op == "poll" and o.start >= final_from]
     if silent := _nodes_with_failed_polls(final, servers or {}):
         evidence.undecided(_FINAL_POLLS, f"a final poll of {', '.join(silent)} did not succeed")
@@ -97,9 +107,8 @@ def _sent_or_polled_entries(o: Operation) -> Iterator[tuple[str, int, Any]]:
         yield o.key, o.result, o.value
     elif o.op == "poll":
         for key, pairs in o.result.items():
-            yield from (
-                (key, offset, to_strict_booleans(message)) for offset, message in pairs or ()
-            )
+            for offset, message in pairs or ():
+                yield key, offset, to_strict_booleans(message)
 
 
 def _record_and_yield_conflicts(
@@ -116,16 +125,16 @@ def _record_and_yield_conflicts(
             elif send.kind == "fail":
                 why = f"the send of {message} to key {key} failed"
                 yield build_finding(_ABORTED_READ, why, send, o).about(message, key=key)
-            other, first = logs.setdefault(key, {}).setdefault(offset, (message, o))
-            if other != message:
-                why = f"offset {offset} of key {key} holds both {other} and {message}"
-                found = build_finding(_INCONSISTENT, why, first, o)
-                roles = f"{other} at offset {offset}", f"{message} at offset {offset}"
-                yield found.about(other, message, key=key, roles=roles)
-            other, first = offsets.setdefault((key, message), (offset, o))
-            if other != offset:
-                why = f"message {message} of key {key} has the offsets {other} and {offset}"
-                roles = f"{message} at offset {other}", f"{message} at offset {offset}"
+            first_message, first = logs.setdefault(key, {}).setdefault(offset, (message, o))
+            if first_message != message:
+                why = f"offset {offset} of key {key} holds both {first_message} and {message}"
+                finding = build_finding(_INCONSISTENT, why, first, o)
+                roles = f"{first_message} at offset {offset}", f"{message} at offset {offset}"
+                yield finding.about(first_message, message, key=key, roles=roles)
+            first_offset, first = offsets.setdefault((key, message), (offset, o))
+            if first_offset != offset:
+                why = f"message {message} of key {key} has the offsets {first_offset} and {offset}"
+                roles = f"{message} at offset {first_offset}", f"{message} at offset {offset}"
                 yield build_finding(_DUPLICATE, why, first, o).about(message, key=key, roles=roles)
 
 
@@ -152,8 +161,8 @@ def _check_poll_order(polls: Sequence[Operation], logs: _Logs) -> Iterator[Findi
                 why = f"a poll of key {key} returned offset {offset} but not {skipped}"
                 message, shown_by = logs[key][skipped]
                 roles = f"{message} at offset {skipped}", f"skips offset {skipped}"
-                found = build_finding(POLL_SKIP, why, shown_by, poll)
-                yield found.about(message, key=key, roles=roles)
+                finding = build_finding(POLL_SKIP, why, shown_by, poll)
+                yield finding.about(message, key=key, roles=roles)
             positions[key] = offset + 1
 
 

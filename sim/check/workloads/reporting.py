@@ -36,8 +36,17 @@ class Finding(NamedTuple):
         """Return the violation that another check of the history recorded."""
         assert found.obligation is not None
         shown = found.counterexample
-        witness = shown.operations, shown.explanation, shown.time_us, shown.summary, shown.roles
-        return cls(found.obligation, found.happened, *witness, shown.keys, shown.values)
+        return cls(
+            rule=found.obligation,
+            detail=found.happened,
+            operations=shown.operations,
+            explanation=shown.explanation,
+            time_us=shown.time_us,
+            summary=shown.summary,
+            roles=shown.roles,
+            keys=shown.keys,
+            values=shown.values,
+        )
 
     @property
     def message(self) -> str:
