@@ -64,7 +64,8 @@ class Disk:
         """Record a program's ``ENOSPC`` error as an effect of each active ``full`` fault."""
         for fault, usage in self.usages:
             if fault == "full":
-                usage.touched, usage.has_failed_write = usage.touched + 1, True
+                usage.touched += 1
+                usage.has_failed_write = True
 
     def increment_fault_hit_counts(self, kind: str, count: int = 1) -> None:
         """Add ``count`` to the hit counter of each active disk fault of this ``kind``.

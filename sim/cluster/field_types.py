@@ -42,12 +42,14 @@ class FieldChecks:
 
 
 def _build_nested_value_check(process: Any) -> Callable[[Any], None]:
-    checked, check_types = snapshot(process), compile_immutability_check(spec_of(type(process)))
+    checked = snapshot(process)
+    check_types = compile_immutability_check(spec_of(type(process)))
 
     def check_new_values(process: Any) -> None:
         nonlocal checked
         check_types(process)
-        before, checked = checked, snapshot(process)
+        before = checked
+        checked = snapshot(process)
         check_new_values_immutable(process, before, checked)
 
     return check_new_values
@@ -75,8 +77,9 @@ def _compile_value_check_builder(spec: Spec) -> Callable[[Any], Callable[[Any], 
     def build(process: Any) -> Callable[[Any], None]:
         values = spec.read_fields(process)
         if not _IMMUTABLE.issuperset(map(type, values)):
-            values = tuple(one if _has_immutable_type(one) else _UNCHECKED for one in values)
-        spec.write_fields(seen := seen_class(), values)
+            values = tuple(value if _has_immutable_type(value) else _UNCHECKED for value in values)
+        seen = seen_class()
+        spec.write_fields(seen, values)
         return MethodType(scope["check_new_values"], seen)
 
     return build

@@ -118,11 +118,15 @@ class NodeState:
         self, kind: type[RunError], what: str, event: Event | None, place: str
     ) -> RunError:
         """Build a run error with the message ``what``, the node, time, seed and source location."""
-        c = self.cluster
-        where = f"node {self.id}, t = {c.engine.now} µs, seed {c.streams.seed}"
-        where += "" if event is None else f", at {event!r}"
-        error = kind(f"{what.removesuffix(': ')} ({where}; {type(self.process).__name__})")
-        error.place, error.node, self.failure = place, self.id, (what.removesuffix(": "), event)
+        cluster = self.cluster
+        where = f"node {self.id}, t = {cluster.engine.now} µs, seed {cluster.streams.seed}"
+        if event is not None:
+            where += f", at {event!r}"
+        message = what.removesuffix(": ")
+        error = kind(f"{message} ({where}; {type(self.process).__name__})")
+        error.place = place
+        error.node = self.id
+        self.failure = (message, event)
         if place:
             error.add_note(f"at {place}")
         return error

@@ -80,7 +80,9 @@ def _escape_surrogates(data: Any) -> Any:
         return data.encode(errors="backslashreplace").decode()
     if isinstance(data, dict):
         return {_escape_surrogates(key): _escape_surrogates(value) for key, value in data.items()}
-    return [_escape_surrogates(one) for one in data] if isinstance(data, list) else data
+    if isinstance(data, list):
+        return [_escape_surrogates(item) for item in data]
+    return data
 
 
 class Recorder:
@@ -100,7 +102,8 @@ class Recorder:
         self.next_id = 0
         self.pending: list[Any] = [msgspec.Raw(encode_json(self.header))]
         self._header_line = self.pending[0]
-        self._keep, self._has_long_lines = keep, False
+        self._keep = keep
+        self._has_long_lines = False
         self._kept = TraceBuffer()
         self._hash = hashlib.blake2b(digest_size=16)
 
@@ -115,7 +118,8 @@ class Recorder:
     def flush(self) -> None:
         """Encode, hash and store the pending events. Must not be called during a step."""
         batches = [[line] for line in self.pending] if self._has_long_lines else [self.pending]
-        self._has_long_lines = sum(map(self._store, batches)) > _MAX_BATCH_BYTES
+        stored_bytes = sum(map(self._store, batches))
+        self._has_long_lines = stored_bytes > _MAX_BATCH_BYTES
         self.pending.clear()
 
     def _store(self, lines: list[Any]) -> int:
@@ -163,11 +167,10 @@ class Recorder:
         self, t: int, kind: str, envelope: Envelope, more: Mapping[str, Any]
     ) -> int:
         """Record a network event, such as a drop or delay, and return its id."""
-        e = envelope
-        value = to_json_data(e.message) if e.shown is None else e.shown
-        more = {name: to_json_data(value) for name, value in more.items()}
-        where = {"src": e.src, "index": e.index, "value": value}
-        return self.record_event(t, e.dst, kind, e.cause, **where, **more)
+        value = to_json_data(envelope.message) if envelope.shown is None else envelope.shown
+        more = {name: to_json_data(detail) for name, detail in more.items()}
+        where = {"src": envelope.src, "index": envelope.index, "value": value}
+        return self.record_event(t, envelope.dst, kind, envelope.cause, **where, **more)
 
     @property
     def digest(self) -> str:
@@ -198,9 +201,8 @@ class Recorder:
     def write(self, path: Path, t: int) -> None:
         """Write the trace atomically to ``path``, gzipped if the name ends in .gz."""
         end = self.footer_line(t)
-        write_chunks_atomically(
-            path, self._kept.gzip_chunks(end) if path.suffix == ".gz" else self.iter_trace_chunks(t)
-        )
+        chunks = self._kept.gzip_chunks(end) if path.suffix == ".gz" else self.iter_trace_chunks(t)
+        write_chunks_atomically(path, chunks)
 
 
 def write_bytes_atomically(path: Path, data: bytes) -> None:

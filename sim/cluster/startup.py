@@ -64,8 +64,10 @@ class Startup:
         """
         if self.is_complete:
             callback(self.offset_us)
+        elif first:
+            self._callbacks.insert(0, callback)
         else:
-            self._callbacks.insert(0 if first else len(self._callbacks), callback)
+            self._callbacks.append(callback)
 
     def record_ready(self, node: NodeId) -> bool:
         """Note that a node is ready, and return whether it was the last that the run waited for."""
@@ -80,7 +82,8 @@ class Startup:
             self._timeout_us = max(self._timeout_us, now + timeout_us)
             self._cluster.engine.call_at(now, lambda _: start(), None)
         if not self.awaited:
-            self.offset_us = -(-max(0, now - self._allowance_us) // _GRAIN_US) * _GRAIN_US
+            excess_us = max(0, now - self._allowance_us)
+            self.offset_us = -(-excess_us // _GRAIN_US) * _GRAIN_US  # rounded up
             self._cluster.engine.call_at(max(now, self.offset_us), self._complete, None)
         return not self.awaited
 
@@ -96,4 +99,6 @@ class Startup:
         if not self.awaited:
             return max(self._cluster.now, self.offset_us + duration_us)
         now = self._cluster.now
-        return min(max(now, self._timeout_us), now + max(MS, duration_us - self._allowance_us))
+        end_on_timeout_us = max(now, self._timeout_us)
+        end_if_ready_now_us = now + max(MS, duration_us - self._allowance_us)
+        return min(end_on_timeout_us, end_if_ready_now_us)

@@ -51,12 +51,18 @@ def _diff_maps(old: Map[Any, Any], new: Map[Any, Any]) -> Any:
     keys = new.changed_since(old)
     if keys is None:  # not versions of one map: any key can differ
         keys = (*(k for k, _ in old.raw_items()), *(k for k, _ in new.raw_items()))
+    # This runs for each map that a recorded step changes, so the common cases (one key, integer
+    # values) are handled inline.
     earlier, later = old._map.get, new._map.get
     if len(keys) == 1 and type(now := later(keys[0])) is int is type(was := earlier(keys[0])):
         return UNSET if now == was else {"~set": {to_json_key(keys[0]): {"~": now}}}  # a counter
-    altered, gone, equal = {}, [], True
-    for key in keys if len(keys) == 1 else dict.fromkeys(keys):
-        was, now = earlier(key, _NOTHING), later(key, _NOTHING)
+    altered = {}
+    gone = []
+    equal = True
+    distinct_keys = keys if len(keys) == 1 else dict.fromkeys(keys)
+    for key in distinct_keys:
+        was = earlier(key, _NOTHING)
+        now = later(key, _NOTHING)
         if was is now:
             continue
         if now is _NOTHING:
@@ -90,7 +96,8 @@ def _diff_logs(old: Log[Any], new: Log[Any]) -> Any:
         if not fresh:
             return UNSET
     elif new.first < old.first:  # entries that were discarded are back: nothing to build on
-        start, fresh = new.first, tuple(new)
+        start = new.first
+        fresh = tuple(new)
     else:
         start = new.shared_prefix(old) + 1
         fresh = new[start:]

@@ -28,6 +28,8 @@ if TYPE_CHECKING:
 
 SUFFIX = ".twin"
 """Appended to a node id to name its twin."""
+_Copy = tuple[NodeId, bool]
+"""A node's id, and whether its twin is meant. A plain tuple, since each message builds some."""
 
 
 @dataclass(eq=False)
@@ -95,16 +97,18 @@ class Twins:
 
         Each copy of the destination receives the message only if it is connected to the sender.
         """
-        src, dst = (envelope.src, envelope.by_twin), envelope.dst
+        sender = (envelope.src, envelope.by_twin)
+        dst = envelope.dst
         deliveries = 0
-        for node, second in ((self.cluster.nodes[dst], False), (self.copies.get(dst), True)):
-            if node is None or not self._can_communicate((dst, second), src):
+        for node, is_twin in ((self.cluster.nodes[dst], False), (self.copies.get(dst), True)):
+            receiver = (dst, is_twin)
+            if node is None or not self._can_communicate(receiver, sender):
                 continue
             deliveries += 1
             if deliveries > 1:
                 self.cluster.network.duplicated += 1
                 self.cluster.trace_message("duplicate", envelope, why="both copies hear it")
-            for name, is_second in (src, (dst, second)):
+            for name, is_second in (sender, receiver):
                 if is_second and self._sides.get(name):
                     self._sides[name][-1].touched += 1
             node.receive_unless_down(replace(envelope, dst=node.id))
@@ -116,14 +120,18 @@ class Twins:
         """Return whether ``peer`` reaches both copies of ``name``, which must have a twin."""
         return peer in self._sides[name][-1].both
 
-    def _can_communicate(self, one: tuple[NodeId, bool], other: tuple[NodeId, bool]) -> bool:
-        """Return whether two node copies, each given as (id, is_twin), can communicate."""
-        if one[0] == other[0]:
-            return one[1] == other[1]
-        return self._is_peer_on_same_side(one, other) and self._is_peer_on_same_side(other, one)
+    def _can_communicate(self, copy: _Copy, peer_copy: _Copy) -> bool:
+        name, second = copy
+        peer, peer_second = peer_copy
+        if name == peer:
+            return second == peer_second
+        return self._is_peer_on_same_side(copy, peer_copy) and self._is_peer_on_same_side(
+            peer_copy, copy
+        )
 
-    def _is_peer_on_same_side(self, one: tuple[NodeId, bool], other: tuple[NodeId, bool]) -> bool:
-        (name, second), (peer, peer_second) = one, other
+    def _is_peer_on_same_side(self, copy: _Copy, peer_copy: _Copy) -> bool:
+        name, second = copy
+        peer, peer_second = peer_copy
         if not (in_force := self._sides.get(name)):
             return True
         sides = in_force[-1]
@@ -141,10 +149,12 @@ def _initial_state_trace_fields(twin: Node) -> dict[str, object]:
         return {}
     before = durable_state(recovered(twin.process, {}))
     now = durable_state(twin.process)
-    brought = {
-        k: compute_delta(was, now[k]) for k, was in before.items() if has_changed(was, now[k])
+    delta = {
+        name: compute_delta(was, now[name])
+        for name, was in before.items()
+        if has_changed(was, now[name])
     }
-    return {"delta": brought} if brought else {}
+    return {"delta": delta} if delta else {}
 
 
 def _create_twin(first: Node) -> Node:
