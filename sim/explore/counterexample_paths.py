@@ -40,13 +40,13 @@ def path_from_fingerprints(
     space: StateSpace, fingerprints: Sequence[int], canonical: Canonical | None = None
 ) -> list[tuple[int | None, EncodedState]]:
     """Recompute the step and state for each fingerprint along a path."""
-    of = canonical or (lambda code: code[0])
-    start = next(code for code in space.initial_states() if of(code) == fingerprints[0])
+    fingerprint_of = canonical or (lambda code: code[0])
+    start = next(code for code in space.initial_states() if fingerprint_of(code) == fingerprints[0])
     trail: list[tuple[int | None, EncodedState]] = [(None, start)]
     for wanted in fingerprints[1:]:
-        here = trail[-1][1]
+        _, here = trail[-1]
         for step, after in space.steps_and_successors(here):
-            if of(after) == wanted:
+            if fingerprint_of(after) == wanted:
                 trail.append((step, after))
                 break
         else:
@@ -62,15 +62,21 @@ def path_from_encoded_states(
     space: StateSpace, states: Sequence[tuple[int | None, EncodedState]], loop: int | None = None
 ) -> Path:
     """Build a printable, replayable path through the given states."""
-    first = states[0][1]
-    start, here = next((n, c) for n, c in enumerate(space.initial_states()) if c[0] == first[0])
+    _, first = states[0]
+    start, here = next(
+        (index, code) for index, code in enumerate(space.initial_states()) if code[0] == first[0]
+    )
     shown, moves = [], []
     for number, (step, after) in enumerate(states[1:], 1):
         assert step is not None
         taken = space.steps[step]
         shown.append(PathStep(number, taken, tuple(_changed_fields(taken))))
         possible = enumerate(space.steps_and_successors(here))
-        move, here = next((n, c) for n, (s, c) in possible if s == step and c[0] == after[0])
+        move, here = next(
+            (index, successor)
+            for index, (candidate, successor) in possible
+            if candidate == step and successor[0] == after[0]
+        )
         moves.append(move)
     return Path(tuple(shown), loop, start, tuple(moves))
 
@@ -93,12 +99,14 @@ def replay_in_state_space(
         )
     trail: list[tuple[Step | None, EncodedState]] = [(None, starts[path.start])]
     for number, move in enumerate(path.moves, 1):
-        found = next(islice(space.steps_and_successors(trail[-1][1]), move, None), None)
-        if found is None:
+        _, here = trail[-1]
+        transition = next(islice(space.steps_and_successors(here), move, None), None)
+        if transition is None:
             if not strict:
                 break
             raise ValueError(f"step {number} of the path is not enabled in this model")
-        trail.append((space.steps[found[0]], found[1]))
+        step, after = transition
+        trail.append((space.steps[step], after))
     return trail
 
 

@@ -150,8 +150,10 @@ def atomic_commit_property(
         return matters and getattr(a.what, "tx", None) == getattr(b.what, "tx", None)
 
     def check_commit_history(entries: Entries) -> Result:
-        found = collect_transactions(_observation_records(entries))
-        result = check_commit_properties(found, end_us=len(entries), failure_free=failure_free)
+        transactions = collect_transactions(_observation_records(entries))
+        result = check_commit_properties(
+            transactions, end_us=len(entries), failure_free=failure_free
+        )
         return result if bundled else _unless_uninstrumented(result, "AC3", "Voted", entries, emits)
 
     def read_observations(step: Step) -> Iterator[Entry]:
@@ -206,15 +208,18 @@ def _required_observation_statuses(
     exception: its own execution must name the participants whose votes it needs.
     """
     records = _observation_records(entries)
-    found = collect_transactions(records)
+    transactions = collect_transactions(records)
     decided = [(getattr(e.what, "tx", None), e.what) for e in entries if _is_decision(e)]
-    for tx in (*found, *(tx for tx, _ in decided)):
-        yield f"Decided with tx={tx!r} needs Began(tx, participants) with the same tx", tx in found
+    for tx in (*transactions, *(tx for tx, _ in decided)):
+        yield (
+            f"Decided with tx={tx!r} needs Began(tx, participants) with the same tx",
+            tx in transactions,
+        )
     for tx, decision in decided:
-        if tx not in found and parse_vote_or_decision(decision.commit):
+        if tx not in transactions and parse_vote_or_decision(decision.commit):
             yield f"tx={tx!r} committed without Began(tx, participants)", False
-    has_counted = any(one.counted for one in found.values())
-    missing = (gap for _, gap in find_inconclusive_reasons(records, found, failure_free))
+    has_counted = any(transaction.counted for transaction in transactions.values())
+    missing = (gap for _, gap in find_inconclusive_reasons(records, transactions, failure_free))
     if has_counted or NO_COUNTED in missing:
         yield f"after an abort without a no vote, AC4 needs {NO_COUNTED.needs}", has_counted
 
@@ -252,7 +257,8 @@ def agreement_property(
     byzantine = model.byzantine if model else frozenset()
     nodes = model.nodes if model and not byzantine else {}
     acceptors = {node for node, process in nodes.items() if is_acceptor(process)}
-    acceptors = acceptors if len(acceptors) > 1 else set()
+    if len(acceptors) == 1:
+        acceptors = set()
 
     def check_agreement_history(entries: Entries) -> Result:
         votes = Counter(entry.what for entry in entries if isinstance(entry.what, Acceptance))
@@ -260,7 +266,7 @@ def agreement_property(
             _observation_records(entries),
             emits=emits,
             servers=len({*servers} - byzantine),
-            chosen=[one.value for one, count in votes.items() if 2 * count > len(acceptors)],
+            chosen=[vote.value for vote, count in votes.items() if 2 * count > len(acceptors)],
         )
 
     def order_matters(a: Entry, b: Entry) -> bool:
@@ -336,10 +342,10 @@ def _history_property(
 
     def find_violation(entries: Entries) -> Violated | Unknown | None:
         try:
-            found = check(entries)
+            result = check(entries)
         except ModelError as error:
             allowed = "a check whose model can evaluate every history"
             raise FieldError(name, allowed, path=("checks",), hint=str(error)) from error
-        return found if isinstance(found, Violated | Unknown) else None
+        return result if isinstance(result, Violated | Unknown) else None
 
     return always(name, find_violation, stable=True, memory=memory)

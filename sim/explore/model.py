@@ -146,7 +146,7 @@ class Model:
                 self.network, ("multiset", "set", "fifo"), "a network", ("network",)
             )
         self._validate_limit_names()
-        names = [one.name for one in self.properties]
+        names = [prop.name for prop in self.properties]
         if len(set(names)) != len(names):
             raise FieldError(names, "properties with different names", path=("properties",))
 
@@ -211,8 +211,9 @@ class Model:
         ]
         now = "is always 0" if self.clock == "still" else "advances only when a timer fires"
         text = f"the clock of {', '.join(names)} is not modelled: ctx.now() {now}"
-        advice = "" if bundled else "; test what depends on it, such as a lease, in a campaign"
-        return (text + advice,) if names else ()
+        if not bundled:
+            text += "; test what depends on it, such as a lease, in a campaign"
+        return (text,) if names else ()
 
     def but(self, **changes: Any) -> Model:
         """Return a copy of the model with the given fields replaced."""

@@ -12,6 +12,7 @@ probability at least 1/(n·k^(d-1)). The bound covers only bugs that occur with 
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from random import Random
 from typing import Any
@@ -24,6 +25,10 @@ from splitbrain.sim.explore.state_space import EncodedState
 from splitbrain.sim.explore.steps import Step
 
 Trail = list[tuple[int | None, EncodedState]]
+_Move = tuple[int, EncodedState]
+"""The id of a step, and the state that it leads to."""
+_Scheduler = Callable[[list[_Move], int], _Move]
+"""Chooses one of the enabled moves, given the number of the step in its walk."""
 
 
 @dataclass(slots=True)
@@ -54,7 +59,11 @@ class Walks:
 def run_random_walks(search: SearchState, walks: Walks) -> None:
     """Run random walks, choosing uniformly among the enabled steps."""
     rng = Random(walks.seed)
-    _run_walks(search, walks, lambda: lambda moves, place: moves[rng.randrange(len(moves))])
+
+    def choose_uniformly(moves: list[_Move], place: int) -> _Move:
+        return moves[rng.randrange(len(moves))]
+
+    _run_walks(search, walks, lambda: choose_uniformly)
 
 
 def run_pct_search(search: SearchState, walks: Walks) -> None:
@@ -66,7 +75,7 @@ def run_pct_search(search: SearchState, walks: Walks) -> None:
     rng = Random(walks.seed)
     space = search.space
 
-    def new_scheduler() -> Any:
+    def new_scheduler() -> _Scheduler:
         schedule = _Priorities(rng, walks)
         return lambda moves, place: schedule.choose_transition(
             [(event_source_key(space.steps[step]), step, after) for step, after in moves], place
@@ -75,12 +84,12 @@ def run_pct_search(search: SearchState, walks: Walks) -> None:
     _run_walks(search, walks, new_scheduler)
 
 
-def _run_walks(search: SearchState, walks: Walks, begin: Any) -> None:
+def _run_walks(search: SearchState, walks: Walks, new_scheduler: Callable[[], _Scheduler]) -> None:
     while walks.done < walks.count and not search.checker.has_violation():
         search.budget.check_limits_and_report(
             len(search.parents), search.space.generated, search.depth
         )
-        _run_one_walk(search, walks, begin())
+        _run_one_walk(search, walks, new_scheduler())
         walks.done += 1
     if not search.checker.has_violation():
         raise BudgetExhausted(
@@ -88,7 +97,7 @@ def _run_walks(search: SearchState, walks: Walks, begin: Any) -> None:
         )
 
 
-def _run_one_walk(search: SearchState, walks: Walks, choose: Any) -> None:
+def _run_one_walk(search: SearchState, walks: Walks, choose: _Scheduler) -> None:
     space, checker = search.space, search.checker
     starts = space.initial_states()
     code = starts[walks.done % len(starts)]
@@ -100,13 +109,14 @@ def _run_one_walk(search: SearchState, walks: Walks, choose: Any) -> None:
         prune = space.model.prune
         if not moves or (prune is not None and prune(State(space, code))):
             break
+        previous = code
         step, code = choose(moves, len(trail))
         space.generated += 1
         space.handled += space.steps[step].runs_handler
-        checker.check_step_invariants(trail[-1][1], [(step, code)])
+        checker.check_step_invariants(previous, [(step, code)])
         trail.append((step, code))
         if code[0] not in search.parents:
-            search.parents[code[0]] = trail[-2][1][0]
+            search.parents[code[0]] = previous[0]
             _check_last_state(search, walks, trail)
         elif checker.has_violation():
             _record_paths_to_findings(search, walks, trail)
@@ -133,30 +143,29 @@ class _Priorities:
 
     def __init__(self, rng: Random, walks: Walks) -> None:
         self.rng, self.walks = rng, walks
-        self.of: dict[Any, float] = {}
+        self.priorities: dict[Any, float] = {}
         length = max(walks.longest, 1) if walks.done else walks.steps
         points = [rng.randrange(1, length + 1) for _ in range(walks.bug_depth - 1)]
-        self.points = {at: -1.0 - rank for rank, at in enumerate(points)}
+        self.change_points = {at: -1.0 - rank for rank, at in enumerate(points)}
 
     def choose_transition(
         self, moves: list[tuple[Any, int, EncodedState]], place: int
     ) -> tuple[int, EncodedState]:
         """Choose a transition of the enabled event source that has the highest priority."""
-        for source, _, _ in moves:
-            if source not in self.of:
-                self.of[source] = self.rng.random()
-        self.walks.sources = max(self.walks.sources, len(self.of))
-        best = max((m[0] for m in moves), key=self.of.__getitem__)
-        if place in self.points:
-            self.of[best] = self.points[place]
-            best = max((m[0] for m in moves), key=self.of.__getitem__)
-        first = next(i for i, m in enumerate(moves) if m[0] == best)
-        same = [m for m in moves if m[0] == best]
+        sources = [source for source, _, _ in moves]
+        for source in sources:
+            if source not in self.priorities:
+                self.priorities[source] = self.rng.random()
+        self.walks.sources = max(self.walks.sources, len(self.priorities))
+        best = max(sources, key=self.priorities.__getitem__)
+        if place in self.change_points:
+            self.priorities[best] = self.change_points[place]
+            best = max(sources, key=self.priorities.__getitem__)
+        candidates = [(step, code) for source, step, code in moves if source == best]
         if best[0] == "link":  # deliver the link's oldest message
-            oldest = moves[first][1:]
-            same = [m for m in same if m[2][0] == oldest[1][0]] or same
-        _, step, code = same[self.rng.randrange(len(same))]
-        return step, code
+            _, after_oldest = candidates[0]
+            candidates = [(step, code) for step, code in candidates if code[0] == after_oldest[0]]
+        return candidates[self.rng.randrange(len(candidates))]
 
 
 def event_source_key(step: Step) -> tuple[Any, ...]:

@@ -101,8 +101,8 @@ class SearchState:
         """Estimate the memory retained per expanded state: its table entry and fingerprint."""
         if not self.parents:
             return 0
-        some = [sys.getsizeof(fp) for fp in islice(self.parents, 1000)]
-        return round(sys.getsizeof(self.parents) / len(self.parents) + sum(some) / len(some))
+        sizes = [sys.getsizeof(fp) for fp in islice(self.parents, 1000)]
+        return round(sys.getsizeof(self.parents) / len(self.parents) + sum(sizes) / len(sizes))
 
 
 def breadth_first_search(search: SearchState) -> None:
@@ -121,7 +121,8 @@ def breadth_first_search(search: SearchState) -> None:
             following += search.expand(code)
             if checker.has_violation():
                 break
-        search.depth += bool(following)
+        if following:
+            search.depth += 1
         level = following
 
 
@@ -161,7 +162,8 @@ def depth_limited_search(search: SearchState, bound: int) -> bool:
     search.parents.clear()
     stack = [(code, 0) for code in reversed(search.visit_initial_states())]
     depths = dict.fromkeys(search.parents, 0)
-    beyond, count = False, 0
+    has_deeper_states = False
+    count = 0
     while stack and not search.checker.has_violation():
         code, depth = stack.pop()
         if depths[search.fingerprint(code)] < depth:
@@ -170,15 +172,13 @@ def depth_limited_search(search: SearchState, bound: int) -> bool:
             search.budget.check_limits_and_report(len(depths), search.space.generated, bound)
         count += 1
         if depth < bound:
-            stack += [
-                (new, depth + 1)
-                for new in reversed(_new_or_shallower_successors(search, code, depth, depths))
-            ]
-        elif not beyond:
+            successors = _new_or_shallower_successors(search, code, depth, depths)
+            stack += [(new, depth + 1) for new in reversed(successors)]
+        elif not has_deeper_states:
             after = search.space.successors(code, _NEVER)
-            beyond = any(search.fingerprint(new) not in depths for new in after)
+            has_deeper_states = any(search.fingerprint(new) not in depths for new in after)
     search.depth = max(search.depth, max(depths.values(), default=0))
-    return beyond
+    return has_deeper_states
 
 
 def _new_or_shallower_successors(

@@ -107,8 +107,8 @@ class TransitionCache:
         max_timeouts = self.model.max_timeouts_of(name)
         may_fire = max_timeouts is None or local.fired < max_timeouts
         self.timers_left |= bool(local.timers) and not may_fire
-        for armed in local.timers if may_fire else ():
-            if not armed.after:
+        for armed in local.timers:
+            if may_fire and not armed.after:
                 event = Fire(armed.timer)
                 before_handler = self.locals.state_before_timer_handler(local, armed)
                 yield (
@@ -141,15 +141,15 @@ class TransitionCache:
         if self.model.drops:
             lost = step._replace(kind="drop", cost=DROP)
             outcomes.append(self._build_outcome(number, number, (), lost, envelope, True))
-        return [one for one in outcomes if self._has_effect(number, one)]
+        return [outcome for outcome in outcomes if self._has_effect(number, outcome)]
 
     def _has_effect(self, number: int, outcome: Outcome) -> bool:
-        after, sent, _, goes, step, changes, _ = outcome
+        after, sent, _, is_consumed, step, changes_environment, _ = outcome
         if after != number or sent:
             return True
         if self.model.keep_ignored and self.steps[step].kind == "deliver":
             return bool(self.steps[step].effects)
-        return goes or changes
+        return is_consumed or changes_environment
 
     def _event_outcomes(
         self, side: int, number: int, steps: Any, step: Step, envelope: int | None
@@ -158,13 +158,15 @@ class TransitionCache:
 
         Each is followed by the outcomes in which the node crashes partway through that step.
         """
-        goes = envelope is not None and not self._set
+        is_consumed = envelope is not None and not self._set
         slot = self.locals.known[number].slot
         for done in steps:
-            yield self._completed_step_outcome(side, number, done, step, envelope, goes=goes)
+            yield self._completed_step_outcome(
+                side, number, done, step, envelope, is_consumed=is_consumed
+            )
             if self._crashable[slot]:
                 yield from self._mid_step_crash_outcomes(
-                    side, number, done, step, envelope, goes=goes
+                    side, number, done, step, envelope, is_consumed=is_consumed
                 )
 
     def _completed_step_outcome(
@@ -175,12 +177,12 @@ class TransitionCache:
         step: Step,
         envelope: int | None,
         *,
-        goes: bool,
+        is_consumed: bool,
     ) -> Outcome:
         after = self.locals.intern(done.local)
         taken = step._replace(effects=done.effects, choices=done.choices, chosen=done.chosen)
         sent = self._transmitted_messages(side, done, len(done.effects))
-        return self._build_outcome(number, after, sent, taken, envelope, goes)
+        return self._build_outcome(number, after, sent, taken, envelope, is_consumed)
 
     def _crash_outcomes(self, number: int, local: LocalState, step: Step) -> Iterator[Outcome]:
         for lost, down in self.locals.states_after_crash(local):
@@ -195,7 +197,7 @@ class TransitionCache:
         step: Step,
         envelope: int | None,
         *,
-        goes: bool,
+        is_consumed: bool,
     ) -> Iterator[Outcome]:
         """Yield the outcomes in which a node crashes partway through a step.
 
@@ -212,16 +214,16 @@ class TransitionCache:
                     cost=CRASH, escaped=escaped, lost=lost,
                 )  # fmt: skip
                 after = self.locals.intern(down)
-                yield self._build_outcome(number, after, sent, taken, envelope, goes)
+                yield self._build_outcome(number, after, sent, taken, envelope, is_consumed)
 
     def _transmitted_messages(
         self, side: int, done: LocalTransition, limit: int
     ) -> tuple[int, ...]:
         slot = done.local.slot
         return tuple(
-            e
-            for e in self.sent_message_ids(slot, done.sent_messages[:limit])
-            if not self._crosses_partition(side, e)
+            envelope
+            for envelope in self.sent_message_ids(slot, done.sent_messages[:limit])
+            if not self._crosses_partition(side, envelope)
         )
 
     def _crosses_partition(self, side: int, envelope: int) -> bool:
@@ -232,19 +234,20 @@ class TransitionCache:
 
     def _build_outcome(
         self, before: int, after: int, sent: tuple[int, ...], step: Step,
-        envelope: int | None, goes: bool,
+        envelope: int | None, is_consumed: bool,
     ) -> Outcome:  # fmt: skip
-        ghosts, hashes = self.locals.ghosts, self.locals.hashes
+        processes = self.locals.ghosts
+        hashes = self.locals.hashes
         delta = hashes[after] - hashes[before]
         if self._counted:
             delta += sum(self.hashes[e] for e in sent)
-            if goes:
+            if is_consumed:
                 assert envelope is not None
                 delta -= self.hashes[envelope]
         number = len(self.steps)
-        self.steps.append(step._replace(before=ghosts[before], after=ghosts[after]))
-        changes = step.cost != FREE or self.worlds.may_update_history(number)
-        return (after, sent, delta, goes, number, changes, step.runs_handler)
+        self.steps.append(step._replace(before=processes[before], after=processes[after]))
+        changes_environment = step.cost != FREE or self.worlds.may_update_history(number)
+        return (after, sent, delta, is_consumed, number, changes_environment, step.runs_handler)
 
 
 def _build_invocations_by_node(model: Model, locals_: LocalStateTable) -> list[list[Invoke]]:

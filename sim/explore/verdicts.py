@@ -63,7 +63,8 @@ def verdict_for_reached_goal(steps: int) -> Result:
 
 def verdict_for_counterexample(rule: Obligation, detail: str, path: Path, count: int = 0) -> Result:
     """Return the verdict for a rule that ``path`` violates, after ``count`` evaluations."""
-    evidence, witness = Evidence(rule), counterexample_from_path(path, detail)
+    evidence = Evidence(rule)
+    witness = counterexample_from_path(path, detail)
     evidence.count(rule, count)
     return evidence.violate(rule, detail, witness.nodes, events=witness.event_ids)
 
@@ -107,12 +108,16 @@ def verdict_when_nothing_found(
         why = f"true in none of the {search.unique} states; the bounds are too tight"
         more = f" ({search.refused} steps exceeded the bound on messages)" if search.refused else ""
         return evidence.undecided(rule, rule.render(why + more))
-    own = sorted(g for g in gaps if g.name == one.name and g._replace(refuted=True) not in gaps)
-    for gap in own:
+    open_gaps = sorted(
+        gap for gap in gaps if gap.name == one.name and gap._replace(refuted=True) not in gaps
+    )
+    for gap in open_gaps:
         if not gap.vacuous:
             evidence.undecided(rule, f"some executions cannot be checked: {gap.why}")
-    if own and not asked:
-        return evidence.lacks(rule, f"no history within these bounds can be checked: {own[0].why}")
+    if open_gaps and not asked:
+        return evidence.lacks(
+            rule, f"no history within these bounds can be checked: {open_gaps[0].why}"
+        )
     facts: dict[str, object] = {"ends" if one.at_end else rule.unit: asked}
     if one.memory is not None:
         facts["states"] = search.unique

@@ -15,8 +15,16 @@ from splitbrain.sim.explore.property_checker import Gap
 from splitbrain.sim.explore.search import SearchState
 from splitbrain.sim.explore.state_space import EncodedState
 
-KEEP, YIELD, GIVEN = -1, -2, -3
-REQUEST, RESPONSE = 0, 1
+# The marks of new states; see `_Worker`.
+KEEP = -1
+YIELD = -2
+GIVEN = -3
+# The kinds of message between workers.
+REQUEST = 0
+RESPONSE = 1
+# The kinds of hash in a report.
+_LOCALS = 0
+_MESSAGES = 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,23 +70,24 @@ class ReportBuilder:
     def build_report(self, fresh: int) -> Report:
         """Return the current statistics; ``fresh`` is the size of the new frontier."""
         space, checker = self.search.space, self.search.checker
-        histories, checker.evaluated_histories = checker.evaluated_histories, []
+        histories = checker.evaluated_histories
+        checker.evaluated_histories = []
         return Report(
-            fresh,
-            self.unique,
-            space.generated,
-            space.handled,
-            space.refused,
-            self.search.bytes_per_state() * len(self.search.parents),
-            self._take_unreported_hashes(0, space.locals.hashes),
-            self._newly_verified_hashes(),
-            self._take_unreported_hashes(1, space.outcomes.hashes),
-            space.locals.runs,
-            checker.has_violation(),
-            tuple(checker.found),
-            dict(checker.counts),
-            frozenset(checker.gaps),
-            tuple(histories),
+            fresh=fresh,
+            unique=self.unique,
+            generated=space.generated,
+            handled=space.handled,
+            refused=space.refused,
+            bytes=self.search.bytes_per_state() * len(self.search.parents),
+            locals=self._take_unreported_hashes(_LOCALS, space.locals.hashes),
+            held=self._newly_verified_hashes(),
+            messages=self._take_unreported_hashes(_MESSAGES, space.outcomes.hashes),
+            runs=space.locals.runs,
+            broken=checker.has_violation(),
+            reached=tuple(checker.found),
+            counts=dict(checker.counts),
+            gaps=frozenset(checker.gaps),
+            histories=tuple(histories),
         )
 
     def reset_counters(self) -> None:
@@ -91,7 +100,8 @@ class ReportBuilder:
         checker.counts = dict.fromkeys(checker.counts, 0)
 
     def _take_unreported_hashes(self, which: int, hashes: list[int]) -> list[int]:
-        unreported, self.reported[which] = hashes[self.reported[which] :], len(hashes)
+        unreported = hashes[self.reported[which] :]
+        self.reported[which] = len(hashes)
         return unreported
 
     def _newly_verified_hashes(self) -> list[int]:
@@ -147,8 +157,12 @@ class _Worker:
     def __init__(
         self, tally: ReportBuilder, frontier: list[EncodedState], number: int, inboxes: list[Any]
     ) -> None:
-        self.tally, self.search, self.frontier = tally, tally.search, frontier
-        self.number, self.inboxes, self.count = number, inboxes, len(inboxes)
+        self.tally = tally
+        self.search = tally.search
+        self.frontier = frontier
+        self.number = number
+        self.inboxes = inboxes
+        self.count = len(inboxes)
         self.mail: tuple[list[Any], list[Any]] = ([], [])
 
     def expand_level(self) -> Report:
@@ -177,7 +191,9 @@ class _Worker:
         hash_of = search.space.locals.hashes.__getitem__
         new_to_us: list[list[EncodedState]] = [[] for _ in self.inboxes]
         for code in self.frontier:
-            for new in () if search.should_skip_successors(code) else successors(code, parents):
+            if search.should_skip_successors(code):
+                continue
+            for new in successors(code, parents):
                 if new[0] not in parents:
                     arbiter = new[0] % count
                     new_to_us[arbiter].append(new)
