@@ -736,7 +736,7 @@ CLOCK_FAULTS: tuple[type[Any], ...] = classes_affecting("clock")
 
 def _unpickle(fault: Fault, state: list[Any]) -> None:
     """Restore a pickled fault. Fields that an earlier release lacked get their defaults."""
-    defaults = {one.name: one.default for one in fields(fault)}
+    defaults = {declared.name: declared.default for declared in fields(fault)}
     names = [*defaults]
     since_0_7 = ("enospc", "interleave", "torn", "power_loss")
     newest_first = ("repeating_entry", *since_0_7, "threads", "timers_first", "optional")

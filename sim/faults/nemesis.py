@@ -71,18 +71,14 @@ def draw_plan(
         sole_roles=spec.sole_roles,
         domains=domains,
     )
-    possible, downtimes = (
-        possible_fault_kinds(spec, len(nodes), limit),
-        _new_downtime_tracker(spec, nodes, domains),
-    )
+    possible = possible_fault_kinds(spec, len(nodes), limit)
+    downtimes = _new_downtime_tracker(spec, nodes, domains)
     if spec.interval_us is not None:
-        drawn = _draw_alternating_faults(sampler, possible, spec.interval_us)
-        admitted = (
-            faults
-            for faults in drawn
-            if downtimes is None or downtimes.record_if_within_limits(faults)
-        )
-        return Plan(tuple(fault for faults in admitted for fault in faults)).sorted()
+        admitted: list[Fault] = []
+        for faults in _draw_alternating_faults(sampler, possible, spec.interval_us):
+            if downtimes is None or downtimes.record_if_within_limits(faults):
+                admitted.extend(faults)
+        return Plan(tuple(admitted)).sorted()
     swarm = _draw_weighted_kind_subset(possible, rng)
     number = _draw_fault_count(spec, swarm, rng)
     return Plan(tuple(_draw_faults(sampler, swarm, number, downtimes))).sorted()
@@ -142,9 +138,8 @@ def draw_future_faults(
     passed to ``draw_plan``.
     """
     plan = draw_plan(spec, nodes, rng, **where)
-    drawn = [
-        future for fault in plan if (future := _upcoming_fault_or_none(fault, now_us)) is not None
-    ]
+    upcoming = (_upcoming_fault_or_none(fault, now_us) for fault in plan)
+    drawn = [fault for fault in upcoming if fault is not None]
     domains = {kind.removesuffix("s"): named for kind, named in where.items() if kind != "roles"}
     downtimes = _new_downtime_tracker(spec, nodes, domains)
     if downtimes is None:
@@ -170,7 +165,10 @@ def _upcoming_fault_or_none(fault: Fault, now_us: int) -> Fault | None:
     if fault.at_us > now_us:
         return fault
     after = fault.after
-    if after is None or (left_us := fault.at_us + (after.within_us or 0) - now_us) <= 0:
+    if after is None:
+        return None
+    left_us = fault.at_us + (after.within_us or 0) - now_us
+    if left_us <= 0:
         return None
     return replace(fault, at_us=now_us, after=replace(after, within_us=left_us))
 
@@ -178,7 +176,8 @@ def _upcoming_fault_or_none(fault: Fault, now_us: int) -> Fault | None:
 def _new_downtime_tracker(
     spec: NemesisSpec, nodes: Sequence[str], domains: Domains
 ) -> Downtimes | None:
-    limit, permanent = spec.max_nodes_down(len(nodes)), spec.max_permanent_crashes(len(nodes))
+    limit = spec.max_nodes_down(len(nodes))
+    permanent = spec.max_permanent_crashes(len(nodes))
     if limit is None and permanent is None:
         return None
     return Downtimes(tuple(nodes), domains, len(nodes) if limit is None else limit, permanent)
@@ -232,7 +231,7 @@ def _draw_weighted_kind_subset(possible: list[Kind], rng: Random) -> Swarm:
 
 def _random_subset(options: list[T], rng: Random) -> list[T]:
     """Draw a non-empty subset, including each option with probability 1/2."""
-    return [one for one in options if rng.randrange(2)] or [rng.choice(options)]
+    return [option for option in options if rng.randrange(2)] or [rng.choice(options)]
 
 
 def _draw_fault_count(spec: NemesisSpec, swarm: Swarm, rng: Random) -> int:

@@ -47,10 +47,10 @@ class KindOptions:
         value: dict[str, object] = {
             "targets": serialize_targets(self.targets),
             "after": [serialize_trigger(trigger) for trigger in self.after],
-            **{key: "..".join(map(format_duration, one or ())) for key, one in ranges.items()},
+            **{key: "..".join(map(format_duration, span or ())) for key, span in ranges.items()},
             "escape": self.escape,
         }
-        return {key: one for key, one in value.items() if one}
+        return {key: option for key, option in value.items() if option}
 
 
 NO_OPTIONS = KindOptions()
@@ -104,9 +104,9 @@ def _parse_target_pool(value: object, scope: PlanScope) -> Targets:
 
 def _parse_triggers(value: object, scope: PlanScope) -> tuple[Trigger, ...]:
     parse = partial(parse_trigger, scope=scope, timing=False)
-    return (
-        parse_each(value, parse) if isinstance(value, (list, tuple)) and value else (parse(value),)
-    )
+    if isinstance(value, (list, tuple)) and value:
+        return parse_each(value, parse)
+    return (parse(value),)
 
 
 def _parse_duration_range(value: object, least_us: int = 1) -> Range:

@@ -98,7 +98,8 @@ class FaultSampler:
         If both bounds are whole milliseconds, the result is a whole number of milliseconds too.
         """
         low, high = span
-        return self.rng.randrange(low, high + 1, 1 if low % MS or high % MS else MS)
+        step = 1 if low % MS or high % MS else MS
+        return self.rng.randrange(low, high + 1, step)
 
     def draw_time_window(self) -> tuple[int, int]:
         """Draw a fault's start and end times. Short and long faults are about equally likely."""
@@ -141,8 +142,13 @@ class FaultSampler:
     def target_pool(self) -> Targets:
         """The targets from which the current kind of fault must choose; empty if unrestricted."""
         pool = self.options.targets or ((TRIGGER,) if self.options.after else ())
-        expanded = (self.nodes_to_targets(self.nodes) if one == ALL else (one,) for one in pool)
-        return tuple(dict.fromkeys(target for targets in expanded for target in targets))
+        expanded: list[Target] = []
+        for target in pool:
+            if target == ALL:
+                expanded.extend(self.nodes_to_targets(self.nodes))
+            else:
+                expanded.append(target)
+        return tuple(dict.fromkeys(expanded))
 
     def _draw_targets_from_pool(self, max_nodes: int) -> Targets:
         names = [target.name for target in self.target_pool if target.kind == "node"]
@@ -160,7 +166,9 @@ class FaultSampler:
         """
         if self.target_pool:
             return self._draw_targets_from_pool(max_nodes)
-        options = [("node", 8), *([("nodes", 2)] if max_nodes > 1 else [])]
+        options = [("node", 8)]
+        if max_nodes > 1:
+            options.append(("nodes", 2))
         options += [
             (kind, 1) for kind in self.domains if self._domains_within_limit(kind, max_nodes)
         ]
@@ -168,7 +176,8 @@ class FaultSampler:
             options.append(("all", 1))
         if not fixed:
             options.append(("random", 2))
-            options += [("role", 4)] if self._roles_within_limit(max_nodes) else []
+            if self._roles_within_limit(max_nodes):
+                options.append(("role", 4))
         return self._draw_targets_by_selector(weighted_choice(self.rng, options), max_nodes)
 
     def _draw_targets_by_selector(self, kind: str, max_nodes: int) -> Targets:
@@ -206,7 +215,9 @@ class FaultSampler:
         """Draw a fault target that selects one node: by id, by role, or at random."""
         if self.target_pool:
             return self._draw_targets_from_pool(1)
-        options = [("node", 4), ("random", 1), *([("role", 3)] if self.roles else [])]
+        options = [("node", 4), ("random", 1)]
+        if self.roles:
+            options.append(("role", 3))
         kind = weighted_choice(self.rng, options)
         if kind == "role":
             return (Target("role", self.rng.choice(self.roles)),)

@@ -107,12 +107,12 @@ class NetworkEffects:
         )
         cut.reason = f"partition ({usage.index})"
         cut.keep_in_flight = fault.keep_in_flight
-        there = list(dict.fromkeys((*self.cluster.nodes, *usage.targets)))
+        endpoints = list(dict.fromkeys((*self.cluster.nodes, *usage.targets)))
         usage.targets = usage.targets or tuple(cut.bridge)
-        usage.groups = sort_groups(cut.groups(there))
-        usage.blocked = () if usage.groups else cut.blocked_links(there)
+        usage.groups = sort_groups(cut.groups(endpoints))
+        usage.blocked = () if usage.groups else cut.blocked_links(endpoints)
         if self.cluster.recorder is not None:
-            self._record(usage, "fault", cut=cut.blocked_links(there))
+            self._record(usage, "fault", cut=cut.blocked_links(endpoints))
         return self._install_rule(usage, cut)
 
     def _start_link_fault(self, usage: Usage, cause: int) -> Undo:
@@ -123,7 +123,8 @@ class NetworkEffects:
 
     def _start_message_fault(self, usage: Usage, cause: int) -> Undo | None:
         fault = usage.fault_with_actual_times
-        pairs, reason = self._affected_links(usage), f"message ({usage.index})"
+        pairs = self._affected_links(usage)
+        reason = f"message ({usage.index})"
         if not fault.in_flight:
             return self._install_rule(
                 usage,
@@ -163,16 +164,12 @@ class NetworkEffects:
     def _affected_links(self, usage: Usage) -> frozenset[tuple[NodeId, NodeId]]:
         """Resolve a fault's links, and record the ends that a role or a random draw selected."""
         fault = usage.fault_with_actual_times
-        src, dst = (
-            self._targets.resolve_endpoints(fault.src, fault),
-            self._targets.resolve_endpoints(fault.dst, fault),
-        )
-        chosen = [
-            node
-            for targets, nodes in ((fault.src, src), (fault.dst, dst))
-            if any(target.kind in ("role", "random") for target in targets)
-            for node in nodes
-        ]
+        src = self._targets.resolve_endpoints(fault.src, fault)
+        dst = self._targets.resolve_endpoints(fault.dst, fault)
+        chosen: list[NodeId] = []
+        for targets, nodes in ((fault.src, src), (fault.dst, dst)):
+            if any(target.kind in ("role", "random") for target in targets):
+                chosen.extend(nodes)
         usage.targets = tuple(dict.fromkeys(chosen))
         pairs = {(a, b) for a in src for b in dst if a != b}
         both = getattr(fault, "both", False)
@@ -180,12 +177,11 @@ class NetworkEffects:
 
     def _start_twin(self, usage: Usage, cause: int) -> Undo:
         fault = usage.fault_with_actual_times
-        hit, reason = self._targets.resolve(fault.targets), f"twin ({usage.index})"
+        hit = self._targets.resolve(fault.targets)
+        reason = f"twin ({usage.index})"
         usage.targets = tuple(hit)
-        second, both = (
-            frozenset(self._targets.resolve_endpoints(x, fault))
-            for x in (fault.talks_to, fault.both_talk_to)
-        )
+        second = frozenset(self._targets.resolve_endpoints(fault.talks_to, fault))
+        both = frozenset(self._targets.resolve_endpoints(fault.both_talk_to, fault))
         begun = [TwinRouting(node, second, both, reason) for node in hit]
         for sides in begun:
             self.cluster.twins.begin_twin_fault(sides, cause)

@@ -101,7 +101,8 @@ class PartitionRule(LinkRule):
             rule._muted = src
             return rule
         if shape == "ring":
-            place, n = {node: i for i, node in enumerate(nodes)}, len(nodes)
+            place = {node: i for i, node in enumerate(nodes)}
+            n = len(nodes)
             near = (0, 1, n - 1)
             return cls(
                 lambda a, b: a in place and b in place and (place[a] - place[b]) % n not in near
@@ -120,11 +121,11 @@ class PartitionRule(LinkRule):
 
     def groups(self, nodes: Sequence[NodeId]) -> list[list[NodeId]]:
         """Group ``nodes`` by their side of the partition, in linear time."""
-        found: dict[int, list[NodeId]] = {}
+        by_side: dict[int, list[NodeId]] = {}
         for node in nodes:
             if node in self.sides:
-                found.setdefault(self.sides[node], []).append(node)
-        return list(found.values())
+                by_side.setdefault(self.sides[node], []).append(node)
+        return list(by_side.values())
 
 
 def _compute_partition_groups(

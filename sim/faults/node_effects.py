@@ -118,9 +118,8 @@ class NodeEffects:
         # disk, for example, leaves a node in that state.
         abandoned = [node for node in down if not self._down.get(node)]
         if fault.escape is None:
-            _record_affected_nodes(
-                usage, hit, sum(self._crash_and_keep_down(n, usage, cause) for n in hit)
-            )
+            n_crashed = sum(self._crash_and_keep_down(node, usage, cause) for node in hit)
+            _record_affected_nodes(usage, hit, n_crashed)
         else:
             _record_affected_nodes(usage, hit, 0)
             for node in hit:
@@ -134,7 +133,9 @@ class NodeEffects:
                     self._down.setdefault(node, []).append(usage)
                 stepping = self.cluster.nodes[node].stepping if node in self.cluster.nodes else None
                 if stepping is not None:
-                    stepping.escapes = [e for e in stepping.escapes if e[1] is not usage]
+                    stepping.escapes = [
+                        (n_sent, crash) for n_sent, crash in stepping.escapes if crash is not usage
+                    ]
                 is_revived = node in abandoned and self._down.get(node) == [usage]
                 self._end_crash(node, usage, end)
                 if is_revived and node in self.cluster.nodes and self.cluster.nodes[node].up:
@@ -166,21 +167,22 @@ class NodeEffects:
         fault = usage.fault_with_actual_times
         hit = self._resolve(usage)
         usage.targets = tuple(hit)
-        live = [True]
+        is_looping = True
 
         def crash(cause: int) -> None:
-            if live[0]:
+            if is_looping:
                 usage.touched += sum(self._crash_and_keep_down(n, usage, cause) for n in hit)
                 self.cluster.engine.call_later(fault.down_us, recover, cause)
 
         def recover(cause: int) -> None:
-            if live[0]:
+            if is_looping:
                 for node in hit:
                     self._end_crash(node, usage, cause)
                 self.cluster.engine.call_later(fault.up_us, crash, cause)
 
         def stop(end: int) -> None:
-            live[0] = False
+            nonlocal is_looping
+            is_looping = False
             for node in hit:
                 self._end_crash(node, usage, end)
 
@@ -329,8 +331,12 @@ class NodeEffects:
         now = self.cluster.now
         for node in (n for n in nodes if n in self.cluster.nodes):
             clock = self.cluster.nodes[node].ensure_clock()
-            (clock.add_drift if drift else clock.jump_by)(now, amount)
-            self.cluster.trace_event(node, "clock", cause, **{"ppm" if drift else "by": amount})
+            if drift:
+                clock.add_drift(now, amount)
+                self.cluster.trace_event(node, "clock", cause, ppm=amount)
+            else:
+                clock.jump_by(now, amount)
+                self.cluster.trace_event(node, "clock", cause, by=amount)
 
     # -- disks ----------------------------------------------------------------------------
 
@@ -384,7 +390,7 @@ class NodeEffects:
         elif on:
             disk.unread.append(usage)
         else:
-            disk.usages = [pair for pair in disk.usages if pair[1] is not usage]
+            disk.usages = [(kind, other) for kind, other in disk.usages if other is not usage]
             disk.unread = [other for other in disk.unread if other is not usage]
 
 

@@ -34,7 +34,8 @@ _DISK_KIND_OF_KEY = {"delay": "slow", "undo": "slow", "detected": "corrupt", "en
 
 def check_disk_options(fields: Fields) -> None:
     """Reject options and end times that do not apply to the kind of disk fault."""
-    given, kind = fields.value, fields.value.get("fault")
+    given = fields.value
+    kind = given.get("fault")
     if kind == "slow" and "delay" not in given:
         allowed = 'a duration such as "20ms", added to each fsync'
         fields.errors.append(FieldError(None, allowed, path=("delay",), hint="add this key"))
@@ -54,7 +55,8 @@ IMMEDIATE_ACTIONS = ("drop", "deliver")
 
 def check_message_options(fields: Fields) -> None:
     """Check that ``by``, ``in_flight`` and the end time fit the action in ``does``."""
-    given, does = fields.value, fields.value.get("does")
+    given = fields.value
+    does = given.get("does")
     if does in ("delay", "duplicate") and "by" not in given:
         allowed = 'a duration such as "20ms"'
         fields.errors.append(FieldError(None, allowed, path=("by",), hint="add this key"))
@@ -64,8 +66,8 @@ def check_message_options(fields: Fields) -> None:
     if does == "deliver" and given.get("in_flight") is not True:
         allowed = "in_flight: true, because 'does: deliver' applies only to messages in flight"
         fields.errors.append(FieldError(given.get("in_flight"), allowed, path=("in_flight",)))
-    for key in ("until", "for") if given.get("in_flight") is True else ():
-        if key in given:
+    for key in ("until", "for"):
+        if key in given and given.get("in_flight") is True:
             allowed = "no end time, because a fault with 'in_flight: true' is instantaneous"
             fields.errors.append(FieldError(given[key], allowed, path=(key,)))
 
@@ -87,8 +89,9 @@ def check_twin_options(fields: Fields) -> None:
         )
     placed: dict[str, str] = {}
     for key in ("twin", *TWIN_SIDES):
-        names = given.get(key, ())
-        for name in names if isinstance(names, (list, tuple)) else (names,):
+        value = given.get(key, ())
+        names = value if isinstance(value, (list, tuple)) else (value,)
+        for name in names:
             if isinstance(name, str) and placed.setdefault(name, key) != key:
                 allowed = f"each node only once; this one is already listed in {placed[name]}"
                 fields.errors.append(FieldError(name, allowed, path=(key,)))

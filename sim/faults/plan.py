@@ -319,7 +319,8 @@ def _make_fault_field_reader(
     window = _WINDOW if form.lasting else ("at", "after")
     keys = (*window, word, *(option.key for option in form.options), "optional")
     keys += repetition_keys(word)
-    fields = Fields({key: one for key, one in value.items() if key not in ends}, keys, word)
+    without_ends = {key: given for key, given in value.items() if key not in ends}
+    fields = Fields(without_ends, keys, word)
     allowed = f"no end time, because {word} is instantaneous"
     fields.errors += [FieldError(given, allowed, path=(key,)) for key, given in ends.items()]
     return fields
