@@ -45,8 +45,10 @@ def recorded_fault(header: Mapping[str, Any], event: Mapping[str, Any]) -> Fault
         return None
     # A plan's times count from the end of start-up, and a trace's from the start of the run.
     planned_us = fault.at_us if event["kind"] == "fault" else fault.until_us or event["t"]
-    candidates = fault, postponed(fault, event["t"] - planned_us)
-    return next((one for one in candidates if describe_for_trace(one) == event["text"]), None)
+    for candidate in (fault, postponed(fault, event["t"] - planned_us)):
+        if describe_for_trace(candidate) == event["text"]:
+            return candidate
+    return None
 
 
 def describe_recorded(

@@ -57,6 +57,28 @@ def parse_repetitions(
     if every_us is None:
         allowed = 'the time between the starts of two repetitions, such as "10s"'
         raise FieldError(None, allowed, path=("every",), hint=f"add this key to use '{count_key}'")
+    return _timed_repetitions(
+        entry,
+        first,
+        count=count,
+        count_key=count_key,
+        every_us=every_us,
+        until_us=until_us,
+        run_us=run_us,
+    )
+
+
+def _timed_repetitions(
+    entry: Mapping[object, object],
+    first: f.Fault,
+    *,
+    count: int | None,
+    count_key: str,
+    every_us: int,
+    until_us: int | None,
+    run_us: int | None,
+) -> tuple[f.Fault, ...]:
+    """Return ``count`` faults that start ``every_us`` apart, or as many as fit if it is None."""
     if first.until_us is not None and first.until_us - first.at_us > every_us:
         allowed = (
             f"at most 'every' ({format_duration(every_us)}), so that repetitions do not overlap"
@@ -70,14 +92,15 @@ def parse_repetitions(
         first = replace(first, until_us=first.at_us + every_us)
 
     end_us = min((us for us in (until_us, run_us) if us is not None), default=None)
-    fitting = None
     if end_us is not None:
         fitting = max(1, (end_us - first.at_us + every_us - 1) // every_us)
-    if count is not None and end_us is not None and fitting is not None and count > fitting:
-        allowed = f"at most {fitting}, the repetitions that start before {format_duration(end_us)}"
-        hint = "omit this key to repeat until then"
-        raise FieldError(count, allowed, path=(count_key,), hint=hint)
-    count = count or fitting
+        if count is None:
+            count = fitting
+        elif count > fitting:
+            end = format_duration(end_us)
+            allowed = f"at most {fitting}, the repetitions that start before {end}"
+            hint = "omit this key to repeat until then"
+            raise FieldError(count, allowed, path=(count_key,), hint=hint)
     if count is None or count > MAX_REPETITIONS:
         given = "no end" if count is None else f"{count:,}"
         allowed = f"at most {MAX_REPETITIONS:,} repetitions, but this gives {given}"
@@ -101,7 +124,7 @@ def _needs_length(fault: f.Fault) -> bool:
     """Return whether a fault without ``for`` would still be in effect when it is repeated."""
     match fault:
         case f.Crash():  # a role, a draw or a trigger selects another node each time
-            return all(one.kind not in ("role", "random", "trigger") for one in fault.targets)
+            return all(target.kind not in ("role", "random", "trigger") for target in fault.targets)
         case f.OneMessage():  # a timed repetition ends when the next begins, at the latest
             is_open = fault.times == f.ALL_MESSAGES or fault.after is not None
             return is_open and not fault.in_flight

@@ -49,7 +49,7 @@ KIND_DESCRIPTIONS = {
 
 def described(keys: Mapping[str, Schema], descriptions: Mapping[str, str]) -> dict[str, Schema]:
     """Add to the schema of each key its description, which editors and the manual show."""
-    return {key: {"description": descriptions[key], **one} for key, one in keys.items()}
+    return {key: {"description": descriptions[key], **schema} for key, schema in keys.items()}
 
 
 def fault_documentation(form: FaultSyntax) -> str:
@@ -72,25 +72,29 @@ def plan_entry_schema() -> Schema:
 
 
 def _fault_schema(word: str, form: FaultSyntax) -> Schema:
-    ends = ("until", "for") if form.lasting else ()
     properties: Schema = {"at": _schema_ref("duration"), "after": _schema_ref("trigger")}
     properties["until"] = _schema_ref("positive_duration")
-    properties |= {"for": _schema_ref("positive_duration")} if ends else {}
+    if form.lasting:
+        properties["for"] = _schema_ref("positive_duration")
     properties[word] = form.subject.schema
     properties |= {option.key: option.schema for option in form.options}
     properties["optional"] = {"type": "boolean"}
     properties |= dict.fromkeys(repetition_keys(word), _schema_ref("repetitions"))
     properties["every"] = _schema_ref("positive_duration")
     needed = [option.key for option in form.options if option.needed]
+    first_paragraph = fault_documentation(form).partition("\n\n")[0]
     branch: Schema = {
         "title": word,
-        "description": " ".join(fault_documentation(form).partition("\n\n")[0].split()),
+        "description": " ".join(first_paragraph.split()),
         "properties": properties,
         "required": ["at", word, *needed],
         "additionalProperties": False,
     }
-    if ends:
-        branch["not"] = {"required": list(ends), "properties": {"after": False, "every": False}}
+    if form.lasting:
+        branch["not"] = {
+            "required": ["until", "for"],
+            "properties": {"after": False, "every": False},
+        }
     else:
         branch["dependentRequired"] = {"until": ["every"]}
     return branch | (form.rules or {})

@@ -115,7 +115,7 @@ class FaultSyntax:
 
 def field_default(fault: type[Fault], field: str) -> object:
     """Return the default value of a fault's field, or ``dataclasses.MISSING``."""
-    return next(one.default for one in fields(fault) if one.name == field)
+    return next(declared.default for declared in fields(fault) if declared.name == field)
 
 
 # -- kinds of option ------------------------------------------------------------------------------
@@ -206,9 +206,9 @@ def _parse_parameters(value: object) -> Map[str, Any]:
 
 
 def _has_no_effect(fault: Link) -> bool:
-    return not any((fault.loss, fault.delay_us, fault.jitter_us, fault.duplicate)) and not any(
-        (_has_corruption_options(fault), _has_reorder_options(fault))
-    )
+    if fault.loss or fault.delay_us or fault.jitter_us or fault.duplicate:
+        return False
+    return not _has_corruption_options(fault) and not _has_reorder_options(fault)
 
 
 def _has_corruption_options(fault: Link) -> bool:
@@ -310,9 +310,12 @@ _SOME_PARAMETERS = (
     "a mapping of parameters such as {interval: 20ms}, or {} for those of the scenario"
 )
 _PARAMETERS = Option(
-    *("parameters", "parameters", _parse_parameters, thaw_data),
-    {"type": "object"},
-    _SOME_PARAMETERS,
+    key="parameters",
+    field="parameters",
+    parse=_parse_parameters,
+    write=thaw_data,
+    schema={"type": "object"},
+    allowed=_SOME_PARAMETERS,
 )
 _FACTOR = _integer_option("factor", 1, "a whole number, at least 1", needed=True)
 _POWER_LOSS = _flag_for_programs(
@@ -334,10 +337,12 @@ _MESSAGE_OPTIONS = (
     _duration_option("by", "by_us", shown=_action_takes_delay),
     _integer_option("skip", 0, "a whole number of messages, at least 0"),
     Option(
-        *("times", "times", _parse_message_count),
-        lambda times: "all" if times == ALL_MESSAGES else times,
-        {"anyOf": [{"type": "integer", "minimum": 1}, {"const": "all"}]},
-        "a whole number of messages, at least 1, or all",
+        key="times",
+        field="times",
+        parse=_parse_message_count,
+        write=lambda times: "all" if times == ALL_MESSAGES else times,
+        schema={"anyOf": [{"type": "integer", "minimum": 1}, {"const": "all"}]},
+        allowed="a whole number of messages, at least 1, or all",
     ),
     _flag_option("in_flight"),
 )

@@ -113,7 +113,8 @@ class TriggerMonitor:
         is_expired = armed.has_expired(now_us)
         # Repetitions may overlap only if they hit different nodes, such as successive leaders.
         subjects = self._subjects(armed, node)
-        if not is_expired and any(now_us >= armed.busy_until_us.get(one, 0) for one in subjects):
+        has_free_subject = any(now_us >= armed.busy_until_us.get(key, 0) for key in subjects)
+        if not is_expired and has_free_subject:
             fault = _bind_fault_times_and_targets(armed, node, now_us)
             if armed.start(fault):
                 armed.started += 1
@@ -133,12 +134,18 @@ class TriggerMonitor:
         These are the keys of ``busy_until_us``. A fault that has no such targets, or that does not
         repeat, has the single key None.
         """
-        lists = [getattr(armed.fault, name, ()) for name in ("targets", "src", "dst")]
-        targets = [one for some in (*lists, *getattr(armed.fault, "groups", ())) for one in some]
-        roles = tuple(one for one in targets if one.kind == "role")
+        targets: list[Target] = []
+        for name in ("targets", "src", "dst"):
+            targets += getattr(armed.fault, name, ())
+        for group in getattr(armed.fault, "groups", ()):
+            targets += group
+        roles = tuple(target for target in targets if target.kind == "role")
         if armed.trigger.repeat == 1 or not (roles or TRIGGER in targets):
             return [None]
-        return [*self._resolve(roles), *([node] if TRIGGER in targets else [])]
+        subjects = list(self._resolve(roles))
+        if TRIGGER in targets:
+            subjects.append(node)
+        return subjects
 
 
 def is_mid_step_crash(fault: Fault) -> bool:
@@ -159,7 +166,7 @@ def _bind_fault_times_and_targets(armed: _Armed, node: NodeId, now_us: int) -> F
     """Give a fault concrete times and targets once its triggering event occurs at ``node``."""
 
     def bind_trigger_node(targets: Targets) -> Targets:
-        return tuple(Target("node", node) if one == TRIGGER else one for one in targets)
+        return tuple(Target("node", node) if target == TRIGGER else target for target in targets)
 
     fault, for_us = armed.fault, armed.trigger.for_us
     names = [name for name in ("targets", "src", "dst") if hasattr(fault, name)]
