@@ -40,9 +40,9 @@ def has_keys_in_values(history: History) -> bool:
         return False
     keyed = [_is_keyed_tuple(operation.value) for operation in history]
     if all(keyed):
-        return any(o.op in QUERY_OPERATIONS and o.value[1:] == (None,) for o in history)
-    for operation, pair in zip(history, keyed, strict=True):
-        if pair and operation.op in QUERY_OPERATIONS and operation.value[1:] == (None,):
+        return any(map(_is_query_with_nil_after_key, history))
+    for operation, is_keyed in zip(history, keyed, strict=True):
+        if is_keyed and _is_query_with_nil_after_key(operation):
             other = history.operations[keyed.index(False)]
             problem = (
                 f"{short_repr(operation.value)} looks like [key "
@@ -52,6 +52,10 @@ def has_keys_in_values(history: History) -> bool:
             allowed = "a key in every value, or --no-keyed"
             raise HistoryError(problem, allowed, line=operation.line, field="value")
     return False
+
+
+def _is_query_with_nil_after_key(operation: Operation) -> bool:
+    return operation.op in QUERY_OPERATIONS and operation.value[1:] == (None,)
 
 
 def _is_keyed_tuple(value: Any) -> bool:
@@ -75,27 +79,30 @@ def _split_key_from_value(operation: Operation) -> Operation:
             line=operation.line,
             field="key",
         )
-    keyed_result = type(result) is tuple and len(result) == 2
-    if value is None and keyed_result:  # only the result has the key
+    is_result_pair = type(result) is tuple and len(result) == 2
+    is_bare_value = value is not None and not _is_keyed_tuple(value)
+    if value is None and is_result_pair:  # only the result has the key
         value = (result[0], None)
-    elif (
-        value is not None and not _is_keyed_tuple(value) and operation.op in _KEY_ONLY_OPERATIONS
-    ):  # "get x"
-        if not (keyed_result and result[0] == value):
-            result = (value, None if operation.op == "delete" and result == value else result)
-        value, keyed_result = (value, None), True
-    answered = operation.op in READS and operation.kind == "ok"
-    if not _is_keyed_tuple(value) or (answered and not (keyed_result and result[0] == value[0])):
+    elif is_bare_value and operation.op in _KEY_ONLY_OPERATIONS:  # "get x"
+        key = value
+        if not (is_result_pair and result[0] == key):
+            only_echoes_key = operation.op == "delete" and result == key
+            result = (key, None if only_echoes_key else result)
+        value = (key, None)
+        is_result_pair = True
+    result_has_key = _is_keyed_tuple(value) and is_result_pair and result[0] == value[0]
+    is_answered_read = operation.op in READS and operation.kind == "ok"
+    if not _is_keyed_tuple(value) or (is_answered_read and not result_has_key):
         given = result if _is_keyed_tuple(value) else value
         allowed = "[key value], with the same key in invocation and result; or use --no-keyed"
         raise HistoryError(
             f"invalid value {short_repr(given)}", allowed, line=operation.line, field=":value"
         )
-    key, *rest = value
-    result = result[1] if keyed_result and result[0] == key else result
-    return replace(
-        operation, key=key, value=rest[0] if len(rest) == 1 else tuple(rest), result=result
-    )
+    key, *arguments = value
+    value = arguments[0] if len(arguments) == 1 else tuple(arguments)
+    if result_has_key:
+        result = result[1]
+    return replace(operation, key=key, value=value, result=result)
 
 
 def looks_like_transactions(history: History) -> bool:
@@ -104,10 +111,13 @@ def looks_like_transactions(history: History) -> bool:
     This is the case if every operation's value is a list of micro-operations such as ``[:r key
     nil]``.
     """
-    return all(
-        type(o.value) is tuple and o.value and all(map(is_micro_operation, o.value))
-        for o in history
-    ) and any(o.op != TRANSACTION for o in history)
+    if not all(_is_list_of_micro_operations(operation.value) for operation in history):
+        return False
+    return any(operation.op != TRANSACTION for operation in history)
+
+
+def _is_list_of_micro_operations(value: Any) -> bool:
+    return type(value) is tuple and len(value) > 0 and all(map(is_micro_operation, value))
 
 
 def rename_operations_to_txn(history: History) -> History:
@@ -140,10 +150,10 @@ def normalize_value_types(history: History) -> History:
         client = strip_padding(operation.client)
         return replace(operation, client=client, key=key, value=value, result=result)
 
-    first, initial = history.initial
+    has_initial, initial = history.initial
     return replace(
         _map_operations(history, normalize_operation),
-        initial=(first, _normalize_value_type(initial)),
+        initial=(has_initial, _normalize_value_type(initial)),
     )
 
 

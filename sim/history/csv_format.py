@@ -16,7 +16,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import islice
-from typing import Any
+from typing import Any, NamedTuple
 
 from splitbrain._runtime import shell
 from splitbrain.protocols.values import Map
@@ -53,6 +53,14 @@ _WORDS = {"": None, "nil": None, "null": None, "none": None, "nan": None}
 _WORDS |= {"true": True, "false": False}  # type: ignore[dict-item]
 
 
+class _Header(NamedTuple):
+    """The header row of a table."""
+
+    line: int
+    separator: str
+    columns: list[str]
+
+
 def parse_literal(text: str) -> Any:
     """Parse a literal: a number, boolean, null, quoted string, or JSON or EDN collection.
 
@@ -70,8 +78,8 @@ def parse_literal(text: str) -> Any:
     return forms[0] if len(forms) == 1 and not isinstance(forms[0], OpaqueValue) else text
 
 
-def _null_to_nil(found: re.Match[str]) -> str:
-    return "nil" if found[0] == "null" else found[0]
+def _null_to_nil(match: re.Match[str]) -> str:
+    return "nil" if match[0] == "null" else match[0]
 
 
 def format_shell_quoted_literal(value: Any) -> str:
@@ -82,14 +90,17 @@ def format_shell_quoted_literal(value: Any) -> str:
 
 
 def _format_edn(value: Any) -> str:
-    if value is None or isinstance(value, bool):
-        return "nil" if value is None else str(value).lower()
+    if value is None:
+        return "nil"
+    if isinstance(value, bool):
+        return str(value).lower()
     if isinstance(value, tuple):
         return f"[{' '.join(map(_format_edn, value))}]"
     if isinstance(value, frozenset):
         return f"#{{{' '.join(sorted(map(_format_edn, value)))}}}"
     if isinstance(value, Map):
-        return f"{{{' '.join(f'{_format_edn(key)} {_format_edn(value[key])}' for key in value)}}}"
+        entries = (f"{_format_edn(key)} {_format_edn(value[key])}" for key in value)
+        return "{" + " ".join(entries) + "}"
     return json.dumps(value, ensure_ascii=False) if isinstance(value, str) else str(value)
 
 
@@ -110,26 +121,27 @@ def parse_csv_history(text: str) -> History:
         rows = (row for _, row in _read_cells(text, *head))
         cells = ((name, row[name].strip()) for row in rows for name in DATA_COLUMNS if name in row)
         numeric, is_ambiguous = interpret_padding(history, cells)
-        history = _parse_table(text, head, numeric) if numeric else history
+        if numeric:
+            history = _parse_table(text, head, numeric)
     is_ambiguous |= differ_only_in_padding({operation.client for operation in history})
     return replace(history, unclear=(*history.unclear, PADDED)) if is_ambiguous else history
 
 
-def _parse_table(text: str, head: tuple[int, str, list[str]], numeric: tuple[str, ...]) -> History:
+def _parse_table(text: str, head: _Header, numeric: tuple[str, ...]) -> History:
     """Parse the rows; in the ``numeric`` columns, a zero-padded cell is a number."""
 
     def parse_cell(cell: str, name: str, line: int) -> Any:
         if name in _TIMES:
-            return _parse_timestamp(cell, head[1], name, line)
+            return _parse_timestamp(cell, head.separator, name, line)
         return parse_literal(strip_padding(cell.strip()) if name in numeric else cell)
 
     rows = (
         (line, {name: parse_cell(cell, name, line) for name, cell in row.items()})
         for line, row in _read_cells(text, *head)
     )
-    if frozenset(head[2]) >= _EVENTS:
+    if frozenset(head.columns) >= _EVENTS:
         return history_from_events(event_from_map(row, line) for line, row in rows)
-    others = [name for name in head[2] if name and name not in FIELDS]
+    others = [name for name in head.columns if name and name not in FIELDS]
     operations = [
         operation_from_record({name: row.get(name) for name in FIELDS}, line, number)
         for number, (line, row) in enumerate(rows)
@@ -137,9 +149,8 @@ def _parse_table(text: str, head: tuple[int, str, list[str]], numeric: tuple[str
     if not operations:
         raise HistoryError("the history has no operations", "at least one operation")
     operations, notes = move_read_values_to_results(operations)
-    check_values_present(
-        operations, others, absent=[name for name in FIELDS if name not in head[2]]
-    )
+    absent = [name for name in FIELDS if name not in head.columns]
+    check_values_present(operations, others, absent=absent)
     if others:
         notes += (f"ignored: columns {', '.join(others)}",)
     return History.of(operations, notes=notes, unclear=AMBIGUITIES)
@@ -150,29 +161,28 @@ def missing_columns(text: str) -> list[str]:
 
     Return [] if no line looks like a header row.
     """
-    for _, _, names in _header_candidates(text):
+    for head in _header_candidates(text):
         for needed in (_EVENTS, _OPERATIONS):
-            if len(needed.intersection(names)) >= 2:
-                return sorted(needed.difference(names))
+            if len(needed.intersection(head.columns)) >= 2:
+                return sorted(needed.difference(head.columns))
     return []
 
 
-def _find_header(text: str) -> tuple[int, str, list[str]] | None:
-    """Return the header row's line number, separator and column names, or None."""
+def _find_header(text: str) -> _Header | None:
     for head in _header_candidates(text):
-        if _EVENTS.issubset(head[2]) or _OPERATIONS.issubset(head[2]):
+        if _EVENTS.issubset(head.columns) or _OPERATIONS.issubset(head.columns):
             return head
     return None
 
 
-def _header_candidates(text: str) -> Iterator[tuple[int, str, list[str]]]:
+def _header_candidates(text: str) -> Iterator[_Header]:
     """Yield possible CSV header rows by splitting the first few lines at each known separator."""
     for number, line in islice(numbered_lines(text), _MAX_HEADER_LINE):
         if len(line) <= _LONGEST_HEAD:
             for separator in _SEPARATORS:
                 cells = line.split(separator)
                 names = [cell.strip().strip('"').lstrip(":").lower() for cell in cells]
-                yield number, separator, names
+                yield _Header(number, separator, names)
 
 
 def _read_cells(

@@ -12,7 +12,7 @@ strong-session levels pass only if ``strict-serializable`` does.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from itertools import accumulate, chain, islice, pairwise
+from itertools import accumulate, chain, pairwise
 from sys import intern
 from typing import Any, NamedTuple, cast
 
@@ -91,27 +91,29 @@ def event_from_map(entry: Mapping[Any, Any], line: int, colon: str = "") -> Even
         field = _NAMES[colon][(process, kind, op).index(None)]
         allowed = "events with process, type and f"
         raise HistoryError("required field is missing", allowed, line=line, field=field)
-    kind, op = (
-        intern(_parse_keyword(kind, colon + "type", line).lower()),
-        _parse_keyword(op, colon + "f", line),
-    )
-    client, number, at = intern(client_name(process)), _number_or_none(index), _number_or_none(time)
+    kind = intern(_parse_keyword(kind, colon + "type", line).lower())
+    op = intern(_parse_keyword(op, colon + "f", line))
+    client = intern(client_name(process))
     known = _READ[colon]
-    others = (
-        () if known.issuperset(entry) else tuple(sorted(str(n) for n in entry if n not in known))
-    )
+    others: tuple[str, ...] = ()
+    if not known.issuperset(entry):
+        others = tuple(sorted(str(name) for name in entry if name not in known))
     if kind == "ok" and op in _TRUE_IF_OK and value is not False:
-        for name in others:
-            if entry.get(name) is False and RESULT_NAME.fullmatch(name):
-                problem = f"the {op} is ok, but an ignored field says false"
-                raise HistoryError(
-                    problem,
-                    "type fail, or the value false, to record an operation that did not succeed",
-                    line=line,
-                    field=name,
-                )
+        _reject_ignored_false_result(entry, others, op, line)
+    number = _number_or_none(index)
+    timestamp = _number_or_none(time)
     has_value = colon + "value" in entry
-    return Event(client, kind, intern(op), key, value, line, number, at, others, has_value)
+    return Event(client, kind, op, key, value, line, number, timestamp, others, has_value)
+
+
+def _reject_ignored_false_result(
+    entry: Mapping[Any, Any], ignored: Sequence[str], op: str, line: int
+) -> None:
+    for name in ignored:
+        if entry.get(name) is False and RESULT_NAME.fullmatch(name):
+            problem = f"the {op} is ok, but an ignored field says false"
+            allowed = "type fail, or the value false, to record an operation that did not succeed"
+            raise HistoryError(problem, allowed, line=line, field=name)
 
 
 _READ_STEPS = ("r", ":r", "read", ":read")
@@ -157,44 +159,67 @@ def history_too_long_error(line: int = 0) -> HistoryError:
 
 def history_from_events(events: Iterable[Event]) -> History:
     """Pair events into a history; raise HistoryError if their sequence is invalid."""
-    clients, faults = [], 0
+    clients, n_nemesis_events = _split_off_nemesis(events)
+    notes = [f"ignored: nemesis events ({n_nemesis_events:,})"] if n_nemesis_events else []
+    ignored = list(dict.fromkeys(name for event in clients for name in event.others))
+    if ignored:
+        notes.append(_ignored_fields_note(ignored))
+
+    moments, sort_field = _assign_logical_times(clients)
+    if sort_field:
+        notes.append(
+            f"events were sorted by {sort_field}, which differs from their order in the file"
+        )
+        in_order = sorted(zip(moments, clients, strict=True), key=lambda pair: pair[0])
+        moments = [at for at, _ in in_order]
+        clients = [event for _, event in in_order]
+
+    missing = _list_missing_history_features(clients)
+    notes += [f"the history records no {name}" for name in missing]
+    timed: Iterable[tuple[int, Event]] = zip(moments, clients, strict=True)
+    if "invocations" in missing:
+        timed = _synthesize_invocations(timed)
+    pairing = _Pairing()
+    for at, event in timed:
+        pairing.add_event(at, event)
+
+    is_kv = all(event.op in _KV and event.key is not None for event in clients)
+    initial = (True, _infer_value_of_unwritten_keys(clients)) if is_kv else (False, None)
+    operations = pairing.operations()
+    _check_values_were_parsed(operations, clients, ignored)
+    return History(
+        operations,
+        unit="event",
+        model="kv" if is_kv else "",
+        initial=initial,
+        notes=tuple(notes),
+        unclear=AMBIGUITIES,
+        missing=missing,
+        event_times_ns=() if "invocations" in missing else _event_times(moments, clients),
+    )
+
+
+def _split_off_nemesis(events: Iterable[Event]) -> tuple[list[Event], int]:
+    """Return the clients' events, and the number of the nemesis's events."""
+    clients = []
+    n_nemesis_events = 0
     for event in events:
         if event.process == NEMESIS:
-            faults += 1
+            n_nemesis_events += 1
             continue
         clients.append(event)
         if len(clients) > 2 * MAX_OPERATIONS:
             raise history_too_long_error(event.line)
     if not clients:
         raise HistoryError("the history has no client operations", "at least one operation")
-    notes = [f"ignored: nemesis events ({faults:,})"] if faults else []
-    if others := dict.fromkeys(name for event in clients for name in event.others):
-        notes.append(f"ignored: fields {', '.join(islice(others, _MAX_LISTED_FIELDS))}")
-        notes[-1] += (
-            f" and {len(others) - _MAX_LISTED_FIELDS:,} more"
-            if len(others) > _MAX_LISTED_FIELDS
-            else ""
-        )
-    moments, by = _assign_logical_times(clients)
-    if by:
-        notes.append(f"events were sorted by {by}, which differs from their order in the file")
-        together = sorted(zip(moments, clients, strict=True), key=lambda pair: pair[0])
-        moments, clients = [at for at, _ in together], [event for _, event in together]
-    missing = _list_missing_history_features(clients)
-    notes += [f"the history records no {name}" for name in missing]
-    timed: Iterable[tuple[int, Event]] = zip(moments, clients, strict=True)
-    pairing = _Pairing()
-    for at, event in _synthesize_invocations(timed) if "invocations" in missing else timed:
-        pairing.add_event(at, event)
-    kv = all(event.op in _KV and event.key is not None for event in clients)
-    initial = (True, _infer_value_of_unwritten_keys(clients)) if kv else (False, None)
-    model = "kv" if kv else ""
-    operations = pairing.operations()
-    _check_values_were_parsed(operations, clients, [*others])
-    times = () if "invocations" in missing else _event_times(moments, clients)
-    return History(
-        operations, "event", model, initial, "", tuple(notes), AMBIGUITIES, missing, times
-    )
+    return clients, n_nemesis_events
+
+
+def _ignored_fields_note(names: Sequence[str]) -> str:
+    note = f"ignored: fields {', '.join(names[:_MAX_LISTED_FIELDS])}"
+    if len(names) > _MAX_LISTED_FIELDS:
+        note += f" and {len(names) - _MAX_LISTED_FIELDS:,} more"
+    return note
 
 
 def _check_values_were_parsed(
@@ -232,13 +257,18 @@ def _list_missing_history_features(events: Sequence[Event]) -> tuple[str, ...]:
     anonymous = [event for event in events if event.process == _NO_PROCESS]
     if not anonymous:
         return missing
-    if len(anonymous) == len(events):
-        anonymous = [e for n, e in enumerate(events) if (e.type == "invoke") != (n % 2 == 0)]
-        if not invoked or not anonymous:
+    offending = anonymous
+    if len(anonymous) == len(events):  # then invocations must be at the even positions
+        offending = [
+            event
+            for position, event in enumerate(events)
+            if (event.type == "invoke") != (position % 2 == 0)
+        ]
+        if not invoked or not offending:
             return (*missing, "processes")
     allowed = "a :process in every event, or in none if invocations and completions alternate"
     raise HistoryError(
-        "required field is missing", allowed, line=anonymous[0].line, field=":process"
+        "required field is missing", allowed, line=offending[0].line, field=":process"
     )
 
 
@@ -340,10 +370,11 @@ class _Pairing:
     def _record_invocation(self, at: int, event: Event) -> None:
         before = self._open.get(event.process)
         if before is not None:
+            _, pending = before
             problem = (
                 f"process {short_repr(event.process)} invokes "
-                f"{event.op!r} while its {before[1].op!r} "
-                f"of line {before[1].line} has not returned"
+                f"{event.op!r} while its {pending.op!r} "
+                f"of line {pending.line} has not returned"
             )
             raise HistoryError(
                 problem, "one operation at a time per process", line=event.line, field="process"

@@ -37,6 +37,7 @@ from splitbrain.sim.history.event_pairing import (
     AMBIGUITIES,
     MAX_OPERATIONS,
     OMISSIONS,
+    Event,
     event_from_map,
     history_from_events,
     history_too_long_error,
@@ -71,8 +72,9 @@ def serialize_history_lines(history: History) -> Iterator[str]:
     header: dict[str, Any] = {HEADER: FORMAT, "unit": history.unit}
     if history.model:
         header["model"] = history.model
-    if history.initial[0]:
-        header["initial"] = _to_json(history.initial[1], "initial")
+    has_initial, initial = history.initial
+    if has_initial:
+        header["initial"] = _to_json(initial, "initial")
     if history.unclear:
         header["unclear"] = [*history.unclear]
     if history.missing:
@@ -133,38 +135,47 @@ def parse_jsonl_history(text: str) -> History:
         header, entries = {}, chain([(line, first)], entries)
     else:
         header = _call_with_line_in_errors(line, _parse_header, first)
-    operations, numbered = [], "unit" in header
+    operations = []
+    is_our_output = "unit" in header  # `write_history` gives the unit and every id
     for number, (line, entry) in enumerate(entries):
         operations.append(operation_from_record(entry, line, number))
-        numbered = numbered and "id" in entry
+        is_our_output = is_our_output and "id" in entry
     if not operations:
         raise HistoryError("the history has no operations", "at least one operation")
-    initial = (
-        (True, _freeze_json_value(header["initial"], "initial"))
-        if "initial" in header
-        else (False, None)
-    )
-    unit, model = header.get("unit") or "us", header.get("model") or ""
+    has_initial = "initial" in header
+    initial = _freeze_json_value(header["initial"], "initial") if has_initial else None
     unclear = header.get("unclear")
-    if unclear is None:  # files from `write_history` have ids and are unambiguous
-        unclear = () if numbered else ("keyed", "untyped", *(() if initial[0] else ("initial",)))
-    operations, notes = (operations, ()) if numbered else move_read_values_to_results(operations)
-    if not numbered:
+    if unclear is None:
+        unclear = () if is_our_output else _default_ambiguities(has_initial)
+    notes: tuple[str, ...] = ()
+    if not is_our_output:
+        operations, notes = move_read_values_to_results(operations)
         check_values_present(operations)
-    missing = tuple(header.get("missing") or ())
-    more = {"initial": initial, "notes": notes, "unclear": tuple(unclear), "missing": missing}
-    return History.of(operations, unit=unit, model=model, **more)
+    return History.of(
+        operations,
+        unit=header.get("unit") or "us",
+        model=header.get("model") or "",
+        initial=(has_initial, initial),
+        notes=notes,
+        unclear=tuple(unclear),
+        missing=tuple(header.get("missing") or ()),
+    )
+
+
+def _default_ambiguities(has_initial: bool) -> tuple[str, ...]:
+    return ("keyed", "untyped") if has_initial else ("keyed", "untyped", "initial")
 
 
 def parse_json_event_history(text: str) -> History:
     """Parse a history from Jepsen-style JSON events, one per line or in an array."""
     return history_from_events(
-        event_from_map(
-            {key.removeprefix(":"): _freeze_json_value(one, key) for key, one in entry.items()},
-            line,
-        )
-        for line, entry in _iter_json_objects(text)
+        _event_from_json(entry, line) for line, entry in _iter_json_objects(text)
     )
+
+
+def _event_from_json(entry: dict[str, Any], line: int) -> Event:
+    fields = {key.removeprefix(":"): _freeze_json_value(value, key) for key, value in entry.items()}
+    return event_from_map(fields, line)
 
 
 def _iter_json_objects(text: str) -> Iterator[tuple[int, dict[str, Any]]]:
@@ -178,12 +189,11 @@ def _iter_json_objects(text: str) -> Iterator[tuple[int, dict[str, Any]]]:
     _reject_wrapped_records(text)
     for number, line in numbered_lines(text):
         if line.strip():
-            yield (
-                number,
-                _call_with_line_in_errors(
-                    number, lambda line: _require_object(_parse_json(line)), line
-                ),
-            )
+            yield number, _call_with_line_in_errors(number, _parse_json_object, line)
+
+
+def _parse_json_object(text: str) -> dict[str, Any]:
+    return _require_object(_parse_json(text))
 
 
 def _reject_wrapped_records(text: str) -> None:
@@ -268,17 +278,22 @@ def move_read_values_to_results(
 
     Many test harnesses record a single value per operation, whether written or read.
     """
-    asks = (*QUERY_OPERATIONS, "txn")
-    answered = [o for o in operations if o.op in asks and o.kind == "ok"]
-    if any(o.result is not None for o in answered) or all(o.value is None for o in answered):
+    read_names = (*QUERY_OPERATIONS, "txn")
+
+    def is_answered_read(operation: Operation) -> bool:
+        return operation.op in read_names and operation.kind == "ok"
+
+    reads = list(filter(is_answered_read, operations))
+    if any(read.result is not None for read in reads) or all(read.value is None for read in reads):
         return operations, ()
-    moved = [
-        # A transaction's micro-operations serve as both its argument and its result.
-        replace(o, value=o.value if o.op == "txn" else None, result=o.value)
-        if o.op in asks and o.kind == "ok"
-        else o
-        for o in operations
-    ]
+    moved = []
+    for operation in operations:
+        if is_answered_read(operation):
+            # A transaction's micro-operations serve as both its argument and its result.
+            argument = operation.value if operation.op == "txn" else None
+            moved.append(replace(operation, value=argument, result=operation.value))
+        else:
+            moved.append(operation)
     return moved, ("no read has a result: using each read's value field as its result",)
 
 
@@ -315,16 +330,16 @@ def _parse_operation(entry: dict[str, Any], line: int, number: int) -> Operation
         )
     end = None if entry.get("end") is None else _require_integer(entry["end"], "end")
     id_ = number if entry.get("id") is None else _require_integer(entry["id"], "id")
-    start, client, op = _require_integer(entry["start"], "start"), entry["client"], entry["op"]
-    client = _require_text(
-        client if isinstance(client, str) else str(_require_integer(client, "client")), "client"
-    )
+    start = _require_integer(entry["start"], "start")
+    client = entry["client"]
+    if not isinstance(client, str):
+        client = str(_require_integer(client, "client"))
+    client = _require_text(client, "client")
     key, value, result = (
         _freeze_json_value(entry.get(name), name) for name in ("key", "value", "result")
     )
-    return Operation(
-        id_, client, start, end, kind, _require_text(op, "op"), key, value, result, line
-    )
+    op = _require_text(entry["op"], "op")
+    return Operation(id_, client, start, end, kind, op, key, value, result, line)
 
 
 def _require_integer(value: Any, field: str) -> int:

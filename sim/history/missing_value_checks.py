@@ -48,34 +48,34 @@ def check_values_present(
     """
     suspects = [name for name in ignored if not _METADATA_NAME.fullmatch(name)]
 
-    def raise_if_missing(found: Operation | None, what: str, field: str) -> None:
-        if found is not None:
-            problem = f"no {found.op} has a {what}"
+    def raise_if_missing(example: Operation | None, what: str, field: str) -> None:
+        if example is not None:
+            problem = f"no {example.op} has a {what}"
             allowed = f"{'arguments' if what == 'value' else 'results'} under {field!r}"
             if suspects:
                 problem += f" (ignored: {', '.join(suspects)})"
                 allowed += "; rename or remove the ignored fields"
-            raise HistoryError(problem, allowed, line=found.line, field=field)
+            raise HistoryError(problem, allowed, line=example.line, field=field)
 
-    attempted = [o for o in operations if o.kind != "fail"]
-    misplaced = (suspects and "value" in absent) or any(map(_ARGUMENT_NAME.fullmatch, suspects))
+    attempted = [operation for operation in operations if operation.kind != "fail"]
     if suspects or not explicit_nil:
-        updates = _WRITES | {"add"} if misplaced else _WRITES  # a counter's add needs no value
-        raise_if_missing(
-            _first_op_if_field_always_nil(attempted, updates, "value", bool(suspects)),
-            "value",
-            "value",
-        )
-    if suspects and all(o.op == TRANSACTION and not o.value for o in attempted):
+        updates = _WRITES  # a counter's add needs no value, unless a suspect seems to hold it
+        if (suspects and "value" in absent) or any(map(_ARGUMENT_NAME.fullmatch, suspects)):
+            updates = _WRITES | {"add"}
+        write = _first_op_if_field_always_nil(attempted, updates, "value", nested=bool(suspects))
+        raise_if_missing(write, "value", "value")
+    if suspects and all(
+        operation.op == TRANSACTION and not operation.value for operation in attempted
+    ):
         raise_if_missing(next(iter(attempted), None), "value", "value")
-    done = [o for o in attempted if o.kind == "ok"]
-    named = any(map(RESULT_NAME.fullmatch, suspects))
-    if named or ("result" in absent and (suspects or "value" in absent)):
-        raise_if_missing(
-            _first_op_if_field_always_nil(done, _READS, "result", True), "result", result_field
-        )
-    if named and result_field in absent:
-        unread = (o for o in done if o.op in _UPDATES_WITH_RESULTS)
+
+    succeeded = [operation for operation in attempted if operation.kind == "ok"]
+    has_ignored_result = any(map(RESULT_NAME.fullmatch, suspects))
+    if has_ignored_result or ("result" in absent and (suspects or "value" in absent)):
+        read = _first_op_if_field_always_nil(succeeded, _READS, "result", nested=True)
+        raise_if_missing(read, "result", result_field)
+    if has_ignored_result and result_field in absent:
+        unread = (operation for operation in succeeded if operation.op in _UPDATES_WITH_RESULTS)
         raise_if_missing(next(unread, None), "result", result_field)
 
 
@@ -87,13 +87,14 @@ def _first_op_if_field_always_nil(
     If so, return the first such operation as an example. Otherwise return None.
     """
     first = None
-    for o in operations:
-        held = getattr(o, field)
-        for name, value in _iter_op_names_and_values(o, held) if nested else [(o.op, held)]:
+    for operation in operations:
+        held = getattr(operation, field)
+        steps = _iter_op_names_and_values(operation, held) if nested else [(operation.op, held)]
+        for name, value in steps:
             if name in names:
                 if value is not None:
                     return None
-                first = first or o
+                first = first or operation
     return first
 
 
@@ -101,5 +102,7 @@ def _iter_op_names_and_values(operation: Operation, held: Any) -> Iterator[tuple
     """Yield the names and values of operations, unpacking transactions and ``[key nil]`` pairs."""
     if type(held) is tuple and held and all(map(is_micro_operation, held)):
         yield from ((step_function(name), value) for name, _, value in held)
+    elif type(held) is tuple and held[1:] == (None,):
+        yield operation.op, None
     else:
-        yield operation.op, None if type(held) is tuple and held[1:] == (None,) else held
+        yield operation.op, held

@@ -137,27 +137,30 @@ def parse_history(
 def detect_format(text: str) -> Format:
     """Detect the format of a history; raise HistoryError if it is not recognized."""
     start = text[:4096].lstrip()
-    first, _, _ = start.partition("\n")
-    if f'"{HEADER}"' in (first if start[:1] == "{" else start[:200]) and start[:1] in ("{", "["):
+    first_line, _, _ = start.partition("\n")
+    is_object = start.startswith("{")
+    is_array = start.startswith("[")
+    like_json = is_object or is_array
+    if like_json and f'"{HEADER}"' in (first_line if is_object else start[:200]):
         return "jsonl"
-    if start[:1] in ("{", "[") and _JSON_EVENT.search(start):
+    if like_json and _JSON_EVENT.search(start):
         return "json"
-    if start[:1] == "[" and _JSON_OPERATION.search(start):
+    if is_array and _JSON_OPERATION.search(start):
         return "jsonl"
-    plain = PLAIN_EVENT.match(first)
+    plain = PLAIN_EVENT.match(first_line)
     # Without commas, the EDN "{:type :ok" looks like a process and its event type.
-    if (plain and not plain["process"].endswith("{:type")) or (
-        "jepsen.util" in text and LOG_EVENT.search(text)
-    ):
+    if plain and not plain["process"].endswith("{:type"):
+        return "log"
+    if "jepsen.util" in text and LOG_EVENT.search(text):
         return "log"
     like_edn = start[:1] in ("[", "(", "{", ";", "#")
     if like_edn and ":process" in text:
         return "edn"
     if has_csv_header(text):
         return "csv"
-    if start[:1] in ("{", "[") and _JSON_TYPE.search(start):
+    if like_json and _JSON_TYPE.search(start):
         return "json"
-    if start[:1] == "{" and _JSON_OPERATION.search(start):
+    if is_object and _JSON_OPERATION.search(start):
         return "jsonl"
     if like_edn and ":type" in text:
         return "edn"
@@ -226,7 +229,8 @@ def _reinterpret_with_options(
             )
     if nil == "unread":
         unread = sum(map(is_nil_read, history))
-        notes += [f"ignored: reads that returned nil ({unread:,})"] if unread else []
+        if unread:
+            notes.append(f"ignored: reads that returned nil ({unread:,})")
         history = mark_nil_reads_indeterminate(history)
     if typeless:
         history = normalize_value_types(history)
