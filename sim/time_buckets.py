@@ -77,15 +77,15 @@ class TimeBuckets:
         """
         half = len(entries) // 2
         self.width = MIN_BUCKET_US
-        if entries[half][0] < NEVER:  # SimPy's time-outs may be infinite
-            self.width = max(
-                MIN_BUCKET_US, int((entries[half][0] - now) * ENTRIES_PER_BUCKET) // half
-            )
+        median_due = entries[half][0]
+        if median_due < NEVER:  # SimPy's time-outs may be infinite
+            self.width = max(MIN_BUCKET_US, int((median_due - now) * ENTRIES_PER_BUCKET) // half)
         self.edge = (now // self.width + 1) * self.width
-        early, late = (sum(entry[0] < end for entry in entries) for end in (self.edge, NEVER))
-        for entry in entries[early:late]:
+        n_before_edge = sum(entry[0] < self.edge for entry in entries)
+        n_finite = sum(entry[0] < NEVER for entry in entries)
+        for entry in entries[n_before_edge:n_finite]:
             self.add(entry)
-        del entries[early:late]
+        del entries[n_before_edge:n_finite]
 
     def add(self, entry: Entry) -> None:
         """Store an event queue entry in the bucket for its due time.
@@ -103,11 +103,11 @@ class TimeBuckets:
         """
         number = end_us // self.width
         numbers = self.slices.numbers
-        found = bool(numbers) and numbers[0] <= number
-        if found:
+        is_due = bool(numbers) and numbers[0] <= number
+        if is_due:
             number = heappop(numbers)
         self.edge = max(self.edge, (number + 1) * self.width)
-        return self._pop_bucket(number) if found else []
+        return self._pop_bucket(number) if is_due else []
 
     def stop_bucketing_and_drain(self) -> list[Entry]:
         """Disable bucketing and return all bucketed entries."""
@@ -118,14 +118,15 @@ class TimeBuckets:
 
     def earliest_time(self) -> float:
         """Return the earliest due time in any bucket, or infinity if all are empty."""
-        found = inf
+        earliest = inf
         for number in sorted(self.slices.numbers):
-            if found < number * self.width:
+            if earliest < number * self.width:
                 break
             entries, alarms = self.slices[number]
-            due = (alarm.due for alarm in alarms if alarm.due >= 0)
-            found = min(chain([found], (entry[0] for entry in entries), due))
-        return found
+            entry_times = (entry[0] for entry in entries)
+            alarm_times = (alarm.due for alarm in alarms if alarm.due >= 0)
+            earliest = min(chain([earliest], entry_times, alarm_times))
+        return earliest
 
     def _pop_bucket(self, number: int) -> list[Entry]:
         """Remove a bucket and return its entries, moving postponed alarms to later buckets."""

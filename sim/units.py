@@ -145,8 +145,12 @@ def format_duration(us: int) -> str:
     for unit in ("d", "h", "m"):
         if size and size % UNITS[unit] == 0:
             return f"{sign}{size // UNITS[unit]}{unit}"
-    fine = ("ms", 3) if size >= UNITS["ms"] else ("us", 0)
-    unit, digits = ("s", 6) if size >= UNITS["s"] or not size else fine
+    if size >= UNITS["s"] or not size:
+        unit, digits = "s", 6
+    elif size >= UNITS["ms"]:
+        unit, digits = "ms", 3
+    else:
+        unit, digits = "us", 0
     whole, rest = divmod(size, 10**digits)
     fraction = f".{rest:0{digits}d}".rstrip("0") if rest else ""
     return f"{sign}{whole}{fraction}{unit}"
@@ -200,13 +204,13 @@ def _parse_quantity_with_unit(value: object, kind: _Quantity) -> Fraction:
         return _parse_unitless_zero(value, number, kind)
     if unit in kind.units:
         return Fraction(number) * kind.units[unit]
-    if (
-        kind is _DURATION
-        and (parts := parse_fractional_us(f"{number.lstrip('+-')}{unit}")) is not None
-    ):
-        return -parts if number.startswith("-") else parts
-    again = _duration_hint(str(value)) if kind is _DURATION else ""
-    raise UnitError(value, kind.allowed, hint=again or _unit_hint(unit, kind))
+    hint = ""
+    if kind is _DURATION:  # it may have several units, as "1m30s" does
+        total_us = parse_fractional_us(f"{number.lstrip('+-')}{unit}")
+        if total_us is not None:
+            return -total_us if number.startswith("-") else total_us
+        hint = _duration_hint(str(value))
+    raise UnitError(value, kind.allowed, hint=hint or _unit_hint(unit, kind))
 
 
 _CLOCK = re.compile(r"\s*(?:([0-9]{1,9}):)?([0-9]{1,9}):([0-9]{2})\s*")
@@ -223,27 +227,36 @@ def _duration_hint(text: str) -> str:
     clock = _CLOCK.fullmatch(text)
     if clock is not None:
         hours, minutes, seconds = (int(part or 0) for part in clock.groups())
-        return f'write "{f"{hours}h" if hours else ""}{minutes}m{seconds}s"'
+        hours_text = f"{hours}h" if hours else ""
+        return f'write "{hours_text}{minutes}m{seconds}s"'
     if re.search(r"[0-9],[0-9]{3}(?![0-9])", text):  # thousands, or a decimal comma
         return f'write "{text.replace(",", "")}" or "{text.replace(",", ".")}"'
-    found = _PART.findall(text.replace(",", "."))
-    if "," not in text and len(found) < 2:
+    return _duration_parts_hint(text)
+
+
+def _duration_parts_hint(text: str) -> str:
+    """Suggest the spelling of a duration that has several parts or a decimal comma."""
+    given_parts = _PART.findall(text.replace(",", "."))
+    if "," not in text and len(given_parts) < 2:
         return ""
     parts: dict[str, str] = {}
     order = ["d", "h", "m", "s", "ms", "us"]
-    for number, word in found:
+    for number, word in given_parts:
         unit = word if word in order else _WORDS.get(word.lower().removesuffix("s"), "")
         if not word and parts:  # "2m30": the unit below the last one
-            unit = order[min(order.index(list(parts)[-1]) + 1, 5)]
+            previous_unit = list(parts)[-1]
+            unit = order[min(order.index(previous_unit) + 1, len(order) - 1)]
         if not unit:
             return ""
         if unit in parts:
             return "use each unit once"
         parts[unit] = number
-    if not found[-1][1]:
+    _, last_word = given_parts[-1]
+    if not last_word:
         return f'add a unit: "{text.strip()}{list(parts)[-1]}"'
     written = "".join(f"{parts[unit]}{unit}" for unit in order if unit in parts)
-    return f'{"put the largest unit first" if len(parts) > 1 else "write"}: "{written}"'
+    advice = "put the largest unit first" if len(parts) > 1 else "write"
+    return f'{advice}: "{written}"'
 
 
 def _parse_unitless_zero(value: object, number: str, kind: _Quantity) -> Fraction:

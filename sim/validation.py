@@ -141,7 +141,8 @@ def did_you_mean(name: object, known: Iterable[str]) -> str:
     import difflib
     from itertools import islice
 
-    given, lowered = str(name).lower(), {one.lower(): one for one in islice(known, 2_000)}
+    given = str(name).lower()
+    lowered = {word.lower(): word for word in islice(known, 2_000)}
     meant = [word for word in _SYNONYMS.get(given, ()) if word in lowered]
     # A slight likeness between words that begin differently, as "timeout" and "amount", is chance.
     close = meant or [
@@ -202,8 +203,11 @@ def require_list(value: object, example: str = "") -> list[object] | tuple[objec
     """Return `value` if it is a list or tuple; otherwise raise FieldError showing `example`."""
     if isinstance(value, (list, tuple)):
         return value
-    hint = f"write [{value}]" if isinstance(value, (str, int)) else ""
-    hint = "put it in brackets: [{...}]" if isinstance(value, Mapping) else hint
+    hint = ""
+    if isinstance(value, Mapping):
+        hint = "put it in brackets: [{...}]"
+    elif isinstance(value, (str, int)):
+        hint = f"write [{value}]"
     raise FieldError(value, f"a list such as {example}" if example else "a list", hint=hint)
 
 
@@ -231,7 +235,7 @@ def freeze_data(value: object) -> Any:
     if isinstance(value, (list, tuple)):
         return tuple(map(freeze_data, value))
     if isinstance(value, Mapping):
-        return Map({str(key): freeze_data(one) for key, one in value.items()})
+        return Map({str(key): freeze_data(item) for key, item in value.items()})
     return value
 
 
@@ -240,7 +244,7 @@ def thaw_data(value: object) -> Any:
     if isinstance(value, tuple):
         return list(map(thaw_data, value))
     if isinstance(value, Map):
-        return {key: thaw_data(one) for key, one in value.items()}
+        return {key: thaw_data(item) for key, item in value.items()}
     return value
 
 
@@ -276,7 +280,8 @@ class Fields:
         self.value: Mapping[object, object] = value
         self.errors: list[FieldError] = []
         self._cut_short: set[object] = set()  # keys whose value YAML has ended at a comma
-        owner: object = None
+        # Inside braces, YAML reads `to: n1, n2` as `to: n1` and a stray key `n2` without a value.
+        owner: object = None  # the key before the current group, whose value they may continue
         for is_stray, group in groupby(value, lambda key: key not in names and value[key] is None):
             keys = list(group)
             stray_hint = _stray_comma_hint(value.get(owner), keys) if is_stray else ""
@@ -339,7 +344,7 @@ def _stray_comma_hint(before: object, keys: list[object]) -> str:
 
     Inside braces, YAML ends a value at a comma, and reads the rest as further keys.
     """
-    items = [str(one) for one in (before, *keys)]
+    items = [str(item) for item in (before, *keys)]
     if before is None or any(":" in item for item in items[1:]):
         return ""
     if items[0].isdecimal() and items[1][:1].isdecimal():
@@ -362,11 +367,14 @@ def _misplaced_key_hint(key: str, value: object, nested: Mapping[str, Container[
 def format_flow(value: object) -> str:
     """Format a value as YAML on one line, for a hint that repeats what was given."""
     if isinstance(value, Mapping):
-        return f"{{{', '.join(f'{key}: {format_flow(one)}' for key, one in value.items())}}}"
+        entries = (f"{key}: {format_flow(item)}" for key, item in value.items())
+        return "{" + ", ".join(entries) + "}"
     if isinstance(value, (list, tuple)):
         return f"[{', '.join(map(format_flow, value))}]"
-    if value is None or isinstance(value, bool):
-        return "null" if value is None else str(value).lower()
+    if value is None:
+        return "null"
+    if isinstance(value, bool):
+        return str(value).lower()
     return f'"{value}"' if "," in str(value) else str(value)
 
 

@@ -86,8 +86,11 @@ class GilbertElliott:
     def to_value(self) -> dict[str, float]:
         """Serialize to the mapping used in scenario files."""
         value = {"p_good_to_bad": self.p_good_to_bad, "p_bad_to_good": self.p_bad_to_good}
-        extra = {"loss_good": (self.loss_good, 0.0), "loss_bad": (self.loss_bad, 1.0)}
-        return value | {key: now for key, (now, usual) in extra.items() if now != usual}
+        if self.loss_good != 0.0:
+            value["loss_good"] = self.loss_good
+        if self.loss_bad != 1.0:
+            value["loss_bad"] = self.loss_bad
+        return value
 
 
 class GilbertElliottState:

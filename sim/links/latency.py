@@ -363,4 +363,6 @@ def _serialize_distribution(
     fields: dict[str, object] = {key: format_duration(us) for key, us in durations_us.items()}
     if sigma is not None:
         fields["sigma"] = sigma
-    return {name: fields | ({"min": format_duration(min_us)} if min_us else {})}
+    if min_us:
+        fields["min"] = format_duration(min_us)
+    return {name: fields}

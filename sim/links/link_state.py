@@ -92,7 +92,7 @@ class BandwidthQueue:
 
     def _try_reserve_space(self, now: int, start: int, size_bytes: int) -> bool:
         """Reserve queue space for a message if it has to wait. Return False if it does not fit."""
-        starts = self._starts
+        starts = self._starts  # plain (start time, bytes) tuples, since this runs for every message
         while starts and starts[0][0] <= now:
             self._waiting_bytes -= starts.popleft()[1]
         if start <= now:

@@ -118,7 +118,7 @@ class LinkSpec:
             "fifo": self.fifo or None,
             "recording": self.recording and self.recording.to_value(),
         }
-        return {key: one for key, one in value.items() if one is not None}
+        return {key: setting for key, setting in value.items() if setting is not None}
 
     def _serialize_reorder(self) -> object:
         if self.reorder_extra is None:

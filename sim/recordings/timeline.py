@@ -25,7 +25,8 @@ def known_send_times(segment: Segment) -> Iterator[tuple[int, int]]:
 
 def probe_spacings(segment: Segment) -> Iterator[int]:
     """Yield the time per probe between consecutive timestamps."""
-    return ((b - a) // (j - i) for (i, a), (j, b) in pairwise(known_send_times(segment)))
+    for (i, before_us), (j, after_us) in pairwise(known_send_times(segment)):
+        yield (after_us - before_us) // (j - i)
 
 
 def pauses(segment: Segment, interval_us: int) -> Iterator[tuple[int, int]]:

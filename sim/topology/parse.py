@@ -75,22 +75,26 @@ def _parse_shape_name(fields: Fields) -> str:
     """Return the topology's shape, such as ring, recording errors for unsupported options."""
     shapes = [name for name in _SHAPES if name in fields.value]
     if len(shapes) > 1:
-        one = f"one shape, of {', '.join(_SHAPES)}"
-        fields.errors.append(FieldError(shapes, one, hint=f"keep {shapes[0]} only"))
+        allowed = f"one shape, of {', '.join(_SHAPES)}"
+        fields.errors.append(FieldError(shapes, allowed, hint=f"keep {shapes[0]} only"))
     shape = shapes[0] if shapes else "full"
     if shape == "full" and fields.value.get("full") not in (None, {}):
         fields.errors.append(
             FieldError(fields.value["full"], "nothing, full has no parameters", path=("full",))
         )
-    for option in ("mode", "weight") if shape in ("full", "regions") else ():
-        if option in fields.value:
-            only = f"{option} only with a graph shape; '{shape}' links every pair directly"
-            fields.errors.append(FieldError(fields.value[option], only, path=(option,)))
-    for option in ("directed", "labels") if shape != "edges" else ():
-        if option in fields.value:
-            only = f"{option} only with edges or a graph"
-            fields.errors.append(FieldError(fields.value[option], only, path=(option,)))
+    if shape in ("full", "regions"):
+        reason = f"only with a graph shape; '{shape}' links every pair directly"
+        _reject_options(fields, ("mode", "weight"), reason)
+    if shape != "edges":
+        _reject_options(fields, ("directed", "labels"), "only with edges or a graph")
     return shape
+
+
+def _reject_options(fields: Fields, options: Iterable[str], reason: str) -> None:
+    for option in options:
+        if option in fields.value:
+            allowed = f"{option} {reason}"
+            fields.errors.append(FieldError(fields.value[option], allowed, path=(option,)))
 
 
 def _parse_graph_topology(
@@ -163,7 +167,7 @@ def _add_edge(
 
 
 def _parse_labels(value: object) -> None:
-    if not isinstance(value, Mapping) or not all(isinstance(one, str) for one in value.values()):
+    if not isinstance(value, Mapping) or not all(isinstance(text, str) for text in value.values()):
         raise FieldError(value, "a string for each node, such as {n1: New York}")
 
 
@@ -224,9 +228,8 @@ def _parse_region_topology(
         value = {"place": value}
     fields = Fields(value, ("matrix", "place", "jitter", "clients"), "regions")
     no_matrix: RttMatrix | None = None
-    matrix = fields.read_optional("matrix", parse_rtt_matrix, no_matrix) or parse_rtt_matrix(
-        _PRESET
-    )
+    given_matrix = fields.read_optional("matrix", parse_rtt_matrix, no_matrix)
+    matrix = given_matrix or parse_rtt_matrix(_PRESET)
     jitter = fields.read_optional("jitter", parse_jitter, Jitter())
     placed = fields.read_required(
         "place",
@@ -236,7 +239,9 @@ def _parse_region_topology(
     homes = fields.read_optional("clients", partial(_parse_client_regions, matrix=matrix), None)
     fields.raise_errors()
     located = dict(zip(clients, cycle(homes or ())))
-    located |= {name: placed.pop(name) for name in clients if name in placed and name not in nodes}
+    for name in clients:
+        if name in placed and name not in nodes:
+            located[name] = placed.pop(name)
     _check_no_double_placement(placed, places)
     try:
         return RegionTopology(placed, matrix, jitter, link, places, located)
@@ -276,8 +281,8 @@ def _check_no_double_placement(placed: Mapping[str, str], places: Places) -> Non
 
     The assignment may be under the key ``place`` or under ``zones`` or ``racks``, but not both.
     """
-    for node, of in places.items():
+    for node, domains in places.items():
         for depth, kind in ((1, "zone"), (2, "rack")):
-            if kind in of and placed[node].count("/") >= depth:
-                once = f"only one {kind} for {node}; '{kind}s' already assigns {of[kind]!r}"
+            if kind in domains and placed[node].count("/") >= depth:
+                once = f"only one {kind} for {node}; '{kind}s' already assigns {domains[kind]!r}"
                 raise FieldError(placed[node], once, path=("place", node))

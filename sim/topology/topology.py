@@ -16,7 +16,7 @@ from fractions import Fraction
 from functools import cached_property
 from itertools import pairwise
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 from splitbrain.sim.links.latency import Constant
 from splitbrain.sim.links.links import LINK_KEYS, LinkSpec, parse_link
@@ -33,6 +33,17 @@ DOMAINS = ("region", "zone", "rack")
 """The attributes of a node, from the widest failure domain to the narrowest."""
 DEFAULT_LINK = LinkSpec(Constant(1_000))
 """The default link: 1 ms latency and no loss."""
+
+
+class _GraphEdge(NamedTuple):
+    """An edge of a networkx graph: the link that it describes, and all of its attributes."""
+
+    link: LinkSpec
+    data: Mapping[str, Any]
+
+    @property
+    def mean_latency_us(self) -> float:
+        return self.link.latency.expected_us
 
 
 class Topology(ABC):
@@ -103,23 +114,24 @@ class Topology(ABC):
             weight: The edge attribute that routing minimizes. "latency" uses the mean delay, and
                 None counts hops.
         """
-        at = {node: str(node) for node in graph.nodes}
+        names = {node: str(node) for node in graph.nodes}
         places = _merge_node_attributes(
-            {at[n]: _extract_failure_domains(data) for n, data in graph.nodes(data=True)},
+            {names[node]: _extract_failure_domains(data) for node, data in graph.nodes(data=True)},
             attributes,
         )
-        edges: dict[tuple[str, str], tuple[LinkSpec, Mapping[str, Any]]] = {}
+        edges: dict[tuple[str, str], _GraphEdge] = {}
         for a, b, data in graph.edges(data=True):
-            weighed = (_parse_edge_link(data, link, (at[a], at[b])), data)
-            pairs = [(a, b)] if graph.is_directed() else [(a, b), (b, a)]
-            for pair in ((at[src], at[dst]) for src, dst in pairs if src != dst):
-                if pair not in edges or _mean_edge_latency_us(weighed) < _mean_edge_latency_us(
-                    edges[pair]
-                ):
-                    edges[pair] = weighed
-        links = ((src, dst, weighed[0]) for (src, dst), weighed in edges.items())
+            edge = _GraphEdge(_parse_edge_link(data, link, (names[a], names[b])), data)
+            if a == b:
+                continue
+            directions = [(a, b)] if graph.is_directed() else [(a, b), (b, a)]
+            for src, dst in directions:
+                pair = (names[src], names[dst])
+                if pair not in edges or edge.mean_latency_us < edges[pair].mean_latency_us:
+                    edges[pair] = edge
+        links = ((src, dst, edge.link) for (src, dst), edge in edges.items())
         costs = _edge_weights(edges, weight)
-        return GraphTopology(at.values(), links, mode, costs=costs, attributes=places)
+        return GraphTopology(names.values(), links, mode, costs=costs, attributes=places)
 
     @property
     def common_link_spec(self) -> LinkSpec | None:
@@ -176,11 +188,14 @@ class Topology(ABC):
 
     def _nodes_by_domain(self) -> dict[str, dict[str, list[str]]]:
         groups: dict[str, dict[str, list[str]]] = {kind: {} for kind in DOMAINS}
-        for node in self.nodes if self._attributes else ():
+        if not self._attributes:
+            return groups
+        for node in self.nodes:
             domains = self._attributes.get(node, {})
             for depth, kind in enumerate(DOMAINS):
-                for name in _failure_domain_aliases(domains, depth) if kind in domains else ():
-                    groups[kind].setdefault(name, []).append(node)
+                if kind in domains:
+                    for name in _failure_domain_aliases(domains, depth):
+                        groups[kind].setdefault(name, []).append(node)
         return groups
 
     def _check_domain_kind(self, kind: str) -> str:
@@ -350,11 +365,9 @@ class GraphTopology(Topology):
 
 def _merge_node_attributes(places: Attributes, more: Attributes | None) -> Attributes:
     """Merge two sets of node attributes, with ``more`` taking precedence."""
-    return (
-        places
-        if more is None
-        else {node: {**places.get(node, {}), **more.get(node, {})} for node in {**places, **more}}
-    )
+    if more is None:
+        return places
+    return {node: {**places.get(node, {}), **more.get(node, {})} for node in {**places, **more}}
 
 
 def _validate_and_order_domains(domains: Mapping[str, str]) -> dict[str, str]:
@@ -396,12 +409,8 @@ def _parse_edge_link(data: Mapping[str, Any], base: LinkSpec, pair: tuple[str, s
         raise error.with_path_prefix("edges", *pair) from None
 
 
-def _mean_edge_latency_us(made: tuple[LinkSpec, Mapping[str, Any]]) -> float:
-    return made[0].latency.expected_us
-
-
 def _edge_weights(
-    edges: Mapping[tuple[str, str], tuple[LinkSpec, Mapping[str, Any]]], weight: str | None
+    edges: Mapping[tuple[str, str], _GraphEdge], weight: str | None
 ) -> dict[tuple[str, str], Cost] | None:
     if weight is None:
         return None
