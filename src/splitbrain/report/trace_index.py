@@ -22,6 +22,7 @@ class _StateChange(TypedDict):
 
 _decode = msgspec.json.Decoder().decode
 _decode_change: Callable[[bytes], Any] = msgspec.json.Decoder(_StateChange).decode
+# Matches the line of a fault or a node event by its fourth field, without decoding it.
 _RARE = re.compile(f'(?:[^,]*,){{3}}"kind":"(?:{"|".join(NODE + ENVIRONMENT)})"'.encode())
 
 
@@ -67,7 +68,8 @@ class LazyEvents(Sequence[Event]):
     def amend(self, word: str, change: Callable[[Event], None]) -> None:
         """Apply ``change`` to each event whose JSON text contains ``word``, in this index only."""
         for number in self.containing(word, len(self)):
-            change(event := self[number])
+            event = self[number]
+            change(event)
             self._lines[number] = encode_json(event)
 
     def naming(self, words: Collection[Any]) -> Iterator[Event]:

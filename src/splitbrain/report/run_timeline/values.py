@@ -59,7 +59,8 @@ def revive(data: Any, contracts: Mapping[str, Any] | None = None) -> Any:
     if not isinstance(data.get("$"), str):
         return _RevivedMap(data)
     declared = (contracts or {}).get(data["$"])
-    kind, roles = (declared["kind"], (*declared["fields"].items(),)) if declared else ("", ())
+    kind = declared["kind"] if declared else ""
+    roles = tuple(declared["fields"].items()) if declared else ()
     return _stand_in(data["$"], kind, roles)(data)
 
 
