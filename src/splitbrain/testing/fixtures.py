@@ -132,7 +132,8 @@ class ScenarioRunner:
         if is_reported():
             if failures(run):
                 lines[0] = f"seed {run.seed}: {explained_violation(run)}\n\nverdict: {lines[0]}"
-                lines += _root_cause_lines(run) if self.decides else ()
+                if self.decides:
+                    lines += _root_cause_lines(run)
             lines += [*_rerun_lines(run), self._store(run)]
         pytest.fail(printable(with_manual_paths("\n".join(lines))), pytrace=False)
 
@@ -163,7 +164,8 @@ def _rerun_lines(run: RunResult) -> Iterator[str]:
 def _root_cause_lines(run: RunResult) -> Iterator[str]:
     """Yield the lines of a failing run's root-cause analysis."""
     try:
-        yield from ("", *root_cause_lines(decide(failing_run(run), runs=MAX_CONTINUATIONS), {}), "")
+        analysis = decide(failing_run(run), runs=MAX_CONTINUATIONS)
+        yield from ("", *root_cause_lines(analysis, {}), "")
     except NotReproducibleError as error:
         yield f"not repeatable: {error}"
 
@@ -196,9 +198,7 @@ def _model(
     if isinstance(what, Model):
         return what.but(**changes)
     properties = tuple(changes.pop("properties", ()))
-    if isinstance(what, str) and (
-        what in PROTOCOLS.names or (":" in what and what.rpartition(":")[2].isidentifier())
-    ):
+    if isinstance(what, str) and _names_protocol(what):
         seeded_bug = None if mistake is None else str(mistake)
         model, _ = model_of_protocol(what, nodes or 3, seeded_bug, **changes)
     else:
@@ -208,6 +208,11 @@ def _model(
         scenario = ScenarioRunner(item, Path()).scenario(what, paths)
         model, _ = model_of_scenario(scenario, **changes)
     return model.but(properties=(*model.properties, *properties))
+
+
+def _names_protocol(name: str) -> bool:
+    """Return whether a name is that of a registered protocol, or has the form ``module:Class``."""
+    return name in PROTOCOLS.names or (":" in name and name.rpartition(":")[2].isidentifier())
 
 
 def assert_holds(item: pytest.Item, search: Exploration) -> Exploration:

@@ -76,7 +76,8 @@ def scenarios(*subject: Argument[Subject], **keys: Any) -> st.SearchStrategy[Raw
     def generate(draw: st.DrawFn, seed: int) -> Raw:
         drawn = draw(tested)
         # The classes that one function creates have the same repr.
-        if (key := repr(with_named_code(drawn))) not in generators:
+        key = repr(with_named_code(drawn))
+        if key not in generators:
             generators[key] = _generator(drawn, keys, folder)
         return generators[key](draw, seed)
 
