@@ -252,13 +252,7 @@ def _format_parameter(value: object) -> str:
         return "{" + ", ".join(entries) + "}"
     if value is None:
         return "null"
-    return (
-        str(value).lower()
-        if value in (True, False)
-        else str(value).lower()
-        if value in (True, False)
-        else str(value)
-    )
+    return str(value).lower() if value in (True, False) else str(value)
 
 
 def _describe_twin(fault: Twin, style: _Style) -> str:
