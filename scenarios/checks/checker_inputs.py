@@ -10,7 +10,7 @@ from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from copy import copy
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.contract import declaration_of, field_of
@@ -57,8 +57,14 @@ def declared_detectors(parameters: Mapping[str, Any]) -> list[str]:
     """Return the names in a process's ``detector`` and ``detectors`` parameters."""
     several = parameters.get("detectors")
     entries = several if isinstance(several, (tuple, Mapping)) else ()
-    names = [entry[0] if isinstance(entry, tuple) and entry else entry for entry in entries]
-    return [name for name in (*names, parameters.get("detector")) if isinstance(name, str)]
+    names = []
+    for entry in entries:
+        if isinstance(entry, tuple) and entry:  # the detector's name, then its settings
+            names.append(entry[0])
+        else:
+            names.append(entry)
+    names.append(parameters.get("detector"))
+    return [name for name in names if isinstance(name, str)]
 
 
 def _detectors(process: Any, *, intercepted: bool = False) -> dict[str, Any]:
@@ -132,42 +138,53 @@ def pair_records(
     """Return each failure detector's suspicion history for every (monitor, target) node pair.
 
     The pairs are in node order. If one node runs a detector, all nodes of the same node kind are
-    treated as monitors for that detector. Without ``silent``, pairs for which the detector emitted
-    nothing are left out, which spares a large cluster most of its pairs. ``stream``
-    replaces the run's own, which has only the durable steps.
+    treated as monitors for that detector.
+
+    Args:
+        run: The run whose detectors are read.
+        start_us: The start of the time that the records cover.
+        silent: Whether to include the pairs for which the detector emitted nothing. In a large
+            cluster, those are most of the pairs.
+        stream: Replaces the run's own stream, which has only the durable steps.
     """
     changes = _changes(run) if stream is None else _scan_for_changes(run, stream)
     downs = down_times(run)
-    kinds = run.scenario.kinds
-    hosts = dict.fromkeys(_detector_hosts(run, changes))
     boots = boot_times(run)
-    resets = _resets_by_monitor(run, run.stream if stream is None else stream)
-    node_kinds = {node: kind.name for kind in kinds for node in kind.nodes}  # not clients
-    hosting_kinds = {(node_kinds.get(node), name) for node, name in hosts}
-    named_targets: dict[tuple[str, NodeId], list[NodeId]] = {}
-    for name, monitor, target in changes:
-        named_targets.setdefault((name, monitor), []).append(target)
-
-    def targets(name: str, monitor: NodeId, process: Any) -> Iterable[NodeId]:
-        monitored = _monitored(run, process, name) if silent else ()
-        return dict.fromkeys((*monitored, *named_targets.get((name, monitor), ())))
-
     pauses = pause_times(run)
+    resets = _resets_by_monitor(run, run.stream if stream is None else stream)
+    emitted_targets: dict[tuple[str, NodeId], list[NodeId]] = {}  # by detector and monitor
+    for name, monitor, target in changes:
+        emitted_targets.setdefault((name, monitor), []).append(target)
 
-    def record(name: str, monitor: NodeId, target: NodeId) -> PairRecord:
-        outputs = sorted([*resets[monitor], *changes.get((name, monitor, target), ())])
-        pair = _record(run, monitor, target, outputs, downs, boots, start_us)
-        return replace(pair, monitor_pauses=tuple(pauses[monitor])) if pauses[monitor] else pair
-
-    records: dict[str, list[PairRecord]] = {name: [] for _, name in hosts}
-    for name, pairs in records.items():
-        for monitor, node in run.cluster.non_byzantine_nodes.items():
-            if (node_kinds.get(monitor), name) not in hosting_kinds:
-                continue
-            for target in targets(name, monitor, node.process):
-                if target != monitor and target not in run.cluster.byzantine:
-                    pairs.append(record(name, monitor, target))
+    records: dict[str, list[PairRecord]] = {}
+    for name, monitors in _monitors_by_detector(run, changes).items():
+        records[name] = []
+        for monitor in monitors:
+            process = run.cluster.nodes[monitor].process
+            targets = list(_monitored(run, process, name)) if silent else []
+            targets += emitted_targets.get((name, monitor), ())
+            for target in dict.fromkeys(targets):
+                if target == monitor or target in run.cluster.byzantine:
+                    continue
+                outputs = sorted([*resets[monitor], *changes.get((name, monitor, target), ())])
+                record = _record(run, monitor, target, outputs, downs, boots, start_us)
+                if pauses[monitor]:
+                    record = replace(record, monitor_pauses=tuple(pauses[monitor]))
+                records[name].append(record)
     return records
+
+
+def _monitors_by_detector(run: RunResult, changes: Iterable[Pair]) -> dict[str, list[NodeId]]:
+    """Map each detector to the non-Byzantine nodes of the node kinds that run it."""
+    # Clients are in no kind, so they all have the kind None.
+    kind_of = {node: kind.name for kind in run.scenario.kinds for node in kind.nodes}
+    kinds_by_detector: dict[str, set[str | None]] = {}
+    for node, name in _detector_hosts(run, changes):
+        kinds_by_detector.setdefault(name, set()).add(kind_of.get(node))
+    return {
+        name: [node for node in run.cluster.non_byzantine_nodes if kind_of.get(node) in kinds]
+        for name, kinds in kinds_by_detector.items()
+    }
 
 
 def _resets_by_monitor(
@@ -227,9 +244,11 @@ def _configured_targets(host: Any) -> Any:
     for field in ("monitors", "peers", "neighbours", "members", "nodes"):
         with suppress(Exception):  # such a property may not be defined before the first boot
             nodes = None if field in spec.fields else field_of(stateless, field)
-            may_be_empty = (field == "peers" and field in spec.params) or (
-                field == "monitors" and hasattr(type(host), "monitored_peers")
-            )
+            # An empty collection means "nobody" only in the parameter `peers`, and in the
+            # `monitors` of a heartbeat detector. Otherwise the next field is tried.
+            is_peers_parameter = field == "peers" and field in spec.params
+            is_heartbeat_monitors = field == "monitors" and hasattr(type(host), "monitored_peers")
+            may_be_empty = is_peers_parameter or is_heartbeat_monitors
             if isinstance(nodes, _COLLECTIONS) and (nodes or may_be_empty):
                 return nodes
     return None
@@ -241,15 +260,20 @@ def _default_detector(run: RunResult, node: NodeId) -> str:
     return names[0] if names else "detector"
 
 
+class _CachedChanges(NamedTuple):
+    changes: dict[Pair, list[DetectorOutput]]
+    observations: object  # kept alive, so that its id in the cache key cannot be reused
+
+
 def _changes(run: RunResult) -> dict[Pair, list[DetectorOutput]]:
     """Return each pair's suspicions. All checks and metrics of a run share the result."""
     # The cache key must change if the run continues, or if a copy of it has other observations.
-    # The entry holds on to the list of observations, so that its id cannot be reused.
     stamp = id(run.observations), len(run.observations), run.unstored, len(run.cluster.lifecycle)
-    if ("suspicions", stamp) not in run.known:
-        run.known["suspicions", stamp] = _scan_for_changes(run, run.stream), run.observations
-    changes: dict[Pair, list[DetectorOutput]] = run.known["suspicions", stamp][0]
-    return changes
+    key = "suspicions", stamp
+    if key not in run.known:
+        run.known[key] = _CachedChanges(_scan_for_changes(run, run.stream), run.observations)
+    cached: _CachedChanges = run.known[key]
+    return cached.changes
 
 
 def _scan_for_changes(run: RunResult, stream: Sequence[Record]) -> dict[Pair, list[DetectorOutput]]:

@@ -6,10 +6,9 @@ import csv
 import re
 from ast import literal_eval
 from collections.abc import Iterator
-from contextlib import suppress
 from io import BytesIO
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.scenarios.reading.rtt_table import Row, table_rows
 from splitbrain.scenarios.reading.yaml_events import UnreadableError, text_of
@@ -22,7 +21,18 @@ if TYPE_CHECKING:
 SUFFIXES = (".graphml", ".xml", ".gml", ".edgelist", ".edges", ".txt", ".csv", ".tsv")
 _MAX_BYTES = 16 << 20
 _END_COLUMNS = (("source", "target"), ("from", "to"), ("src", "dst"), ("u", "v"))
-_Edge = tuple[str, str, dict[str, Any]]
+_DECIMAL_COMMA = re.compile(r"\d,\d")
+_POSSIBLE_THOUSANDS_POINT = re.compile(r"[1-9]\d{0,2}\.\d{3}(?!\d)")  # as in 1.300
+_Edge = tuple[str, str, dict[str, Any]]  # source, target and attributes, as networkx takes them
+
+
+class _EdgeTable(NamedTuple):
+    """A CSV table with one edge in each row below its header."""
+
+    columns: list[str]
+    source_column: str
+    target_column: str
+    rows: list[Row]
 
 
 def read_graph_file(path: Path, *, directed: bool) -> nx.Graph[Any]:
@@ -74,7 +84,8 @@ def _parse_gml(text: str) -> nx.Graph[Any]:
         text = re.sub(r"^(\s*graph\s*\[)", r"\1 multigraph 1", text, count=1, flags=re.MULTILINE)
     graph: nx.Graph[Any] = nx.parse_gml(text, label="id")
     labels = {node: data.get("label", node) for node, data in graph.nodes(data=True)}
-    return nx.relabel_nodes(graph, labels) if len({*labels.values()}) == len(labels) else graph
+    are_labels_unique = len(set(labels.values())) == len(labels)
+    return nx.relabel_nodes(graph, labels) if are_labels_unique else graph
 
 
 def _listed_edges(text: str) -> Iterator[_Edge]:
@@ -82,59 +93,80 @@ def _listed_edges(text: str) -> Iterator[_Edge]:
     for number, line in enumerate(text.splitlines(), 1):
         if not line.strip() or line.lstrip().startswith(("#", "%")):
             continue
-        ends, brace, rest = line.partition("{")
-        words = ends.partition("#")[0].split()
-        data: object = None
-        with suppress(ValueError, SyntaxError):
-            data = literal_eval(brace + rest) if brace else {}
-            if len(words) == 3 and not brace:
-                data = {"weight": float(words.pop())}
-        if len(words) != 2 or not isinstance(data, dict):
+        edge = _parse_edge_line(line)
+        if edge is None:
             allowed = f"two nodes in line {number}, then a weight or {{'latency': '5ms'}} if any"
             hint = "for other separators, or names with spaces, use a CSV file"
             raise FieldError(line, allowed, hint=hint)
-        yield words[0], words[1], data
+        yield edge
+
+
+def _parse_edge_line(line: str) -> _Edge | None:
+    """Parse ``a b``, ``a b 2.5`` or ``a b {'latency': '5ms'}``. Return None for anything else."""
+    before_brace, brace, after_brace = line.partition("{")
+    words = before_brace.partition("#")[0].split()
+    attributes: object = {}
+    try:
+        if brace:
+            attributes = literal_eval(brace + after_brace)
+        elif len(words) == 3:
+            attributes = {"weight": float(words[2])}
+            words = words[:2]
+    except (ValueError, SyntaxError):
+        return None
+    if len(words) != 2 or not isinstance(attributes, dict):
+        return None
+    source, target = words
+    return source, target, attributes
 
 
 def _table_edges(text: str) -> Iterator[_Edge]:
-    names, ends, rows = _split_at_header(text)
-    _refuse_ambiguous_points(names, rows)
-    for line, cells in rows:
-        if [cell.lower() for cell in cells] == names or (len(cells) == 1 and cells[0][0] == "#"):
-            continue  # a comment, or the header of an appended table
-        data = {name: cell for name, cell in zip(names, cells, strict=False) if cell}
-        if len(cells) > len(names) or not {*ends} <= data.keys():
-            raise FieldError(cells, f"the cells {', '.join(names)} in line {line}")
-        yield data.pop(ends[0]), data.pop(ends[1]), data
+    table = _split_at_header(text)
+    _refuse_ambiguous_points(table)
+    for line, cells in table.rows:
+        is_repeated_header = [cell.lower() for cell in cells] == table.columns
+        is_comment = len(cells) == 1 and cells[0].startswith("#")
+        if is_repeated_header or is_comment:
+            continue
+        data = {name: cell for name, cell in zip(table.columns, cells, strict=False) if cell}
+        has_both_ends = table.source_column in data and table.target_column in data
+        if len(cells) > len(table.columns) or not has_both_ends:
+            raise FieldError(cells, f"the cells {', '.join(table.columns)} in line {line}")
+        source = data.pop(table.source_column)
+        target = data.pop(table.target_column)
+        yield source, target, data
 
 
-def _refuse_ambiguous_points(names: list[str], rows: list[Row]) -> None:
+def _refuse_ambiguous_points(table: _EdgeTable) -> None:
     """Refuse a number such as 1.300 in a table that has decimal commas: it may mean 1300."""
     values = [
         (line, cell)
-        for line, cells in rows
-        for name, cell in zip(names, cells, strict=False)
+        for line, cells in table.rows
+        for name, cell in zip(table.columns, cells, strict=False)
         if name in LINK_KEYS
     ]
-    if any(re.search(r"\d,\d", cell) for _, cell in values):
-        for line, cell in values:
-            if re.match(r"[1-9]\d{0,2}\.\d{3}(?!\d)", cell):
-                allowed = f"a number without a point in line {line}, since others have a comma"
-                raise FieldError(cell, allowed, hint="remove thousands separators")
+    if not any(_DECIMAL_COMMA.search(cell) for _, cell in values):
+        return
+    for line, cell in values:
+        if _POSSIBLE_THOUSANDS_POINT.match(cell):
+            allowed = f"a number without a point in line {line}, since others have a comma"
+            raise FieldError(cell, allowed, hint="remove thousands separators")
 
 
-def _split_at_header(text: str) -> tuple[list[str], tuple[str, str], list[Row]]:
-    """Return a table's column names, the two that name an edge's ends, and the rows below."""
+def _split_at_header(text: str) -> _EdgeTable:
+    """Find the separator and the header, which is the first row that names both ends of an edge."""
     for separator in "\t;,":
         try:
             rows = table_rows(text, separator, min_cells=1)
         except csv.Error:  # with the wrong separator, a cell can exceed the size limit
             continue
-        for at, (line, cells) in enumerate(rows):
-            names = [name.lower() for name in cells]
-            for ends in (pair for pair in _END_COLUMNS if {*pair} <= {*names}):
-                if any(names.count(name) > 1 for name in (*ends, *LINK_KEYS)):
+        for index, (line, cells) in enumerate(rows):
+            columns = [cell.lower() for cell in cells]
+            for source, target in _END_COLUMNS:
+                if source not in columns or target not in columns:
+                    continue
+                if any(columns.count(name) > 1 for name in (source, target, *LINK_KEYS)):
                     raise FieldError(cells, f"each column once in line {line}")
-                return names, ends, rows[at + 1 :]
+                return _EdgeTable(columns, source, target, rows[index + 1 :])
     first_line = text.strip().partition("\n")[0].strip()
     raise FieldError(first_line, "a CSV table with a header such as source,target,latency")

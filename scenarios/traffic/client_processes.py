@@ -18,15 +18,23 @@ def client_process(
     client: type, traffic: Traffic, name: NodeId, servers: tuple[NodeId, ...]
 ) -> Any:
     """Create the client ``name`` from the protocol's client class."""
-    client = with_retry_budget(client, traffic.options)
+    client_class = with_retry_budget(client, traffic.options)
     if traffic.pinned:
-        client, servers = _pinned(client), (servers[(int(name[1:]) - 1) % len(servers)],)
-    client = client_class_for_commands(client, traffic.commands)
-    return client(me=name, servers=servers, options=traffic.options)
+        client_class = _pinned(client_class)
+        servers = (_pinned_server(name, servers),)
+    client_class = client_class_for_commands(client_class, traffic.commands)
+    return client_class(me=name, servers=servers, options=traffic.options)
+
+
+def _pinned_server(client_name: NodeId, servers: tuple[NodeId, ...]) -> NodeId:
+    """Assign the clients c1, c2, ... to the servers in turn."""
+    client_number = int(client_name[1:])
+    return servers[(client_number - 1) % len(servers)]
 
 
 @cache
 def _pinned(client: type) -> type:
+    """Return the variant of a client class that stays with one server."""
     if not issubclass(client, SessionClient):
         hint = "this protocol's client chooses its servers itself; remove the key"
         allowed = "a client class derived from SessionClient"

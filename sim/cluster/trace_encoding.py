@@ -1,7 +1,7 @@
 """Fast conversion of protocol values to the trace's JSON format.
 
-The output is the same as that of the slower, generic function ``plain``. Value classes become
-msgspec structs, which take half as long as dicts to build and encode.
+The output is the same as that of the slower, generic function ``to_json_data``. Value classes
+become msgspec structs, which take half as long as dicts to build and encode.
 """
 
 from __future__ import annotations
@@ -28,33 +28,55 @@ class ConverterCache(dict[type, Callable[[Any], Any]]):
         self._check = check
 
     def __missing__(self, cls: type) -> Callable[[Any], Any]:
-        function = self[cls] = (
-            self._compile_converter(cls) if is_value_class(cls) else self._convert_generic
-        )
-        return function
+        converter = self._compile_converter(cls) if is_value_class(cls) else self._convert_generic
+        self[cls] = converter
+        return converter
 
     def _convert_generic(self, value: object) -> Any:
         self._check(value)
         return to_json_data(value)
 
     def _compile_converter(self, cls: Any) -> Callable[[Any], Any]:
+        """Generate a converter without loops, because it runs for every traced message.
+
+        For a hashable class with the single field ``term``, the code is equivalent to::
+
+            def convert(v):
+                if <v.term is an int, another JSON scalar or a finite float>:
+                    return Struct(v.term)
+                check(v)
+                return Struct(v.term if type(v.term) in SCALARS else to_json_data(v.term))
+        """
         names = [field.name for field in dataclasses.fields(cls)]
-        number = "type(v.{0}) is float and finite(v.{0})"
-        test = f"(type(v.{{0}}) is int or type(v.{{0}}) in leaves or {number})"
-        tests = [test.format(name) for name in names]
-        simple = " and ".join([str(cls.__hash__ is not None), *tests])
-        quick = ", ".join(f"v.{n}" for n in names)
-        parts = ", ".join(f"v.{n} if type(v.{n}) in leaves else plain(v.{n})" for n in names)
-        scope = {
-            "made": defstruct(cls.__name__, names, tag_field="$", tag=cls.__name__, gc=False),
-            "leaves": JSON_SCALARS,
-            "finite": isfinite,
+        fields = [f"v.{name}" for name in names]
+        is_hashable = cls.__hash__ is not None
+        conditions = [str(is_hashable), *(_primitive_test_code(field) for field in fields)]
+        converted_fields = [
+            f"{field} if type({field}) in SCALARS else to_json_data({field})" for field in fields
+        ]
+        lines = [
+            "def convert(v):",
+            f"    if {' and '.join(conditions)}:",
+            f"        return Struct({', '.join(fields)})",
+            "    check(v)",
+            f"    return Struct({', '.join(converted_fields)})",
+        ]
+        scope: dict[str, Any] = {
+            "Struct": defstruct(cls.__name__, names, tag_field="$", tag=cls.__name__, gc=False),
+            "SCALARS": JSON_SCALARS,
+            "isfinite": isfinite,
             "check": self._check,
-            "plain": to_json_data,
+            "to_json_data": to_json_data,
         }
-        code = f"lambda v: made({quick}) if {simple} else (check(v), made({parts}))[1]"
-        function: Callable[[Any], Any] = eval(code, scope)
-        return function
+        exec("\n".join(lines), scope)
+        converter: Callable[[Any], Any] = scope["convert"]
+        return converter
+
+
+def _primitive_test_code(field: str) -> str:
+    """Return code that tests whether the expression ``field`` needs no validation."""
+    is_finite_float = f"type({field}) is float and isfinite({field})"
+    return f"(type({field}) is int or type({field}) in SCALARS or {is_finite_float})"
 
 
 MESSAGE_CONVERTERS = ConverterCache(validate_message)

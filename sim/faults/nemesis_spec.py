@@ -106,23 +106,23 @@ class NemesisSpec:
     def _find_errors_in_kinds(self) -> Iterable[FieldError]:
         if self.kinds == ():
             yield FieldError([], "at least one kind of fault", path=("kinds",))
-        for index, (name, options) in enumerate(self.kind_names_and_options if self.kinds else ()):
+        if not self.kinds:
+            return
+        for index, (name, options) in enumerate(self.kind_names_and_options):
             path = ("kinds", index)
             if name not in KINDS and name not in FAULT_KEYWORDS:
-                yield unknown_name_error(
-                    name, dict.fromkeys((*FAULT_KEYWORDS, *KINDS)), "a kind of fault", path
-                )
-            elif self.mode == "liveness" and not any(
-                map(_is_healable_kind, find_kinds_by_name(name))
-            ):
-                why = "; ".join(dict.fromkeys(kind.harm for kind in find_kinds_by_name(name)))
+                known_names = dict.fromkeys((*FAULT_KEYWORDS, *KINDS))
+                yield unknown_name_error(name, known_names, "a kind of fault", path)
+                continue
+            kinds = find_kinds_by_name(name)
+            can_heal = any(_is_healable_kind(kind) for kind in kinds)
+            if self.mode == "liveness" and not can_heal:
+                why = "; ".join(dict.fromkeys(kind.harm for kind in kinds))
                 allowed = "a fault kind without permanent effects, as liveness mode requires"
                 yield FieldError(name, allowed, path=path, hint=f"{name}: {why}")
-            else:
-                yield from (
-                    e.with_path_prefix(index).with_path_prefix("kinds")
-                    for e in self._find_errors_in_options(name, options)
-                )
+                continue
+            for error in self._find_errors_in_options(name, options):
+                yield error.with_path_prefix(index).with_path_prefix("kinds")  # kinds[index].KEY
 
     def _find_errors_in_options(self, name: str, options: KindOptions) -> Iterable[FieldError]:
         kinds = [
@@ -133,11 +133,15 @@ class NemesisSpec:
         for key, given in options.to_value().items():
             if not any(kind.accepts_option(key) for kind in kinds):
                 yield FieldError(given, f"no '{key}', which does not apply to {name}", path=(key,))
-        limited = self.mode == "liveness" or self.max_down is not None or name == PERMANENT_CRASH
-        for role in (target.name for target in options.targets if target.kind == "role"):
+        limits_nodes_down = (
+            self.mode == "liveness" or self.max_down is not None or name == PERMANENT_CRASH
+        )
+        takes_nodes_down = any(kind.down for kind in kinds)
+        roles = [target.name for target in options.targets if target.kind == "role"]
+        for role in roles:
             if any(kind.needs_named_targets for kind in kinds):
                 yield FieldError(role, f"nodes by name, as {name} requires", path=("targets",))
-            elif limited and role not in self.sole_roles and any(kind.down for kind in kinds):
+            elif limits_nodes_down and takes_nodes_down and role not in self.sole_roles:
                 allowed = "a role that only one node holds, so that max_down can be respected"
                 hint = f"add sole_roles: [{role}] if that is so, or name the nodes"
                 yield FieldError(role, allowed, path=("targets",), hint=hint)
@@ -149,12 +153,11 @@ class NemesisSpec:
             allowed = f"a time after start ({format_duration(self.start_us)})"
             yield FieldError(format_duration(self.stop_us), allowed, path=("stop",))
         if self.interval_us is not None:
-            given, least = (
-                format_duration(self.interval_us),
-                max(MS, (self.stop_us - self.start_us) // BUDGET_MAX),
-            )
-            if self.interval_us < least:
-                yield FieldError(given, f"at least {format_duration(least)}", path=("interval",))
+            given = format_duration(self.interval_us)
+            min_interval_us = max(MS, (self.stop_us - self.start_us) // BUDGET_MAX)
+            if self.interval_us < min_interval_us:
+                allowed = f"at least {format_duration(min_interval_us)}"
+                yield FieldError(given, allowed, path=("interval",))
             if self.has_triggers:
                 yield FieldError(given, "interval only without `after`", path=("interval",))
         if self.heal_at_us is None:
@@ -223,7 +226,7 @@ class NemesisSpec:
             "max_permanent": self.max_permanent,
             "sole_roles": list(self.sole_roles) or None,
         }
-        return {key: one for key, one in value.items() if one is not None}
+        return {key: setting for key, setting in value.items() if setting is not None}
 
 
 def nemesis_from_plan(plan: Plan, nodes: int) -> NemesisSpec:
@@ -232,17 +235,16 @@ def nemesis_from_plan(plan: Plan, nodes: int) -> NemesisSpec:
     At most a minority of the ``nodes`` is down at once. Raises FieldError if the nemesis supports
     none of the plan's fault types.
     """
-    words = [
-        word for word in FAULT_KEYWORDS if word in {NAMES[type(fault)]: 0 for fault in plan.faults}
-    ]
-    if not words:
+    planned = [NAMES[type(fault)] for fault in plan.faults]
+    keywords = [keyword for keyword in FAULT_KEYWORDS if keyword in planned]
+    if not keywords:
         allowed = f"faults that the nemesis can generate: {', '.join(FAULT_KEYWORDS)}"
-        raise FieldError([NAMES[type(fault)] for fault in plan.faults], allowed, path=("faults",))
+        raise FieldError(planned, allowed, path=("faults",))
     return NemesisSpec(
         start_us=min(fault.at_us for fault in plan.faults),
         stop_us=plan.last_end_us() + 1,
         budget=max(2, len(plan.faults)),
-        kinds=tuple(words),
+        kinds=tuple(keywords),
         max_down=max(1, (nodes - 1) // 2),
     )
 
@@ -253,12 +255,12 @@ def find_kinds_by_name(name: str, options: KindOptions = NO_OPTIONS) -> list[Kin
     The name is either specific, such as ``partition:ring``, or general, such as ``partition``.
     """
     keys = options.to_value()
-    return [
-        replace(kind, options=options)
-        for kind in KINDS.values()
-        if name == kind.name or (name == kind.keyword and not kind.base)
-        if all(map(kind.accepts_option, keys))
-    ]
+    kinds = []
+    for kind in KINDS.values():
+        is_selected = name == kind.name or (name == kind.keyword and not kind.base)
+        if is_selected and all(kind.accepts_option(key) for key in keys):
+            kinds.append(replace(kind, options=options))
+    return kinds
 
 
 def _is_healable_kind(kind: Kind) -> bool:
@@ -268,8 +270,17 @@ def _is_healable_kind(kind: Kind) -> bool:
 # -- reading a specification ----------------------------------------------------------------------
 
 _KEYS = (
-    *("intensity", "budget", "mode", "kinds", "start", "stop", "heal_at", "max_down"),
-    *("max_permanent", "sole_roles", "interval"),
+    "intensity",
+    "budget",
+    "mode",
+    "kinds",
+    "start",
+    "stop",
+    "heal_at",
+    "max_down",
+    "max_permanent",
+    "sole_roles",
+    "interval",
 )
 
 
@@ -288,12 +299,13 @@ def parse_nemesis(
         raise FieldError(value, allowed, hint=hint)
     fields = Fields(value, _KEYS, "nemesis")
     heal_at_us = fields.read_optional("heal_at", parse_duration, None)
-    safety: Mode = "safety"
-    mode = fields.read_optional("mode", _parse_mode, safety)
+    default_mode: Mode = "safety"
+    mode = fields.read_optional("mode", _parse_mode, default_mode)
     kinds = fields.read_optional(
         "kinds", partial(parse_kinds, scope=scope or PlanScope((), ())), None
     )
-    options = tuple(options for _, options in kinds or ())
+    options = tuple(kind_options for _, kind_options in kinds or ())
+    has_options = any(kind_options != NO_OPTIONS for kind_options in options)
     given: dict[str, Any] = {
         "mode": mode,
         "heal_at_us": heal_at_us,
@@ -302,7 +314,7 @@ def parse_nemesis(
             "budget", partial(parse_integer, minimum=1, maximum=BUDGET_MAX), 10
         ),
         "kinds": None if kinds is None else tuple(name for name, _ in kinds),
-        "options": options if any(one != NO_OPTIONS for one in options) else (),
+        "options": options if has_options else (),
         "max_permanent": fields.read_optional("max_permanent", parse_integer, None),
         "interval_us": fields.read_optional("interval", parse_duration, None),
         "start_us": fields.read_optional("start", parse_duration, 0),
@@ -332,6 +344,6 @@ def _parse_mode(value: object) -> Mode:
 
 def _parse_name_list(value: object) -> tuple[str, ...]:
     names = [value] if isinstance(value, str) else value
-    if not isinstance(names, (list, tuple)) or not all(isinstance(one, str) for one in names):
+    if not isinstance(names, (list, tuple)) or not all(isinstance(name, str) for name in names):
         raise FieldError(value, "a list of names")
     return tuple(names)

@@ -13,7 +13,7 @@ from splitbrain.sim.history.operations import History, Operation
 
 CallDescription: TypeAlias = tuple[str, Any, Any]
 """A call as ``(operation name, key, value)``."""
-_KEYS = ("key", "name", "account")
+_KEY_FIELDS = ("key", "name", "account")
 
 
 class Record(Protocol):
@@ -64,10 +64,18 @@ def traced_call_to_op_key_value(call: object) -> CallDescription:
 def _fields_to_op_key_value(name: str, fields: dict[str, Any]) -> CallDescription:
     if name == "RecordedCall":  # an asyncio program names its operations at run time
         name = fields.pop("op", name)
-    named = next(filter(fields.__contains__, _KEYS), None)
-    key = fields.pop(named) if named is not None else None
-    rest = tuple(fields.values())
-    value = None if not rest else rest[0] if len(rest) == 1 else rest
+    key = None
+    for key_field in _KEY_FIELDS:
+        if key_field in fields:
+            key = fields.pop(key_field)
+            break
+    arguments = tuple(fields.values())
+    if not arguments:
+        value = None
+    elif len(arguments) == 1:
+        value = arguments[0]
+    else:
+        value = arguments
     return name.lower(), key, value
 
 
@@ -109,10 +117,14 @@ def as_history(operations: object) -> History:
 def _to_operation(record: Record, describe: Callable[[object], CallDescription]) -> Operation:
     op, key, value = describe(record.call)
     outcome = record.outcome
-    start, client = record.invoked_us, record.node
-    if outcome is None or outcome.kind == "info":
-        return Operation(record.id, client, start, record.completed_us, "info", op, key, value)
-    result = outcome.value if outcome.kind == "ok" else None
     return Operation(
-        record.id, client, start, record.completed_us, outcome.kind, op, key, value, result
+        id=record.id,
+        client=record.node,
+        start=record.invoked_us,
+        end=record.completed_us,
+        kind="info" if outcome is None else outcome.kind,
+        op=op,
+        key=key,
+        value=value,
+        result=outcome.value if outcome is not None and outcome.kind == "ok" else None,
     )

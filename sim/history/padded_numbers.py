@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
-from typing import Any
+from typing import Any, NamedTuple
 
 from splitbrain.sim.history.operations import History
 
@@ -21,9 +21,23 @@ PADDED = "padded"
 """In `History.unclear`: the file spells a number in two ways, which were kept distinct."""
 DATA_COLUMNS = ("key", "value", "result")
 
-_STRING_OR_INTEGER = re.compile(  # pandas writes the integer 1 as 1.0
-    r'"(?:\\.|[^"\\])*"?|(?<![^\s,\[({])\+?([0-9]+)(?:\.0*)?(?![^\s,\])}])'
+_STRING_OR_INTEGER = re.compile(
+    r"""
+      "(?:\\.|[^"\\])*"?    # a string, matched only so that the digits in it are skipped
+    | (?<![^\s,\[({])       # or, at the start of the cell or of an element,
+      \+?([0-9]+)           # an integer, whose digits are captured,
+      (?:\.0*)?             # which pandas writes as 1.0,
+      (?![^\s,\])}])        # up to the end of the cell or element
+    """,
+    re.VERBOSE,
 )
+
+
+class PaddingInterpretation(NamedTuple):
+    """The columns whose padded cells are numbers, and whether the others are ambiguous."""
+
+    numeric_columns: tuple[str, ...]
+    is_ambiguous: bool
 
 
 def is_padded(value: Any) -> bool:
@@ -33,7 +47,9 @@ def is_padded(value: Any) -> bool:
 
 def strip_padding(text: str) -> str:
     """Remove the leading zeros of a string of digits, and return other text unchanged."""
-    return text.lstrip("0") or "0" if is_padded(text) else text
+    if not is_padded(text):
+        return text
+    return text.lstrip("0") or "0"
 
 
 def differ_only_in_padding(spellings: set[str]) -> bool:
@@ -43,30 +59,38 @@ def differ_only_in_padding(spellings: set[str]) -> bool:
 
 def has_padded_text(history: History) -> bool:
     """Return whether a key, an argument or a result is a zero-padded string."""
-    return any(is_padded(o.key) or is_padded(o.value) or is_padded(o.result) for o in history)
+    return any(
+        is_padded(operation.key) or is_padded(operation.value) or is_padded(operation.result)
+        for operation in history
+    )
 
 
-def interpret_padding(
-    history: History, cells: Iterable[tuple[str, str]]
-) -> tuple[tuple[str, ...], bool]:
-    """Return the columns whose padded cells are numbers, and whether the others are ambiguous.
+def interpret_padding(history: History, cells: Iterable[tuple[str, str]]) -> PaddingInterpretation:
+    """Decide in which columns the padded cells are numbers.
 
     Args:
         history: The file, parsed with padded cells as text.
         cells: The column and the raw text of each key, argument and result.
     """
     numeric = _numeric_columns(history)
-    alone: set[str] = set()
-    nested: set[str] = set()
+    # How the other columns spell integers, in cells of their own and inside collections.
+    in_own_cells: set[str] = set()
+    in_collections: set[str] = set()
     for column, cell in cells:
-        if column not in numeric:
-            found = nested if cell.startswith(("[", "(", "{", "#")) else alone
-            found.update(filter(None, _STRING_OR_INTEGER.findall(cell)))
-    if differ_only_in_padding(alone | nested):
-        return numeric, any(map(is_padded, alone))
+        if column in numeric:
+            continue
+        integers = [digits for digits in _STRING_OR_INTEGER.findall(cell) if digits]
+        if cell.startswith(("[", "(", "{", "#")):
+            in_collections.update(integers)
+        else:
+            in_own_cells.update(integers)
+    if differ_only_in_padding(in_own_cells | in_collections):
+        return PaddingInterpretation(numeric, is_ambiguous=any(map(is_padded, in_own_cells)))
     # In a list, 01 is a number. A file with `write 01` and `cas [01 02]` means the same by both.
     # No distinction is lost by converting its cells, since each number has only one spelling.
-    return (DATA_COLUMNS if any(map(is_padded, nested)) and alone & nested else numeric), False
+    if any(map(is_padded, in_collections)) and in_own_cells & in_collections:
+        return PaddingInterpretation(DATA_COLUMNS, is_ambiguous=False)
+    return PaddingInterpretation(numeric, is_ambiguous=False)
 
 
 def _numeric_columns(history: History) -> tuple[str, ...]:
@@ -85,6 +109,9 @@ def _is_counter(history: History) -> bool:
     if set(history.names()) - {"read"} != {"add"}:
         return False
     # Once a read has shown the type, it does not matter how an add is acknowledged.
-    totals = [o.result for o in history if o.op == "read" and o.result is not None]
-    values = [o.value for o in history] + (totals or [o.result for o in history])
-    return all(one is None or type(one) in (int, float) or is_padded(one) for one in values)
+    reads = [operation for operation in history if operation.op == "read"]
+    results = [read.result for read in reads if read.result is not None]
+    if not results:
+        results = [operation.result for operation in history]
+    values = [operation.value for operation in history] + results
+    return all(value is None or type(value) in (int, float) or is_padded(value) for value in values)

@@ -1,8 +1,10 @@
 """Corrupts a value, and keeps its type.
 
-A value of another type would make a mistyped comparison true, and so hide the slip. A replacement
-is therefore a *donor*, which stood in the same place on another node or at another time, or an
-invented neighbour such as ``n + 1``, which a bound on a counter needs.
+The corrupted values test whether an invariant can fail. Suppose that it has a bug and compares a
+field with a constant of the wrong type: a value of another type could make it fail, and so hide the
+bug. A replacement is therefore a *donor*, a value that stood in the same place on another node or
+at another time. It may also be an invented neighbour such as ``n + 1``, without which a bound on a
+counter could not be exceeded.
 """
 
 from __future__ import annotations
@@ -23,6 +25,7 @@ _SETS = (set, frozenset)
 _COLLECTIONS = (tuple, list, deque, Log, *_SETS)
 _DEFAULT_BOUND = 100  # for a bound on a size that is not in the invariant's code, but a parameter
 _MAX_BOUND = 2000
+_DONORS_PER_COLLECTION = 4
 
 
 @dataclass(frozen=True)
@@ -36,7 +39,7 @@ class ValueCorrupter:
     """Makes corrupted copies of values.
 
     Args:
-        vocabulary: That of the invariant.
+        vocabulary: The names and numbers in the invariant's code.
         node_ids: The ids of the nodes, any of which can replace another.
         words: Strings that the protocol might store, although the runs do not show them.
         rng: The source of all choices.
@@ -52,8 +55,11 @@ class ValueCorrupter:
         *,
         invents: bool,
     ) -> None:
-        self._vocabulary, self._node_ids, self._words = vocabulary, node_ids, words
-        self._rng, self._invents = rng, invents
+        self._vocabulary = vocabulary
+        self._node_ids = node_ids
+        self._words = words
+        self._rng = rng
+        self._invents = invents
 
     def choose_attribute(self, owner: object) -> str | None:
         """Choose an attribute of an object's state, and mostly one that the invariant names."""
@@ -72,16 +78,16 @@ class ValueCorrupter:
                 return value
         if type(value) is str and value in self._node_ids and self._has_chance(0.5):
             return self._rng.choice(self._node_ids)
-        alike = [donor for donor in donors if type(donor) is type(value)]
+        same_type_donors = [donor for donor in donors if type(donor) is type(value)]
         if isinstance(value, dict | Map):
-            return self._corrupt_mapping(value, alike)
-        if _is_record(value, alike):
-            return self._corrupt_record(value, alike)
+            return self._corrupt_mapping(value, same_type_donors)
+        if _is_record(value, same_type_donors):
+            return self._corrupt_record(value, same_type_donors)
         if isinstance(value, _COLLECTIONS):
-            return self._corrupt_collection(value, alike)
+            return self._corrupt_collection(value, same_type_donors)
         is_object = value is not None and not isinstance(value, SCALARS)
         if is_object and (name := self.choose_attribute(value)):
-            parts = [getattr(donor, name) for donor in alike if hasattr(donor, name)]
+            parts = [getattr(donor, name) for donor in same_type_donors if hasattr(donor, name)]
             return replaced(value, {name: self.corrupt(getattr(value, name), parts)})
         if self._invents and self._has_chance(0.5):
             return self._neighbour(value, donors)
@@ -91,8 +97,9 @@ class ValueCorrupter:
         return self._rng.random() < probability
 
     def _corrupt_mapping(self, value: Any, donors: Sequence[Any]) -> Any:
-        donated = next((list(donor.items()) for donor in donors if donor), [])
-        items = self._corrupt_items(list(value.items()), donated, (_Unseen(), _Unseen()))
+        donor_items = next((list(donor.items()) for donor in donors if donor), [])
+        unseen_item = (_Unseen(), _Unseen())  # a key and its value
+        items = self._corrupt_items(list(value.items()), donor_items, unseen_item)
         if isinstance(value, Map):
             return Map(items)
         new = copy(value)  # keeps the factory of a defaultdict
@@ -102,24 +109,35 @@ class ValueCorrupter:
         return new
 
     def _corrupt_record(self, value: tuple[Any, ...], donors: Sequence[Any]) -> Any:
-        at, parts = self._rng.randrange(len(value)), list(value)
+        at = self._rng.randrange(len(value))
+        parts = list(value)
         parts[at] = self.corrupt(value[at], [donor[at] for donor in donors])
-        return tuple.__new__(type(value), parts)
+        return tuple.__new__(type(value), parts)  # builds a NamedTuple as well as a plain tuple
 
     def _corrupt_collection(self, value: Any, donors: Sequence[Any]) -> Any:
-        donated = next((_in_order(donor) for donor in donors if donor), [])
-        items = self._corrupt_items(_in_order(value), donated, _Unseen())
+        donor_items = next((_in_order(donor) for donor in donors if donor), [])
+        items = self._corrupt_items(_in_order(value), donor_items, _Unseen())
         return Log(items, first=value.first) if type(value) is Log else type(value)(items)
 
-    def _corrupt_items(self, items: list[Any], donated: list[Any], unseen: object) -> list[Any]:
-        """Add, drop, move or corrupt the items of a collection, in place."""
+    def _corrupt_items(self, items: list[Any], donor_items: list[Any], unseen: object) -> list[Any]:
+        """Add, drop, move or corrupt the items of a collection, in place.
+
+        Args:
+            items: The collection's items.
+            donor_items: The items of the first donor that is not empty.
+            unseen: The item to add if both lists are empty.
+        """
         rng = self._rng
-        donors = [rng.choice(source) for source in (items, donated) if source for _ in range(4)]
+        donors: list[Any] = []  # for a single item
+        for source in (items, donor_items):
+            if source:
+                donors += [rng.choice(source) for _ in range(_DONORS_PER_COLLECTION)]
         if not (donors or self._invents):
             return items
         example = rng.choice(donors) if donors else unseen
         if self._invents and self._has_chance(0.03):
-            return [*items, *(_variant(example, n + 1) for n in range(self._choose_bound() + 1))]
+            count = self._choose_bound() + 1  # enough new items to exceed the bound
+            return items + [_variant(example, number) for number in range(1, count + 1)]
         if not items or self._has_chance(0.25):
             items.insert(rng.randrange(len(items) + 1), example)
             return items

@@ -34,18 +34,28 @@ def minimize(scenario: Mapping[str, Any], seed: int | None) -> Minimal | None:
     if not failures(run):
         return None
     kind, violation = failures(run)[0]
-    explicit = explicit_scenario(run, kind.split(": ")[0])
-    case = Case(explicit, run.seed, violation.counterexample.time_us, run.scenario.raw)
+    check_name = kind.split(": ")[0]  # a kind of failure is "CHECK" or "CHECK: DETAIL"
+    case = Case(
+        raw=explicit_scenario(run, check_name),
+        seed=run.seed,
+        time_us=violation.counterexample.time_us,
+        origin=run.scenario.raw,
+    )
     other_seeds = _OTHER_SEEDS if seed is None else 0
-    tries = CandidateRunner(kind, seeds=other_seeds, runs=_MAX_RUNS, seconds=_MAX_SECONDS)
-    tries.remember(case, run)
+    runner = CandidateRunner(kind, seeds=other_seeds, runs=_MAX_RUNS, seconds=_MAX_SECONDS)
+    runner.remember(case, run)
     with warnings.catch_warnings(action="ignore"):  # they would be about the shrinker's edits
-        shrinker = _ExampleShrinker(case, tries)
+        shrinker = _ExampleShrinker(case, runner)
         best = shrinker.run()
-        drawn = {"drawn": {}} if "drawn" in run.scenario.raw else Raw()
-        example = with_local_code(with_seed({**best.raw, **drawn}, best.seed))
-        again = run_example(example, seed)
-    return Minimal(example, again, shrinker.stopped) if failures(again) else None
+        minimal = dict(best.raw)
+        if "drawn" in run.scenario.raw:
+            # Shrinking drops this key, which marks the settings as generated and not hand-written.
+            minimal["drawn"] = {}
+        example = with_local_code(with_seed(minimal, best.seed))
+        minimal_run = run_example(example, seed)
+    if not failures(minimal_run):
+        return None
+    return Minimal(example, minimal_run, shrinker.stopped)
 
 
 class _ExampleShrinker(Shrinker):
@@ -60,10 +70,13 @@ class _ExampleShrinker(Shrinker):
 
 
 def _until(workload: Sequence[Raw], end_us: int) -> Iterator[Raw]:
+    """Yield the entries that start by ``end_us``, without their repetitions after that time."""
     for entry in workload:
-        left_us = end_us - parse_duration(entry["at"])
-        if left_us >= 0 and "every" in entry:
-            fitting = 1 + left_us // parse_duration(entry["every"])
-            yield {**entry, "times": min(entry["times"], fitting)}
-        elif left_us >= 0:
+        remaining_us = end_us - parse_duration(entry["at"])
+        if remaining_us < 0:
+            continue
+        if "every" in entry:
+            max_times = 1 + remaining_us // parse_duration(entry["every"])
+            yield {**entry, "times": min(entry["times"], max_times)}
+        else:
             yield entry

@@ -8,6 +8,10 @@ The links then follow what is missing:
   steps or crashes that erased it.
 * For an operation that failed or timed out: its first and last attempts, and where the last one's
   messages ended.
+
+The search is limited to `Candidates.pool`, the events that may be shown. `Candidates.named` has the
+events that the check reported, of which the last is the failing step. A *cell* is a part of a
+node's state, given by a path and a key. A value's *spellings* are the facts that stand for it.
 """
 
 from __future__ import annotations
@@ -61,13 +65,23 @@ class Chain:
             self.last = candidates.end
         else:
             self.last = max((*candidates.named, *self.answers), default=candidates.end)
-        failing_ids = [*wrong_answer(candidates), *candidates.named[-1:]]
-        failing = [candidates.events[event_id] for event_id in failing_ids]
+        failing = self._failing_events()
         self.messages = [event for event in failing if self._is_message_from_server(event)]
         self.writes = self._writes()
         self.lost_on_link = last_loss_on_link(candidates, self.last)
         fault_steps = FaultSteps(candidates, self._involved_nodes(failing), self.last)
         self.faults = [*fault_steps.needed, *fault_steps.others]
+        self.steps = self._rank_links(failing, fault_steps)
+
+    def _failing_events(self) -> list[Event]:
+        """Return the step that gave a wrong answer and the failing step, as far as they exist."""
+        candidates = self._candidates
+        failing_ids = [*wrong_answer(candidates), *candidates.named[-1:]]
+        return [candidates.events[event_id] for event_id in failing_ids]
+
+    def _rank_links(self, failing: list[Event], fault_steps: FaultSteps) -> list[int]:
+        """Return all links without duplicates, the most important first."""
+        candidates = self._candidates
         first_attempt = candidates.attempts[:1]
         later_attempts = candidates.attempts[1:]
         links = (
@@ -85,7 +99,7 @@ class Chain:
             *fault_steps.others,
             *self._changes_and_losses(),
         )
-        self.steps = list(dict.fromkeys(links))
+        return list(dict.fromkeys(links))
 
     def _is_message_from_server(self, event: Event) -> bool:
         if event["kind"] != "message" or event["cause"] is None:
@@ -119,7 +133,10 @@ class Chain:
         return [write for write in writes if candidates.pool[write].node in candidates.suspects]
 
     def _subject_entries(self, step: EventFacts) -> list[Cell]:
-        """Return the entries that a step changes and the violation is about, unless of a server."""
+        """Return the entries that a step changes and the violation is about.
+
+        Entries whose key is the name of a server are left out.
+        """
         cells = self._candidates.subject_cells(step)
         return [(path, key) for path, key in cells if key not in self._candidates.servers]
 
@@ -177,8 +194,8 @@ class Chain:
     def _earlier_deliveries(self, failing: list[Event]) -> Iterator[int]:
         """Yield the first delivery of each message that a failing step received again."""
         for event in failing:
-            fates = self._candidates.earlier_fates(event)
-            deliveries = [fate for fate in fates if fate["kind"] == "message"]
+            earlier = self._candidates.earlier_fates(event)  # its delays and other deliveries
+            deliveries = [other for other in earlier if other["kind"] == "message"]
             if deliveries:
                 yield deliveries[0]["id"]
 
@@ -207,7 +224,11 @@ class Chain:
             event = events[operation.completed]
             replies = [effect.get("reply") for effect in event.get("effects", ())]
             effect_index = replies.index(operation.id) if operation.id in replies else 0
-            while event["id"] not in self.answers and "src" in event and event["cause"] is not None:
+            # Go from each delivery to the step that sent the message, until that step is an answer.
+            while event["id"] not in self.answers:
+                has_sending_step = "src" in event and event["cause"] is not None
+                if not has_sending_step:
+                    break
                 effect_index = event["index"]
                 event = events[event["cause"]]
             if event["id"] in self.answers and effect_index < len(event.get("effects", ())):

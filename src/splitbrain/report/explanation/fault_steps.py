@@ -10,9 +10,12 @@ from splitbrain.report.explanation.facts import EventFacts
 from splitbrain.sim.trace.validate import WIRE, Event
 
 _OUTAGES = ("crash", "pause")
+# Limits on what is shown. "On nodes" means on the nodes that the violation concerns.
 _MAX_NEEDED_ON_NODES = 4
+_MAX_NEEDED_TO_FILL = 2  # needed faults elsewhere are added up to this total, but at least one
 _MAX_UNTRIED_ON_NODES = 3
-_MAX_ELSEWHERE = 2
+_MAX_AFFECTED_MESSAGES = 2
+_MAX_UNATTRIBUTED = 2
 _MAX_NODES_OF_FAULT = 3
 _BOOT_EVENTS = 200  # how far after a recovery to look for the step that reloads the node's state
 
@@ -38,9 +41,11 @@ class FaultSteps:
         needed = list(self._of_needed_faults())
         untried = [] if self._trials.is_complete else list(self._of_untried_faults())
         self.needed = [event["id"] for event in needed]
-        self.others = [event_id for event in needed for event_id in self._sequel(event)]
+        self.others: list[int] = []
+        for event in needed:
+            self.others += self._continuation(event)
         for event in (*untried, *self._unattributed_outages()):
-            self.others += [event["id"], *self._sequel(event)]
+            self.others += [event["id"], *self._continuation(event)]
 
     def _of_needed_faults(self) -> Iterator[Event]:
         # A long run needs many of its faults only for their effect on its timing. So those that hit
@@ -51,15 +56,15 @@ class FaultSteps:
             if fault["fault"] not in self._trials.needed:
                 continue
             hits = sorted(self._faults.hits_of(fault), key=self._involvement, reverse=True)
-            if not hits:
+            if not hits:  # the fault acted on no node; show a message that it affected, or itself
                 elsewhere.append([self._affected_message(fault) or fault])
             elif hits[0]["node"] in self._involved:
                 on_involved.append(hits)
             else:
                 elsewhere.append(hits)
-        room_elsewhere = max(1, _MAX_ELSEWHERE - len(on_involved))
+        room_elsewhere = max(1, _MAX_NEEDED_TO_FILL - len(on_involved))
         shown = on_involved[:_MAX_NEEDED_ON_NODES] + elsewhere[:room_elsewhere]
-        # A single fault has room for the other nodes that it hit.
+        # Show one node for each fault. If there is only one fault, show its other nodes too.
         hits_per_fault = _MAX_NODES_OF_FAULT if len(shown) == 1 else 1
         for hits in shown:
             yield from hits[:hits_per_fault]
@@ -70,7 +75,8 @@ class FaultSteps:
         outages_first = sorted(on_involved, key=lambda event: event["kind"] not in _OUTAGES)
         yield from outages_first[:_MAX_UNTRIED_ON_NODES]
 
-        # Such a crash may long precede the violation: a counter that lost an increment stays low.
+        # A crash that discarded writes to the disk may long precede the violation: a counter that
+        # lost an increment stays low.
         for crash_id in reversed(self._candidates.losses):
             crash = self._events[crash_id]
             if not self._candidates.is_needless(crash):
@@ -79,10 +85,10 @@ class FaultSteps:
         latest_first = reversed(self._faults.began)
         untried = (fault for fault in latest_first if fault["fault"] not in self._trials.needless)
         affected = (self._affected_message(fault) for fault in untried)
-        yield from islice(filter(None, affected), _MAX_ELSEWHERE)
+        yield from islice(filter(None, affected), _MAX_AFFECTED_MESSAGES)
 
     def _unattributed_outages(self) -> list[Event]:
-        """Return the last such crash or pause of the first nodes involved.
+        """Return the last crash or pause that no fault caused, for the most involved nodes.
 
         Examples are the kill of a real process, and an exit some time after a fault's SIGTERM.
         """
@@ -92,9 +98,11 @@ class FaultSteps:
             node = outage["node"]
             if node not in self._involved or (outage["t"], node) in delayed_starts:
                 continue
-            if self._faults.behind(outage) is None:
+            causing_fault = self._faults.behind(outage)
+            if causing_fault is None:
                 last_by_node[node] = outage
-        return sorted(last_by_node.values(), key=self._involvement, reverse=True)[:_MAX_ELSEWHERE]
+        outages = sorted(last_by_node.values(), key=self._involvement, reverse=True)
+        return outages[:_MAX_UNATTRIBUTED]
 
     def _faults_on(self, node: str) -> list[Event]:
         """Return the events in which faults acted on a node, the latest first.
@@ -155,13 +163,13 @@ class FaultSteps:
                 return False
         return True
 
-    def _sequel(self, event: Event) -> list[int]:
+    def _continuation(self, event: Event) -> list[int]:
         """Return the step with which a node continued after a fault, if that says anything."""
         if event["kind"] == "crash":
             return self._restart(event)
         if event["kind"] == "pause" and event["node"] not in self._candidates.servers:
             return self._first_send_after(event)
-        if "ppm" in event:
+        if "ppm" in event:  # a change of a clock's rate, in parts per million
             return self._end_of_drift(event)
         return []
 
@@ -190,7 +198,7 @@ class FaultSteps:
         # A program may wait for its boot delay and its disk before it has read its state.
         is_program = node in self._candidates.hidden
         boot_kinds = ("start", "timer") if is_program else ("start",)
-        boot_ids = [recovery["id"]]
+        boot_ids = [recovery["id"]]  # the recovery, and the boot steps that followed from it
         end = min(recovery["id"] + _BOOT_EVENTS, self._last + 1)
         for event in self._events[recovery["id"] : end]:
             if event["kind"] in boot_kinds and event["node"] == node and event["cause"] in boot_ids:
