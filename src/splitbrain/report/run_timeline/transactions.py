@@ -29,6 +29,7 @@ from splitbrain.report.run_timeline.model import MAX_LINES
 from splitbrain.report.run_timeline.operations import format_call
 from splitbrain.scenarios.checks.transaction_names import TransactionNames
 from splitbrain.sim.check.commit import (
+    Decision,
     Doubt,
     Transaction,
     format_tx_id,
@@ -42,15 +43,6 @@ _LONG_DOUBT = 3
 """A period in doubt is notable if it lasts more than this many round trips."""
 
 
-class _Decision(NamedTuple):
-    """An entry of `Transaction.decided`. ``event`` is a trace event's id, or -1."""
-
-    at_us: int
-    node: str
-    is_commit: bool
-    event: int
-
-
 class _Resolution(NamedTuple):
     """How a doubt ended. ``informant`` is None if the node decided by itself."""
 
@@ -59,12 +51,8 @@ class _Resolution(NamedTuple):
     informant: str | None
 
 
-def _decisions(transaction: Transaction) -> list[_Decision]:
-    return [_Decision(*decision) for decision in transaction.decided]
-
-
-def _first_decision(transaction: Transaction) -> _Decision:
-    return _Decision(*transaction.decided[0])
+def _first_decision(transaction: Transaction) -> Decision:
+    return transaction.decided[0]
 
 
 class Transactions:
@@ -165,9 +153,9 @@ class Transactions:
         self, doubts: Sequence[Doubt], steps: Mapping[int, Any], until_us: int, is_detailed: bool
     ) -> Iterator[Fact]:
         """Yield the end of each doubt, or the period itself if the timeline ends before that."""
-        first_decisions: dict[tuple[Any, str], _Decision] = {}
+        first_decisions: dict[tuple[Any, str], Decision] = {}
         for tx, transaction in self.found.items():
-            for decided in _decisions(transaction):
+            for decided in transaction.decided:
                 first_decisions.setdefault((tx, decided.node), decided)
         for doubt in doubts:
             tx, start, decision = doubt
@@ -179,7 +167,7 @@ class Transactions:
                 senders_decision = first_decisions.get((tx, sender or ""))
                 sender_knew = (
                     senders_decision is not None
-                    and senders_decision.is_commit == is_commit
+                    and senders_decision.commit == is_commit
                     and senders_decision.event < decision.event
                 )
                 # Any other message only prompted a decision of the node's own.
@@ -255,7 +243,7 @@ class Transactions:
                 # A watched transaction may first be seen at its first vote.
                 since_us = min([began_us, *transaction.yes.values()])
                 if transaction.decided:
-                    last_decision = _Decision(*transaction.decided[-1])
+                    last_decision = transaction.decided[-1]
                     estimated_from_votes.append(last_decision.at_us - since_us)
                 continue
             for node, counted_us in transaction.counted.items():
