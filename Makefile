@@ -50,7 +50,7 @@ test: .venv/.ready ## test the core, and sample the rest; AREA=cli runs what tes
 ifdef AREA
 	@test -d 'tests/$(AREA)' || { \
 	  echo "AREA=$(AREA): expected a folder in tests:" $$(cd tests && ls -d [a-z]*/ | tr -d /) >&2; exit 1; }
-	$(TESTS) --tier quick --tier fast -n 2 --dist loadfile tests/$(AREA)
+	$(TESTS) --tier quick --tier moderate -n 2 --dist loadfile tests/$(AREA)
 else
 	$(TESTS) --tier quick --record quick $(PARALLEL); failed=$$?; \
 	$(TESTS) --tier quick --record quick-external $(APART) && exit $$failed
@@ -59,20 +59,20 @@ endif
 test-all: test test-rest ## test every area; takes a few minutes
 
 test-rest: .venv/.ready
-	$(TESTS) --tier fast --record fast $(PARALLEL); failed=$$?; \
-	$(TESTS) --tier fast --record fast-external $(APART) && exit $$failed
+	$(TESTS) --tier moderate --record moderate $(PARALLEL); failed=$$?; \
+	$(TESTS) --tier moderate --record moderate-external $(APART) && exit $$failed
 
 test-slow: .venv/.examples ## run the slow tests
 	@$(MAKE) --no-print-directory --keep-going --jobs 1 test-slow-main test-slow-programs test-slow-external
 
 test-slow-main: .venv/.examples
-	$(TESTS) --tier expensive --tier slow --record slow $(PARALLEL) --ignore=$(PROGRAMS)
+	$(TESTS) --tier slow --record slow $(PARALLEL) --ignore=$(PROGRAMS)
 
 test-slow-programs: .venv/.examples
-	$(TESTS) --tier expensive --tier slow --record slow-programs $(PARALLEL) $(PROGRAMS)
+	$(TESTS) --tier slow --record slow-programs $(PARALLEL) $(PROGRAMS)
 
 test-slow-external: .venv/.examples
-	$(TESTS) --tier expensive --tier slow --record slow-external $(APART); failed=$$?; \
+	$(TESTS) --tier slow --record slow-external $(APART); failed=$$?; \
 	$(TESTS) --tier realtime --record realtime $(REALTIME) && exit $$failed
 
 test-long: .venv/.all ## run the longest tests: full-size reproductions, and every scenario with many seeds
@@ -88,14 +88,14 @@ servers: ## fetch etcd, Redis and the other servers that the slow tests run; nee
 durations: .venv/.ready ## show the most expensive tests of the last test runs
 	@$(BIN)/python -m tests.tiers
 
-update-tiers: .venv/.ready ## move tests between test, test-all and test-slow, by their last recorded durations
-	$(BIN)/python -m tests.tiers --update
+update-tiers: .venv/.ready ## list the tests that were over their tier's budget in the last test runs, and the marker that each needs
+	@$(BIN)/python -m tests.tiers --over-budget
 
 test-release: .venv/.uv ## test installations by pip and uv, and a rolling upgrade; needs npm and git history
 	$(TESTS) -n 2 --dist loadfile -rP tests/release
 
 test-lowest: .venv-lowest/.ready ## test with the lowest supported version of each dependency
-	.venv-lowest/bin/python -m pytest -q -m "not slow" -W default $(DEPENDENCY_TESTS)
+	.venv-lowest/bin/python -m pytest -q -m "not slow or (lowest and not long)" -W default $(DEPENDENCY_TESTS)
 
 # A new environment each time, because the newest versions change without a change here.
 test-newest: ## run test-all with the newest release of each dependency and of each patched library

@@ -21,7 +21,7 @@ from tests.interpreters import (
     environment_for,
     find_interpreter,
 )
-from tests.tiers import FAST, QUICK, TIERS, has_quick_tests, long_except, tier_of
+from tests.tiers import TESTS, TIERS, has_quick_tests, long_except, tier_of
 
 SLOW_SECONDS = 1800  # ten times what the slowest takes on a quiet machine
 
@@ -74,19 +74,16 @@ def pytest_collection():
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """Do not import what has no quick tests, which would take longer than running those."""
-    if config.getoption("tier") == ["quick"] and not has_quick_tests(collection_path):
-        return True
-    return None
+    if config.getoption("tier") != ["quick"] or TESTS not in collection_path.parents:
+        return None
+    return None if has_quick_tests(collection_path) else True
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Select by tier, and extend the timeout of slow tests and of those that need environments."""
-    expensive, moderate = FAST.read(), QUICK.read()
-    is_quick = {path: has_quick_tests(path) for path in {item.path for item in items}}
     for item in items:
         markers = {marker.name for marker in item.iter_markers()}
-        not_quick = moderate if is_quick[item.path] else None
-        item.tier = tier_of(item.originalname, markers, expensive, not_quick)
+        item.tier = tier_of(item.nodeid, markers)
         patient = (
             item.tier in ("slow", "realtime", "long") or "every_interpreter" in item.fixturenames
         )

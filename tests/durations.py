@@ -29,6 +29,8 @@ class Duration:
     """Setup and call, without the shared fixtures."""
     shared: dict[str, float] = field(default_factory=dict)
     """Each shared fixture that the case uses, and the time for which it set that fixture up."""
+    is_smoke: bool = False
+    """Whether the case stays in ``make test`` whatever it costs."""
 
 
 class DurationRecorder:
@@ -53,6 +55,7 @@ class DurationRecorder:
         report = yield
         if call.when == "setup":
             report.tier = item.tier
+            report.is_smoke = item.get_closest_marker("smoke") is not None
             report.shared = {}
             for name, (*_, fixture) in item._fixtureinfo.name2fixturedefs.items():
                 if fixture.scope != "function":
@@ -64,7 +67,11 @@ class DurationRecorder:
     def pytest_runtest_logreport(self, report) -> None:
         if hasattr(report, "shared"):
             self.durations[report.nodeid] = Duration(
-                report.nodeid, report.tier, 0.0, -sum(report.shared.values()), report.shared
+                report.nodeid,
+                report.tier,
+                own_seconds=-sum(report.shared.values()),
+                shared=report.shared,
+                is_smoke=report.is_smoke,
             )
         if report.skipped:
             self.skipped.add(report.nodeid)

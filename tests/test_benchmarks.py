@@ -14,6 +14,8 @@ from benchmarks.compare import cases, trees
 from benchmarks.peers import __main__ as peers
 from benchmarks.peers.raft_faults import WRITES_MS, fault_plan, library_raft
 
+pytestmark = pytest.mark.moderate
+
 
 def against_one_second(*times: float) -> Comparison:
     return Comparison([Sample(1, 1, {})] * len(times), [Sample(t, t, {}) for t in times])

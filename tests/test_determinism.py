@@ -19,6 +19,9 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.trace.read import parse_trace
 from tests.interpreters import ROOT, VERSIONS
 
+pytestmark = pytest.mark.moderate
+
+
 QUICK = ("anti-entropy-partition", "gc-pause-local-pause-guard", "rumor-push-pull")
 """Short scenarios of three protocols, which are not marked slow."""
 
@@ -95,6 +98,7 @@ def test_quick_scenarios_are_bundled() -> None:
     assert set(QUICK) < set(library())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", by_cost(one_of_each()))
 def test_only_the_seed_changes_a_run(name: str) -> None:
     """Repeat a run with progress reports, as a replay, without a trace and with another seed."""

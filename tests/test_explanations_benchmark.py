@@ -3,10 +3,13 @@
 from dataclasses import replace
 
 import msgspec
+import pytest
 
 import splitbrain as sb
 from benchmarks import explanations
 from benchmarks.explanations import HIT, NO_FIELD, NO_STEP, UNLABELLED, decisive_steps, score
+
+pytestmark = pytest.mark.moderate
 
 
 def test_a_run_scores_only_if_a_decisive_step_is_shown_with_its_field():

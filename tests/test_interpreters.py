@@ -14,6 +14,8 @@ from splitbrain.sim.programs.python.process import AsyncioProcess
 from tests import interpreters
 from tests.interpreters import ROOT, VERSIONS
 
+pytestmark = pytest.mark.moderate
+
 
 def ask(python: Path, program: str, cwd: Path) -> str:
     command = [str(python), "-I", "-c", program]

@@ -15,6 +15,8 @@ from splitbrain.sim.explore.properties import always
 from splitbrain.sim.validation import FieldError
 from tests.runtimes import HostRuntime, runtime  # noqa: F401 (a fixture)
 
+pytestmark = pytest.mark.moderate
+
 
 @sb.message
 class Ordinary:

@@ -12,6 +12,9 @@ from benchmarks._mutants import Mutant, control, harmless, mutants_of, sample
 from benchmarks.compare.trees import ROOT, BenchmarkError
 from benchmarks.mutation import Limits, Result
 
+pytestmark = pytest.mark.moderate
+
+
 VOTER = """\
 def helper(a):
     return a < 1

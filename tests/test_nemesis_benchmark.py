@@ -9,6 +9,8 @@ from click.testing import CliRunner
 from benchmarks import _nemesis_search, nemesis
 from benchmarks._nemesis_search import Failure, Result, Search, measure_in_process
 
+pytestmark = pytest.mark.moderate
+
 
 def result(bug, strategy, *times, false_positives=(), **options):
     failures = [Failure(seed, time, "agreement") for seed, time in enumerate(times, 1)]

@@ -16,6 +16,9 @@ from splitbrain.scenarios.loader import from_value, load_scenario
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 from splitbrain.scenarios.runner import run_scenario
 
+pytestmark = pytest.mark.moderate
+
+
 BASES = sorted(set(BASE_OF.values()))
 
 

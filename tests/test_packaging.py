@@ -19,6 +19,9 @@ from packaging.version import Version
 
 from tests.installation import PIP, ROOT, all_commands, built_wheel, core_environment, must, run
 
+pytestmark = pytest.mark.moderate
+
+
 PACKAGES = ("sim", "protocols", "scenarios", "grpc_demo")
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
 

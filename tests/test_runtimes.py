@@ -14,6 +14,9 @@ from splitbrain.protocols.client import ok
 from tests.contract_processes import Burst, Pick, Saw, Subject, Tell
 from tests.runtimes import LATENCY_US, Runtime, runtime  # noqa: F401 (a fixture)
 
+pytestmark = pytest.mark.moderate
+
+
 Make = Callable[..., Runtime]
 
 

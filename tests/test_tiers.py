@@ -13,68 +13,60 @@ import yaml
 from tests.durations import Duration, costs, read_durations
 from tests.interpreters import ROOT
 from tests.tiers import (
-    CORE,
-    FAST,
-    QUICK,
-    SMOKE,
+    MODERATE,
     TESTS,
     TIERS,
-    budget_shares,
+    budget_tables,
+    format_tables,
     has_quick_tests,
-    report,
+    over_budget,
     tier_of,
-    updated,
 )
+
+pytestmark = pytest.mark.moderate
 
 
 @pytest.mark.parametrize(
-    ("name", "markers", "tier"),
+    ("markers", "tier"),
     [
-        ("test_new", [], "fast"),
-        ("test_listed", [], "expensive"),
-        ("test_listed", ["smoke"], "quick"),
-        ("test_listed", ["slow"], "slow"),
-        ("test_new", ["slow", "realtime"], "realtime"),
-        ("test_new", ["slow", "realtime", "long"], "long"),
+        ([], "quick"),
+        (["smoke"], "quick"),
+        (["moderate", "parametrize"], "moderate"),
+        (["moderate", "slow"], "slow"),
+        (["slow", "realtime"], "realtime"),
+        (["long", "slow", "realtime"], "long"),
     ],
 )
-def test_markers_take_precedence_over_measured_cost(name, markers, tier) -> None:
-    assert tier_of(name, markers, {"test_listed"}) == tier
-
-
-def test_a_core_test_is_quick_unless_it_is_listed() -> None:
-    tiers = [tier_of(name, [], {"test_c"}, {"test_b"}) for name in ("test_a", "test_b", "test_c")]
-    assert tiers == ["quick", "fast", "expensive"]
+def test_the_costliest_marker_decides_the_tier(markers: list[str], tier: str) -> None:
+    assert tier_of("test_x", markers) == tier
 
 
 @pytest.mark.parametrize(
-    ("path", "expected"),
+    ("source", "is_imported"),
     [
-        ("sim/cluster/test_network.py", True),
-        ("sim/programs", True),  # for its smoke test
-        ("sim/programs/host/test_host.py", True),
-        ("sim/programs/host/test_kernel.py", False),
-        ("sim/programs/linux", False),
-        ("cli/test_run.py", False),
-        ("test_tiers.py", False),
+        ("def test_x(): pass", True),
+        ("@pytest.mark.slow\ndef test_x(): pass", True),
+        ("pytestmark = pytest.mark.smoke", True),
+        ("pytestmark = pytest.mark.moderate", False),
+        ("import pytest\npytestmark = [\n    pytest.mark.slow,\n    needs_ptrace,\n]", False),
     ],
 )
-def test_make_test_collects_the_core_and_the_smoke_tests(path: str, expected: bool) -> None:
-    assert has_quick_tests(TESTS / path) is expected
+def test_make_test_skips_a_file_with_a_tier(source: str, is_imported: bool, tmp_path: Path) -> None:
+    (tmp_path / "test_x.py").write_text(source)
+    assert has_quick_tests(tmp_path / "test_x.py") is is_imported
+    assert has_quick_tests(tmp_path) is is_imported
 
 
 def test_make_test_samples_every_area() -> None:
     areas = {path.relative_to(TESTS).parts[0] for path in TESTS.glob("*/**/test_*.py")}
-    sampled = {file.partition("/")[0] for file in SMOKE}
-    assert areas - {*CORE, *sampled} == {"lint", "release", "servers"}  # none of theirs is fast
-    too_costly = QUICK.read() | FAST.read()
-    for file in SMOKE:
-        assert set(re.findall(r"def (test\w+)", (TESTS / file).read_text("utf-8"))) - too_costly
+    skipped = {area for area in areas if not has_quick_tests(TESTS / area)}
+    assert skipped == {"release", "servers"}  # all of their tests are slow
 
 
-def test_smoke_test_cannot_be_slow() -> None:
+@pytest.mark.parametrize("marker", ["moderate", "slow"])
+def test_smoke_test_cannot_leave_make_test(marker: str) -> None:
     with pytest.raises(ValueError, match="test_x is a smoke test"):
-        tier_of("test_x", ["smoke", "slow"], set())
+        tier_of("test_x", ["smoke", marker])
 
 
 @pytest.mark.parametrize("folder", ["cli", "grpc_runner", "browser"])
@@ -100,35 +92,39 @@ def test_makefile_looks_for_realtime_tests_wherever_they_are() -> None:
 
 
 def test_cost_of_a_shared_fixture_is_split_among_its_users() -> None:
-    first = Duration("a.py::test_first", "fast", 4.5, 0.5, {"a.py::run": 4.0})
-    second = Duration("a.py::test_second", "fast", 0.25, 0.25, {"a.py::run": 0.0})
+    first = Duration("a.py::test_first", "quick", 4.5, 0.5, {"a.py::run": 4.0})
+    second = Duration("a.py::test_second", "quick", 0.25, 0.25, {"a.py::run": 0.0})
     assert costs([first, second]) == {first.id: 2.5, second.id: 2.25}
 
 
-def cases(function: str, count: int, seconds: float, tier: str = "fast") -> list[Duration]:
+def cases(function: str, count: int, seconds: float, tier: str) -> list[Duration]:
     return [Duration(f"a.py::{function}[{n}]", tier, seconds, seconds) for n in range(count)]
 
 
-def test_update_moves_functions_that_are_clearly_in_the_wrong_tier() -> None:
+def test_a_function_has_a_budget_per_case_and_in_all() -> None:
     durations = [
-        *cases("test_cheap", 10, 0.08),
-        *cases("test_costly", 1, 0.2),
-        *cases("test_many_cases", 300, 0.01),
-        *cases("test_marked", 1, 5, "slow"),
-        *cases("test_near_the_budget", 1, 0.08, "expensive"),
-        *cases("test_now_cheap", 1, 0.01, "expensive"),
+        *cases("test_cheap", count=10, seconds=0.08, tier="moderate"),
+        *cases("test_costly", count=1, seconds=0.2, tier="moderate"),
+        *cases("test_many_cases", count=300, seconds=0.01, tier="moderate"),
+        *cases("test_in_another_tier", count=1, seconds=5, tier="slow"),
     ]
-    shares = budget_shares(durations)
-    listed = {"test_near_the_budget", "test_now_cheap", "test_did_not_run", "test_deleted"}
-    assert updated(listed, shares, {*shares, "test_marked", "test_did_not_run"}) == {
-        *("test_costly", "test_many_cases", "test_near_the_budget", "test_did_not_run")
-    }
+    assert over_budget(durations, MODERATE) == {"a.py::test_costly", "a.py::test_many_cases"}
 
 
 def test_report_names_the_functions_over_their_budget() -> None:
-    durations = [*cases("test_a", 1, 0.01), *cases("test_b", 1, 1), *cases("test_c", 9, 9, "slow")]
-    _, fast, slow = report(durations, set(), 10).split("Over the budget")
-    assert (re.findall(r"::(\w+)", fast), re.findall(r"::(\w+)", slow)) == (["test_b"], ["test_c"])
+    durations = [
+        Duration("a.py::test_smoke", "quick", seconds=3, own_seconds=3, is_smoke=True),
+        *cases("test_cheap", count=1, seconds=0.01, tier="quick"),
+        *cases("test_a", count=1, seconds=0.08, tier="quick"),
+        *cases("test_b", count=1, seconds=1, tier="moderate"),
+        *cases("test_c", count=9, seconds=9, tier="slow"),
+    ]
+    tables = format_tables(budget_tables(durations), top=10).split("Over the budget")[1:]
+    assert [re.findall(r"::(\w+)", table) for table in tables] == [
+        ["test_a"],
+        ["test_b"],
+        ["test_c"],
+    ]
 
 
 SAMPLE = """
@@ -138,6 +134,7 @@ import pytest
 def shared(): pass
 
 def test_first(shared): pass
+@pytest.mark.smoke
 def test_second(shared): pass
 def test_skipped(): pytest.skip()
 
@@ -146,15 +143,17 @@ def test_slow(): pass
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", ["0", "1"])
 def test_record_has_the_tests_of_the_selected_tier_that_ran(workers: str, tmp_path: Path) -> None:
     sample = tmp_path / "test_sample.py"
     sample.write_text(SAMPLE)
-    options = f"-c pyproject.toml -p tests.conftest --tier fast -n {workers} --record".split()
+    options = f"-c pyproject.toml -p tests.conftest --tier quick -n {workers} --record".split()
     command = [sys.executable, "-m", "pytest", *options, tmp_path / "record", sample]
     subprocess.run(command, cwd=ROOT, check=True)
     first, second = read_durations(tmp_path)
     assert first.id.endswith("::test_first") and second.id.endswith("::test_second")
+    assert second.is_smoke and not first.is_smoke
     (fixture,) = (name for name in first.shared if name.endswith("::shared"))
     assert first.shared[fixture] > second.shared[fixture] == 0
 

@@ -7,6 +7,9 @@ import pytest
 
 import splitbrain as sb
 
+pytestmark = pytest.mark.moderate
+
+
 COUNTING = "def leaders(state):\n    return len(state.processes)\n"
 
 

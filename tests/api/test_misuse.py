@@ -5,6 +5,8 @@ import pytest
 import splitbrain as sb
 from splitbrain.testing import check_regression
 
+pytestmark = pytest.mark.moderate
+
 
 def test_protocol_class_in_place_of_a_scenario_is_explained(lock):
     with pytest.raises(sb.ArgumentError, match="put the protocol class in a dict"):
@@ -23,6 +25,8 @@ def test_inconclusive_regression_test_warns():
         assert not check_regression(scenario, 1).passed
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_weakening_the_scenario_does_not_count_as_a_fix(lock):
     result = sb.fixed(sb.campaign(lock.SCENARIO, stop_after=5), nodes=1)
     assert (result.outcome, result.passed) == ("passes", False)

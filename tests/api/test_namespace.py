@@ -69,11 +69,15 @@ def test_the_whole_process_api_is_exported() -> None:
     assert set(api.__all__) <= set(sb.__all__)
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_imports_are_lazy_and_need_no_optional_dependency() -> None:
     done = subprocess.run([sys.executable, "-c", LAZY], capture_output=True, text=True)
     assert (done.returncode, done.stdout, done.stderr) == (0, "", "")
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 @pytest.mark.parametrize("function", FUNCTIONS, ids=lambda function: function.__name__)
 def test_docstrings_cover_every_argument_and_their_examples_run(
     function: Any, capsys: pytest.CaptureFixture[str]
@@ -86,6 +90,8 @@ def test_docstrings_cover_every_argument_and_their_examples_run(
     assert capsys.readouterr() == ("", "")
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_the_former_notebook_module_keeps_its_names_and_keywords(lock: Any) -> None:
     old = import_module("splitbrain.scenarios.notebook")
     found = old.campaign(wanted="lock.yaml", seeds=10, metrics=(), workers=1)

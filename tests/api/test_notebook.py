@@ -16,6 +16,9 @@ from splitbrain.sim import notebook_html as html
 from splitbrain.sim.check.result import Counterexample, Ok, Violated
 from splitbrain.views import notebook as summaries
 
+pytestmark = pytest.mark.moderate
+
+
 pytest.importorskip("matplotlib")
 
 HOSTILE = "</td><img src=x onerror=alert(1)><script>alert(1)</script>"
@@ -39,6 +42,8 @@ class Reader(HTMLParser):
         self.words += f"{data} "
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_importing_prints_nothing_and_draws_nothing() -> None:
     code = "import sys; from splitbrain._api import *; sys.exit('matplotlib' in sys.modules)"
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, check=True, timeout=60)
@@ -69,6 +74,8 @@ def test_the_repr_of_a_run_is_one_line() -> None:
     assert repr(made) == f"<RunResult two-phase-participant-crash seed 1: ok, digest {digest}>"
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_a_failing_run_shows_its_explanation_before_any_check_that_holds() -> None:
     failed = run("two-phase-commit", mistake="decides-before-all-votes")
     found = explain(failed)
@@ -120,6 +127,8 @@ def test_strings_from_a_run_are_escaped() -> None:
         assert HOSTILE in shown.words
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_a_sweep_shows_a_row_for_each_setting_and_a_figure() -> None:
     found = sweep("heartbeat-lossy", {"link.loss": ["1%", "20%"]}, seeds=2, nodes=6)
     shown = Reader(found._repr_html_())
@@ -130,12 +139,16 @@ def test_a_sweep_shows_a_row_for_each_setting_and_a_figure() -> None:
     assert png.startswith(b"\x89PNG") and size == {"width": 750}
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_a_campaign_counts_kinds_of_failures() -> None:
     found = campaign("mistake-never-trusts-again", seeds=2)
     words = Reader(found._repr_html_()).words
     assert "2 ✗ violated" in words and "eventual-strong-accuracy" in words
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_settings_are_named_with_underscores_for_dots() -> None:
     made = run("heartbeat-lossy", link__loss="7%", nodes=7, trace=False)
     assert made.scenario.raw["link"]["loss"] == "7%"
@@ -147,6 +160,8 @@ def test_a_run_that_holds_cannot_be_shrunk() -> None:
         shrink(run("two-phase-participant-crash"))
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_a_minimized_scenario_still_fails() -> None:
     small = shrink(run("mistake-never-trusts-again"), runs=40)
     assert small.sizes["messages"][1] < small.sizes["messages"][0]

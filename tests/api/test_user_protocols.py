@@ -17,6 +17,8 @@ from splitbrain.cli import decided, main
 from splitbrain.protocols.api import MS, Context, NodeId, on_timer, process, timer, volatile
 from splitbrain.testing import check_regression
 
+pytestmark = pytest.mark.moderate
+
 
 @process
 class Die:
@@ -119,6 +121,8 @@ def test_explore_prints_the_command_for_the_largest_completed_bound() -> None:
     assert (again.exit_code, json.loads(again.stdout)["unique"]) == (0, 9)
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_explore_collects_the_cycles_that_an_invariant_creates() -> None:
     class Graph:
         def __init__(self) -> None:
@@ -139,6 +143,8 @@ def test_decided_has_one_default_budget() -> None:
     assert inspect.signature(sb.decided).parameters["runs"].default == decided.RUNS
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_common_misuses_name_the_fix() -> None:
     with pytest.warns(UserWarning, match=r"always true \(its verdict is 'violated'\); use .passed"):
         assert sb.run(DIE)

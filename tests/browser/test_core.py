@@ -13,6 +13,8 @@ from splitbrain.scenarios.runs.result import RunResult
 from tests.browser.conftest import Open, run_first_seed
 from tests.tiers import long_except
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def run() -> RunResult:
@@ -24,7 +26,6 @@ def page(open_page: Open, run: RunResult) -> Any:
     return open_page(run)
 
 
-@pytest.mark.slow
 def test_viewer_events_match_the_trace(page: Any, run: RunResult) -> None:
     recorder = run.cluster.recorder
     assert recorder is not None
@@ -65,7 +66,6 @@ def test_final_viewer_states_match_the_processes(page: Any, run: RunResult) -> N
     assert json.loads(page.evaluate(STATES)) == states_at_the_end(run)
 
 
-@pytest.mark.slow
 @pytest.mark.long
 @pytest.mark.parametrize(
     "name",

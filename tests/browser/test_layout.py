@@ -13,6 +13,9 @@ from splitbrain.classroom.lessons.catalogue import NAMES, lesson
 from splitbrain.classroom.lessons.runner import guide, measure_number, play
 from tests.browser.conftest import Open
 
+pytestmark = pytest.mark.slow
+
+
 FIND = Path(__file__).with_name("layout.js")
 LEAST_PX = {"projector": 24, "laptop": 14, "phone": 14}
 FRAMES = "() => new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))"
@@ -66,7 +69,6 @@ def test_chapter_text_is_legible_and_controls_are_reachable(
     assert not found
 
 
-@pytest.mark.slow
 @pytest.mark.long
 @pytest.mark.parametrize("key", ["+", "-"])
 def test_labels_do_not_overlap_at_any_text_size(open_page: Open, key: str) -> None:

@@ -25,6 +25,9 @@ from tests.browser.conftest import IN_THE_DIAGRAM, Open, accessibility_violation
 from tests.classroom.live.test_server import ask, do
 from tests.classroom.live.test_session import RAFT
 
+pytestmark = pytest.mark.slow
+
+
 WIDE = {"width": 1400, "height": 950}
 
 
@@ -100,7 +103,6 @@ def pick_the_next_message(page: Any, server: Server) -> None:
     assert page.evaluate("splitbrain.run.digest") == server.room.session.replay().digest
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_live_controls_work_by_keyboard(browser: Any, server: Server) -> None:
     page = opened(browser, server, server.teacher)
@@ -130,7 +132,6 @@ def test_live_controls_work_by_keyboard(browser: Any, server: Server) -> None:
     assert not page.troubles
 
 
-@pytest.mark.slow
 def test_actions_are_queued_while_one_is_in_progress(browser: Any, server: Server) -> None:
     """Controls keep their focus, actions run in order, and the page shows a progress notice."""
     page = opened(browser, server, server.teacher)
@@ -157,7 +158,6 @@ def test_actions_are_queued_while_one_is_in_progress(browser: Any, server: Serve
     assert not page.troubles
 
 
-@pytest.mark.slow
 def test_lasso_partition_includes_clients(browser: Any, server: Server) -> None:
     page = opened(browser, server, server.teacher)
     page.evaluate("splitbrain.goTime(1.5e6); splitbrain.open('topology')")
@@ -187,7 +187,6 @@ def around(places: list[list[float]]) -> list[tuple[float, float]]:
     return [(x1, y1), (x2, y1), (x2, y2), (x1, y2)]
 
 
-@pytest.mark.slow
 def test_context_menu_drops_a_message(browser: Any, server: Server) -> None:
     page = opened(browser, server, server.teacher)
     message = page.evaluate(
@@ -205,7 +204,6 @@ def test_context_menu_drops_a_message(browser: Any, server: Server) -> None:
     ]
 
 
-@pytest.mark.slow
 def test_a_follower_cannot_act(browser: Any, server: Server) -> None:
     student = opened(browser, server, server.follower)
     student.evaluate("splitbrain.goTime(1.5e6); splitbrain.open('live')")
@@ -218,7 +216,6 @@ def test_a_follower_cannot_act(browser: Any, server: Server) -> None:
     assert not student.troubles
 
 
-@pytest.mark.slow
 def test_the_map_fits_beside_a_lesson_and_its_key_closes_it(
     browser: Any, lesson_server: Server
 ) -> None:
@@ -235,7 +232,6 @@ def test_the_map_fits_beside_a_lesson_and_its_key_closes_it(
     assert not page.troubles
 
 
-@pytest.mark.slow
 def test_page_stays_viewable_and_reports_server_loss(browser: Any, server: Server) -> None:
     page = opened(browser, server, server.teacher)
     server.shutdown()
@@ -252,7 +248,6 @@ def test_page_stays_viewable_and_reports_server_loss(browser: Any, server: Serve
     assert not page.troubles
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_the_panel_is_accessible(browser: Any, server: Server) -> None:
     page = opened(browser, server, server.teacher)
@@ -272,7 +267,6 @@ def lesson_server() -> Iterator[Server]:
     yield from serving(Room(session, guiding=guiding))
 
 
-@pytest.mark.slow
 def test_live_lesson_rechecks_the_claim_after_a_partition(
     browser: Any, lesson_server: Server
 ) -> None:
@@ -300,7 +294,6 @@ def test_live_lesson_rechecks_the_claim_after_a_partition(
     assert not page.troubles
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_tally_and_solution_wait_for_the_teacher(browser: Any, lesson_server: Server) -> None:
     server, room = lesson_server, lesson_server.room
@@ -338,7 +331,6 @@ def test_tally_and_solution_wait_for_the_teacher(browser: Any, lesson_server: Se
     assert not any(page.troubles for page in (teacher, *students))
 
 
-@pytest.mark.slow
 def test_students_receive_no_solutions_and_cannot_reveal(lesson_server: Server) -> None:
     server = lesson_server
     for token, more in ((server.teacher, {"answer", "why"}), (server.follower, set())):
@@ -356,7 +348,6 @@ def test_students_receive_no_solutions_and_cannot_reveal(lesson_server: Server) 
     assert server.room.revealed() == {}
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_qr_code_encodes_a_reachable_student_url(browser: Any, server: Server) -> None:
     page = opened(browser, server, server.teacher)
@@ -390,7 +381,6 @@ def cut_off(page: Any, node: str) -> None:
     page.mouse.up()
 
 
-@pytest.mark.slow
 def test_message_queued_at_a_paused_node_cannot_be_dropped(open_page: Open) -> None:
     """Node n4 is paused when the request reaches it."""
     page = open_page("failure-models", "#panels=topology&at=3s")

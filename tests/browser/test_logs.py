@@ -8,6 +8,9 @@ import pytest
 
 from tests.browser.conftest import Open, accessibility_violations, resize, until
 
+pytestmark = pytest.mark.slow
+
+
 ENTRIES = """() => Object.fromEntries([...document.querySelectorAll('.logs .line')].map((line) => [
   line.dataset.node,
   [...line.querySelectorAll('.entry-box')].map((one) => {
@@ -37,7 +40,6 @@ def figure_8(open_page: Open) -> Any:
     return open_page("raft-figure-8", "#panels=logs&at=1ms")
 
 
-@pytest.mark.slow
 def test_logs_panel_shows_entry_terms_even_for_crashed_nodes(
     figure_8: Any,
 ) -> None:
@@ -63,7 +65,6 @@ def test_the_entry_that_a_step_overwrites_is_marked_until_the_next_step(figure_8
     assert sorted(found) == ["n1", "n3"]
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_figure_7_logs_converge_and_fit_any_screen(open_page: Open) -> None:
     page = open_page("raft-figure-7", "#panels=logs&at=1ms")
@@ -87,7 +88,6 @@ def test_figure_7_logs_converge_and_fit_any_screen(open_page: Open) -> None:
     page.close()
 
 
-@pytest.mark.slow
 def test_logs_panel_supports_non_raft_logs(open_page: Open) -> None:
     """Log records without a term or commit index are labelled by their type."""
     page = open_page("two-phase-coordinator-crash", "#panels=logs&at=1012ms")

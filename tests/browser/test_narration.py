@@ -7,6 +7,9 @@ from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.record import record_run
 from tests.report.test_narration import shown_at
 
+pytestmark = pytest.mark.slow
+
+
 READ_LINES = """(us) => {
   splitbrain.goTime(us);
   splitbrain.drawNow();
@@ -15,7 +18,6 @@ READ_LINES = """(us) => {
 }"""
 
 
-@pytest.mark.slow
 def test_picture_and_run_panel_show_the_text_of_python(open_page):
     run = sb.run("demo-gossip")
     page = open_page(run, data={"picture": False})
@@ -33,7 +35,6 @@ def test_picture_and_run_panel_show_the_text_of_python(open_page):
         assert page.evaluate(READ_LINES, us) == [line.text for line in shown_at(lines, us)] != []
 
 
-@pytest.mark.slow
 def test_run_panel_does_not_repeat_the_name_of_a_check(open_page):
     faults = [{"at": "1s", "pause": "n2"}]
     changes = {"nodes": 2, "duration": "10s", "faults": faults, "checks": ["strong-accuracy"]}

@@ -34,6 +34,9 @@ from tests.browser.conftest import until as _until
 from tests.classroom.site.test_exercises import wrong_attempt
 from tests.classroom.site.test_pyodide_runtime import served
 
+pytestmark = pytest.mark.slow
+
+
 until = partial(_until, limit_s=120)
 READY = "lab.engine === 'ready'"
 IDLE = f"{READY} && !lab.session.state.running"
@@ -81,7 +84,6 @@ def page(browser: Any, file: Path) -> Iterator[Any]:
     assert not troubles
 
 
-@pytest.mark.slow
 def test_editor_works_without_the_python_runtime(browser: Any, tmp_path: Path) -> None:
     """A page built without Pyodide reports that Python did not start, and still keeps edits."""
     file = tmp_path / "lab.html"
@@ -107,7 +109,6 @@ def test_editor_works_without_the_python_runtime(browser: Any, tmp_path: Path) -
     page.close()
 
 
-@pytest.mark.slow
 def test_first_screen_plays_elections_without_python(browser: Any, tmp_path: Path) -> None:
     file = tmp_path / "lab.html"
     file.write_text(build.page([*items(["flp"])], [], ""), encoding="utf-8")
@@ -179,12 +180,10 @@ def digest_shown(page: Any) -> str:
     return str(page.evaluate("lab.viewer().run.digest"))
 
 
-@pytest.mark.slow
 def test_lab_is_at_most_16_mb_zipped(file: Path) -> None:
     assert len(gzip.compress(file.read_bytes(), 6)) <= 16_000_000
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "name", ["raft-figure-7", pytest.param("two-phase-coordinator-crash", marks=pytest.mark.long)]
 )
@@ -196,7 +195,6 @@ def test_a_scenario_gives_the_digest_of_the_command_line(page: Any, name: str) -
     assert digest_shown(page) == again.digest
 
 
-@pytest.mark.slow
 def test_edited_scenario_runs_and_errors_show_their_line(page: Any) -> None:
     open_item(page, "small")
     edited = SMALL.replace("nodes: 3", "nodes: 2")
@@ -212,7 +210,6 @@ def test_edited_scenario_runs_and_errors_show_their_line(page: Any) -> None:
     assert editor_text(page, "scenario") == SMALL
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_bundled_protocol_can_be_read_and_modified(page: Any) -> None:
     open_item(page, "small")
@@ -227,7 +224,6 @@ def test_bundled_protocol_can_be_read_and_modified(page: Any) -> None:
     page.get_by_role("button", name="Reset").click()
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_custom_protocol_runs_and_infinite_loop_can_be_stopped(page: Any) -> None:
     open_item(page, "own")
@@ -247,7 +243,6 @@ def test_custom_protocol_runs_and_infinite_loop_can_be_stopped(page: Any) -> Non
     assert editor_text(page, "protocol") == right
 
 
-@pytest.mark.slow
 def test_failing_run_is_explained_with_links_to_the_editor(page: Any) -> None:
     open_item(page, "own")
     wrong = OWN["protocol"].replace("number > self.highest", "number != self.highest")
@@ -277,7 +272,6 @@ duration: 3s
 """
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_passing_run_opens_in_the_picture(page: Any) -> None:
     open_item(page, "small")
@@ -288,7 +282,6 @@ def test_passing_run_opens_in_the_picture(page: Any) -> None:
     assert page.evaluate("lab.viewer().openPanels()") == ["diagram", "events"]
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_classroom_actions_work_without_a_server(page: Any) -> None:
     page.context.grant_permissions(["clipboard-read", "clipboard-write"])
@@ -329,7 +322,6 @@ def test_classroom_actions_work_without_a_server(page: Any) -> None:
     frame.locator(".replayed >> text=the same run").wait_for(timeout=60_000)
 
 
-@pytest.mark.slow
 def test_shared_run_reproduces_the_digest(page: Any) -> None:
     run = run_scenario(from_bytes(SMALL.encode()), 2)
     given = {"name": "small", "scenario": SMALL, "protocol": "", "seed": 2, "digest": run.digest}
@@ -341,7 +333,6 @@ def test_shared_run_reproduces_the_digest(page: Any) -> None:
     assert "the same run as shared" in run_shown(page)
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_lesson_runs_its_variation_and_leads_to_its_exercise(page: Any, tmp_path: Path) -> None:
     one = lesson("bully")
@@ -371,7 +362,6 @@ def test_lesson_runs_its_variation_and_leads_to_its_exercise(page: Any, tmp_path
     assert_saved_file_solves(page, one.name, tmp_path)
 
 
-@pytest.mark.slow
 def test_lesson_file_carries_its_variations(browser: Any, tmp_path: Path) -> None:
     one, file = lesson("bully"), tmp_path / "lesson.html"
     CliRunner().invoke(main, ["lesson", one.name, "--path", "50", "--no-open", "-o", str(file)])
@@ -394,7 +384,6 @@ def assert_saved_file_solves(page: Any, name: str, folder: Path) -> None:
     assert result.exit_code == 0 and result.output.startswith("solved"), result
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [
@@ -414,7 +403,6 @@ def test_exercise_rejects_a_wrong_attempt_and_accepts_the_solution(
     assert_saved_file_solves(page, name, tmp_path)
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_workspace_is_accessible_and_resizable(page: Any) -> None:
     open_item(page, "small")
@@ -431,7 +419,6 @@ def test_workspace_is_accessible_and_resizable(page: Any) -> None:
     assert page.locator("#write").is_visible() and not page.locator("#view").is_visible()
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_front_page_leads_to_a_playground_and_on_to_the_editor(page: Any) -> None:
     page.evaluate("location.hash = 'home'")
@@ -454,7 +441,6 @@ def test_front_page_leads_to_a_playground_and_on_to_the_editor(page: Any) -> Non
     frame.get_by_role("button", name="n1: coordinator").wait_for()
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_last_chapter_of_a_lesson_opens_its_playground(page: Any) -> None:
     page.evaluate("lab.session.update({minutes: 15})")
@@ -468,7 +454,6 @@ def test_last_chapter_of_a_lesson_opens_its_playground(page: Any) -> None:
     assert page.url.endswith("#play=two-phase-commit")
 
 
-@pytest.mark.slow
 def test_playgrounds_are_tabs_that_keep_their_state(page: Any) -> None:
     page.evaluate("location.hash = 'play=gossip-heartbeat'")
     frame = page.frame_locator("#view")

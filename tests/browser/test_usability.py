@@ -11,6 +11,9 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from tests.browser.conftest import Open, accessibility_violations, drawn, until
 
+pytestmark = pytest.mark.slow
+
+
 SCENARIO = "two-phase-coordinator-crash"
 
 
@@ -203,7 +206,6 @@ def test_content_security_policy_blocks_requests(page: Any) -> None:
 # -- accessibility --------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("theme", ["light", "dark", "print", "projector"])
 def test_axe_finds_nothing_serious(open_page: Open, theme: str) -> None:
     page = open_page("mistake-never-trusts-again")

@@ -14,6 +14,9 @@ import pytest
 
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 CRASHES = "SELECT node, at_s FROM events WHERE kind = 'crash'"
 
 

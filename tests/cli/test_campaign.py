@@ -22,6 +22,9 @@ from tests.cli.conftest import Splitbrain
 from tests.interpreters import ROOT
 from tests.search.campaign.conftest import FIRST_BAD, campaign, rows_of, run, tiny
 
+pytestmark = pytest.mark.moderate
+
+
 __all__ = ["campaign", "tiny"]  # fixtures
 
 
@@ -31,6 +34,7 @@ def alone(splitbrain: Splitbrain) -> Splitbrain:
     return lambda *args: splitbrain("campaign", *args, "--workers", 1)
 
 
+@pytest.mark.slow
 def test_the_command_prints_how_to_repeat_a_failure(
     splitbrain: Splitbrain, alone: Splitbrain, tiny: Path, tmp_path: Path
 ) -> None:
@@ -48,6 +52,7 @@ def suggested(output: str, label: str) -> list[str]:
     return shlex.split(line.partition(" splitbrain ")[2])
 
 
+@pytest.mark.slow
 def test_a_failing_campaign_is_short_and_its_commands_run(
     splitbrain: Splitbrain, alone: Splitbrain, tiny: Path
 ) -> None:
@@ -63,6 +68,7 @@ def test_a_failing_campaign_is_short_and_its_commands_run(
     assert splitbrain(*suggested(shrunk, "run")).exit_code == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("--no-metrics", "--set", "link.latency=2ms")])
 def test_a_passing_campaign_is_short_and_can_be_extended(
     splitbrain: Splitbrain, alone: Splitbrain, tiny: Path, options: tuple[str, ...]
@@ -73,6 +79,7 @@ def test_a_passing_campaign_is_short_and_can_be_extended(
     assert json.loads(more.stdout)["seeds"]["done"] == 20
 
 
+@pytest.mark.slow
 def test_an_inconclusive_campaign_gives_its_reason_once(
     splitbrain: Splitbrain, alone: Splitbrain, tiny: Path
 ) -> None:
@@ -185,6 +192,7 @@ def test_an_interrupted_campaign_keeps_its_seeds_and_resumes(
     assert lines.read_bytes() == whole[0]
 
 
+@pytest.mark.slow
 def test_an_unreachable_dask_scheduler_is_reported(
     alone: Splitbrain, tiny: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

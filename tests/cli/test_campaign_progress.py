@@ -14,6 +14,9 @@ from splitbrain.search.campaign.campaign_directory import Folder
 from splitbrain.sim.campaign.pools import InlinePool
 from tests.search.campaign.conftest import FIRST_BAD, campaign, tiny
 
+pytestmark = pytest.mark.moderate
+
+
 __all__ = ["campaign", "tiny"]  # fixtures
 
 

@@ -11,6 +11,9 @@ import pytest
 from splitbrain.sim.check.consistency_models import models_for_history_kind
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 HEAD = '{"splitbrain_history":1,"model":"register"}\n'
 WRITE = '{"client":"a","start":0,"end":10,"kind":"ok","op":"write","value":1}\n'
 READ = '{"client":"b","start":20,"end":30,"kind":"ok","op":"read","result":RESULT}\n'
@@ -60,6 +63,7 @@ def test_json_describes_the_failure(splitbrain: Splitbrain, bad: Path) -> None:
     assert [o["op"] for o in output["failure"]["prefix"]] == ["write"]
 
 
+@pytest.mark.slow
 def test_an_exhausted_budget_is_inconclusive(splitbrain: Splitbrain, folder: Path) -> None:
     lines = [
         f'{{"client":"c{n}","start":0,"end":9,"kind":"ok","op":"write","value":{n % 2}}}\n'
@@ -72,6 +76,7 @@ def test_an_exhausted_budget_is_inconclusive(splitbrain: Splitbrain, folder: Pat
     assert splitbrain("check", "hard.jsonl", "--budget", "1min").exit_code == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "options", "says"),
     [
@@ -149,6 +154,7 @@ def test_an_inconclusive_model_is_ignored_if_a_stronger_one_holds(
     assert (found["strongest"], done.exit_code) == (["linearizable"], 0)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("without_matplotlib")
 @pytest.mark.parametrize(
     ("arguments", "verdicts"),

@@ -12,6 +12,9 @@ from splitbrain.sim.history import HistoryError, parse_history, serialize_histor
 from splitbrain.sim.history.edn import parse_top_level_forms
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 WRITE, READ, STALE = "[[:append 7 3]]", "[[:r 7 [3]]]", "[[:r 7 []]]"
 SESSION = "--consistency strong-session-serializable"
 SERIAL = "--consistency serializable"
@@ -86,6 +89,7 @@ def test_omissions_survive_conversion_to_json_lines() -> None:
     assert parse_history("".join(lines).encode()).missing == ("invocations", "processes")
 
 
+@pytest.mark.slow
 def test_the_edn_fast_path_agrees_with_the_tokenizer() -> None:
     def parse(text: str) -> object:
         try:

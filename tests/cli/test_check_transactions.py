@@ -10,6 +10,9 @@ import pytest
 from splitbrain.sim.check.consistency_models import models_for_history_kind
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 JSON = """\
 {"process": 0, "type": "invoke", "f": "txn", "value": [["append", 3, 1]]}
 {"process": 0, "type": "ok", "f": "txn", "value": [["append", 3, 1]]}

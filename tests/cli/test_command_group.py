@@ -15,6 +15,8 @@ from splitbrain.cli import command_group as group
 from splitbrain.cli import main
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
 
 def test_version_prints_the_package_version(splitbrain: Splitbrain) -> None:
     assert splitbrain("--version").stdout == f"splitbrain {__version__}\n"

@@ -6,6 +6,8 @@ import pytest
 
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])
 def test_completion_prints_a_script(

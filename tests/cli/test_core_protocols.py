@@ -12,6 +12,9 @@ from splitbrain.scenarios.loader import ScenarioError, find, load
 from splitbrain.scenarios.process import plugins
 from splitbrain.scenarios.process.core_protocols import STARTER_PROTOCOLS
 
+pytestmark = pytest.mark.moderate
+
+
 NAMES = [core.name for core in STARTER_PROTOCOLS]
 MINIMAL = """\
 protocol: {}
@@ -28,6 +31,7 @@ def empty_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("scenario", "alias", "bug"),
     [
@@ -75,6 +79,7 @@ def test_protocol_name_means_its_demo_unless_a_scenario_or_file_has_it():
     assert find("raft") == Path("raft")
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:the key 'n4/z' goes to")  # three nodes have no n4
 @pytest.mark.parametrize("name", [*NAMES, "2pc"])
 def test_starter_passes_with_other_node_counts_and_seeds(splitbrain, name):
@@ -104,6 +109,7 @@ def test_protocol_without_a_starter_points_to_its_scenarios(splitbrain):
     assert "splitbrain list paxos" in done.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", NAMES)
 def test_advice_after_an_inconclusive_run_leads_to_a_verdict(splitbrain, name):
     file = Path("My Try.yaml")

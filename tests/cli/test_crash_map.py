@@ -8,6 +8,9 @@ import pytest
 
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.slow
+
+
 NAME = "two-phase-participant-crash"
 
 

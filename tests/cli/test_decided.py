@@ -14,6 +14,9 @@ from splitbrain.search.root_cause import branched_runs as branches
 from tests.cli.conftest import Splitbrain
 from tests.search.root_cause import tossing
 
+pytestmark = pytest.mark.moderate
+
+
 TOSSED = """
 name: tossed
 title: One in twelve has bad luck
@@ -31,6 +34,7 @@ def scenario(folder: Path) -> None:
     (folder / "tossed.yaml").write_text(TOSSED)
 
 
+@pytest.mark.slow
 def test_the_report_names_the_deciding_event_and_a_view_command(splitbrain: Splitbrain) -> None:
     done = splitbrain("decided", "tossed.yaml")
     assert done.exit_code == 0, done.output
@@ -64,6 +68,7 @@ def test_the_analysis_of_a_stored_run_is_saved_and_shown_in_the_viewer(
     assert shown["decided"]["curve"] == found["curve"]
 
 
+@pytest.mark.slow
 def test_ctrl_c_prints_the_partial_result(
     splitbrain: Splitbrain, monkeypatch: pytest.MonkeyPatch
 ) -> None:

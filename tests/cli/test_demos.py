@@ -10,6 +10,8 @@ from splitbrain.protocols.contract import kind_of
 from splitbrain.report.run_brief import brief_report
 from tests.tiers import long_except
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["heartbeat", "phi-accrual", "gossip", "raft", "2pc"])

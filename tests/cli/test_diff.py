@@ -5,7 +5,11 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
+import pytest
+
 from tests.cli.conftest import Splitbrain
+
+pytestmark = pytest.mark.moderate
 
 
 def test_a_run_is_identical_to_itself(splitbrain: Splitbrain, run: Path) -> None:

@@ -15,7 +15,7 @@ from splitbrain.scenarios.loader import read_raw
 from splitbrain.search.crash_map import crash_map
 from tests.cli.conftest import Splitbrain
 
-pytestmark = pytest.mark.usefixtures("without_matplotlib")
+pytestmark = [pytest.mark.moderate, pytest.mark.usefixtures("without_matplotlib")]
 
 
 @sb.process
@@ -58,6 +58,7 @@ def tanks(tmp_path: Path) -> Path:
     return path
 
 
+@pytest.mark.slow
 def test_a_stored_run_replays_and_shrinks_without_the_original_file(
     splitbrain: Splitbrain, tanks: Path, tmp_path: Path
 ) -> None:
@@ -87,6 +88,7 @@ def test_workers_run_and_report_the_drawn_configuration(
     assert failure["drawn"] == drawn[failure["seeds"][0]]
 
 
+@pytest.mark.slow
 def test_a_sweep_pins_the_varied_path_and_draws_the_others() -> None:
     rows = sb.sweep(TANKS, {"parameters.level": [5, 6]}, seeds=range(3), workers=1).rows
     assert [row["verdict"] for row in rows] == ["ok"] * 3 + ["violated"] * 3

@@ -36,7 +36,10 @@ def pinned_by(monkeypatch: pytest.MonkeyPatch, command: str, argument: Path) -> 
     return None
 
 
-pytestmark = pytest.mark.skipif(os.name == "nt", reason="Windows restarts in a child process")
+pytestmark = [
+    pytest.mark.moderate,
+    pytest.mark.skipif(os.name == "nt", reason="Windows restarts in a child process"),
+]
 
 
 @pytest.mark.parametrize("command", ["run", "fuzz", "sweep", "shrink"])

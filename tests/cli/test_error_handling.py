@@ -28,6 +28,9 @@ from splitbrain.views.artifacts import write_run
 from splitbrain.views.plots import MissingExtra
 from tests.cli.conftest import TINY, Splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 Start = Callable[..., "subprocess.Popen[str]"]
 
 
@@ -134,6 +137,7 @@ HEAVY: tuple[str, ...] = ("networkx", "matplotlib", "numpy", "rich", "simpy", "r
 HEAVY += ("splitbrain.sim", "splitbrain.protocols")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("args", [["--version"], ["--help"], ["run", "--help"], ["rnu"]])
 def test_version_and_help_import_no_heavy_modules(
     environment: dict[str, str], args: list[str]
@@ -194,6 +198,7 @@ def test_commands_work_without_stdin(environment: dict[str, str], tiny: Path) ->
     assert closed.returncode == 0
 
 
+@pytest.mark.slow
 def test_closed_stdout_and_stderr_do_not_corrupt_the_trace(
     environment: dict[str, str], tiny: Path
 ) -> None:

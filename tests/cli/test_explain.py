@@ -10,6 +10,9 @@ import splitbrain as sb
 from splitbrain.report.explanation.mermaid import to_mermaid
 from splitbrain.report.explanation.model import Explanation
 
+pytestmark = pytest.mark.moderate
+
+
 BUG = ("two-phase-participant-crash", "--mistake", "vote-not-forced")
 
 
@@ -25,6 +28,7 @@ def rewrite_result(run, **changes):
     (run / "result.json").write_text(json.dumps(kept))
 
 
+@pytest.mark.slow
 def test_each_format_renders_the_stored_explanation(splitbrain, failing):
     stored = json.loads((failing / "result.json").read_bytes())["explanation"]
     why = Explanation.from_json(stored)
@@ -38,6 +42,7 @@ def test_each_format_renders_the_stored_explanation(splitbrain, failing):
     assert splitbrain("explain", "failing", "--json", "--mermaid").exit_code == 2
 
 
+@pytest.mark.slow
 def test_a_run_without_a_stored_explanation_is_explained_from_what_it_has(splitbrain, failing):
     def steps():
         return json.loads(splitbrain("explain", "failing", "--json").stdout)["explanation"]["steps"]
@@ -48,6 +53,7 @@ def test_a_run_without_a_stored_explanation_is_explained_from_what_it_has(splitb
     assert steps() == []
 
 
+@pytest.mark.slow
 def test_the_output_of_shrink_is_explained(splitbrain, failing):
     splitbrain("shrink", "failing", "--runs", "3", "--out", "small")
     story = (failing.parent / "small" / "story.txt").read_text(encoding="utf-8")
@@ -57,6 +63,7 @@ def test_the_output_of_shrink_is_explained(splitbrain, failing):
     assert refused.exit_code == 2 and "splitbrain run small" in refused.stderr
 
 
+@pytest.mark.slow
 def test_a_run_that_did_not_fail_has_nothing_to_explain(splitbrain, tiny):
     splitbrain("run", "tiny.yaml", "--out", "passing")
     refused = splitbrain("explain", "passing")
@@ -82,6 +89,7 @@ def test_a_folder_that_is_no_run_is_a_usage_error(splitbrain, folder, files, hin
     assert refused.exit_code == 2 and hint in refused.stderr
 
 
+@pytest.mark.slow
 def test_a_campaign_is_explained_by_kind_and_in_its_shrunk_form(splitbrain, folder):
     result = sb.campaign("mistake-keeps-own-on-tie", seeds=2, workers=1, out="found")
     [(kind, of_seed)] = result.explanations.items()
@@ -105,6 +113,7 @@ def test_a_campaign_is_explained_by_kind_and_in_its_shrunk_form(splitbrain, fold
     assert refused.exit_code == 2 and "minimal.yaml` records one" in refused.stderr
 
 
+@pytest.mark.slow
 def test_a_kind_without_an_explanation_is_named_and_the_others_are_shown(splitbrain, failing):
     stored = json.loads((failing / "result.json").read_bytes())["explanation"]
     kinds = [{"kind": "hung", "seeds": [4]}, {"kind": "b", "seeds": [5], "explanation": stored}]

@@ -12,6 +12,9 @@ import pytest
 
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 MODULE = '''\
 from splitbrain.protocols.api import Context, NodeId, message, on, on_operation
 from splitbrain.protocols.api import operation, process, volatile
@@ -86,6 +89,7 @@ def lock(folder: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return path
 
 
+@pytest.mark.slow
 def test_a_bounded_raft_election_is_exhausted(splitbrain: Splitbrain) -> None:
     done = splitbrain(*ELECTION)
     assert done.exit_code == 0
@@ -97,10 +101,12 @@ def test_a_bounded_raft_election_is_exhausted(splitbrain: Splitbrain) -> None:
     assert "states/s with 1 process" in done.stderr
 
 
+@pytest.mark.slow
 def test_stdout_is_deterministic(splitbrain: Splitbrain) -> None:
     assert splitbrain(*ELECTION).stdout == splitbrain(*ELECTION).stdout
 
 
+@pytest.mark.slow
 def test_the_result_does_not_depend_on_the_worker_count(splitbrain: Splitbrain) -> None:
     one, two = splitbrain(*ELECTION), splitbrain(*ELECTION, "--workers", "2")
     assert (one.exit_code, one.stdout) == (two.exit_code, two.stdout)
@@ -126,6 +132,7 @@ def test_a_counterexample_is_printed_step_by_step(splitbrain: Splitbrain, lock: 
     assert "not explored: the check linearizable" in done.stdout
 
 
+@pytest.mark.slow
 def test_a_seeded_bug_is_found_and_the_correct_protocol_passes(splitbrain: Splitbrain) -> None:
     """Two candidates that already voted for themselves also vote for each other, in 6 steps."""
     words = (
@@ -140,6 +147,7 @@ def test_a_seeded_bug_is_found_and_the_correct_protocol_passes(splitbrain: Split
     assert "  states        2,524 distinct, to depth 15" in right.stdout
 
 
+@pytest.mark.slow
 def test_state_values_works_in_model_checking_and_runs(splitbrain: Splitbrain, lock: Path) -> None:
     invariant = "hasty_lock:nobody_holds"
     explored = splitbrain("explore", lock, "--invariant", invariant)
@@ -172,6 +180,7 @@ def test_a_pass_lists_the_unsupported_checks(splitbrain: Splitbrain, lock: Path)
     assert done.exit_code == 0 and "NOT CHECKED: eventual-leader" in done.stdout
 
 
+@pytest.mark.slow
 def test_a_model_without_properties_is_rejected(splitbrain: Splitbrain, lock: Path) -> None:
     done = splitbrain("explore", lock)
     assert (done.exit_code, done.stdout) == (2, "")
@@ -188,6 +197,7 @@ def test_a_spent_budget_is_inconclusive(splitbrain: Splitbrain) -> None:
     assert "no: depth limit of 3 steps reached" in done.stdout
 
 
+@pytest.mark.slow
 def test_pct_prints_its_probability_bound(splitbrain: Splitbrain) -> None:
     done = splitbrain("explore", "raft", "--strategy", "pct", "--walks", "20", "--depth", "15")
     assert done.exit_code == 4
@@ -239,6 +249,7 @@ def test_symmetry_needs_two_uncalled_nodes(splitbrain: Splitbrain, lock: Path) -
     assert done.exit_code == 2 and "at least two nodes" in done.stderr
 
 
+@pytest.mark.slow
 def test_a_linearizability_counterexample_is_stored_and_replays(
     splitbrain: Splitbrain, folder: Path
 ) -> None:
@@ -253,6 +264,7 @@ def test_a_linearizability_counterexample_is_stored_and_replays(
     assert (again.exit_code, again.stdout[:9]) == (0, "IDENTICAL")
 
 
+@pytest.mark.slow
 def test_counterexamples_with_crashes_and_partitions_replay(
     splitbrain: Splitbrain, folder: Path
 ) -> None:
@@ -265,6 +277,7 @@ def test_counterexamples_with_crashes_and_partitions_replay(
     assert splitbrain("replay", folder / "found").exit_code == 0
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:the key 'n4/z' goes to")  # three nodes have no n4
 def test_timeouts_can_be_bounded_per_node(splitbrain: Splitbrain, folder: Path) -> None:
     words = ("explore", "three-phase-split", "--nodes", "3", "--set", "parameters.shards=[n2,n3]")
@@ -274,6 +287,7 @@ def test_timeouts_can_be_bounded_per_node(splitbrain: Splitbrain, folder: Path) 
     assert splitbrain("replay", folder / "found").exit_code == 0
 
 
+@pytest.mark.slow
 def test_a_scenario_has_precedence_over_a_protocol_of_the_same_name(splitbrain: Splitbrain) -> None:
     done = splitbrain("explore", "two-phase-commit", "--depth", "2", "--json")
     output = json.loads(done.stdout)
@@ -309,6 +323,7 @@ def quiet(state):
 """
 
 
+@pytest.mark.slow
 def test_counterexample_that_a_fix_removed_replays_as_different(
     splitbrain: Splitbrain, folder: Path
 ) -> None:

@@ -12,6 +12,9 @@ from splitbrain._api.fix_verification import FixResult
 from splitbrain.cli.fixed import _lines
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 # The small time_scale makes `converged` impatient, so that lost messages violate it.
 SCENARIO = """\
 name: half
@@ -29,6 +32,7 @@ time_scale: 1ms
 """
 
 
+@pytest.mark.slow
 def test_fixed_fails_before_the_fix_and_passes_after(
     splitbrain: Splitbrain, tmp_path: Path
 ) -> None:
@@ -49,6 +53,7 @@ def test_fixed_fails_before_the_fix_and_passes_after(
     assert again["now"] == result["now"]  # no seeds are added
 
 
+@pytest.mark.slow
 def test_edited_scenario_is_named_although_the_code_is_unchanged(splitbrain, tmp_path):
     file = tmp_path / "half.yaml"
     file.write_text(SCENARIO.replace("LOSS", "100%"))
@@ -91,6 +96,7 @@ def test_server_configuration_is_a_fix_unless_the_test_changed_too(splitbrain, t
     assert ("edited since the campaign (duration)" in done.stdout) == (duration == "90ms")
 
 
+@pytest.mark.slow
 def test_running_in_the_campaigns_directory_needs_trust(
     splitbrain: Splitbrain, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -144,6 +150,7 @@ def verdict_from_file(run):
     return json.loads(Path("verdict.json").read_text())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("verdict", "exit_code"), [("false", 1), ("null", 4)])
 def test_stored_pass_is_not_reused(splitbrain, tmp_path, verdict, exit_code):
     text = SCENARIO.replace("converged: {field: store}", f"{__name__}:verdict_from_file")

@@ -7,6 +7,9 @@ import pytest
 from splitbrain.search.root_cause.outcome_cache import check_outcome_cache
 from splitbrain.sim.validation import FieldError
 
+pytestmark = pytest.mark.moderate
+
+
 SCENARIO = "{name: x, title: X, protocol: swim, nodes: 2, duration: 1s}"
 SHARED = {"schema": "splitbrain.lab/1", "name": "x", "scenario": SCENARIO}
 

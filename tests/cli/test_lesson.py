@@ -17,6 +17,9 @@ from splitbrain.scenarios.loader import load
 from tests.classroom.live.test_session import last_event_before
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 SOLVED = "faults:\n  - {at: 500ms, for: 1s, partition: {from: n2, to: n1}}\n"
 
 
@@ -36,6 +39,7 @@ def test_list_names_every_lesson(splitbrain: Splitbrain) -> None:
     assert [one["name"] for one in found["lessons"]] == list(NAMES)
 
 
+@pytest.mark.slow
 def test_the_page_has_the_chapters_of_the_chosen_length(
     splitbrain: Splitbrain, folder: Path
 ) -> None:
@@ -50,6 +54,7 @@ def test_the_page_has_the_chapters_of_the_chosen_length(
     assert guide["number"][0] == "6.56 %"
 
 
+@pytest.mark.slow
 def test_overrides_appear_in_the_guide(splitbrain: Splitbrain, folder: Path) -> None:
     change = "parameters.messages=6"
     done = splitbrain("lesson", "two-generals", "--set", change, "--json")
@@ -61,6 +66,7 @@ def test_overrides_appear_in_the_guide(splitbrain: Splitbrain, folder: Path) -> 
     assert "both generals decide the same: stay" in guide["chapters"][1]["text"]
 
 
+@pytest.mark.slow
 def test_notes_contain_timing_and_solutions(splitbrain: Splitbrain) -> None:
     done = splitbrain("lesson", "two-generals", "--notes")
     assert "50 minutes" in done.stdout
@@ -82,6 +88,7 @@ def test_exercise_warns_that_it_ignores_settings(splitbrain: Splitbrain) -> None
     assert done.exit_code == 0 and "are ignored" in done.stderr
 
 
+@pytest.mark.slow
 def test_a_handout_has_all_chapters_and_ends_with_answers(splitbrain: Splitbrain) -> None:
     done = splitbrain("lesson", "two-generals", "--text")
     output, _, answers = done.stdout.partition("\nAnswers\n")
@@ -108,6 +115,7 @@ def test_the_exercise_template_fails_and_a_solution_passes(
     assert (done.exit_code, json.loads(done.stdout)["verdict"]) == (0, "solved")
 
 
+@pytest.mark.slow
 def test_invalid_input_exits_with_2(splitbrain: Splitbrain, folder: Path) -> None:
     (folder / "try.yaml").write_text("nodes: 2")
     for words, output in (
@@ -128,6 +136,7 @@ def test_invalid_input_exits_with_2(splitbrain: Splitbrain, folder: Path) -> Non
         assert output in done.stderr
 
 
+@pytest.mark.slow
 def test_actions_in_a_live_exercise_are_graded(
     splitbrain: Splitbrain, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

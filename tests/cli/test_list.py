@@ -10,6 +10,8 @@ from splitbrain.scenarios.loader import groups, load
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.slow
 def test_list_names_every_scenario(splitbrain: Splitbrain) -> None:
@@ -30,6 +32,7 @@ def test_overview_fits_one_screen_and_has_every_core_protocol(splitbrain: Splitb
         assert lines[lines.index(core.name) + 1].split()[0] == core.demo
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("word", "included", "excluded"),
     [
@@ -45,12 +48,14 @@ def test_search_covers_titles_protocols_and_aliases(splitbrain, word, included, 
     assert excluded not in names
 
 
+@pytest.mark.slow
 def test_search_without_a_match_says_what_to_try(splitbrain: Splitbrain) -> None:
     done = splitbrain("list", "zebra")
     assert done.stdout == ""
     assert "--all" in done.stderr
 
 
+@pytest.mark.slow
 def test_list_as_json(splitbrain: Splitbrain) -> None:
     done = splitbrain("list", "--json")
     found = json.loads(done.stdout)

@@ -11,7 +11,7 @@ import pytest
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 from tests.cli.conftest import Splitbrain
 
-pytestmark = pytest.mark.usefixtures("without_matplotlib")
+pytestmark = [pytest.mark.moderate, pytest.mark.usefixtures("without_matplotlib")]
 
 
 def test_all_seeded_bugs_are_listed_on_request(splitbrain: Splitbrain) -> None:
@@ -50,6 +50,7 @@ def test_an_unknown_protocol_gets_a_suggestion(splitbrain: Splitbrain) -> None:
     assert "did you mean 'raft'?" in done.stderr
 
 
+@pytest.mark.slow
 def test_a_run_with_a_seeded_bug_is_stored_and_replays(
     splitbrain: Splitbrain, tmp_path: Path
 ) -> None:
@@ -64,6 +65,7 @@ def test_a_run_with_a_seeded_bug_is_stored_and_replays(
     assert "IDENTICAL" in again.stdout
 
 
+@pytest.mark.slow
 def test_the_scenario_passes_without_the_seeded_bug(splitbrain: Splitbrain) -> None:
     assert splitbrain("run", "hunt-longer-log").exit_code == 0
 

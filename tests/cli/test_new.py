@@ -14,6 +14,9 @@ from tests.cli.conftest import Splitbrain
 from tests.interpreters import ROOT
 from tests.tiers import long_except
 
+pytestmark = pytest.mark.moderate
+
+
 FILES = ["lamport_mutex.py", "lamport_mutex.yaml", "test_lamport_mutex.py"]
 
 

@@ -20,6 +20,8 @@ from splitbrain.scenarios.process.core_protocols import STARTER_PROTOCOLS
 from splitbrain.scenarios.runs.code_digest import imported_names
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
 
 def starters() -> Iterator[str]:
     """Yield the arguments for each kind of starter, with each of its names and flags."""

@@ -14,7 +14,7 @@ from splitbrain.cli import main
 from splitbrain.cli.seed_options import seed_count_option
 from tests.cli.conftest import Splitbrain
 
-pytestmark = pytest.mark.usefixtures("without_matplotlib", "tiny")
+pytestmark = [pytest.mark.moderate, pytest.mark.usefixtures("without_matplotlib", "tiny")]
 
 RUN = ("run", "tiny.yaml")
 SWEEP = ("sweep", "tiny.yaml", "--workers", "1")
@@ -51,6 +51,7 @@ def test_shared_options_exist_wherever_they_apply() -> None:
         assert options_of(name)["--workers"].type("auto") >= 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", [RUN, SWEEP, CAMPAIGN], ids=lambda words: words[0])
 def test_num_seeds_always_counts_from_1(splitbrain: Splitbrain, command: tuple[str, ...]) -> None:
     seeds = json.loads(splitbrain(*command, "--num-seeds", 2, "--json").stdout)["seeds"]
@@ -59,6 +60,7 @@ def test_num_seeds_always_counts_from_1(splitbrain: Splitbrain, command: tuple[s
     assert splitbrain(*command, "--num-seeds", 0).exit_code == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "reading"),
     [(RUN, "seed 2 only"), (SWEEP, "seed 2 only"), (CAMPAIGN, "seeds 1 to 2")],
@@ -101,6 +103,7 @@ def test_conflicting_options_exit_with_2(
     assert done.exit_code == 2 and message in done.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", [RUN, SWEEP], ids=lambda words: words[0])
 def test_running_out_of_time_is_inconclusive(
     splitbrain: Splitbrain, command: tuple[str, ...]
@@ -110,6 +113,7 @@ def test_running_out_of_time_is_inconclusive(
     assert splitbrain(*command, "--num-seeds", 2, "--time", "1h").exit_code == 0
 
 
+@pytest.mark.slow
 def test_fixed_stops_at_the_time_limit_and_resumes(splitbrain: Splitbrain) -> None:
     splitbrain(*CAMPAIGN, "--set", "link.loss=99%", "--stop-after", 3, "-o", "before")
     fixed = ("fixed", "before", "--set", "link.loss=0%", "--workers", 1, "-o", "after")
@@ -128,6 +132,7 @@ def test_check_takes_a_time_limit(splitbrain: Splitbrain) -> None:
     assert splitbrain("check", "history.jsonl", "--time", "1m").exit_code == 0
 
 
+@pytest.mark.slow
 def test_show_validate_and_sweep_apply_overrides(splitbrain: Splitbrain) -> None:
     assert "n1, n2, n3, n4" in splitbrain("show", "tiny.yaml", "--set", "nodes=4").stdout
     assert "4 nodes" in splitbrain("validate", "tiny.yaml", "--set", "nodes=4").stdout

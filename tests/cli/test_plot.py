@@ -9,6 +9,9 @@ import pytest
 
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 pytest.importorskip("matplotlib")
 
 TINY_DETECTORS = """\
@@ -36,6 +39,7 @@ def run(splitbrain: Splitbrain, watched: Path) -> Path:
     return Path(json.loads(splitbrain("run", watched, "--json").stdout)["artifacts"]["folder"])
 
 
+@pytest.mark.slow
 def test_the_default_plot_is_written_beside_the_trace(splitbrain: Splitbrain, run: Path) -> None:
     done = splitbrain("plot", run)
     assert (done.exit_code, done.stdout.strip()) == (0, str(run / "suspicion.svg"))
@@ -50,6 +54,7 @@ def test_a_kind_can_be_chosen_and_a_trace_named(splitbrain: Splitbrain, run: Pat
     assert output == {"schema": "splitbrain.plot/1", "figure": str(run / "timeline.svg")}
 
 
+@pytest.mark.slow
 def test_a_scenario_is_run_first(splitbrain: Splitbrain, watched: Path, run: Path) -> None:
     asked = ("--kind", "spacetime", "--window", "900ms..1300ms")
     assert splitbrain("plot", watched, *asked).stdout.strip() == "watched-spacetime.svg"
@@ -57,6 +62,7 @@ def test_a_scenario_is_run_first(splitbrain: Splitbrain, watched: Path, run: Pat
     assert Path("watched-spacetime.svg").read_bytes() == (run / "spacetime.svg").read_bytes()
 
 
+@pytest.mark.slow
 def test_a_campaign_is_plotted_as_a_cdf(splitbrain: Splitbrain, watched: Path) -> None:
     splitbrain("campaign", watched, "--seeds", 3, "--workers", 1, "--out", "many")
     done = splitbrain("plot", "many", "--metric", "qos.fixed.t_d")
@@ -77,6 +83,7 @@ def test_plotting_a_stored_sweep_matches_its_plot_option(
     assert "link.latency=20ms" in Path("many/cdf.svg").read_text()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
@@ -107,6 +114,7 @@ def test_a_damaged_trace_is_refused(splitbrain: Splitbrain, folder: Path) -> Non
     assert "line 1" in done.stderr
 
 
+@pytest.mark.slow
 def test_invalid_kinds_metrics_and_campaign_folders_are_rejected(
     splitbrain: Splitbrain, watched: Path
 ) -> None:

@@ -9,6 +9,9 @@ import pytest
 
 from splitbrain.cli import progress
 
+pytestmark = pytest.mark.moderate
+
+
 END = 60_000_000
 
 

@@ -12,6 +12,9 @@ from splitbrain._runtime.limits import EVENTS_AT_ONCE, HANDLER_TIME
 from splitbrain.scenarios.process import class_loading as classes
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 PROTOCOL = """\
 import os
 import sys
@@ -143,6 +146,7 @@ def test_a_handler_that_cannot_be_called_is_refused_before_the_run(
     assert f"{name}.go " in done.stderr and place(folder, name) in done.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "why"),
     [
@@ -177,6 +181,7 @@ def test_a_hanging_import_times_out_and_names_its_file(
     assert str(folder / "endless.py") in done.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("check", "name"), [("always", "leaves"), ("finally", "leaves"), ("finally", "loops")]
 )
@@ -220,6 +225,7 @@ def test_with_json_there_is_nothing_else_on_stdout(
     assert (workers.out, "debug" in done.stderr + workers.err) == ("", True)
 
 
+@pytest.mark.slow
 def test_a_seed_that_fails_does_not_keep_the_others_from_running(
     splitbrain: Splitbrain, folder: Path
 ) -> None:
@@ -231,6 +237,7 @@ def test_a_seed_that_fails_does_not_keep_the_others_from_running(
     assert sorted([*output["stopped"], *(run["seed"] for run in output["runs"])]) == [*range(1, 10)]
 
 
+@pytest.mark.slow
 def test_watchdog_limits_can_be_set_by_options(splitbrain: Splitbrain) -> None:
     again = ("run", "careless.yaml", "--set", "protocol=careless:Again")
     done = splitbrain("--events-at-once", "77", *again)

@@ -15,7 +15,7 @@ from splitbrain.sim.cluster.recorder import Recorder
 from splitbrain.sim.trace.read import read_trace
 from tests.cli.conftest import TINY, Splitbrain
 
-pytestmark = pytest.mark.usefixtures("without_matplotlib")
+pytestmark = [pytest.mark.moderate, pytest.mark.usefixtures("without_matplotlib")]
 
 
 def rewrite(run: Path, old: bytes, new: bytes) -> Path:
@@ -49,6 +49,7 @@ def test_json_reports_equal_digests(splitbrain: Splitbrain, run: Path) -> None:
     assert found["digest"]["recorded"] == found["digest"]["replayed"]
 
 
+@pytest.mark.slow
 def test_nemesis_faults_are_replayed_from_the_trace(splitbrain: Splitbrain) -> None:
     done = splitbrain("run", "random-nemesis-liveness", "--json")
     folder = json.loads(done.stdout)["artifacts"]["folder"]
@@ -61,6 +62,7 @@ def test_overrides_are_part_of_the_trace(splitbrain: Splitbrain, tiny: Path) -> 
     assert splitbrain("replay", json.loads(done.stdout)["artifacts"]["folder"]).exit_code == 0
 
 
+@pytest.mark.slow
 def test_a_protocol_beside_the_scenario_is_found_from_anywhere(
     splitbrain: Splitbrain, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -91,6 +93,7 @@ def forget(monkeypatch: pytest.MonkeyPatch, module: str) -> None:
     monkeypatch.setattr(sys, "path", [p for p in sys.path if not p.endswith("elsewhere")])
 
 
+@pytest.mark.slow
 def test_a_divergence_shows_the_first_differing_event(splitbrain: Splitbrain, run: Path) -> None:
     done = splitbrain("replay", rewrite(run, b'"kind":"crash"', b'"kind":"leave"'))
     assert done.exit_code == 1
@@ -104,6 +107,7 @@ def test_a_divergence_shows_the_first_differing_event(splitbrain: Splitbrain, ru
     assert "a is the recorded run, b is the replay" in done.stdout
 
 
+@pytest.mark.slow
 def test_changed_code_with_equal_events_is_reported(splitbrain: Splitbrain, run: Path) -> None:
     code = read_trace(run / "trace.jsonl.gz").header["code"]
     other = rewrite(run, f'"code":"{code}"'.encode(), b'"code":"0123456789abcdef"')
@@ -119,6 +123,7 @@ def test_changed_code_with_equal_events_is_reported(splitbrain: Splitbrain, run:
     assert [one["path"] for one in found["divergence"]["header"]] == ["code"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["replay", "trace"])
 def test_each_kind_of_invalid_run_path_gets_its_own_hint(
     splitbrain: Splitbrain, tiny: Path, run: Path, command: str

@@ -17,7 +17,7 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from tests.cli.conftest import Splitbrain
 
-pytestmark = pytest.mark.usefixtures("without_matplotlib")
+pytestmark = [pytest.mark.moderate, pytest.mark.usefixtures("without_matplotlib")]
 
 
 VIOLATED = "mistake-never-trusts-again"
@@ -32,6 +32,7 @@ def test_the_plot_option_needs_matplotlib(splitbrain: Splitbrain, tiny: Path) ->
     assert not Path("runs").exists()
 
 
+@pytest.mark.slow
 def test_default_plots_are_skipped_with_a_note_without_matplotlib(splitbrain: Splitbrain) -> None:
     done = splitbrain("run", VIOLATED)
     assert "no plot: it needs matplotlib; install the extra 'plot'" in done.stderr
@@ -45,6 +46,7 @@ class TestWithMatplotlib:
             pytest.skip("matplotlib is not installed")
         monkeypatch.setattr("splitbrain.cli.run_plots._installed", lambda: True)
 
+    @pytest.mark.slow
     def test_the_run_folder_has_suspicion_plots(self, splitbrain: Splitbrain) -> None:
         done = splitbrain("run", VIOLATED)
         (result,) = Path("runs").glob("*/result.json")
@@ -53,12 +55,14 @@ class TestWithMatplotlib:
         assert all(Path(path).stat().st_size > 1000 for path in named)
         assert named[0] in done.stdout
 
+    @pytest.mark.slow
     def test_run_and_plot_choose_the_same_kind(self, splitbrain: Splitbrain) -> None:
         splitbrain("run", "two-phase-coordinator-crash")
         (drawn,) = Path("runs").glob("*/*.svg")
         planned = json.loads(splitbrain("plot", drawn.parent, "--json").stdout)["figure"]
         assert drawn.name == Path(planned).name == "in-doubt.svg"
 
+    @pytest.mark.slow
     def test_the_plot_option_writes_to_the_given_path(
         self, splitbrain: Splitbrain, tiny: Path
     ) -> None:
@@ -86,6 +90,7 @@ class TestBackgroundPlots:
         monkeypatch.setattr(figures, "_may_fork", lambda: True)
         return run_scenario(load_scenario(VIOLATED), 1)
 
+    @pytest.mark.slow
     def test_background_plots_equal_in_process_plots(self, run: RunResult) -> None:
         with figures.plot_in_background(run, remarks=False) as drawn:
             assert len(active_children()) == 1
@@ -119,11 +124,13 @@ class TestBackgroundPlots:
         with figures.plot_in_background(run, remarks=False) as drawn:
             assert list(drawn()) == ["suspicion.png", "suspicion.svg"]
 
+    @pytest.mark.slow
     def test_ctrl_c_leaves_no_process_behind(self, run: RunResult) -> None:
         with pytest.raises(KeyboardInterrupt), figures.plot_in_background(run, remarks=False):
             raise KeyboardInterrupt
         assert not active_children()
 
+    @pytest.mark.slow
     def test_plots_are_rendered_in_process_if_the_child_dies(self, run: RunResult) -> None:
         with figures.plot_in_background(run, remarks=False) as drawn:
             active_children()[0].kill()

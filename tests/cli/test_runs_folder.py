@@ -7,7 +7,7 @@ import pytest
 
 from splitbrain.scenarios.runs.manifest import lock_folder
 
-pytestmark = pytest.mark.usefixtures("without_matplotlib", "tiny")
+pytestmark = [pytest.mark.moderate, pytest.mark.usefixtures("without_matplotlib", "tiny")]
 
 RUN = ("run", "tiny.yaml", "--no-trace")
 FUZZ = ("fuzz", "tiny.yaml", "--num-seeds", 1, "--workers", 1)

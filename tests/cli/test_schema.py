@@ -5,9 +5,12 @@ from __future__ import annotations
 import json
 
 import jsonschema
+import pytest
 
 from splitbrain.scenarios.loader import load
 from tests.cli.conftest import Splitbrain
+
+pytestmark = pytest.mark.slow
 
 
 def test_the_schema_is_valid_and_accepts_a_bundled_scenario(splitbrain: Splitbrain) -> None:

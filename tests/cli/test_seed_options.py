@@ -9,6 +9,8 @@ import pytest
 
 from splitbrain.cli.seed_options import read_seeds
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.parametrize(
     ("text", "counted", "seeds"),

@@ -17,6 +17,9 @@ from splitbrain.cli.new import skeleton
 from splitbrain.scenarios.loader import LIBRARY
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 OWN = skeleton("mine")
 FILES = {"scenario": OWN["mine.yaml"], "protocol": OWN["mine.py"]}
 RUMOR = {"scenario": (LIBRARY / "rumor-push.yaml").read_text(encoding="utf-8")}
@@ -30,6 +33,7 @@ def made(files: dict[str, str], seed: int, version: str = __version__) -> dict[s
     return {**about, **files}
 
 
+@pytest.mark.slow
 def test_a_shared_link_reproduces_the_browser_run(splitbrain: Splitbrain) -> None:
     data = made(RUMOR, 2)
     packed = urlsafe_b64encode(gzip.compress(json.dumps(data).encode())).decode().rstrip("=")
@@ -62,6 +66,7 @@ def test_a_run_shared_by_release_0_6_keeps_its_faults(splitbrain: Splitbrain) ->
     assert splitbrain("replay", "old.lab.json").exit_code == 0
 
 
+@pytest.mark.slow
 def test_shared_code_is_shown_and_runs_only_with_trust(
     splitbrain: Splitbrain, tmp_path: Path
 ) -> None:

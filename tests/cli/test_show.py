@@ -9,6 +9,8 @@ import pytest
 from splitbrain.scenarios.loader import LIBRARY, library, load
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", library())

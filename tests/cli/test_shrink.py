@@ -18,6 +18,9 @@ from splitbrain.sim.units import parse_duration
 from tests.cli.conftest import Splitbrain
 from tests.search.shrinking.conftest import NEVER, TIE
 
+pytestmark = pytest.mark.moderate
+
+
 RAISES = """
 from splitbrain.protocols.api import Context, NodeId, message, on, on_timer, process, timer, SECOND
 
@@ -58,6 +61,7 @@ duration: 5s
 """
 
 
+@pytest.mark.slow
 def test_a_run_that_raises_is_shrunk_too(
     splitbrain: Splitbrain, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -72,6 +76,7 @@ def test_a_run_that_raises_is_shrunk_too(
     assert "ValueError" in story and "a mistake" in story
 
 
+@pytest.mark.slow
 def test_the_minimal_scenario_keeps_the_seeded_bug(splitbrain: Splitbrain, folder: Path) -> None:
     command = ("shrink", "ben-or-crashes", "--mistake", "counts-only-reports", "--seed", 4)
     assert splitbrain(*command, "-q", "--runs", 3, "--out", folder / "small").exit_code == 0
@@ -85,12 +90,14 @@ def test_the_seed_option_is_rejected_for_a_stored_run(splitbrain: Splitbrain, fo
     assert (done.exit_code, "done is a finished run; a seed" in done.stderr) == (2, True)
 
 
+@pytest.mark.slow
 def test_a_run_that_holds_is_refused(splitbrain: Splitbrain) -> None:
     done = splitbrain("shrink", "heartbeat-lossy", "--seed", 1)
     assert done.exit_code == 2
     assert "seed 1 violates no check, so there is nothing to shrink" in done.stderr
 
 
+@pytest.mark.slow
 def test_a_corrupt_cache_is_ignored_and_a_wrong_one_is_detected(
     splitbrain: Splitbrain, folder: Path
 ) -> None:
@@ -105,6 +112,7 @@ def test_a_corrupt_cache_is_ignored_and_a_wrong_one_is_detected(
     assert done.exit_code == 2 and "--fresh" in done.stderr
 
 
+@pytest.mark.slow
 def test_shrink_writes_a_minimal_scenario_that_fails(splitbrain: Splitbrain) -> None:
     assert splitbrain("run", NEVER, "--quiet", "--out", "run").exit_code == 1
     found = json.loads(splitbrain("shrink", "run", "--json").stdout)
@@ -130,6 +138,7 @@ def test_unrelated_files_are_not_overwritten(
     assert [path.read_text() for path in folder.iterdir()] == ["precious"]
 
 
+@pytest.mark.slow
 def test_the_report_says_when_the_minimal_scenario_has_another_seed(splitbrain, monkeypatch):
     def report():
         return splitbrain("shrink", "mistake-keeps-own-on-tie", "--seed", "1", "--runs", "1").stdout

@@ -19,6 +19,9 @@ from splitbrain.search.shrinking.candidates import CandidateRunner
 from splitbrain.search.shrinking.output import kind_folder_name
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 PROTOCOL = """
 import splitbrain as sb
 
@@ -83,6 +86,7 @@ def edit_rows(change: Any) -> None:
     file.write_text(change(file.read_text()))
 
 
+@pytest.mark.slow
 def test_a_campaign_explains_the_first_seed_of_each_kind(splitbrain: Splitbrain) -> None:
     done = splitbrain(
         "campaign", "model/s.yaml", "--num-seeds", 3, "--workers", 2, "--out", "c", "-v"
@@ -99,6 +103,7 @@ def test_a_campaign_explains_the_first_seed_of_each_kind(splitbrain: Splitbrain)
     assert shown[-1].endswith("splitbrain shrink c")
 
 
+@pytest.mark.slow
 def test_run_with_several_seeds_explains_each_kind_once(splitbrain: Splitbrain) -> None:
     done = splitbrain("run", "model/s.yaml", "--seeds", "1..2", "-q", "--out", "r")
     stored = json.loads(Path("r/counters-seed1/result.json").read_text())["explanation"]
@@ -107,6 +112,7 @@ def test_run_with_several_seeds_explains_each_kind_once(splitbrain: Splitbrain) 
     assert shown.count(first) == 1 and all(line in shown for line in others)
 
 
+@pytest.mark.slow
 def test_only_failures_that_are_safe_to_repeat_are_rerun(monkeypatch: pytest.MonkeyPatch) -> None:
     reruns: list[int] = []
 
@@ -124,6 +130,7 @@ def test_only_failures_that_are_safe_to_repeat_are_rerun(monkeypatch: pytest.Mon
     assert reruns == [1]  # one run serves both kinds, and `fixed` needs none
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("campaign")
 def test_each_kind_is_shrunk_into_its_own_folder(splitbrain: Splitbrain) -> None:
     done = splitbrain("shrink", "found", "--verbose")
@@ -137,6 +144,7 @@ def test_each_kind_is_shrunk_into_its_own_folder(splitbrain: Splitbrain) -> None
     assert [(one["kind"], one["runs"]) for one in again["results"]] == [(TWO, 0)]
 
 
+@pytest.mark.slow
 def test_the_api_returns_one_result_or_one_per_kind(campaign: sb.CampaignResult) -> None:
     stored = sb.shrink("found", each_kind=True)
     assert {kind: one.kind for kind, one in stored.items()} == {TWO: TWO, THREE: THREE}
@@ -146,6 +154,7 @@ def test_the_api_returns_one_result_or_one_per_kind(campaign: sb.CampaignResult)
         sb.shrink("model/s.yaml", each_kind=True)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("campaign")
 def test_an_interrupt_keeps_the_finished_kinds_and_the_attempts(
     splitbrain: Splitbrain, monkeypatch: pytest.MonkeyPatch
@@ -169,6 +178,7 @@ def test_an_interrupt_keeps_the_finished_kinds_and_the_attempts(
     assert [one["story"] for one in resumed] == [one["story"] for one in fresh]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("campaign")
 @pytest.mark.parametrize(
     ("kind", "reason"), [("converged", "no longer reproduces"), ("hung", "is not repeated")]
@@ -186,6 +196,7 @@ def test_a_kind_that_cannot_be_shrunk_does_not_stop_the_others(
         assert [*sb.shrink("found", each_kind=True)] == [TWO]
 
 
+@pytest.mark.slow
 def test_a_campaign_without_the_failure_is_refused(splitbrain: Splitbrain) -> None:
     sb.campaign("model/s.yaml", seeds=2, duration="100ms", out="passed")
     sb.campaign("model/s.yaml", seeds=2, out="found")
@@ -200,6 +211,7 @@ def test_a_campaign_without_the_failure_is_refused(splitbrain: Splitbrain) -> No
     assert "is damaged" in splitbrain("shrink", "found").stderr
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("campaign")
 def test_code_from_another_directory_needs_trust(
     splitbrain: Splitbrain, folder: Path, monkeypatch: pytest.MonkeyPatch
@@ -212,6 +224,7 @@ def test_code_from_another_directory_needs_trust(
     assert Path("small/always-below_two/minimal.yaml").is_file()
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("campaign")
 def test_code_in_the_campaign_folder_needs_trust(splitbrain: Splitbrain) -> None:
     shutil.move("model/ticking.py", "found")

@@ -12,6 +12,9 @@ from splitbrain.classroom.site import pyodide_runtime as runtime
 from splitbrain.cli.new import skeleton
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 Written = list[tuple[bool, list[str]]]
 
 

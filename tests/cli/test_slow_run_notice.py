@@ -15,6 +15,8 @@ from splitbrain.cli import progress
 from splitbrain.cli.common import json_option, quiet_option
 from splitbrain.sim.campaign.pools import ProcessPool
 
+pytestmark = pytest.mark.moderate
+
 
 class Clock:
     now_s = 0.0

@@ -19,6 +19,9 @@ from splitbrain.cli import main
 from tests.cli.conftest import Splitbrain
 from tests.search.campaign.conftest import scenario
 
+pytestmark = pytest.mark.moderate
+
+
 __all__ = ["scenario"]  # a fixture
 
 
@@ -26,6 +29,7 @@ def invoke(*arguments: str | int | Path) -> Result:
     return CliRunner().invoke(main, ["sweep", *map(str, arguments)])
 
 
+@pytest.mark.slow
 def test_the_command_prints_data_alone_on_standard_output(scenario: Path) -> None:
     done = invoke(
         scenario, "--vary", "link.loss=0%,10%", "--seeds", "1..2", "--json", "--workers", 1
@@ -52,6 +56,7 @@ def test_the_command_draws_error_bars(scenario: Path, tmp_path: Path) -> None:
         assert f"<!-- {shown}" in text, shown
 
 
+@pytest.mark.slow
 def test_violated_checks_give_code_1(scenario: Path) -> None:
     done = invoke(
         scenario, "--vary", "parameters.detectors.timeout.timeout=2500ms,9s", "--workers", 1
@@ -60,6 +65,7 @@ def test_violated_checks_give_code_1(scenario: Path) -> None:
     assert "3 violated" in done.stdout
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [

@@ -14,6 +14,8 @@ from splitbrain.sim.trace.read import Trace, read_trace
 from splitbrain.sim.trace.shiviz import format_shiviz_file
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.fixture
 def trace(run: Path) -> Trace:
@@ -186,6 +188,7 @@ def test_invalid_options_and_filters_are_explained(
     assert output in done.stderr
 
 
+@pytest.mark.slow
 def test_logs_shows_each_printed_line_after_its_time_and_node(
     splitbrain: Splitbrain, run: Path
 ) -> None:

@@ -15,6 +15,9 @@ from splitbrain.scenarios.runs.code_digest import code_digest
 from splitbrain.sim.validation import FieldError
 from tests.cli.conftest import TINY, Splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 MODULE = """
 from pathlib import Path
 from splitbrain.protocols.dissemination.anti_entropy import AntiEntropy as Came

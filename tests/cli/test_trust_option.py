@@ -19,6 +19,9 @@ from splitbrain.sim.programs.program_files import (
     trust_all_commands_scope,
 )
 
+pytestmark = pytest.mark.moderate
+
+
 SCENARIO = """
 name: echo
 title: A program that nobody has trusted

@@ -16,6 +16,9 @@ from tests.cli.conftest import Splitbrain
 from tests.interpreters import ROOT
 from tests.sim.recordings.test_read_recording import render
 
+pytestmark = pytest.mark.moderate
+
+
 QUIET = [20] * 300
 RAFT = "name: x\ntitle: x\nprotocol: raft\nnodes: 3\ntraffic: {clients: 2}\nduration: 3s\n"
 
@@ -64,6 +67,7 @@ def test_longest_outage_that_the_default_tolerates(
         assert default["false_positives"]["overall"]["count"] == extra / phases
 
 
+@pytest.mark.slow
 def test_choice_that_the_held_out_part_refutes_is_replaced(splitbrain: Splitbrain) -> None:
     options = "--for akka --false-positives 50/hour"
     calm = tuned(splitbrain, QUIET * 3, options)

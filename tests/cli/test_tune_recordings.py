@@ -12,6 +12,9 @@ from splitbrain.scenarios.loader import ScenarioError, from_bytes
 from splitbrain.scenarios.reading.data_files import inline_data_files
 from splitbrain.sim.validation import FieldError
 
+pytestmark = pytest.mark.moderate
+
+
 TABLE = "My log\nhost,Wert\n" + "a,1\nb,7\n" * 20 + "b,weg\nb,7\n"
 
 

@@ -10,6 +10,9 @@ import pytest
 from tests.cli.conftest import TINY, Splitbrain
 from tests.interpreters import ROOT
 
+pytestmark = pytest.mark.moderate
+
+
 BAD = sorted((ROOT / "tests" / "scenarios" / "bad").glob("*.yaml"))
 
 

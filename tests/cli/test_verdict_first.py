@@ -13,6 +13,8 @@ from splitbrain.scenarios.runs.run_directory import read_result
 from splitbrain.views import artifacts
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
 
 def interrupted(*args: Any, **more: Any) -> Any:
     raise KeyboardInterrupt

@@ -9,6 +9,8 @@ import pytest
 
 from tests.cli.conftest import Splitbrain
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.parametrize("name", ["tiny.yaml", "mistake-never-trusts-again"])
 def test_view_regenerates_the_same_page_as_run(
@@ -22,6 +24,7 @@ def test_view_regenerates_the_same_page_as_run(
     assert (run / "view.html").read_bytes() == first
 
 
+@pytest.mark.slow
 def test_a_scenario_is_run_first(splitbrain: Splitbrain, tiny: Path) -> None:
     done = splitbrain("view", tiny, "--seed", 2, "-o", "page.html", "--json")
     found = json.loads(done.stdout)
@@ -35,6 +38,7 @@ def test_window_limits_the_included_events(splitbrain: Splitbrain, run: Path) ->
     assert 0 < found["events"] < found["events_total"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "output"),
     [

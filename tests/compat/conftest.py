@@ -17,10 +17,15 @@ collect_ignore = [*RELEASES]  # The pytest files in there are fixtures.
 
 @pytest.hookimpl(tryfirst=True)  # before tests/conftest.py assigns the tiers
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Keep in CI only the oldest release of each slow test, which needs the most migrations."""
+    """Keep in CI only the oldest release of each slow test, which needs the most migrations.
+
+    The marker ``every_release`` keeps them all.
+    """
     releases: dict[pytest.Item, str] = {}
     oldest: dict[object, str] = {}
     for item in items:
+        if item.get_closest_marker("every_release"):
+            continue
         params = item.callspec.params if hasattr(item, "callspec") else {}
         if params.get("release") in RELEASES and item.get_closest_marker("slow"):
             releases[item] = release = params["release"]

@@ -22,6 +22,8 @@ from tests.compat.tools import introspection
 from tests.compat.tools.introspection import Json
 from tests.compat.tools.json_keys import key_paths
 
+pytestmark = pytest.mark.moderate
+
 
 def check_command(old: Json, new: Json, path: str) -> None:
     assert missing(old["options"], new["options"]) == [], path

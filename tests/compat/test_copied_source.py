@@ -18,6 +18,9 @@ from splitbrain.protocols.consensus.pbft.replica import Pbft as BundledPbft
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 from tests.compat.support import HERE
 
+pytestmark = pytest.mark.moderate
+
+
 RELEASE = "d67757be"
 BUNDLED = "splitbrain.protocols.seeded_bugs"
 
@@ -48,6 +51,7 @@ def names_that_copies_import(tree):
     return sorted(used & bound - bases - {"process"})
 
 
+@pytest.mark.slow
 def test_the_imports_of_a_saved_lab_draft_resolve(old_protocols):
     missing = []
     for file in sorted(old_protocols.rglob("[a-z]*.py")):

@@ -11,6 +11,9 @@ import pytest
 
 from splitbrain._compat.tables import moved_modules, renamed_names
 
+pytestmark = pytest.mark.moderate
+
+
 MOVED = {old: new for old, new in moved_modules().items() if old.startswith("splitbrain.")}
 
 
@@ -25,6 +28,7 @@ def definition(value):
     return unwrap(getattr(value, "__func__", value))
 
 
+@pytest.mark.slow
 def test_a_former_path_gives_the_current_module():
     for old, new in MOVED.items():
         assert import_module(old) is import_module(new)
@@ -40,11 +44,13 @@ def test_importing_a_former_path_shadows_no_export_of_its_package():
             assert not isinstance(getattr(package, name), ModuleType), old
 
 
+@pytest.mark.slow
 def test_a_renamed_module_can_be_imported_from_its_moved_package():
     program = "from splitbrain.scenarios.show import flying; print(flying.__name__)"
     assert python("-c", program) == "splitbrain.views.viewer.in_flight_messages\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("first", ["sockets", "tcp_sockets", "udp_sockets"])
 def test_a_name_may_move_to_a_module_that_imports_its_former_one(first):
     package = "splitbrain.sim.programs.aio"
@@ -86,6 +92,7 @@ def test_a_former_name_gives_the_current_object():
                 assert cls or home or (old in exported) == (new in exported)
 
 
+@pytest.mark.slow
 def test_a_former_submodule_is_an_attribute_of_its_package():
     program = "import splitbrain.sim.cluster as c; print(c.careful.__name__, hasattr(c, 'absent'))"
     assert python("-c", program) == "splitbrain.sim.cluster.instrumented_step False\n"

@@ -5,7 +5,11 @@ from __future__ import annotations
 import gzip
 import re
 
+import pytest
+
 from tests.compat.support import HERE
+
+pytestmark = pytest.mark.moderate
 
 
 def test_fixtures_contain_no_machine_paths_or_private_keys(release: str) -> None:

@@ -16,6 +16,9 @@ from tests.compat.support import (
 )
 from tests.compat.tools.signatures import broken_calls
 
+pytestmark = pytest.mark.moderate
+
+
 ROOT = HERE.parents[1]
 
 

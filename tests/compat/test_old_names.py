@@ -11,6 +11,9 @@ import pytest
 from splitbrain._compat import generate, old_names
 from splitbrain.protocols.consensus.raft.server import RaftServer
 
+pytestmark = pytest.mark.moderate
+
+
 RAFT = "protocols.consensus.raft.server"
 
 

@@ -6,6 +6,8 @@ import splitbrain as sb
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.report import run_brief, run_summary
 
+pytestmark = pytest.mark.slow
+
 
 def test_reports_repeat_the_guess(monkeypatch):
     with pytest.warns(UserWarning, match="This is a guess") as warned:

@@ -35,6 +35,8 @@ from tests.protocols.consensus.raft.single_server import (
     server,
 )
 
+pytestmark = pytest.mark.moderate
+
 
 @sb.observation
 class Note:
@@ -344,6 +346,7 @@ def test_depending_on_the_former_order_of_rafts_bases_gives_a_warning():
         type("Late", (RaftServer, type("Part", (Election,), {"__module__": __name__})), {})
 
 
+@pytest.mark.slow
 def test_a_direct_call_reaches_a_method_that_has_left_the_base_class(monkeypatch):
     """In release 0.3, `Replication` inherited from `Serving`, which defined ``serve_read``."""
     with pytest.warns(UserWarning, match="calls a method of Replication directly"):
@@ -485,6 +488,7 @@ def test_a_field_with_a_former_name_does_not_silence_the_warning():
                 self.matched += self.is_up_to_date(m)
 
 
+@pytest.mark.slow
 def test_every_renamed_method_can_be_replaced_by_one_with_its_signature():
     checked = 0
     for path, rows in renamed_names().items():

@@ -43,6 +43,8 @@ def incompatibilities(entry: Json, value: Any) -> Iterator[str]:
             yield f"no method {name}"
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 def test_public_names_accept_the_same_uses(release: str) -> None:
     problems = []
     for path, entries in recorded(release, "names").items():

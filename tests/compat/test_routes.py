@@ -27,6 +27,8 @@ from tests.compat.tools import introspection
 from tests.compat.tools.classroom import request, serve
 from tests.compat.tools.introspection import Json
 
+pytestmark = pytest.mark.moderate
+
 
 def all_routes() -> Json:
     """Merge the routes of all releases, so that one server can answer for them all."""

@@ -16,6 +16,8 @@ from splitbrain.grpc_demo.local import LocalCluster
 from tests.compat.support import HERE, RELEASES, missing, recorded
 from tests.compat.tools.introspection import module_options, run_module
 
+pytestmark = pytest.mark.moderate
+
 
 def test_runnable_modules_are_found(release: str) -> None:
     for path, entries in recorded(release, "names").items():

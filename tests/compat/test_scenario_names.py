@@ -29,6 +29,9 @@ from tests.compat.tools import introspection
 from tests.compat.tools.introspection import Json
 from tests.compat.tools.signatures import broken_calls
 
+pytestmark = pytest.mark.moderate
+
+
 BASE = {"name": "x", "title": "X", "protocol": "raft", "nodes": 3, "duration": "9s"}
 CLIENT_OPTIONS = {
     "attempts": 2,
@@ -80,6 +83,8 @@ def test_protocols_keep_their_parameters_events_and_roles(release: str) -> None:
             )
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 def test_bundled_scenarios_are_found(names: Json) -> None:
     for group in names["scenarios"].values():
         assert [name for name in group if not find(name).exists()] == []

@@ -17,7 +17,7 @@ from tests.compat.support import (
 from tests.compat.tools.classroom import request, serve
 from tests.compat.tools.lab_page import open_lab
 
-pytestmark = [since("4b29ed2"), pytest.mark.usefixtures("stored")]
+pytestmark = [pytest.mark.moderate, since("4b29ed2"), pytest.mark.usefixtures("stored")]
 needs_node = pytest.mark.skipif(shutil.which("node") is None, reason="needs Node.js")
 
 
@@ -66,11 +66,15 @@ def user_texts() -> dict[str, str]:
     }
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 @needs_node
 def test_lab_restores_a_draft() -> None:
     assert open_lab(storage=read_json("lab/local-storage.json"))["editors"] == user_texts()
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 @needs_node
 def test_lab_opens_a_shared_link() -> None:
     assert open_lab(link=Path("lab/link.txt").read_text())["editors"] == user_texts()

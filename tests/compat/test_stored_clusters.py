@@ -24,7 +24,7 @@ from tests.compat.support import (
     since,
 )
 
-pytestmark = pytest.mark.usefixtures("stored")
+pytestmark = [pytest.mark.moderate, pytest.mark.usefixtures("stored")]
 RECORDINGS = Path("runs/real/recorded")
 
 

@@ -11,7 +11,7 @@ import pytest
 
 from tests.compat.support import cli, cli_json, read_json, since
 
-pytestmark = [since("3308a4ea"), pytest.mark.usefixtures("stored")]
+pytestmark = [pytest.mark.moderate, since("3308a4ea"), pytest.mark.usefixtures("stored")]
 
 
 @pytest.mark.parametrize("run", ["command", "server"])

@@ -13,7 +13,7 @@ import splitbrain as sb
 from splitbrain.scenarios.loader import parse_scenario_plan
 from tests.compat.support import cli, cli_json, read_json, read_jsonl, since
 
-pytestmark = [since("75ed3dd2"), pytest.mark.usefixtures("stored")]
+pytestmark = [pytest.mark.moderate, since("75ed3dd2"), pytest.mark.usefixtures("stored")]
 
 CAMPAIGNS = ("auto_pauses", "nemesis_pauses", "bundled")
 """These draw pauses: by ``nemesis: auto``, an explicit nemesis, and ``fuzz-two-phase-commit``."""

@@ -7,11 +7,15 @@ import sys
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from splitbrain.cli.replay import rerun
 from splitbrain.scenarios.runs.run_directory import read_run
 from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import source_of
 from tests.compat.support import cli, cli_json, read_json, since
+
+pytestmark = pytest.mark.moderate
 
 
 def test_every_failing_run_is_explained_without_its_code(stored: Path) -> None:

@@ -18,17 +18,28 @@ from tests.compat.support import (
     since,
 )
 
-pytestmark = [since("4b29ed2"), pytest.mark.usefixtures("stored")]
+pytestmark = [pytest.mark.moderate, since("4b29ed2"), pytest.mark.usefixtures("stored")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "file"),
     [
-        ("run cut.yaml --out runs/tie", "runs/tie/scenario.yaml"),
-        ("shrink tie.yaml --seed 2 --out runs/tie/minimal", "runs/tie/minimal/test_minimal.py"),
-        ("view runs/tie --out exports/page.html", "exports/page.html"),
+        pytest.param(
+            "run cut.yaml --out runs/tie", "runs/tie/scenario.yaml", marks=pytest.mark.every_release
+        ),
+        pytest.param(
+            "shrink tie.yaml --seed 2 --out runs/tie/minimal",
+            "runs/tie/minimal/test_minimal.py",
+            marks=pytest.mark.every_release,
+        ),
+        pytest.param(
+            "view runs/tie --out exports/page.html",
+            "exports/page.html",
+            marks=pytest.mark.every_release,
+        ),
         *(
-            pytest.param(f"plot runs/cut --out {file}", file, marks=pytest.mark.slow)
+            (f"plot runs/cut --out {file}", file)
             for file in ("exports/plot.pdf", "exports/plot.png", "exports/plot.svg")
         ),
     ],
@@ -44,6 +55,8 @@ def test_only_unmodified_output_is_overwritten(command: str, file: str) -> None:
     assert path.read_bytes() != original
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 def test_machine_file_applies_to_a_run() -> None:
     result = cli_json("run tie.yaml --machine exports/machine.yaml")
     assert missing(["disk", "service"], load(result["artifacts"]["scenario"]).raw) == []
@@ -69,6 +82,8 @@ def test_sqlite_export_is_replaced_with_the_same_columns_and_numbers() -> None:
     assert missing(original.items(), numeric_columns("exports/tie.sqlite").items()) == []
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 def test_checksum_list_is_updated_in_sha256sum_format() -> None:
     cli_json("run cut.yaml --out runs/tie")
     checksum = sha256(Path("runs/tie/scenario.yaml").read_bytes()).hexdigest()

@@ -6,7 +6,7 @@ import pytest
 
 from tests.compat.support import cli_json, read_json, since
 
-pytestmark = [since("53a1f651"), pytest.mark.usefixtures("stored")]
+pytestmark = [pytest.mark.moderate, since("53a1f651"), pytest.mark.usefixtures("stored")]
 
 
 @pytest.mark.parametrize("run", ["repeating", "loss_until", "full_disk", "early_recover"])

@@ -15,9 +15,11 @@ from tests.classroom.grading.patches import SOLUTIONS
 from tests.compat.support import cli_json, missing, read_json, since
 from tests.compat.tools.json_keys import key_paths
 
-pytestmark = [since("d67757be"), pytest.mark.usefixtures("stored")]
+pytestmark = [pytest.mark.moderate, since("d67757be"), pytest.mark.usefixtures("stored")]
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 def test_assignments_load_with_all_their_stages() -> None:
     files = [Path("course/assignment.yaml"), *Path("handouts").glob("*/assignment.yaml")]
     assert len(files) == 5
@@ -47,6 +49,8 @@ def test_counterexample_in_the_feedback_still_fails(stage: str) -> None:
         assert cli_json(f"run {stage}.yaml --no-trace")["verdict"] == "violated"
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 def test_correct_raft_passes_the_stage_whose_scenario_never_reads() -> None:
     assignment = load_assignment("handouts/raft").select(["persistence"])
     solution = (SOLUTIONS / "raft/reference.py").read_bytes()

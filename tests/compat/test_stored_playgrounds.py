@@ -12,6 +12,7 @@ from tests.compat.support import VERSIONS, cli_json, read_json, since
 from tests.compat.tools.classroom import request, serve
 
 pytestmark = [
+    pytest.mark.moderate,
     since("75ed3dd2"),
     pytest.mark.usefixtures("stored"),
     pytest.mark.parametrize(

@@ -12,11 +12,10 @@ import pytest
 
 from tests.compat.support import cli, cli_json, read_json, since
 
-pytestmark = [since("d67757be"), pytest.mark.usefixtures("stored")]
+pytestmark = [pytest.mark.slow, since("d67757be"), pytest.mark.usefixtures("stored")]
 linux_only = pytest.mark.skipif(sys.platform != "linux", reason="the ptrace runtime needs Linux")
 
 
-@pytest.mark.slow
 def test_program_run_replays_with_its_hash_seed() -> None:
     """The command restarts itself with the recorded hash seed, so it needs its own process."""
     command = [sys.executable, "-m", "splitbrain", "replay", "runs/register", "--json"]
@@ -25,7 +24,6 @@ def test_program_run_replays_with_its_hash_seed() -> None:
     assert replay["digest"]["recorded"] == read_json("runs/register/result.json")["digest"]
 
 
-@pytest.mark.slow
 @linux_only
 def test_maelstrom_run_replays_only_if_trusted() -> None:
     cli("replay runs/maelstrom", codes=[2])
@@ -34,7 +32,6 @@ def test_maelstrom_run_replays_only_if_trusted() -> None:
     assert replay["outcome"] in ("identical", "same-events")
 
 
-@pytest.mark.slow
 @linux_only
 def test_trust_file_is_honoured(stored: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(Path(sys.executable).parent), prepend=os.pathsep)

@@ -20,7 +20,7 @@ from tests.compat.support import (
     since,
 )
 
-pytestmark = pytest.mark.usefixtures("stored")
+pytestmark = [pytest.mark.moderate, pytest.mark.usefixtures("stored")]
 RUNS = ("cut", "highest", "real", "tie", "transfer")
 
 
@@ -28,6 +28,8 @@ def digest(run: str) -> str:
     return read_json(f"runs/{run}/result.json")["digest"]
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 def test_scenarios_are_valid() -> None:
     files = sorted(str(path) for path in Path().glob("*.yaml"))
     reports = cli_json(f"validate {' '.join(files)}")

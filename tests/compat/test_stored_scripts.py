@@ -11,7 +11,7 @@ import pytest
 
 from tests.compat.support import VERSIONS, cli_json, read_json, since
 
-pytestmark = [since("6e3e0986"), pytest.mark.usefixtures("stored")]
+pytestmark = [pytest.mark.moderate, since("6e3e0986"), pytest.mark.usefixtures("stored")]
 every_script = pytest.mark.parametrize("script", ["raft", "members", "commit"])
 
 

@@ -22,7 +22,7 @@ from tests.compat.support import (
     since,
 )
 
-pytestmark = pytest.mark.usefixtures("stored")
+pytestmark = [pytest.mark.moderate, pytest.mark.usefixtures("stored")]
 
 
 def resume(command: str, folder: Path) -> Any:
@@ -117,6 +117,8 @@ def test_generated_regression_test_fails_until_the_bug_is_fixed() -> None:
     runpy.run_path(str(path))["test_minimal"]()
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 @since("4b29ed2")
 def test_shrink_reuses_its_folder() -> None:
     assert cli_json("run runs/tie/minimal/minimal.yaml --no-trace")["verdict"] == "violated"
@@ -140,6 +142,8 @@ def test_view_includes_the_stored_root_cause() -> None:
     assert cli_json("view runs/lossy")["bytes"] < with_root_cause
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 @since("4b29ed2")
 def test_decided_reuses_its_folder_and_finds_the_same_event() -> None:
     path = "runs/lossy/decided/answers.jsonl"
@@ -166,6 +170,8 @@ def test_campaign_with_automatic_faults_keeps_its_rows_and_time_scale() -> None:
     assert before.items() <= now.items()
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 @since("3308a4ea")
 def test_failure_under_automatic_faults_replays_and_stays_a_regression_test() -> None:
     replay = cli_json("replay runs/auto")

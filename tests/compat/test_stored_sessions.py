@@ -17,7 +17,7 @@ from splitbrain.scenarios.loader import load
 from tests.compat.support import VERSIONS, cli_json, read_json, since
 from tests.compat.tools.lab_page import open_lab
 
-pytestmark = [since("53a1f651"), pytest.mark.usefixtures("stored")]
+pytestmark = [pytest.mark.moderate, since("53a1f651"), pytest.mark.usefixtures("stored")]
 
 
 def test_playground_resumes_with_a_removed_and_a_restored_rule(release: str) -> None:

@@ -8,7 +8,7 @@ import pytest
 
 from tests.compat.support import cli_json, read_json, read_jsonl, since
 
-pytestmark = [since("d67757be"), pytest.mark.usefixtures("stored")]
+pytestmark = [pytest.mark.moderate, since("d67757be"), pytest.mark.usefixtures("stored")]
 
 
 @pytest.mark.parametrize("run", ["ben_or", "bully", "byzantine", "presumptuous"])
@@ -25,6 +25,8 @@ def stored_kind(release: str) -> str:
     return shlex.quote(kind)
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 def test_shrink_finds_the_failure_by_its_former_name(release: str) -> None:
     assert cli_json(f"shrink runs/presumptuous --kind {stored_kind(release)}")["complete"]
 

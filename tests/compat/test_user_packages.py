@@ -13,6 +13,9 @@ import pytest
 from splitbrain._compat.generate import FOLDER, write_files
 from tests.installation import ROOT, built_wheel, must
 
+pytestmark = pytest.mark.moderate
+
+
 # What setuptools installs for `pip install -e`: a finder that comes after the one for sys.path.
 EDITABLE_FINDER = """
 import sys

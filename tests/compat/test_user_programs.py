@@ -21,6 +21,8 @@ from tests.compat.support import (
     since,
 )
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True)
 def user_files(release: str, workdir: Path) -> None:
@@ -33,7 +35,6 @@ def python(*args: str) -> str:
     return process.stdout
 
 
-@pytest.mark.slow
 def test_program_prints_the_expected_results(release: str) -> None:
     output = python("program.py")
     assert re.fullmatch(Path("output.regex").read_text(), output), output
@@ -42,13 +43,11 @@ def test_program_prints_the_expected_results(release: str) -> None:
     assert missing(keys, read_jsonl("out/seeds.jsonl")[0]) == []
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("release", ["baf7fe6", "4b29ed2"])  # the API is the same in 0.3
 def test_program_runs_a_real_cluster() -> None:
     assert python("program.py", "cluster") == "put: ok\nget: Outcome(kind='ok', value=1)\n"
 
 
-@pytest.mark.slow
 def test_handwritten_and_generated_pytest_files_pass(release: str, tmp_path_factory) -> None:
     copy_stored(release, stored := tmp_path_factory.mktemp(release) / "stored")
     skeleton = [*stored.glob("skeleton/*.*")]
@@ -60,7 +59,6 @@ def test_handwritten_and_generated_pytest_files_pass(release: str, tmp_path_fact
     assert missing([f"{file.name}::" for file in skeleton if "test_" in file.name], output) == []
 
 
-@pytest.mark.slow
 def test_scenario_passes_with_the_documented_keys(
     release: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -79,6 +77,7 @@ def test_scenario_passes_with_the_documented_keys(
     assert cli_json(f"trace {folder} {filters}")["events"]
 
 
+@pytest.mark.every_release
 @since("4b29ed2")
 def test_lesson_plays() -> None:
     assert re.search(r"n\d suspects n1", cli("lesson program:LESSON --text").stdout)

@@ -11,6 +11,9 @@ import pytest
 from tests.compat.support import HERE, RELEASES, VERSIONS, read_json, since
 from tests.compat.tools.verdicts import edited_starter, run_quietly, verdicts_of
 
+pytestmark = pytest.mark.moderate
+
+
 FIRST = "6e3e0986"
 RECORDED = {
     release: read_json(HERE / release / "verdicts.json")

@@ -9,6 +9,7 @@ from __future__ import annotations
 from functools import cache
 from pkgutil import resolve_name
 
+import pytest
 from msgspec import msgpack
 
 from splitbrain.grpc_demo.codec import VERSION, Codec
@@ -22,6 +23,9 @@ from tests.compat.support import (
     recorded,
     since,
 )
+
+pytestmark = pytest.mark.moderate
+
 
 ADDED_DURABLE = {"ChainServer": ("set_back_us",)}
 """Durable fields added since. Each protocol has a test that a store without them opens."""
@@ -73,6 +77,8 @@ def class_numbers(process: str) -> frozenset[int]:
     return frozenset(Codec.for_process(runnable(resolve_name(process))).names)
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 @since("4b29ed2")
 def test_clients_and_seeded_bugs_decode_the_same_classes(release: str) -> None:
     classes = recorded(release, "classes")
@@ -84,6 +90,8 @@ def test_clients_and_seeded_bugs_decode_the_same_classes(release: str) -> None:
             assert [signatures[number] for number in lost] == [], path
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 def test_bundled_protocols_decode_the_same_classes(release: str) -> None:
     wire = recorded(release, "stored/wire")
     signatures = {number: signature for signature, number in wire["numbers"].items()}
@@ -100,6 +108,8 @@ def test_stored_class_paths_resolve(release: str) -> None:
         assert resolve(path).cls.__name__ == path.partition(":")[2]
 
 
+@pytest.mark.slow
+@pytest.mark.every_release
 def test_values_keep_their_encoding(release: str) -> None:
     for sample in recorded(release, "stored/wire")["values"]:
         codec = Codec.for_process(resolve(sample["protocol"]).cls)

@@ -13,6 +13,8 @@ from splitbrain.cli import main
 from splitbrain.sim.campaign.pools import InlinePool
 from tests.docs.test_docs import blocks, run_pytest, save_files, shown_exit_code
 
+pytestmark = pytest.mark.slow
+
 
 def expand(line, first_seed=""):
     """Return the words of a command line as bash expands them."""
@@ -36,7 +38,6 @@ def invoke(words, folder):
     return result
 
 
-@pytest.mark.slow
 @pytest.mark.long
 @pytest.mark.skipif(sys.platform == "win32", reason="the workflow's steps need bash")
 def test_nightly_failure_is_reproduced_and_fixed_in_another_checkout(tmp_path, monkeypatch):

@@ -24,6 +24,9 @@ from splitbrain.scenarios.loader import library
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 from tests.scenarios.test_library import BREAKING
 
+pytestmark = pytest.mark.moderate
+
+
 ROOT = DOCS.parent
 LIBRARY = library()
 PAGES = {page.stem: page.read_text(encoding="utf-8") for page in pages() if page.stem != "api"}
@@ -83,6 +86,7 @@ def run_pytest(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str
     return python(folder, "-m", "pytest", "-q", "-p", "no:cacheprovider", *arguments)
 
 
+@pytest.mark.slow
 def test_election_example_finds_and_shrinks_the_bug(tmp_path: Path) -> None:
     save_files("fuzzing", tmp_path)
     result = run_pytest(tmp_path, "test_election.py")
@@ -274,6 +278,7 @@ def anchors(page: Path) -> list[str]:
     return [re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings]
 
 
+@pytest.mark.slow
 def test_links_and_anchors_exist() -> None:
     others = [*ROOT.glob("C*.md"), *ROOT.glob("benchmarks/*.md"), ROOT / "tests/README.md"]
     others += [ROOT / name / "README.md" for name in ("protocols", "sim", "scenarios", "grpc_demo")]
@@ -285,6 +290,7 @@ def test_links_and_anchors_exist() -> None:
             assert target.exists() and (not anchor or anchor in anchors(target)), (page.name, link)
 
 
+@pytest.mark.slow
 def test_pages_that_the_code_names_exist() -> None:
     named = re.compile(r"(?<![\w/])docs/([\w-]+\.md)(?:#([\w-]+))?")
     suffixes = (".py", ".js", ".html", ".yaml", ".yml", ".md", ".txt", ".proto", ".sh", ".sql")

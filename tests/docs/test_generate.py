@@ -19,6 +19,7 @@ from splitbrain.scenarios.checks import contracts
 API = (DOCS / "api.md").read_text(encoding="utf-8")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("page", GENERATED_PAGES)
 def test_generated_page_is_current(page: str) -> None:
     stored = (DOCS / page).read_text(encoding="utf-8")

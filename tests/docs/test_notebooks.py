@@ -11,6 +11,9 @@ import pytest
 
 from tests.tiers import long_except
 
+pytestmark = pytest.mark.moderate
+
+
 ROOT = Path(__file__).resolve().parents[2]
 NOTEBOOKS = sorted((ROOT / "docs" / "notebooks").glob("*.ipynb"))
 BYTES_MAX = 1_000_000

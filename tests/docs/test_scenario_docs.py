@@ -19,6 +19,9 @@ from splitbrain.scenarios.reading.yaml import read_yaml
 from splitbrain.sim.links.latency_syntax import LATENCY_FORMS
 from splitbrain.sim.topology.shapes import SHAPES
 
+pytestmark = pytest.mark.moderate
+
+
 DOCS = Path(__file__).parents[2] / "docs"
 PAGE = (DOCS / "faults.md").read_text(encoding="utf-8")
 MANUAL = "".join(page.read_text(encoding="utf-8") for page in sorted(DOCS.glob("*.md")))

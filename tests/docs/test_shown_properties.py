@@ -42,6 +42,9 @@ from tests.docs.shown_properties import (
     sources,
 )
 
+pytestmark = pytest.mark.moderate
+
+
 SEEDS = range(1, 201)
 """A search stops at the first violation, so a wide range costs nothing and survives new faults."""
 NO_SHRINKING = settings(

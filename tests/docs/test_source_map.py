@@ -14,6 +14,9 @@ from splitbrain.scenarios.loader import find
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from tests.interpreters import ROOT
 
+pytestmark = pytest.mark.moderate
+
+
 PACKAGES = ("protocols", "sim", "scenarios", "grpc_demo")
 PROTOCOLS_README = (ROOT / "protocols/README.md").read_text(encoding="utf-8")
 

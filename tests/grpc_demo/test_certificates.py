@@ -10,6 +10,8 @@ import pytest
 from splitbrain.grpc_demo.certificates import Authority, main
 from splitbrain.grpc_demo.credentials import CLIENT, NODE, Identity, load
 
+pytestmark = pytest.mark.moderate
+
 
 def test_keys_are_private_and_valid_certificates_are_reused(tmp_path: Path) -> None:
     authority = Authority(tmp_path)

@@ -15,6 +15,8 @@ from splitbrain.grpc_demo.protos.splitbrain.v1 import kv_pb2
 from splitbrain.grpc_demo.protos.splitbrain.v1.kv_pb2_grpc import KVStub
 from tests.grpc_demo.clusters import refused
 
+pytestmark = pytest.mark.slow
+
 
 async def late(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, after_s: float) -> None:
     """Relay bytes with an added delay."""
@@ -26,7 +28,6 @@ async def late(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, after
     await writer.wait_closed()
 
 
-@pytest.mark.slow
 async def test_tls_connects_over_long_distances(tmp_path: Path) -> None:
     """Regression: a connect timeout of 50 to 500 ms made TLS fail at 180 ms one-way latency."""
     with LocalCluster(tmp_path, 1, patience_s=60, tls=True) as cluster:
@@ -47,7 +48,6 @@ async def test_tls_connects_over_long_distances(tmp_path: Path) -> None:
         server.close()
 
 
-@pytest.mark.slow
 async def test_keepalive_detects_a_paused_node(tmp_path: Path) -> None:
     """A paused node keeps its connection open, so without keepalive a watch would hang."""
     soon = (("grpc.keepalive_time_ms", 1_000), ("grpc.http2.ping_timeout_ms", 500))

@@ -13,6 +13,8 @@ from splitbrain.protocols.machines.kv import Append, Cas, Delete, Get, Put
 from splitbrain.protocols.machines.transactions import Txn
 from tests.grpc_demo.clusters import solo
 
+pytestmark = pytest.mark.moderate
+
 
 async def test_client_executes_every_command_type(tmp_path: Path) -> None:
     async with solo(tmp_path) as node, KvClient({"n1": node.address}) as client:

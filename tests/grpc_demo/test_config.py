@@ -13,6 +13,8 @@ import pytest
 from splitbrain.grpc_demo.config import NodeConfig, build_process, parse
 from splitbrain.protocols.api import process
 
+pytestmark = pytest.mark.moderate
+
 
 def test_invalid_arguments_report_the_expected_format(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]

@@ -8,6 +8,8 @@ import pytest
 
 from splitbrain.grpc_demo.credentials import CLIENT, NODE, Identity, Tokens, load
 
+pytestmark = pytest.mark.moderate
+
 
 def test_an_identity_is_read_from_its_uri_or_refused() -> None:
     alice = Identity("splitbrain", CLIENT, "alice")

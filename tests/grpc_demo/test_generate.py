@@ -7,8 +7,9 @@ import pytest
 from splitbrain.grpc_demo.generate import PROTOS, ROOT
 from tests.grpc_demo.protoc import protoc_folder
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.slow
+
 def test_the_checked_in_code_is_current(tmp_path_factory: pytest.TempPathFactory) -> None:
     generated = protoc_folder(tmp_path_factory) / "files"
     files = {path.name: path.read_bytes() for path in generated.iterdir()}

@@ -16,6 +16,8 @@ from splitbrain.protocols.client import ok
 from splitbrain.protocols.machines.kv import Get, Put
 from tests.grpc_demo.clusters import PATIENT, leader_of
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux reserves ports")
 def test_reserved_ports_can_be_bound_but_are_not_assigned() -> None:
@@ -25,6 +27,7 @@ def test_reserved_ports_can_be_bound_but_are_not_assigned() -> None:
     socket.create_server(("127.0.0.1", min(ports))).close()
 
 
+@pytest.mark.slow
 async def test_three_nodes_survive_the_crash_of_their_leader(cluster: LocalCluster) -> None:
     """Elect, put, SIGKILL the leader, go on, recover it, and nothing acknowledged is lost."""
     acknowledged: dict[str, str] = {}

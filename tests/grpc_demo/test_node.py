@@ -25,6 +25,8 @@ from splitbrain.protocols.machines.kv import Get, Put
 from tests.grpc_demo.clusters import CALM, PATIENT, leader_of, refused, service
 from tests.grpc_demo.conftest import three_nodes
 
+pytestmark = pytest.mark.moderate
+
 
 def command(*more: str) -> subprocess.CompletedProcess[str]:
     arguments = [sys.executable, "-m", "splitbrain.grpc_demo.node", *more]
@@ -84,6 +86,7 @@ async def test_nodes_run_on_uvloop(tmp_path: Path) -> None:
             assert await client.call(Get("k7")) == ok(7)
 
 
+@pytest.mark.slow
 async def test_node_with_lost_state_refuses_to_start(tmp_path: Path) -> None:
     """Otherwise it could vote before the peer that knows of the data loss rejects it."""
     first = Node(NodeConfig("n1", tmp_path / "n1", "127.0.0.1:0", {"n2": "127.0.0.1:1"}))

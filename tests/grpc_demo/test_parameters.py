@@ -14,6 +14,8 @@ from splitbrain.protocols.dissemination.rumor import RumorMongering
 from splitbrain.scenarios.process.parameters import parse_parameters
 from splitbrain.scenarios.process.registry import PROTOCOLS
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.parametrize(
     "written",

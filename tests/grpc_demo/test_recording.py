@@ -27,6 +27,9 @@ from splitbrain.protocols.step import Receive
 from splitbrain.protocols.values import Map
 from tests.runtimes import HostRuntime
 
+pytestmark = pytest.mark.moderate
+
+
 NODES = ("n1", "n2", "n3")
 
 
@@ -127,6 +130,7 @@ def test_recorded_inputs_replayed_through_the_step_give_byte_equal_effects(
     assert steps >= PROCESSES[name][2]
 
 
+@pytest.mark.slow
 def test_recording_contains_incarnations_and_every_event_kind(tmp_path: Path) -> None:
     texts = [path.read_text() for path in recorded(tmp_path, "raft")]
     lines = [json.loads(line) for text in texts for line in text.splitlines()]
@@ -147,6 +151,7 @@ class Forgetful(RaftServer):
         self.postpone_election(ctx)
 
 
+@pytest.mark.slow
 def test_another_protocol_does_not_replay(tmp_path: Path) -> None:
     path = recorded(tmp_path, "raft")[0]
     _, wrong = replay(path, Forgetful)
@@ -165,6 +170,7 @@ class Gambler(PushHeartbeat):
         self.luck = random.random()
 
 
+@pytest.mark.slow
 def test_a_state_that_differs_is_found(tmp_path: Path) -> None:
     made = HostRuntime(
         tmp_path, {"n1": Gambler(me="n1", peers=(), interval_us=MS)}, sync_us=MS, record=True
@@ -186,6 +192,7 @@ def test_a_restart_discards_the_line_that_a_kill_tore(tmp_path: Path) -> None:
     assert [record.process.me for record in read(path)] == ["n1"] * 3
 
 
+@pytest.mark.slow
 def test_replay_detects_a_forged_effect_and_skips_a_truncated_line(tmp_path: Path) -> None:
     path = recorded(tmp_path, "raft")[0]
     lines = path.read_bytes().splitlines(keepends=True)
@@ -205,6 +212,7 @@ def test_replay_detects_a_forged_effect_and_skips_a_truncated_line(tmp_path: Pat
         replay(path)
 
 
+@pytest.mark.slow
 def test_raft_on_hosts_answers_its_clients(tmp_path: Path) -> None:
     """The replay tests would be vacuous if nothing had been committed."""
     answers: list[Any] = []

@@ -1,11 +1,15 @@
 """A cluster compares only a stopped node's log with the length that its peers know."""
 
+import pytest
+
 from splitbrain.grpc_demo.disk.storage_ids import KnownStorages, storage_id
 from splitbrain.grpc_demo.persistent_cluster import PersistentCluster
 from splitbrain.grpc_demo.persistent_cluster.data_directories import (
     corruption_reason,
     data_loss_reason,
 )
+
+pytestmark = pytest.mark.slow
 
 
 def test_running_node_is_not_mistaken_for_an_old_copy(tmp_path, monkeypatch) -> None:

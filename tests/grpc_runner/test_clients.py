@@ -8,6 +8,7 @@ from collections.abc import AsyncIterator
 from typing import Any
 
 import grpc.aio
+import pytest
 
 from splitbrain.grpc_demo.protos.splitbrain.v1 import process_pb2 as pb
 from splitbrain.grpc_demo.protos.splitbrain.v1.process_pb2_grpc import (
@@ -16,6 +17,8 @@ from splitbrain.grpc_demo.protos.splitbrain.v1.process_pb2_grpc import (
     add_ProcessServicer_to_server,
 )
 from splitbrain.grpc_runner.clients import ClientStream
+
+pytestmark = pytest.mark.moderate
 
 
 class Greeting(ProcessServicer):
@@ -39,6 +42,7 @@ class Moving:
         return ProcessStub(self.channel)
 
 
+@pytest.mark.slow
 def test_a_stream_cancelled_before_it_was_open_is_opened_anew() -> None:
     asyncio.run(_move_while_connecting())
 

@@ -28,6 +28,9 @@ from splitbrain.grpc_demo.persistent_cluster import SCHEMA, PersistentCluster
 from tests.cli.conftest import Splitbrain, environment, folder, splitbrain, start
 from tests.interpreters import ROOT
 
+pytestmark = pytest.mark.moderate
+
+
 __all__ = ["environment", "folder", "splitbrain", "start"]  # fixtures
 
 
@@ -192,6 +195,7 @@ def test_down_stops_nodes_that_are_still_starting(folder: Path) -> None:
         cluster.down()
 
 
+@pytest.mark.slow
 def test_membership_change_is_retried_after_a_lost_response(
     splitbrain: Splitbrain, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -216,6 +220,7 @@ def test_membership_change_is_retried_after_a_lost_response(
     assert (done.exit_code, "the request may have taken effect, or not" in done.stderr) == (4, True)
 
 
+@pytest.mark.slow
 def test_a_watch_waits_for_nodes_that_run_and_do_not_answer(
     splitbrain: Splitbrain, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

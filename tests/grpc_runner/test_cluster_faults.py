@@ -23,6 +23,9 @@ from tests.cli.conftest import environment, folder, splitbrain, start
 from tests.docs.test_docs import PAGES, save_files, shown_exit_code
 from tests.grpc_demo.protoc import protoc_folder
 
+pytestmark = pytest.mark.moderate
+
+
 __all__ = ["environment", "folder", "splitbrain", "start"]  # fixtures
 
 NO_FAULTS = {"paused": [], "cut": {}, "other": {}, "unknown": []}

@@ -14,8 +14,9 @@ from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.runner import run_scenario
 from tests.tiers import long_except
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.slow
+
 @pytest.mark.parametrize("kind", long_except(["crashes"], KINDS))
 def test_the_cycles_hold_in_the_simulator(kind: str) -> None:
     """A simulated baseline, so that a real failure can be attributed to the runtime."""
@@ -32,7 +33,6 @@ def children() -> list[str]:
     return [line for line in shown.stdout.splitlines() if not line.startswith("ps ")]
 
 
-@pytest.mark.slow
 @pytest.mark.long
 @pytest.mark.timeout(400)
 @pytest.mark.parametrize("kind", KINDS)

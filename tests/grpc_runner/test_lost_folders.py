@@ -21,6 +21,9 @@ from splitbrain.grpc_demo.persistent_cluster.data_directories import (
 from splitbrain.protocols.consensus.raft.entries import NOOP, Entry
 from tests.cli.conftest import Splitbrain, environment, folder, splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 __all__ = ["environment", "folder", "splitbrain"]  # fixtures
 
 
@@ -119,6 +122,7 @@ def stored(cluster: PersistentCluster, node: str, terms: list[int]) -> None:
     store.close()
 
 
+@pytest.mark.slow
 def test_rescue_picks_the_newest_log_and_requires_a_lost_majority(
     splitbrain: Splitbrain, folder: Path
 ) -> None:

@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.grpc_runner.message_matching import MessageStep, match_messages
 from splitbrain.grpc_runner.run_log import PartitionInterval
 from splitbrain.protocols.api import message
 from splitbrain.protocols.step import Receive, Send, Start
+
+pytestmark = pytest.mark.moderate
+
 
 END_US = 10_000_000
 

@@ -26,6 +26,8 @@ from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.topology.topology import Topology
 from tests.sim.programs.host.harness import simulate
 
+pytestmark = pytest.mark.moderate
+
 
 class Slow:
     """Fake servers whose first Admin RPC is slower than the second."""
@@ -98,6 +100,7 @@ def test_call_cancelled_by_a_crash_does_not_cancel_other_calls() -> None:
     assert found == {"n1": "n1 is well", "n3": "n3 is well"}
 
 
+@pytest.mark.slow
 def test_paused_node_receives_settings_on_resume() -> None:
     async def run() -> None:
         servers: Any = Slow()

@@ -36,6 +36,9 @@ from splitbrain.sim.faults.plan import serialize_plan
 from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import Source
 
+pytestmark = pytest.mark.moderate
+
+
 SCENARIO = PLAYGROUNDS["raft"].scenario({"nodes": 3})
 ALONE = PLAYGROUNDS["raft"].scenario(
     {"nodes": 1, "traffic.clients": 1, "checks": ["replicated-log", "linearizable"]}

@@ -20,6 +20,9 @@ from splitbrain.cli import run_plots
 from splitbrain.sim.trace.read import read_trace
 from tests.cli.conftest import Splitbrain, environment, folder, splitbrain, start
 
+pytestmark = pytest.mark.moderate
+
+
 __all__ = ["environment", "folder", "splitbrain", "start"]  # fixtures
 
 SHORT = """\
@@ -189,6 +192,7 @@ def test_every_fault_takes_effect_on_real_processes(splitbrain: Splitbrain, fold
     assert any(event.get("why") == "disk full" for event in events if event["kind"] == "crash")
 
 
+@pytest.mark.slow
 def test_unsupported_scenario_is_rejected_before_starting(
     splitbrain: Splitbrain, folder: Path
 ) -> None:

@@ -26,6 +26,9 @@ from tests.grpc_runner.served_cluster import (
     serving_cluster,
 )
 
+pytestmark = pytest.mark.moderate
+
+
 __all__ = ["environment", "folder", "splitbrain"]  # fixtures
 
 SERVE = ("serve", "raft", "--on", "grpc")

@@ -26,6 +26,9 @@ from splitbrain.sim.links.latency import Constant, Empirical, Latency
 from splitbrain.sim.validation import FieldError
 from tests.cli.conftest import Splitbrain, folder, splitbrain
 
+pytestmark = pytest.mark.moderate
+
+
 __all__ = ["folder", "splitbrain"]  # fixtures
 
 NONE = Constant(0)
@@ -158,6 +161,7 @@ def test_comparison_reports_progress(
     assert splitbrain(*words, "--quiet").stderr == splitbrain(*words, "--json").stderr == ""
 
 
+@pytest.mark.slow
 def test_run_takes_a_machine(splitbrain: Splitbrain, folder: Path) -> None:
     (folder / "calm.yaml").write_text(json.dumps({**RAW, "metrics": ["operations"]}))
     (folder / "machine.yaml").write_text("{transport: 0ms, sync: 5ms, service: 0ms}")

@@ -10,6 +10,8 @@ from splitbrain.grpc_runner.supported_features import check, remarks
 from splitbrain.scenarios.loader import from_value
 from splitbrain.sim.validation import FieldErrors
 
+pytestmark = pytest.mark.moderate
+
 
 def scenario(**changes: Any) -> Any:
     raw = {

@@ -12,6 +12,9 @@ from splitbrain.scenarios.loader import load
 from splitbrain.sim.faults.faults import Link, Partition, Target
 from tests.grpc_runner.test_supported_features import scenario
 
+pytestmark = pytest.mark.moderate
+
+
 NODES = ("n1", "n2", "n3", "n4", "n5")
 
 

@@ -17,6 +17,9 @@ from splitbrain.sim.programs.program_files import (
 )
 from tests.maelstrom.conftest import cli, maelstrom
 
+pytestmark = pytest.mark.moderate
+
+
 ECHO = "-w echo --node-count 1 --time-limit 1 --bin echo.py"
 BROADCAST = "-w broadcast --node-count 2 --time-limit 2 --bin broadcast.py"
 

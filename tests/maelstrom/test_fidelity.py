@@ -27,6 +27,8 @@ from tests.maelstrom.conftest import cli, maelstrom
 from tests.maelstrom.test_command import BROADCAST, ECHO, edit
 from tests.sim.check.transactions.histories import txns
 
+pytestmark = pytest.mark.moderate
+
 
 def isolation(model, *transactions):
     history = txns(*transactions).operations

@@ -26,6 +26,9 @@ from splitbrain.sim.programs.maelstrom.operations import WORKLOADS, Add, Cas, Po
 from splitbrain.sim.programs.maelstrom.services import SERVICES
 from splitbrain.sim.programs.maelstrom.topologies import neighbours
 
+pytestmark = pytest.mark.moderate
+
+
 TEXT = st.text('aé"\n$ ', max_size=3)
 JSON = st.recursive(
     st.none() | st.booleans() | st.integers() | st.floats(-1e30, 1e30) | TEXT,
@@ -34,6 +37,7 @@ JSON = st.recursive(
 )
 
 
+@pytest.mark.slow
 @settings(max_examples=50, derandomize=True)
 @given(st.just("gossip") | JSON, JSON, st.sampled_from(["n0", "c1"]), st.integers(0, 30))
 def test_line_survives_the_network_and_a_truncated_one_is_rejected(kind, value, src, cut):

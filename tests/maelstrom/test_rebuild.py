@@ -9,6 +9,9 @@ from splitbrain.search.campaign.definition import Campaign
 from splitbrain.search.campaign.sweep import CampaignError
 from splitbrain.sim.programs.program_files import trust_all_commands_scope
 
+pytestmark = pytest.mark.slow
+
+
 ECHO = {
     "name": "echo",
     "title": "Echo",
@@ -21,7 +24,6 @@ ECHO = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("virtual_time")
 def test_campaign_stops_when_the_program_changes() -> None:
     with trust_all_commands_scope():

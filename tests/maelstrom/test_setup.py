@@ -7,6 +7,9 @@ import pytest
 from splitbrain.sim.trace.read import iter_events
 from tests.maelstrom.conftest import maelstrom
 
+pytestmark = pytest.mark.slow
+
+
 # n1 needs six seconds for `init`. Each node logs the time of every message.
 NODE = """
 import json, sys, time

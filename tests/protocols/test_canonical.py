@@ -68,12 +68,14 @@ def same(a: object, b: object) -> bool:
     return a == b and (a != 0 or str(a) == str(b))  # 0.0 and -0.0 are two values
 
 
+@pytest.mark.slow
 @given(VALUES, VALUES)
 def test_same_bytes_exactly_if_same_value(a: object, b: object) -> None:
     assert (encode(a) == encode(b)) == same(a, b)
     assert encode(a) == encode(a)
 
 
+@pytest.mark.slow
 @given(VALUES)
 def test_every_allowed_value_is_immutable_and_shown(value: object) -> None:
     assert describe_mutability(value) is None
@@ -97,6 +99,7 @@ def test_mutable_values_are_named(value: object) -> None:
     assert "mutable" in (describe_mutability(value) or "")
 
 
+@pytest.mark.moderate
 @given(VALUES, st.text("aé", min_size=8, max_size=11))
 def test_encoded_size_is_the_length_of_the_encoding(value: object, text: str) -> None:
     for one in (value, Vote(value, ("n" * len(text), text))):  # type: ignore[arg-type]

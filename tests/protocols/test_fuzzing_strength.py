@@ -18,6 +18,8 @@ from splitbrain.protocols.election.bully import Bully, IAmHere
 from splitbrain.scenarios.loader import from_value, load
 from splitbrain.scenarios.runner import run_scenario
 
+pytestmark = pytest.mark.slow
+
 
 @process(clock=True)
 class RumorLimitNotReset(RumorMongering):

@@ -29,6 +29,7 @@ def verify(processes: list[Any], *properties: Any, **bounds: Any) -> None:
     assert verdict.verdict == "ok", verdict.why
 
 
+@pytest.mark.moderate
 def test_ring_elects_one_leader_despite_reordering_and_a_duplicate() -> None:
     verify(
         [ChangRoberts(me=node, members=TRIO) for node in TRIO],
@@ -48,6 +49,7 @@ def test_bully_elects_the_highest_if_no_timeout_is_premature() -> None:
     )
 
 
+@pytest.mark.moderate
 def test_omega_leads_exactly_while_it_suspects_its_predecessor() -> None:
     verify(
         [Omega(me=me, peers=(peer,), members=PAIR) for me, peer in (PAIR, PAIR[::-1])],
@@ -57,6 +59,7 @@ def test_omega_leads_exactly_while_it_suspects_its_predecessor() -> None:
     )
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("estimator", [FixedTimeout(3_000_000), akka()], ids=["fixed", "phi"])
 def test_only_a_fresh_heartbeat_ends_a_suspicion(estimator) -> None:
     def fresh(before, after, step) -> bool:
@@ -114,6 +117,7 @@ def test_anti_entropy_never_goes_back_to_an_older_entry(exchange) -> None:
     )
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("member", [Swim, Lifeguard])
 def test_only_a_member_itself_raises_its_incarnation(member) -> None:
     verify(

@@ -52,6 +52,7 @@ def sequential_results(service: str, machine: str) -> list[tuple[object, object]
     return [(one.call, one.outcome) for one in history(service, loop(machine, 1, operations=20))]
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("machine", MACHINES)
 def test_single_client_gets_the_same_results_everywhere(service: str, machine: str) -> None:
     results = sequential_results(service, machine)

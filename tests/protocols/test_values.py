@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 from splitbrain.protocols.values import Log, Map, in_order
 
 
+@pytest.mark.slow
 @given(
     first=st.integers(0, 70),
     steps=st.lists(st.tuples(st.sampled_from("atd"), st.integers(0, 200)), max_size=60),
@@ -41,6 +42,7 @@ def test_log_is_a_list_numbered_from_first(first: int, steps: list[tuple[str, in
             assert log[i] == model[i]
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers()), st.integers(0, 80), st.lists(st.integers()))
 def test_shared_prefix_is_the_longest_common_one(a: list[int], keep: int, b: list[int]) -> None:
     old = Log(a)
@@ -89,6 +91,7 @@ def test_log_and_map_refuse_mutable_values(value: object) -> None:
         Map({"a": value})
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.booleans(), st.text(max_size=3), st.integers()), max_size=40))
 def test_map_is_a_dict_in_sorted_order(steps: list[tuple[bool, str, int]]) -> None:
     found: Map[str, int] = Map()
@@ -105,6 +108,7 @@ def test_map_is_a_dict_in_sorted_order(steps: list[tuple[bool, str, int]]) -> No
     assert found.update({"k": 1}) == Map({**model, "k": 1})
 
 
+@pytest.mark.slow
 def test_map_order_does_not_depend_on_the_hash_seed() -> None:
     code = (
         "from splitbrain.protocols.values import Map\n"
@@ -134,6 +138,7 @@ def changed_by(start: Map[int, int], changes: list[tuple[int, int | None]]) -> M
     return start
 
 
+@pytest.mark.slow
 @given(CHANGES, CHANGES, CHANGES)
 def test_versions_of_a_map_are_equal_exactly_if_their_items_are(
     before: list[tuple[int, int | None]],

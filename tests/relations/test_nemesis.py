@@ -9,6 +9,9 @@ from tests.relations.outcomes import holds
 from tests.relations.starters import REMOVED, edited, scaled, with_timeouts_written
 from tests.tiers import long_except
 
+pytestmark = pytest.mark.moderate
+
+
 __all__ = ["folder", "splitbrain"]  # fixtures
 
 

@@ -171,6 +171,7 @@ def test_any_reasonable_parameter_works_without_faults(protocol, seed):
     assert_as_expected(cases(protocol), seed)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("protocol", "edit"),
     [

@@ -18,6 +18,9 @@ from tests.relations.cases import (
 from tests.relations.outcomes import SameAs
 from tests.relations.starters import edited, scaled, starter, with_timeouts_written
 
+pytestmark = pytest.mark.moderate
+
+
 FACTORS = (0.01, 0.1, 10, 100)
 
 

@@ -16,6 +16,9 @@ import pytest
 from tests.docs.test_docs import save_files
 from tests.installation import ROOT, all_commands, core_environment, must, run, user_environment
 
+pytestmark = pytest.mark.moderate
+
+
 BUG = "two-phase-participant-crash --mistake vote-not-forced"
 ECHO = "maelstrom test -w echo --node-count 1 --time-limit 2 --bin"
 SWEEP = "sweep ping-ack --vary link.loss=0%,1% --num-seeds 2"

@@ -9,6 +9,9 @@ import splitbrain as sb
 from splitbrain.report import campaign_brief, run_brief
 from splitbrain.report.seeds_summary import seeds_summary
 
+pytestmark = pytest.mark.moderate
+
+
 BASE = {"protocol": "heartbeat", "nodes": 3, "duration": "3s", "checks": ["strong-accuracy"]}
 SMALL, LARGE = 15, 25  # both exceed every limit, so their reports must be equally long
 

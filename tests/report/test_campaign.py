@@ -5,11 +5,15 @@ from __future__ import annotations
 from pathlib import Path
 
 import click
+import pytest
 
 from splitbrain._runtime import shell
 from splitbrain.report.campaign import report
 from splitbrain.search.campaign.campaign import Campaign
 from tests.search.campaign.conftest import FIRST_BAD, campaign, run, tiny
+
+pytestmark = pytest.mark.moderate
+
 
 __all__ = ["campaign", "tiny"]  # fixtures
 

@@ -12,6 +12,9 @@ import splitbrain as sb
 from splitbrain.report.campaign import report
 from splitbrain.report.campaign_brief import brief_report
 
+pytestmark = pytest.mark.moderate
+
+
 STORED = sorted((Path(__file__).parents[1] / "compat").glob("*/stored/campaigns/*/summary.json"))
 
 
@@ -27,6 +30,7 @@ def test_summaries_of_earlier_releases_are_reported(path):
     assert all(failure["kind"] in text for failure in summary["failures"])
 
 
+@pytest.mark.slow
 def test_warnings_and_a_doubt_about_the_whole_campaign_are_shown():
     summary = dict(sb.campaign("one-way-partition", seeds=1).summary)
     summary["warnings"] = [{"message": "the clock was read", "count": 1, "seed": 1}]

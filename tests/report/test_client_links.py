@@ -7,6 +7,8 @@ from click.testing import CliRunner
 
 from splitbrain.cli import main
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(("extra", "bypassed"), [({}, False), ({"duplicate": "1%"}, True)])
 def test_note_appears_exactly_when_clients_bypass_the_link(tmp_path, extra, bypassed):

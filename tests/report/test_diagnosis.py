@@ -27,6 +27,8 @@ from tests.report.timeline_oracle import KnownRun
 from tests.report.timeline_oracle.causes import check_cause
 from tests.report.timeline_oracle.raft import refusals
 
+pytestmark = pytest.mark.moderate
+
 
 def write(at, node, *keys):
     return {"at": at, "node": node, "invoke": "Transact", "with": {"write": dict.fromkeys(keys, 1)}}

@@ -11,7 +11,7 @@ import pytest
 from splitbrain.report.metrics import metric_lines
 from tests.cli.conftest import Splitbrain
 
-pytestmark = pytest.mark.usefixtures("without_matplotlib")
+pytestmark = [pytest.mark.moderate, pytest.mark.usefixtures("without_matplotlib")]
 
 
 def rows(text: str, title: str) -> list[list[str]]:
@@ -22,6 +22,7 @@ def rows(text: str, title: str) -> list[list[str]]:
     return [row for row in cells if len(row) > 3]
 
 
+@pytest.mark.slow
 def test_report_tabulates_leaders_and_client_operations(
     splitbrain: Splitbrain, cut_off: Path
 ) -> None:
@@ -90,6 +91,7 @@ def test_unfinished_false_suspicion_is_counted_as_censored() -> None:
     assert row.split()[-2:] == ["1", "1"] and "≥" in row
 
 
+@pytest.mark.slow
 def test_the_report_has_a_table_of_the_quality_of_service(splitbrain: Splitbrain) -> None:
     done = splitbrain("run", "detectors-five-regions", "-v", "--seed", 3, "--set", "metrics=[qos]")
     lines = done.stdout.splitlines()

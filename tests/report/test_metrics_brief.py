@@ -6,6 +6,9 @@ import splitbrain as sb
 from splitbrain.report.metrics_brief import brief_metric_lines, describe_transactions
 from splitbrain.scenarios.checks.metrics import _BUNDLED
 
+pytestmark = pytest.mark.moderate
+
+
 HEARTBEAT = {
     "name": "brief",
     "protocol": "heartbeat",

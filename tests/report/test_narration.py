@@ -23,6 +23,9 @@ from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import source_of
 from tests.report.timeline_oracle import SENTENCES, KnownRun, Line, check_line
 
+pytestmark = pytest.mark.moderate
+
+
 TEXTBOOK = Path(__file__).parents[2] / "examples" / "textbook"
 
 

@@ -13,6 +13,8 @@ from splitbrain.report.number_format import (
     unit_of,
 )
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.parametrize(
     ("us", "text"),

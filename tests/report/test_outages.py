@@ -13,6 +13,9 @@ from splitbrain.report.run_timeline.record import record_run
 from splitbrain.sim.check.availability import ClientOperation, find_outages
 from splitbrain.views.plots.story import read_story
 
+pytestmark = pytest.mark.moderate
+
+
 SERVER = {
     "protocol": "single-copy",
     "nodes": 1,

@@ -11,6 +11,8 @@ from splitbrain._runtime.error_attribution import RunError
 from splitbrain.cli import main
 from splitbrain.testing.fixtures import ScenarioRunner
 
+pytestmark = pytest.mark.slow
+
 
 async def invented_read(node):
     print("\x1b[1;32mINFO\x1b[0m <b>up</b>")
@@ -34,7 +36,6 @@ def test_explanation_names_recorded_operations_and_drops_colours():
     assert 'logs "INFO <b>up</b>"' in story
 
 
-@pytest.mark.slow
 def test_exception_under_pytest_is_stored_and_replays(request, tmp_path):
     scenario = {"protocol": unconnected, "nodes": 1, "duration": "1s"}
     with pytest.raises(RunError, match="not connected") as raised:

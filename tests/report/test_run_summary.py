@@ -13,7 +13,7 @@ import pytest
 from splitbrain.report.run_summary import speed
 from tests.cli.conftest import Splitbrain
 
-pytestmark = pytest.mark.usefixtures("without_matplotlib")
+pytestmark = [pytest.mark.moderate, pytest.mark.usefixtures("without_matplotlib")]
 
 
 VIOLATED = "mistake-never-trusts-again"
@@ -36,6 +36,7 @@ def test_report_shows_title_faults_messages_digest_and_folder(
     assert "× real time" in done.stderr
 
 
+@pytest.mark.slow
 def test_violation_report_shows_later_messages_and_a_working_replay_command(
     splitbrain: Splitbrain,
 ) -> None:
@@ -48,6 +49,7 @@ def test_violation_report_shows_later_messages_and_a_working_replay_command(
     assert "IDENTICAL" in again.stdout and "violated" in again.stdout
 
 
+@pytest.mark.slow
 def test_without_a_trace_the_command_to_run_again_works_too(splitbrain: Splitbrain) -> None:
     done = splitbrain("run", VIOLATED, "--no-trace")
     (line,) = [line for line in done.stdout.splitlines() if line.startswith("replay:")]

@@ -15,6 +15,9 @@ from splitbrain.scenarios.loader import load_scenario
 from splitbrain.sim.check.elections import Leadership
 from splitbrain.views.viewer.run_loading import explained_result
 
+pytestmark = pytest.mark.moderate
+
+
 CORE = ("heartbeat", "phi-accrual", "gossip", "raft", "two-phase-commit")
 
 
@@ -66,11 +69,13 @@ def test_suspicions_across_a_one_way_partition_name_only_real_pairs():
     }
 
 
+@pytest.mark.slow
 def test_faults_name_the_nodes_that_a_role_selected():
     first, *rest = with_faults("demo-raft", "[{at: 1s, slow: leader, factor: 2}]")
     assert rest[0].startswith(f"{first.split()[0]} takes 2 times")
 
 
+@pytest.mark.slow
 def test_instant_restart_follows_its_crash():
     texts = with_faults("demo-raft", "[{at: 1s, restart: n1, parameters: {pre_vote: true}}]")
     assert texts[1:3] == ["n1 crashes", "n1 restarts"]
@@ -90,6 +95,7 @@ def test_rumor_that_nobody_spreads_any_more_dies_out():
     assert f"dies out after reaching {reached} of 20" in str(run.timeline)
 
 
+@pytest.mark.slow
 def test_membership_requests_are_listed_with_their_outcomes():
     texts = said("hunt-joint-majorities")
     cut_off, accepted = (text for text in texts if text.startswith("ChangeMembership"))
@@ -148,6 +154,7 @@ def test_report_keeps_the_reason_for_an_unknown():
     assert run.verdict.why in " ".join(" ".join(brief_report(run)).split())
 
 
+@pytest.mark.slow
 def test_demo_fits_one_screen():
     root = Path(__file__).parents[2]
     text = subprocess.check_output([sys.executable, "-m", "examples.demo"], cwd=root).decode()

@@ -12,6 +12,9 @@ from splitbrain.report.sanitize import echo, printable, printable_json
 from splitbrain.report.table import coloured, columns
 from splitbrain.views.plots.style import new_figure, plot_style, save
 
+pytestmark = pytest.mark.moderate
+
+
 NASTY = "a\x1b]0;title\x07\x1b[31mred\r\x08\x9b2J\u202ertl"
 SHOWN = r"a\x1b]0;title\x07\x1b[31mred\r\x08\x9b2J\u202ertl"
 
@@ -39,6 +42,7 @@ def test_column_widths_account_for_escapes() -> None:
     assert first.index("1") == second.index("2")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", [".svg", ".png"])
 def test_plots_escape_control_characters(tmp_path: Path, ending: str) -> None:
     pytest.importorskip("matplotlib")

@@ -7,6 +7,9 @@ import pytest
 import splitbrain as sb
 from splitbrain.report.run_summary import report
 
+pytestmark = pytest.mark.moderate
+
+
 SCENARIO = {
     "name": "hard",
     "title": "A history to search",

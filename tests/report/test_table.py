@@ -9,6 +9,8 @@ import pytest
 
 from splitbrain.report.table import coloured, columns, table
 
+pytestmark = pytest.mark.moderate
+
 
 def test_columns_line_up() -> None:
     assert columns([["a", "1", "x"], ["long", "20", ""]], right=(1,)) == [

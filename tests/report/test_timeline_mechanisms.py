@@ -154,6 +154,7 @@ class Slicer:
         self.log = (*self.log[1:], (message.term, "c"))
 
 
+@pytest.mark.moderate
 def test_compaction_by_slicing_is_no_overwrite():
     assert texts(run_of({"protocol": Slicer, "nodes": 2, "duration": "1s"})) == []
 
@@ -176,6 +177,7 @@ class Hopeful:
             ctx.set_timer(timer, after=sb.SECOND)
 
 
+@pytest.mark.moderate
 def test_role_and_term_suffice_also_in_a_result_without_untraced_details():
     run = run_of({"protocol": Hopeful, "nodes": 1, "duration": "5s"})
     assert texts(run) == ["n1 starts 2 elections without a winner (terms 1–2)", "n1 leads term 3"]
@@ -225,6 +227,7 @@ class ReadOnlyAfterRestart:
         ctx.send(src, sb.Response(request.session, request.sequence, outcome))
 
 
+@pytest.mark.moderate
 def test_operation_that_never_recovers_is_one_outage_also_under_the_light_load():
     scenario = {
         "protocol": ReadOnlyAfterRestart,
@@ -314,6 +317,7 @@ def test_transactions_are_numbered_by_invocation(fault, first):
     assert texts(run, "transaction") == [first, "T2 commits: n3 voted yes"]
 
 
+@pytest.mark.moderate
 def test_textbook_commit_keeps_its_ids_and_gets_the_same_sentences():
     told = texts(run_of(TEXTBOOK / "two_phase_commit.yaml"))
     assert "t1 commits: n2–n4 voted yes; t2 aborts: n3 votes no" in told
@@ -416,6 +420,7 @@ def test_gossip_demo_places_the_origin_and_counts_live_nodes():
     }
 
 
+@pytest.mark.moderate
 def test_deleted_key_that_comes_back_is_told():
     workload = [
         {"at": "1s", "node": "n2", "invoke": "Put", "with": {"key": "k", "value": 1}},

@@ -14,6 +14,8 @@ from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import source_of
 from tests.report.test_timeline_mechanisms import COMMIT, RAFT, WRITES, run_of, texts
 
+pytestmark = pytest.mark.moderate
+
 
 @sb.observation
 class Began:

@@ -1,9 +1,14 @@
 """A transaction has one name in a run's verdict, timeline and explanation."""
 
+import pytest
+
 import splitbrain as sb
 from splitbrain.report.explanation import explain
 from splitbrain.report.run_timeline import timeline
 from splitbrain.scenarios.loader import from_value
+
+pytestmark = pytest.mark.moderate
+
 
 WRITE = {"node": "n1", "invoke": "Transact", "with": {"write": {"n2/x": 1, "n3/y": 1}}}
 READ = {"node": "n1", "invoke": "Transact", "with": {"read": ["n2/x", "n3/y"]}}

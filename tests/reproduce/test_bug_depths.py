@@ -11,10 +11,14 @@ from splitbrain.reproduce.bug_depths import PUBLISHED, search_rows
 from splitbrain.search.mutants.raft_models import RAFT_MODELS
 from tests.reproduce.mismatches import wrong
 
+pytestmark = pytest.mark.moderate
+
+
 PAGE = Path(__file__).parents[2] / "benchmarks" / "reproduce.md"
 AT_ONCE = ("votes-for-others-too", "stale-grant-counted", "commit-goes-back", "next-below-match")
 
 
+@pytest.mark.slow
 def test_bug_depths_match_the_published_ones() -> None:
     rows = search_rows(AT_ONCE)
     assert wrong(rows) == []

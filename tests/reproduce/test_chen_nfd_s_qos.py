@@ -9,6 +9,9 @@ import pytest
 from splitbrain.reproduce import chen_nfd_s_qos as nfd_s_runs
 from tests.reproduce.mismatches import wrong
 
+pytestmark = pytest.mark.moderate
+
+
 LOSS = 0.01
 
 
@@ -35,6 +38,7 @@ def test_nfd_s_given_losses_quickly() -> None:
     assert wrong(rows) == []
 
 
+@pytest.mark.slow
 def test_forcing_one_loss_or_two_gives_the_same_quality() -> None:
     """δ = 1.25 s: of the beats that follow a lost one, 1 % are lost, and only then it errs.
 

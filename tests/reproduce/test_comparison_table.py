@@ -9,6 +9,9 @@ import pytest
 
 from splitbrain.reproduce.comparison_table import Source
 
+pytestmark = pytest.mark.moderate
+
+
 PAPER = Source("s", "a")
 SAMPLED = Source("s", "a", theirs=1_000)
 UNIFORM = [i / 1_000 for i in range(1, 1_001)]

@@ -7,6 +7,9 @@ import pytest
 from splitbrain.reproduce.comparison_table import Row
 from splitbrain.reproduce.registry import TARGETS
 
+pytestmark = pytest.mark.moderate
+
+
 ALL = [
     line
     for part in TARGETS["detectors"]

@@ -15,8 +15,9 @@ from splitbrain.reproduce.gossip_model import (
 from splitbrain.reproduce.gossip_serf import serf_rows
 from tests.reproduce.mismatches import wrong
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.slow
+
 @pytest.mark.long
 @pytest.mark.parametrize("table", [1, 2, 3])
 def test_demers_tables_in_a_few_runs(table: int) -> None:
@@ -30,7 +31,6 @@ def test_mean_rounds_in_a_few_runs() -> None:
 
 
 @pytest.mark.long
-@pytest.mark.slow
 def test_gossip_results_match_at_full_size() -> None:
     rows = [*demers_rows(), *rounds_rows(), *serf_rows()]
     assert len(rows) == 3 * (5 + 5 + 3) + 9 + 5 + 5 + 13 + 1 + 5

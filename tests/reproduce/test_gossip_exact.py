@@ -13,7 +13,10 @@ from splitbrain.reproduce.gossip_model import (
     simple_epidemic,
 )
 
+pytestmark = pytest.mark.moderate
 
+
+@pytest.mark.slow
 @pytest.mark.parametrize("mode", ["push", "pull", "push-pull"])
 def test_mean_rounds_of_few_sites_are_those_of_the_chain(mode: Mode) -> None:
     rng = Random(4)

@@ -9,6 +9,8 @@ from splitbrain.protocols.detectors.gossip_heartbeat import GossipHeartbeat
 from splitbrain.reproduce import gossip_heartbeat
 from tests.reproduce.mismatches import wrong
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.slow
 def test_timeouts_and_detection_times_match_the_paper(tmp_path):

@@ -35,7 +35,10 @@ from splitbrain.sim.links.links import LinkSpec
 from splitbrain.sim.topology.topology import Topology
 from tests.protocols.dissemination.driver import Driver
 
+pytestmark = pytest.mark.moderate
 
+
+@pytest.mark.slow
 def test_push_leaves_a_residue_of_e_to_the_minus_traffic() -> None:
     """The residue is e^-m in every variant, since each update picks its target uniformly."""
     rng = Random(3)
@@ -46,6 +49,7 @@ def test_push_leaves_a_residue_of_e_to_the_minus_traffic() -> None:
         assert abs(mean(gaps)) < 3 * stdev(gaps) / 80**0.5 + 0.001, interest
 
 
+@pytest.mark.slow
 def test_push_with_a_connection_limit_does_better_but_not_as_well_as_the_limit_law() -> None:
     """e^(-m/(1-1/e)) < s < e^-m: the law holds while all sites push, not at the two ends."""
     rng = Random(3)
@@ -55,6 +59,7 @@ def test_push_with_a_connection_limit_does_better_but_not_as_well_as_the_limit_l
         assert exp(-traffic / (1 - exp(-1))) < residue < exp(-traffic)
 
 
+@pytest.mark.slow
 def test_pull_leaves_far_less_than_push_at_equal_traffic() -> None:
     rng = Random(3)
     runs = [pull_rumor(1_000, rng, Interest(1)) for _ in range(20)]
@@ -208,6 +213,7 @@ def test_the_protocol_agrees_with_the_model_at_the_size_of_the_tables(variant: V
     assert_same_in_the_mean(variant, n=1_000, runs=30, model_runs=300)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mode", ["push", "pull", "push-pull"])
 def test_a_rumor_without_removal_needs_the_rounds_of_the_chain(mode: Any) -> None:
     rounds = []
@@ -217,6 +223,7 @@ def test_a_rumor_without_removal_needs_the_rounds_of_the_chain(mode: Any) -> Non
     assert abs(mean(rounds) - expected_rounds(50, mode)) < 3.5 * error
 
 
+@pytest.mark.slow
 def test_with_random_phases_a_rumor_is_quicker_than_in_lockstep() -> None:
     """A node informed in the middle of a period can forward the rumour within that period."""
     lockstep = [rounds_in_the_simulator(100, seed, k=None) for seed in range(12)]

@@ -5,6 +5,8 @@ from __future__ import annotations
 from random import Random
 from statistics import mean
 
+import pytest
+
 from splitbrain.reproduce.gossip_exact import expected_curve
 from splitbrain.reproduce.gossip_model import (
     simple_epidemic,
@@ -12,11 +14,14 @@ from splitbrain.reproduce.gossip_model import (
 from splitbrain.reproduce.gossip_serf import serf_fraction, serf_rounds, serf_rows
 from tests.reproduce.mismatches import wrong
 
+pytestmark = pytest.mark.moderate
+
 
 def test_serf_formula_and_our_gossip() -> None:
     assert wrong(serf_rows(500)) == []
 
 
+@pytest.mark.slow
 def test_serf_curve_is_slower_than_gossip_that_calls_all_its_partners() -> None:
     rng = Random(1)
     epidemics = [simple_epidemic(30, rng, "push", fanout=3) for _ in range(300)]

@@ -9,6 +9,8 @@ import pytest
 from splitbrain.protocols.api import process
 from splitbrain.reproduce import lifeguard
 
+pytestmark = pytest.mark.moderate
+
 
 def test_the_interval_is_that_of_a_ratio() -> None:
     share, off = lifeguard.share_of([1, 3], [100, 100])

@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.reproduce import membership
 
+pytestmark = pytest.mark.moderate
 
+
+@pytest.mark.slow
 def test_membership_results_match() -> None:
     found = [*membership.memberlist_rows(), *membership.detection_rows(runs=40, size=30)]
     assert [row.name for row in found if not row.ok] == []

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.reproduce.pbft_message_counts import request_rows
 from tests.reproduce.mismatches import wrong
+
+pytestmark = pytest.mark.moderate
 
 
 def test_pbft_message_counts_match_the_formula() -> None:

@@ -15,7 +15,10 @@ from splitbrain.reproduce.raft_dslabs import (
 )
 from tests.reproduce.mismatches import wrong
 
+pytestmark = pytest.mark.moderate
 
+
+@pytest.mark.slow
 def test_messages_per_agreement() -> None:
     """A request, four AppendEntries and four replies at least; heartbeats on top."""
     line = agreement_row()
@@ -42,12 +45,14 @@ def test_nobody_waits_for_two_seconds_though_messages_are_lost() -> None:
     assert waits.cluster.network.drop_counts_by_reason()["loss"] > 10_000
 
 
+@pytest.mark.slow
 def test_slow_timing_would_be_noticed() -> None:
     """With the default timing and every fifth message lost somebody waits longer."""
     waits = run_with_partitions(1, loss=0.2, options=RaftOptions())
     assert waits.longest_us() > 2 * SECOND
 
 
+@pytest.mark.slow
 def test_pending_operations_count_towards_the_longest_wait(monkeypatch: pytest.MonkeyPatch) -> None:
     """Nobody can win an election within its timeout: no operation ever ends."""
     monkeypatch.setattr(raft_dslabs, "LASTS_US", 2 * SECOND)

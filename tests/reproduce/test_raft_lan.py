@@ -18,6 +18,9 @@ from splitbrain.reproduce.raft_lan import (
 )
 from tests.reproduce.mismatches import wrong
 
+pytestmark = pytest.mark.moderate
+
+
 WAY = ONE_WAY_US / 1_000
 
 
@@ -25,6 +28,7 @@ def test_equal_timeouts_never_elect_anybody() -> None:
     assert downtimes(TimeoutRange(150, 150), 2) == (float("inf"),) * 2
 
 
+@pytest.mark.slow
 def test_downtime_respects_its_lower_bound() -> None:
     """The bound is half the minimum timeout plus four one-way delays."""
     for line in (BOTTOM[0], BOTTOM[-1]):
@@ -40,6 +44,7 @@ def test_trials_are_deterministic_and_prefix_stable() -> None:
     assert downtimes(line, 3, seed=2) != first
 
 
+@pytest.mark.slow
 def test_more_randomness_makes_shorter_downtimes() -> None:
     medians = [sorted(downtimes(line, 20))[10] for line in (TOP[1], TOP[2], TOP[4])]
     assert medians[0] > 1_000 > medians[1]
@@ -56,6 +61,7 @@ def test_two_of_four_survivors_cannot_win() -> None:
         assert cluster.nodes[leader].process.last_index >= 3
 
 
+@pytest.mark.slow
 def test_comparison_rejects_ten_millisecond_writes() -> None:
     """With the caption's 15 ms the mean at 12-24 ms is far from 35; in 100 trials that shows."""
     samples = downtimes(BOTTOM[0], 100, write=long_write)
@@ -64,6 +70,7 @@ def test_comparison_rejects_ten_millisecond_writes() -> None:
     assert not line.ok
 
 
+@pytest.mark.slow
 def test_comparison_rejects_a_slow_network(monkeypatch: pytest.MonkeyPatch) -> None:
     """5 ms one way instead of 2.6: split votes at 150-155 ms last far longer than 287 ms."""
     monkeypatch.setattr(raft_lan, "ONE_WAY_US", 5_000)
@@ -73,12 +80,14 @@ def test_comparison_rejects_a_slow_network(monkeypatch: pytest.MonkeyPatch) -> N
     assert not line.ok
 
 
+@pytest.mark.slow
 def test_few_trials_agree_with_what_is_published() -> None:
     rows = [*raft_lan.text_rows(60, 0), *raft_lan.curve_rows(60)]
     assert wrong(rows) == []
     assert len(rows) == 1 + 1 + 1 + 5 + 4
 
 
+@pytest.mark.slow
 def test_the_figure_is_drawn(tmp_path: Path) -> None:
     pytest.importorskip("matplotlib")
     target = raft_lan.draw(tmp_path / "figure.svg", 6)

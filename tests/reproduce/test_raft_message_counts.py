@@ -18,6 +18,8 @@ from splitbrain.reproduce.raft_message_counts import (
 )
 from tests.reproduce.mismatches import wrong
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.slow
 @pytest.mark.long
@@ -27,11 +29,13 @@ def test_message_counts_match_the_formulas() -> None:
     assert wrong(rows) == []
 
 
+@pytest.mark.slow
 def test_counts_do_not_depend_on_the_seed() -> None:
     for seed in (2, 3):
         assert wrong(count_rows(sizes=(5,), seed=seed)) == []
 
 
+@pytest.mark.slow
 def test_ten_writes_without_a_batch_take_ten_times_as_many() -> None:
     calls = tuple(Put("x", number) for number in range(10))
     assert messages_of(3, raft_messages._QUIET, calls) == 10 * 4
@@ -48,6 +52,7 @@ def test_an_idle_second_is_ten_rounds_of_heartbeats() -> None:
     assert counted.counting.sent[RequestVote] == 0
 
 
+@pytest.mark.slow
 def test_mit_limits_hold() -> None:
     for seed in (1, 2, 3):
         rows = list(mit_rows(seed=seed))

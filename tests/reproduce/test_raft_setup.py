@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.protocols.values import MS
 from splitbrain.reproduce.raft_setup import (
     Elections,
@@ -10,6 +12,8 @@ from splitbrain.reproduce.raft_setup import (
     seeds,
 )
 from splitbrain.sim.links.latency import Constant
+
+pytestmark = pytest.mark.moderate
 
 
 def test_derived_seeds_are_deterministic_and_differ_by_label() -> None:

@@ -24,6 +24,9 @@ from splitbrain.reproduce.raft_split_votes import (
 from splitbrain.sim.links.latency import Constant
 from tests.reproduce.mismatches import wrong
 
+pytestmark = pytest.mark.moderate
+
+
 TABLE = {  # per cent, at the latencies .02 .05 .1 .15 .2 .3: computed independently
     (3, 3): (0.12, 0.73, 2.8, 6.08, 10.4, 21.6),
     (3, 2): (3.96, 9.75, 19.0, 27.75, 36.0, 51.0),
@@ -57,12 +60,14 @@ def test_all_sizes_down_to_a_bare_majority() -> None:
     assert all(2 * s > n >= s for n, s in CLUSTERS)
 
 
+@pytest.mark.slow
 def test_simulated_split_rate_matches_the_formula() -> None:
     rows = list(table_rows(150, clusters=((3, 2), (5, 4)), latencies=(0.05, 0.2)))
     assert len(rows) == 4
     assert wrong(rows) == []
 
 
+@pytest.mark.slow
 def test_another_number_of_servers_up_would_be_noticed() -> None:
     """3 of 5 split 27.1 % of their votes at 0.1, 4 of 5 only 5.2 %: far apart in 150 elections."""
     hits = splits(5, 3, Constant(10 * MS), 150)
@@ -74,6 +79,7 @@ def test_no_latency_no_split_votes() -> None:
     assert splits(5, 5, Constant(0), 20) == 0
 
 
+@pytest.mark.slow
 def test_the_mean_time_of_elections() -> None:
     """Published form at p = 0: 1 + 1/(s + 1) + 2 l."""
     assert expected_election(5, 5, 0.0) == pytest.approx(1 + 1 / 6)

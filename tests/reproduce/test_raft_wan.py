@@ -9,6 +9,8 @@ import pytest
 from splitbrain.reproduce.raft_wan import election_times_ms, wan_rows
 from tests.reproduce.mismatches import wrong
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(("down", "mean"), [(0, 430), (1, 467), (2, 623)])
 def test_mean_wan_election_times_match(down: int, mean: float) -> None:
@@ -27,7 +29,6 @@ def test_no_election_is_shorter_than_a_timeout_and_a_round_trip() -> None:
     assert min(election_times_ms(0, 100)) >= 300 + 60
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_wan_results_match_at_full_size() -> None:
     rows = list(wan_rows())

@@ -17,6 +17,8 @@ from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.output import Output
 from splitbrain.sim.recordings.recording import LOST
 
+pytestmark = pytest.mark.moderate
+
 
 def swim(me, members, rng):
     return Swim(me=me, members=members)

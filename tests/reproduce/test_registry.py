@@ -15,6 +15,8 @@ from splitbrain.reproduce.comparison_table import Row, Source
 from splitbrain.reproduce.registry import TARGETS, Part
 from tests.reproduce.mismatches import wrong
 
+pytestmark = pytest.mark.moderate
+
 
 def test_every_part_can_be_imported() -> None:
     from importlib import import_module

@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.reproduce.replication import hashes_compared, misses, quorum_rows
+
+pytestmark = pytest.mark.moderate
 
 
 def test_intersecting_quorums_never_miss_a_write() -> None:
@@ -10,6 +14,7 @@ def test_intersecting_quorums_never_miss_a_write() -> None:
     assert 20 < misses(3, 1, 1, 50) < 46  # two in three
 
 
+@pytest.mark.slow
 def test_replication_results_match_the_formulas() -> None:
     assert all(row.ok for row in quorum_rows(100))
 

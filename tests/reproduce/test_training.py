@@ -8,6 +8,8 @@ from splitbrain.reproduce.comparison_table import Source
 from splitbrain.reproduce.registry import reproduce
 from splitbrain.reproduce.training import both_models, compare
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.parametrize(
     ("samples", "ok"), [([99.9, 100, 100.1], True), ([90, 100, 110], False), ([103, 103], False)]

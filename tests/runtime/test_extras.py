@@ -12,6 +12,9 @@ from packaging.requirements import Requirement
 from splitbrain._runtime import extras
 from tests.interpreters import ROOT
 
+pytestmark = pytest.mark.moderate
+
+
 DECLARED = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["optional-dependencies"]
 
 

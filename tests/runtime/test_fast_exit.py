@@ -12,6 +12,9 @@ import pytest
 
 from splitbrain._runtime import fast_exit
 
+pytestmark = pytest.mark.moderate
+
+
 LOGGING_PROTOCOL = """
 from splitbrain import process
 

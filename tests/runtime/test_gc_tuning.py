@@ -7,6 +7,8 @@ import pytest
 
 from splitbrain._runtime.gc_tuning import call_without_gc
 
+pytestmark = pytest.mark.moderate
+
 
 def test_no_collection_starts_inside_the_call():
     made, seen = [], set()

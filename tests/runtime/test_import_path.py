@@ -10,6 +10,8 @@ import pytest
 
 from splitbrain._runtime.import_path import extend_import_path
 
+pytestmark = pytest.mark.moderate
+
 
 def test_user_directory_does_not_shadow_the_standard_library(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -13,6 +13,9 @@ from splitbrain.scenarios.reading.errors import Problem, ScenarioError
 from splitbrain.sim.validation import FieldError
 from splitbrain.testing.tracebacks import prepare_for_report
 
+pytestmark = pytest.mark.moderate
+
+
 PAGE = Path(__file__).parents[2] / "docs" / "contracts.md"
 
 

@@ -27,6 +27,8 @@ from splitbrain.sim.cluster import Cluster
 from tests.interpreters import ROOT
 from tests.sim.talkers import mesh
 
+pytestmark = pytest.mark.moderate
+
 
 @timer
 class Go:
@@ -61,16 +63,19 @@ def hang(**parameters: object) -> RunHung:
     return caught.value
 
 
+@pytest.mark.slow
 def test_hung_handler_error_names_the_current_line() -> None:
     first = Busy.compute.__code__.co_firstlineno
     file, _, line = hang().place.removesuffix(", in compute").rpartition(":")
     assert file == __file__ and first < int(line) < first + 8
 
 
+@pytest.mark.slow
 def test_handler_cannot_swallow_the_interrupt() -> None:
     hang(catches=Exception)
 
 
+@pytest.mark.slow
 def test_hung_handler_is_interrupted_in_a_non_main_thread() -> None:
     found: list[RunHung] = []
     thread = threading.Thread(target=lambda: found.append(hang()))
@@ -99,6 +104,7 @@ def test_time_limit_applies_per_handler_call(monkeypatch: pytest.MonkeyPatch) ->
     cluster.run_until(250 * MS)
 
 
+@pytest.mark.slow
 def test_call_with_timeout_interrupts_a_slow_call() -> None:
     assert watchdog.call_with_timeout(10, lambda: 7) == 7
 
@@ -122,6 +128,7 @@ def test_call_is_not_charged_for_time_before_its_start(monkeypatch: pytest.Monke
     assert (deadline.left_s, deadline.interrupts) == (0.375, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="needs fork")
 def test_watchdog_thread_stops_before_a_fork() -> None:
     """Python warns of a fork in a process with threads."""
@@ -200,6 +207,7 @@ def start_with(action: Callable[[], object]) -> None:
     cluster.run_until(MS)
 
 
+@pytest.mark.slow
 def test_blocked_handler_is_interrupted_outside_the_cli() -> None:
     with pytest.raises(RunHung):
         start_with(threading.Event().wait)
@@ -263,6 +271,7 @@ while len(samples) < 300:
 """
 
 
+@pytest.mark.slow
 def test_sampling_survives_garbage_collection_in_the_watchdog_thread():
     done = subprocess.run(
         [sys.executable, "-c", STRESS], capture_output=True, text=True, timeout=120, check=False

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.scenarios.loader import read_raw, scenario_of
 from splitbrain.scenarios.runner import run_scenario
+
+pytestmark = pytest.mark.slow
 
 
 def freshness(quorum):

@@ -20,6 +20,9 @@ from splitbrain.scenarios.reading.setting_paths import with_values
 from splitbrain.scenarios.traffic.workload import call_of, operations_of
 from splitbrain.sim.units import parse_duration
 
+pytestmark = pytest.mark.moderate
+
+
 CORE = (
     *("raft", "multi-paxos", "two-phase-commit"),
     *("heartbeat", "ping-ack", "rumor", "anti-entropy", "swim", "lifeguard"),

@@ -30,6 +30,7 @@ def run(name: str, seed: int, *changes: str) -> RunResult:
     return run_scenario(load_scenario(name, changes), seed, trace=False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", library())
 def test_scenario_has_a_description_checks_and_metrics(name: str) -> None:
     scenario = load(name)
@@ -64,6 +65,7 @@ def test_verdict_is_the_same_for_several_seeds(name: str) -> None:
     assert {run(name, seed).verdict.verdict for seed in seeds} == {expected}
 
 
+@pytest.mark.slow
 def test_two_runs_leave_the_same_trace() -> None:
     scenario = load("anti-entropy-partition")
     first, second = (run_scenario(scenario, 1) for _ in range(2))
@@ -83,6 +85,7 @@ def test_without_the_twin_both_proposers_learn_the_first_value() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_equivocating_primary_is_replaced() -> None:
     result = run("pbft-traitors", 1)
     (leadership,) = result.metrics["elections"]["leaderships"]
@@ -107,6 +110,7 @@ def wrong_pairs(result: RunResult, detector: str) -> dict[str, int]:
     return {pair: found["mistakes"] for pair, found in pairs.items() if found["mistakes"]}
 
 
+@pytest.mark.slow
 def test_overrides_suggested_in_descriptions_are_valid() -> None:
     suggested = [match.groups() for name in library() for match in SET.finditer(load(name).text)]
     assert len(suggested) >= 3
@@ -126,6 +130,7 @@ def test_all_three_detectors_have_false_positives_across_five_regions() -> None:
     assert len(levels) > 5_000  # 5 nodes, 4 peers, 3 detectors, twice a second for 4 minutes
 
 
+@pytest.mark.slow
 def test_short_timeout_trades_accuracy_for_detection_time() -> None:
     result = run("heartbeat-lossy", 1)
     found = mistakes(result)
@@ -134,12 +139,14 @@ def test_short_timeout_trades_accuracy_for_detection_time() -> None:
     assert quick < patient
 
 
+@pytest.mark.slow
 def test_accrual_detectors_follow_the_network() -> None:
     found = mistakes(run("phi-vs-fixed-jitter", 1))
     assert found["phi"] < found["fixed"] / 10
     assert found["bertier"] < found["fixed"] / 2
 
 
+@pytest.mark.slow
 def test_pause_guard_prevents_false_suspicions() -> None:
     guarded = wrong_pairs(run("gc-pause-local-pause-guard", 1), "heartbeat")
     change = "parameters.max_local_pause=null"
@@ -148,17 +155,20 @@ def test_pause_guard_prevents_false_suspicions() -> None:
     assert unguarded == {**guarded, **{f"n2→n{at}": 2 for at in (1, 3, 4, 5)}}
 
 
+@pytest.mark.moderate
 def test_detectors_disagree_in_an_asymmetric_partition() -> None:
     found = wrong_pairs(run("one-way-partition", 1), "heartbeat")
     assert found == {"n2→n1": 1, "n3→n1": 1}
 
 
+@pytest.mark.slow
 def test_short_downs_are_missed_by_the_slow_detector() -> None:
     found = run("flapping-node", 1).metrics["qos"]
     assert found["heartbeat"]["missed_downs"] == 0
     assert found["chitchat"]["missed_downs"] > 20  # 6 downs, seen by 4 nodes
 
 
+@pytest.mark.slow
 def test_only_nfd_s_needs_clocks_that_agree() -> None:
     result = run("clock-skew", 1)
     found = mistakes(result)
@@ -168,12 +178,14 @@ def test_only_nfd_s_needs_clocks_that_agree() -> None:
     assert pairs["n3→n1"]["mistakes"] > 50
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_nfd_s_keeps_its_bound(seed: int) -> None:
     found = run("nfd-s", seed).metrics["qos"]
     assert found["nfd-s"]["t_d"]["largest"] <= 2_500_000
 
 
+@pytest.mark.moderate
 def test_rumor_with_small_k_misses_some_nodes() -> None:
     result = run("rumor-push", 1, "parameters.k=1")
     residues = [found["residue"] for found in result.metrics["gossip"].values()]

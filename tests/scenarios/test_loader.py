@@ -145,6 +145,7 @@ def test_the_library_is_found_by_name() -> None:
     assert all(names == sorted(names) for names in groups().values())
 
 
+@pytest.mark.slow
 def test_incidents_and_hunts_are_found_as_well() -> None:
     found = groups()
     assert list(found) == list(FOLDERS) == ["library", "incidents", "hunts", "lessons"]
@@ -203,6 +204,7 @@ def test_read_raw_rejects_a_malformed_file(tmp_path: Path) -> None:
         read_raw(file)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", library())
 def test_a_plan_reads_back_as_it_was_written(name: str) -> None:
     scenario = load(name)
@@ -233,16 +235,19 @@ def answered(data: bytes) -> None:
 names = st.sampled_from(library())
 
 
+@pytest.mark.slow
 @given(st.binary(max_size=200))
 def test_loader_handles_arbitrary_bytes(data: bytes) -> None:
     answered(data)
 
 
+@pytest.mark.slow
 @given(st.text(max_size=200))
 def test_loader_handles_arbitrary_text(text: str) -> None:
     answered(text.encode("utf-8", "surrogatepass"))
 
 
+@pytest.mark.slow
 @settings(max_examples=120)
 @given(names, st.data())
 def test_loader_handles_deleted_duplicated_and_swapped_lines(name: str, data: Any) -> None:
@@ -262,6 +267,7 @@ def test_loader_handles_deleted_duplicated_and_swapped_lines(name: str, data: An
     answered(b"".join(lines))
 
 
+@pytest.mark.slow
 @settings(max_examples=80)
 @given(names, st.data())
 def test_loader_handles_files_with_random_bytes(name: str, data: Any) -> None:
@@ -309,6 +315,7 @@ def tree(name: str) -> dict[str, Any]:
     return read_raw(name)
 
 
+@pytest.mark.slow
 @settings(max_examples=300)
 @given(names, st.data())
 def test_loader_handles_values_of_the_wrong_type(name: str, data: Any) -> None:

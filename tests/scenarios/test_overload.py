@@ -11,6 +11,7 @@ def run(*changes, trace=False):
     return run_scenario(load_scenario("retry-storm", changes), 1, trace=trace)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("change", "recovers"),
     [

@@ -18,6 +18,9 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.faults.nemesis_kinds import KINDS
 from splitbrain.sim.faults.nemesis_spec import EXCLUDED_FROM_LIVENESS, find_kinds_by_name
 
+pytestmark = pytest.mark.moderate
+
+
 CHAOS = ("raft-chaos-safety", "raft-chaos-liveness")
 OUTSIDE = {"disk:lose-unsynced", "disk:wipe", "disk:corrupt", "link:corrupt-deliver", "twin"}
 """Fault kinds that Raft does not claim to tolerate; docs/faults.md explains why."""
@@ -34,6 +37,7 @@ def kinds_of(name: str) -> set[str]:
     return {kind.name for word in nemesis.kinds for kind in find_kinds_by_name(word)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CHAOS)
 @pytest.mark.parametrize("seed", [1, 2])
 def test_chaos_breaks_nothing(name: str, seed: int) -> None:

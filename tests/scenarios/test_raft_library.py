@@ -33,6 +33,9 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.faults.faults import Crash
 
+pytestmark = pytest.mark.moderate
+
+
 HERE = "tests.scenarios.test_raft_library"
 SEEDS = (1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in (2, 3)))
 Logs = Mapping[NodeId, Log[Entry]]
@@ -203,6 +206,7 @@ def test_raft_scenarios_check_the_log_and_linearizability(name: str) -> None:
 FIGURE_7 = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_figure_7_begins_as_drawn_and_every_log_becomes_the_leaders(
     seed: int, logs_at: dict[int, Logs]
@@ -217,6 +221,7 @@ def test_figure_7_begins_as_drawn_and_every_log_becomes_the_leaders(
     assert all(log == logs[0] for log in logs)
 
 
+@pytest.mark.slow
 def test_figure_7_is_repaired_in_fewer_attempts_with_hints() -> None:
     def refusals(*changes: str) -> dict[NodeId, int]:
         reported = seen(
@@ -232,6 +237,7 @@ def test_figure_7_is_repaired_in_fewer_attempts_with_hints() -> None:
     assert single["n7"] >= 7  # to entry 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_figure_8_shows_a_majority_overwritten(seed: int, logs_at: dict[int, Logs]) -> None:
     logs_at.update({1_990_000: {}, 3_990_000: {}})
@@ -247,6 +253,7 @@ def test_figure_8_shows_a_majority_overwritten(seed: int, logs_at: dict[int, Log
     assert result.verdict.verdict == "ok"
 
 
+@pytest.mark.slow
 def test_figure_8_breaks_a_leader_that_counts_old_terms() -> None:
     result = run("raft-figure-8", 1, f"protocol={HERE}:CountsOldTerms")
     verdict = dict(result.checks)["replicated-log"]
@@ -312,6 +319,7 @@ def test_rolling_restarts_fail_no_operation(seed: int) -> None:
 # -- disks ----------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_wiped_server_is_filled_from_a_snapshot(seed: int, logs_at: dict[int, Logs]) -> None:
     logs_at.update({3_999_000: {}, 6_000_500: {}})
@@ -323,6 +331,7 @@ def test_a_wiped_server_is_filled_from_a_snapshot(seed: int, logs_at: dict[int, 
     assert len({p.machine for p in servers(result).values()}) == 1
 
 
+@pytest.mark.slow
 def test_three_wiped_disks_of_five_lose_what_was_committed() -> None:
     """The three wiped servers elect a leader while the two intact ones are paused."""
     lost = "{at: 4s, for: 2s, crash: [n1, n2, n3]}, {at: 5s, disk: [n1, n2, n3], fault: wipe}"
@@ -342,6 +351,7 @@ def test_a_slow_disk_costs_the_leadership_and_then_holds_up_nothing(seed: int) -
     assert max((r.completed_us or 0) - r.invoked_us for r in later) < 100_000
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_lagging_follower_gets_a_snapshot_in_chunks(seed: int) -> None:
     result = run("raft-snapshot-lagging-follower", seed)
@@ -365,6 +375,7 @@ def test_two_leaders_can_coexist_until_the_quorum_check() -> None:
     assert most_leaders(result) == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_minority_answers_no_read(seed: int) -> None:
     result = run("raft-minority-reads", seed, f"protocol={HERE}:InstrumentedServer")
@@ -377,6 +388,7 @@ def test_a_minority_answers_no_read(seed: int) -> None:
     assert result.verdict.verdict == "ok"
 
 
+@pytest.mark.slow
 def test_a_leader_that_reads_at_once_is_found() -> None:
     result = run("raft-minority-reads", 1, f"protocol={HERE}:ReadsAtOnce")
     old, new = leaders(result, 6 * SECOND)
@@ -399,6 +411,7 @@ def test_membership_change_fails_in_a_partition_and_succeeds_afterwards(seed: in
     assert set(leaders(result, 5 * SECOND)) < {"n2", "n3"}
 
 
+@pytest.mark.slow
 def test_a_change_in_one_step_makes_two_leaders() -> None:
     protocol = f"protocol={HERE}:ChangesAtOnce"
     result = run("raft-membership-under-partition", 1, protocol)
@@ -417,6 +430,7 @@ def test_leader_without_acknowledgements_steps_down(seed: int) -> None:
     assert ok_between(result, 4 * SECOND, 8 * SECOND, object) > 100
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_without_the_quorum_check_a_deaf_leader_stays(seed: int) -> None:
     result = run("raft-one-way-leader-cut", seed, "parameters.check_quorum=false")
@@ -440,6 +454,7 @@ def test_protected_leaders_stay(name: str, seed: int) -> None:
     assert leaders(result, 10 * SECOND) == ["n1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_bridge_carries_terms_to_an_unprotected_leader(seed: int) -> None:
     result = run("raft-bridge-partition", seed, *UNPROTECTED)
@@ -448,6 +463,7 @@ def test_a_bridge_carries_terms_to_an_unprotected_leader(seed: int) -> None:
     assert result.verdict.verdict == "ok"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_chain_has_no_stable_leader_without_protection(seed: int) -> None:
     result = run("raft-chained-partition", seed, *UNPROTECTED)
@@ -460,6 +476,7 @@ def test_a_chain_has_no_stable_leader_without_protection(seed: int) -> None:
 # -- clocks ---------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_lease_ends_before_the_next_leader_comes(seed: int) -> None:
     result = run("raft-lease-clock-skew", seed, f"protocol={HERE}:InstrumentedServer")
@@ -470,6 +487,7 @@ def test_a_lease_ends_before_the_next_leader_comes(seed: int) -> None:
     assert not [at for at in reads if elected <= at < cut + SECOND]
 
 
+@pytest.mark.slow
 def test_clock_drift_beyond_the_bound_causes_stale_reads() -> None:
     result = run("raft-lease-clock-skew", 1, "faults.0.ppm=-600000")
     assert dict(result.checks)["linearizable"].verdict == "violated"
@@ -540,6 +558,7 @@ def tokens_in_order(result: RunResult) -> list[int]:
 # -- incidents ------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_half_dead_switch_deposes_leaders_until_n2_wins() -> None:
     deposed = []
     for seed in range(1, 6):
@@ -552,6 +571,7 @@ def test_a_half_dead_switch_deposes_leaders_until_n2_wins() -> None:
     assert sum(deposed) > len(deposed)  # some more than once
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_pre_vote_and_a_sticky_leader_would_have_helped(seed: int) -> None:
     cure = ("parameters.pre_vote=true", "parameters.sticky_leader=true")
@@ -560,6 +580,7 @@ def test_pre_vote_and_a_sticky_leader_would_have_helped(seed: int) -> None:
     assert elections(result, 3 * SECOND, 13 * SECOND) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_writes_stranded_in_the_east_are_never_acknowledged(
     seed: int, logs_at: dict[int, Logs]

@@ -34,6 +34,7 @@ def test_an_unknown_release_is_refused(value):
         sb.load(SCENARIO, release=value)
 
 
+@pytest.mark.moderate
 def test_the_release_reaches_the_scenario_of_each_seed():
     scenario = sb.load(SCENARIO, release="0.5", nemesis="auto", draw={"nodes": [2, 3]})
     assert scenario.for_seed(1).release == Release(0, 5)

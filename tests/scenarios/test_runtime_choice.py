@@ -36,6 +36,7 @@ def app(project, monkeypatch, tmp_path):  # noqa: F811
     return project
 
 
+@pytest.mark.slow
 def test_run_is_traced_with_one_line_of_notice(app, capsys):
     run = app.run()
     assert app.output(run) == ["forked"]
@@ -45,6 +46,7 @@ def test_run_is_traced_with_one_line_of_notice(app, capsys):
     assert "os.fork" in notice
 
 
+@pytest.mark.slow
 def test_process_chooses_once_until_the_program_changes(app, monkeypatch, capsys):
     scenario = sb.load(app.scenario())
     assert choose_runtimes(scenario) == TRACED
@@ -55,12 +57,14 @@ def test_process_chooses_once_until_the_program_changes(app, monkeypatch, capsys
     assert choose_runtimes(scenario) == {}
 
 
+@pytest.mark.slow
 def test_run_that_stays_in_process_needs_no_trial(app, monkeypatch, capsys):
     monkeypatch.setattr("splitbrain.scenarios.runtime_choice._trial", None)
     assert "runtime" not in app.run("python sleeps.py").scenario.raw["parameters"]
     assert not capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_trial_leaves_nothing_in_this_process(app):
     app.write({"sleeps.py": f"import mimetypes; mimetypes.types_map['.leak'] = 'x'\n{SLEEPS}"})
     assert choose_runtimes(sb.load(app.scenario("python sleeps.py"))) == {}
@@ -94,6 +98,7 @@ def test_choice_for_a_campaign_covers_the_bootstrap_of_traced_servers(app):
     assert choose_runtimes(scenario) == {"parameters.admin_runtime": "ptrace"}
 
 
+@pytest.mark.slow
 def test_only_the_kind_that_needs_the_tracer_is_traced(app):
     parameters = {
         "directory": str(app.folder),
@@ -105,16 +110,19 @@ def test_only_the_kind_that_needs_the_tracer_is_traced(app):
     assert choose_runtimes(scenario) == {"parameters.b.runtime": "ptrace"}
 
 
+@pytest.mark.slow
 def test_node_with_its_own_command_is_traced_alone(app):
     own = {"n2": {"command": "python server.py"}}
     scenario = sb.load(app.scenario("python sleeps.py", nodes=2, node_parameters=own))
     assert choose_runtimes(scenario) == {"node_parameters.n2.runtime": "ptrace"}
 
 
+@pytest.mark.slow
 def test_choice_precedes_the_pilot_of_the_nemesis(app):
     assert choose_runtimes(sb.load(app.scenario(nemesis="auto"))) == TRACED
 
 
+@pytest.mark.slow
 def test_refusal_in_a_later_seed_stays_a_refusal(app):
     app.write({"server.py": f"import os, random\nif random.random() < 0.5: os.fork()\n{SLEEPS}"})
     python = sb.load(app.scenario(parameters={"runtime": "python"}))
@@ -127,6 +135,7 @@ def test_refusal_in_a_later_seed_stays_a_refusal(app):
     assert choose_runtimes(sb.load(app.scenario(seeds=[refused]))) == TRACED
 
 
+@pytest.mark.slow
 def test_fallback_grants_no_trust(app, monkeypatch):
     monkeypatch.delenv("SPLITBRAIN_TRUST")
     written_in_python = app.scenario(protocol=sb.Command)
@@ -138,6 +147,7 @@ def test_fallback_grants_no_trust(app, monkeypatch):
     assert choose_runtimes(sb.load(written_in_python)) == TRACED
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("check", ["always", "finally"])
 def test_command_whose_app_is_checked_is_not_traced(app, check):
     app.write({"checks.py": "def has_os(state): return all(p.app.os for p in state.processes)"})
@@ -160,18 +170,21 @@ def test_command_that_polls_stdin_is_traced_unless_its_state_is_read(app):
     assert run.passed and run.scenario.raw["parameters"]["runtime"] == "python"
 
 
+@pytest.mark.slow
 def test_platform_without_a_tracer_says_so(app, monkeypatch):
     monkeypatch.setattr(platform, "machine", lambda: "aarch64")
     with pytest.raises(CannotRun, match="cannot trace n1: the tracer needs Linux x86-64"):
         app.run()
 
 
+@pytest.mark.slow
 def test_limit_that_the_tracer_shares_is_no_reason_to_trace(app):
     code = "import socket; socket.socketpair()[0].recv(1, socket.MSG_OOB)"
     app.write({"server.py": code})
     assert choose_runtimes(sb.load(app.scenario())) == {}
 
 
+@pytest.mark.slow
 def test_trial_that_hangs_is_killed(app):
     app.write({"server.py": "while True: pass"})
     scenario = sb.load(app.scenario(parameters={"preemption": 0.0}))

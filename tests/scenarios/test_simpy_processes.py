@@ -34,6 +34,7 @@ def crash_each_leader(env, cluster):
         assert cluster.state(leader).me == leader
 
 
+@pytest.mark.slow
 def test_each_leader_is_crashed_and_the_run_repeats(tmp_path):
     run = sb.run(raft(crash_each_leader), out=tmp_path / "run")
     leaders = [node for _, node, seen, _ in run.observations if isinstance(seen, BecameLeader)]
@@ -92,6 +93,7 @@ def write_then_read(env, cluster):
     yield env.all_of([env.process(user(client)) for client in cluster.clients])
 
 
+@pytest.mark.moderate
 def test_operations_enter_the_history_and_return_their_outcomes():
     run = sb.run(raft(write_then_read, traffic={"clients": 2, "operations": 0}, duration="1s"))
     assert run.passed and [one.node for one in run.history] == ["c1", "c1", "c2", "c2"]
@@ -102,6 +104,7 @@ def publish_at_a_node_that_is_down(env, cluster):
     assert (yield cluster.invoke("n1", Publish("news"))).kind == "fail"
 
 
+@pytest.mark.moderate
 def test_outcome_that_is_known_at_once_is_delivered():
     scenario = {"protocol": "rumor", "nodes": 2, "duration": "1ms"}
     run = sb.run(scenario, simpy=publish_at_a_node_that_is_down)
@@ -122,6 +125,7 @@ def fail_in_a_child(env, cluster):
     yield env.timeout(1)
 
 
+@pytest.mark.moderate
 def test_unhandled_exception_is_a_failure_with_its_line():
     run = sb.run(raft(fail_in_a_child), raises=False)
     assert run.verdict.verdict == "violated" and run.end_us == 5
@@ -158,6 +162,7 @@ def wait_for_an_endless_child(env, cluster):
     yield env.process(crash_each_leader(env, cluster))
 
 
+@pytest.mark.slow
 def test_process_that_never_wakes_makes_the_run_inconclusive():
     verdict = sb.run(raft(wait_in_vain, duration="1s")).verdict
     assert verdict.verdict == "unknown" and "wait_in_vain did nothing" in verdict.why
@@ -172,6 +177,7 @@ def crash_a_leader_if_any(env, cluster):
     yield cluster.inject({"crash": "leader", "for": "1ms", "optional": True})
 
 
+@pytest.mark.slow
 def test_injected_fault_must_take_effect_like_a_listed_one(tmp_path):
     verdict = sb.run(raft(crash_before_the_election, duration="1s")).verdict
     assert verdict.verdict == "unknown" and "a fault had no effect" in verdict.why
@@ -191,6 +197,7 @@ def loop_without_yield(env, cluster):
         time.sleep(0.01)
 
 
+@pytest.mark.moderate
 def test_loop_that_stops_the_clock_is_a_hang(monkeypatch):
     monkeypatch.setenv("SPLITBRAIN_EVENTS_AT_ONCE", "100")
     with pytest.raises(RunHung, match="100 SimPy events at one instant"):
@@ -217,6 +224,7 @@ def run_the_environment(env, cluster):
     yield env.run(until=4 * sb.SECOND)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("process", "expected"),
     [
@@ -244,6 +252,7 @@ def test_loader_requires_a_generator_function_of_two_arguments(process):
         raft([process])
 
 
+@pytest.mark.moderate
 def test_float_delays_keep_the_clock_an_integer():
     cluster = begin(sb.load({"protocol": "rumor", "nodes": 3, "duration": "1s"}), 1).cluster
     times = []

@@ -6,6 +6,8 @@ import pytest
 
 import splitbrain as sb
 
+pytestmark = pytest.mark.moderate
+
 
 async def talk(node):
     """Listen, and connect to n1, which for n1 itself crosses no link."""

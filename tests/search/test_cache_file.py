@@ -6,6 +6,8 @@ from splitbrain.search.root_cause.outcome_cache import check_outcome_cache
 from splitbrain.search.shrinking.candidates import check_candidate_cache
 from splitbrain.sim.validation import FieldError
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.parametrize("check", [check_candidate_cache, check_outcome_cache])
 @pytest.mark.parametrize("text", ["notes\n\nmore notes\n", '{\n  "mine": 1\n}\n'])

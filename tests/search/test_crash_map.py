@@ -9,6 +9,9 @@ import pytest
 from splitbrain.scenarios.loader import load, scenario_of
 from splitbrain.search.crash_map import CrashMap, CrashMapError, crash_map
 
+pytestmark = pytest.mark.moderate
+
+
 NAME = "two-phase-participant-crash"
 
 
@@ -23,6 +26,7 @@ def fates(found: CrashMap, node: str, *, recovers: bool) -> tuple[str, ...]:
     return row.fates
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("presume", ["nothing", "abort", "commit"])
 def test_correct_two_phase_commit_never_splits_and_blocks_only_on_the_coordinator(
     presume: str,
@@ -34,6 +38,7 @@ def test_correct_two_phase_commit_never_splits_and_blocks_only_on_the_coordinato
     assert "blocked" not in fates(found, "n3", recovers=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["three-phase-commit", "paxos-commit"])
 def test_nonblocking_protocols_survive_a_coordinator_crash(name: str) -> None:
     found = crash_map(load(name), nodes=("n5",))
@@ -41,12 +46,14 @@ def test_nonblocking_protocols_survive_a_coordinator_crash(name: str) -> None:
     assert not any({"blocked", "split"} & {*row.fates} for row in found.rows)
 
 
+@pytest.mark.slow
 def test_a_decision_that_was_not_forced_splits_when_the_coordinator_comes_back() -> None:
     found = made("decision-not-forced")
     assert "split" in fates(found, "n1", recovers=True)
     assert "split" not in fates(found, "n1", recovers=False)
 
 
+@pytest.mark.slow
 def test_every_crash_point_has_an_outcome() -> None:
     found = made()
     data = found.to_json()

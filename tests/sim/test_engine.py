@@ -34,6 +34,7 @@ def test_calls_come_at_their_time_and_ties_in_the_order_of_scheduling() -> None:
     assert log == [(0, "a"), (10, "b"), (10, "c"), (20, "d"), (30, "e")]
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.sampled_from([*SCHEDULING, "timeout"]), st.integers(0, 5))))
 def test_any_mix_of_ways_to_schedule_is_one_stable_sort_by_time(plan: list) -> None:
     engine, log = Engine(7), []

@@ -12,6 +12,8 @@ from hypothesis import strategies as st
 from splitbrain.sim.engine import Engine
 from tests.sim.simpy_programs import World, programs, run_to_the_end
 
+pytestmark = pytest.mark.slow
+
 
 def on(env: simpy.Environment, program: list, way: str = "run", size: int = 1) -> list:
     """Run a program on an environment in the given mode and return its log."""
@@ -44,7 +46,6 @@ def crashes(seen: list) -> list:
     return [entry for entry in seen[:-1] if entry[1] == "run" and entry[2][0] == "crash"]
 
 
-@pytest.mark.slow
 @given(programs)
 def test_program_log_matches_simpy(program: list) -> None:
     expected = on(simpy.Environment(), program)
@@ -53,7 +54,6 @@ def test_program_log_matches_simpy(program: list) -> None:
     assert on(Engine(), program) == expected
 
 
-@pytest.mark.slow
 @given(
     programs,
     st.sampled_from(["until a time", "until a process", "by steps"]),
@@ -63,7 +63,6 @@ def test_program_log_matches_simpy_in_every_run_mode(program: list, way: str, si
     assert on(Engine(), program, way, size) == on(simpy.Environment(), program, way, size)
 
 
-@pytest.mark.slow
 @given(programs, st.sampled_from(["run_until_us", "max_events"]), st.integers(1, 3))
 def test_bounded_runs_match_simpy(program: list, way: str, size: int) -> None:
     """The final clock value is excluded, because run_until_us advances it to the bound."""
@@ -86,7 +85,6 @@ def test_watching_the_steps_changes_nothing(program: list) -> None:
     assert times == sorted(times)
 
 
-@pytest.mark.slow
 @given(programs, st.integers(0, 2**32))
 @example(  # one failed event fails two conditions whose processes were interrupted
     [

@@ -70,6 +70,7 @@ def test_max_events_ends_a_livelock_at_one_instant() -> None:
     assert (engine.now, engine.pending_count()) == (0, 1)
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(0, 20)), st.lists(st.integers(0, 20)), st.integers(1, 4))
 def test_splitting_a_run_does_not_change_its_events(
     delays: list[int], ends: list[int], bound: int
@@ -173,6 +174,7 @@ def test_step_raises_the_index_error_of_a_call_and_not_empty_schedule() -> None:
         engine.step()
 
 
+@pytest.mark.slow
 @given(
     delays=st.lists(st.integers(0, 90 * MS), min_size=1, max_size=60),
     stops=st.lists(st.tuples(st.integers(0, 60 * MS), st.integers(0, 9)), max_size=8),
@@ -213,6 +215,7 @@ def test_a_run_inside_of_a_call_keeps_the_order_of_a_large_queue() -> None:
     assert log == sorted(log) and engine.pending_count() == 0
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("waiting", [1, 3_000])
 def test_large_queue_supports_infinite_timeouts(waiting: int) -> None:
     """Some SimPy programs wait for ever."""
@@ -225,6 +228,7 @@ def test_large_queue_supports_infinite_timeouts(waiting: int) -> None:
     assert log == [*range(0, 299 * MS + 1, 50)]
 
 
+@pytest.mark.slow
 def test_large_queue_supports_a_float_clock() -> None:
     engine = Engine()
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import random
 from itertools import permutations
 
+import pytest
 import simpy
 from hypothesis import given
 from hypothesis import strategies as st
@@ -46,6 +47,7 @@ def test_without_a_stream_nothing_random_is_touched() -> None:
     assert log == list(range(50)) and random.getstate() == state
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.integers(0, 3), st.integers(-1, 2)), max_size=30), st.integers())
 def test_ties_are_shuffled_only_among_normal_entries_of_one_instant(plan: list, seed: int) -> None:
     engine, log = Engine(tie_break=random.Random(seed)), []

@@ -112,11 +112,13 @@ def test_format_duration(us: int, text: str) -> None:
     assert format_duration(us) == text
 
 
+@pytest.mark.moderate
 @given(st.integers(-(10**17), 10**17))
 def test_durations_round_trip(us: int) -> None:
     assert parse_duration(format_duration(us), allow_negative=True) == us
 
 
+@pytest.mark.moderate
 @given(st.integers(1, 10**15))
 def test_sizes_and_bandwidths_round_trip(amount: int) -> None:
     assert parse_size(format_size(amount)) == amount

@@ -8,6 +8,9 @@ import yaml
 import splitbrain as sb
 from tests.student_protocols.test_textbook import TEXTBOOK, edited
 
+pytestmark = pytest.mark.moderate
+
+
 # Single-server changes (Ongaro's dissertation, §4.1). Each leader keeps adding and removing voters.
 MEMBERSHIP = edited(
     "raft",
@@ -94,6 +97,7 @@ def run(folder, source, declaration="", seeds=(1,), **keys):
     return [sb.run(folder / "raft.yaml", seed, trace=False).verdict for seed in seeds]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("declaration", "verdict"), [("", "unknown"), ("membership='changing'", "ok")]
 )

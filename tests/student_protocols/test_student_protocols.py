@@ -12,6 +12,9 @@ import pytest
 
 import splitbrain as sb
 
+pytestmark = pytest.mark.slow
+
+
 TEXTBOOK = Path(__file__).parents[2] / "examples" / "textbook"
 SEEDS = range(1, 6)
 NEMESIS = {

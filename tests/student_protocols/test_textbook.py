@@ -31,6 +31,7 @@ def splitbrain(folder, *arguments):
     return subprocess.run(command, cwd=folder, capture_output=True, encoding="utf-8")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("example", EXAMPLES)
 def test_scenario_holds(example):
     """A scripted fault that had no effect would make the verdict unknown."""
@@ -38,12 +39,14 @@ def test_scenario_holds(example):
         assert sb.run(TEXTBOOK / f"{example}.yaml", seed, trace=False).passed
 
 
+@pytest.mark.moderate
 def test_two_phase_commit_holds_while_it_blocks():
     # The vote requests take at least 40 ms, so no vote reaches the coordinator.
     scenario = sb.load(TEXTBOOK / "two_phase_commit.yaml", faults=[{"at": "570ms", "crash": "n1"}])
     assert sb.run(scenario, trace=False).verdict.facts()["blocked"] == 1
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("example", "bug", "checks"),
     [
@@ -73,6 +76,7 @@ def test_two_phase_commit_aborts_only_the_refused_and_the_interrupted_transactio
     assert (metric["committed"], metric["aborted"]) == (3, 2)
 
 
+@pytest.mark.moderate
 def test_rumor_mongering_reaches_most_nodes_without_anti_entropy():
     """Anti-entropy would hide broken rumor mongering. The residue for k = 2 is about 4 %."""
     scenario = sb.load(

@@ -21,6 +21,7 @@ def test_check_returns_a_passing_run() -> None:
     assert check(RAW).verdict.verdict == "ok"
 
 
+@pytest.mark.moderate
 def test_a_violation_raises_assertion_error() -> None:
     cut = [{"at": "500ms", "until": "4999ms", "partition": [["n1"], ["n2"]]}]
     with pytest.raises(AssertionError, match="converged: n1 and n2 hold different store"):

@@ -8,6 +8,9 @@ import pytest
 
 from tests.testing.test_pytest_plugin import _pytest
 
+pytestmark = pytest.mark.slow
+
+
 USER = """
 import unittest
 import pytest
@@ -268,7 +271,6 @@ def folder(tmp_path_factory):
     return folder
 
 
-@pytest.mark.slow
 def test_each_test_has_the_outcome_in_its_name(folder):
     done = _pytest(folder, "--junitxml=report.xml", "-W", "error::UserWarning")
     outcomes = {}
@@ -282,7 +284,6 @@ def test_each_test_has_the_outcome_in_its_name(folder):
     assert "test_user.test_passes_on_its_own_seeds[seed4]" in outcomes
 
 
-@pytest.mark.slow
 def test_without_the_plugin_a_vacuous_test_warns_at_exit(folder):
     code = (
         "import test_user as t\n"

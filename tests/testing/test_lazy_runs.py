@@ -14,6 +14,9 @@ from splitbrain.scenarios import runner
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.testing import check, run
 
+pytestmark = pytest.mark.moderate
+
+
 # The load ends before the crash does, so `recovers` must extend the run.
 RAW: dict[str, Any] = {
     "protocol": "raft",

@@ -1,6 +1,10 @@
 """Names for code that cannot be imported."""
 
+import pytest
+
 from splitbrain.testing.local_code import with_named_code
+
+pytestmark = pytest.mark.moderate
 
 
 def test_lambda_is_named_after_its_line():

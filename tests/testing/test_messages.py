@@ -20,6 +20,9 @@ from splitbrain.testing.tracebacks import prepare_for_report
 from tests.testing.test_assertions import RAW
 from tests.testing.test_pytest_plugin import _pytest
 
+pytestmark = pytest.mark.moderate
+
+
 PROTOCOLS = """
 import asyncio
 import json
@@ -272,6 +275,7 @@ def verbose_session(tmp_path):
     SESSIONS.pop()
 
 
+@pytest.mark.slow
 def test_hypothesis_saves_the_minimal_scenario_instead_of_printing_it(tmp_path):
     SESSIONS[-1] = Session(verbose=False, artifacts=tmp_path)
 
@@ -301,6 +305,7 @@ def test_message_contains_the_explanation_of_the_run():
     assert str(explanation.explain(sb.run(cut_off(), 0))) in str(caught.value)
 
 
+@pytest.mark.slow
 def test_only_the_minimal_example_is_explained(monkeypatch):
     explained, tried = [], []
     monkeypatch.setattr(messages, "explain", lambda run: explained.append(run) or "the steps")

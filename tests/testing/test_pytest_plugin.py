@@ -11,6 +11,9 @@ from xml.etree import ElementTree
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
+
 TEST = """
 import pytest
 
@@ -51,17 +54,18 @@ def output(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, str]:
     return folder, done.stdout + done.stderr
 
 
-@pytest.mark.slow
 def test_one_test_per_seed(output: tuple[Path, str]) -> None:
     _, text = output
     assert "1 failed, 5 passed" in text
     assert all(f"test_holds[seed{n}] PASSED" in text for n in (1, 2, 3))
 
 
+@pytest.mark.lowest
 def test_the_header_has_the_base_seed(output: tuple[Path, str]) -> None:
     assert "splitbrain: base seed 1" in output[1]
 
 
+@pytest.mark.lowest
 def test_a_failure_report_has_a_description_and_a_replay_command(output: tuple[Path, str]) -> None:
     folder, text = output
     assert "n2 pauses at 20s and resumes at 28s" in text
@@ -73,6 +77,7 @@ def test_a_failure_report_has_a_description_and_a_replay_command(output: tuple[P
     assert "eventual strong accuracy" in html and "default-src 'none'" in html
 
 
+@pytest.mark.lowest
 def test_the_junit_report_has_seed_and_digest(output: tuple[Path, str]) -> None:
     folder, _ = output
     case = next(
@@ -85,7 +90,6 @@ def test_the_junit_report_has_seed_and_digest(output: tuple[Path, str]) -> None:
     assert len(str(found["splitbrain_digest"])) >= 16
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_the_seeds_can_be_chosen_and_workers_do_not_matter(tmp_path: Path) -> None:
     (tmp_path / "test_user.py").write_text(TEST)
@@ -96,7 +100,6 @@ def test_the_seeds_can_be_chosen_and_workers_do_not_matter(tmp_path: Path) -> No
     assert "2 passed" in _pytest(tmp_path, *words, "-n", "2").stdout
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_invalid_marks_and_scenarios_are_explained(tmp_path: Path) -> None:
     (tmp_path / "test_user.py").write_text(
@@ -114,7 +117,6 @@ def test_invalid_marks_and_scenarios_are_explained(tmp_path: Path) -> None:
     assert "did you mean 'ping-ack'" in _pytest(tmp_path).stdout
 
 
-@pytest.mark.slow
 def test_empty_or_invalid_seeds_fail_instead_of_skipping(tmp_path: Path) -> None:
     for seeds in ("0", "[]", "'3'"):
         (tmp_path / "test_user.py").write_text(
@@ -162,7 +164,6 @@ def test_changed(explore):
 """
 
 
-@pytest.mark.slow
 def test_the_explore_fixture_fails_unless_all_properties_hold(tmp_path: Path) -> None:
     (tmp_path / "test_user.py").write_text(EXPLORING)
     text = _pytest(tmp_path, "-v").stdout
@@ -174,6 +175,7 @@ def test_the_explore_fixture_fails_unless_all_properties_hold(tmp_path: Path) ->
     assert "unknown: 1 of 5 checks unknown: somebody leads: true in none of the 13 states" in text
 
 
+@pytest.mark.lowest
 def test_the_plugin_does_not_import_the_simulator() -> None:
     code = (
         "import sys, splitbrain.testing.pytest_plugin;"
@@ -183,7 +185,6 @@ def test_the_plugin_does_not_import_the_simulator() -> None:
     assert done.stdout.strip() == "[]"
 
 
-@pytest.mark.slow
 def test_regression_tests_with_the_same_name_each_run_their_own_scenario(tmp_path: Path) -> None:
     for name, found in {"first-bug": "raft", "second-bug": "gossip", "third-bug": "swim"}.items():
         (tmp_path / name).mkdir()
@@ -211,7 +212,6 @@ hypothesis_internals.track_saved_examples = lambda: None
 """
 
 
-@pytest.mark.slow
 def test_the_summary_says_that_another_release_saved_the_examples(tmp_path: Path) -> None:
     (tmp_path / "test_user.py").write_text(SAVES_A_FAILURE)
     (tmp_path / "conftest.py").write_text(AS_0_5)

@@ -16,6 +16,9 @@ from splitbrain.sim.validation import FieldError
 from splitbrain.testing import check, fault_plans, networks, run, scenarios, workloads
 from tests.testing.test_pytest_plugin import _pytest
 
+pytestmark = pytest.mark.moderate
+
+
 TEXTBOOK = Path(__file__).parents[2] / "examples" / "textbook"
 
 

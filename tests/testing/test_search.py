@@ -26,6 +26,9 @@ from splitbrain.testing import ClusterMachine, check, run, scenarios, step_invar
 from splitbrain.testing.session import SESSIONS, Session
 from tests.interpreters import extra_packages
 
+pytestmark = pytest.mark.moderate
+
+
 SEARCH = settings(database=None, derandomize=False, print_blob=False, max_examples=100)
 
 

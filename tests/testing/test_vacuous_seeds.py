@@ -7,6 +7,9 @@ import pytest
 
 from tests.testing.test_pytest_plugin import _pytest
 
+pytestmark = pytest.mark.slow
+
+
 USER = """
 import pytest
 import splitbrain as sb
@@ -78,7 +81,6 @@ def test_recovery(simulate, boots):
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "options", [(), pytest.param(("-n", "2"), marks=pytest.mark.long)], ids=["one process", "xdist"]
 )

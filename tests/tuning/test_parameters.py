@@ -8,6 +8,8 @@ from splitbrain.sim.validation import FieldError
 from splitbrain.tuning.parameters import parse_values
 from splitbrain.tuning.systems import SYSTEMS
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.parametrize(
     ("system", "texts", "expected"),

@@ -93,6 +93,7 @@ EDITS = [
 ]
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("raw", EDITS)
 def test_edited_starter_is_conclusive_or_its_advice_makes_it_so(raw):
     run = run_of(raw)
@@ -146,6 +147,7 @@ def test_advice_also_holds_back_a_nemesis(mode):
         assert sb.run(sb.load(raw, **advised_settings(before)), seed, trace=False).passed
 
 
+@pytest.mark.moderate
 def test_idle_cluster_is_given_operations_and_keeps_its_checks():
     raw = {"protocol": "raft", "nodes": 3, "duration": "2s", "checks": RAFT_LIVENESS}
     sections = read_yaml("\n".join(advice_for(run_of(raw))).encode()).value

@@ -61,6 +61,7 @@ def grade(scenario):
     return last.status
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("check", "protocol"), CASES)
 def test_run_does_not_pass(check, protocol):
     run = run_scenario(sb.load(scenario_for(check, protocol)), 1, raises=False)
@@ -69,6 +70,7 @@ def test_run_does_not_pass(check, protocol):
     assert all(found.rule in declared for _, found in run.checks)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("check", "protocol"), CASES)
 def test_front_ends_agree_with_run(check, protocol):
     scenario = scenario_for(check, protocol)
@@ -87,6 +89,7 @@ def test_front_ends_agree_with_run(check, protocol):
         assert answer["verdict"] == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("check", "protocol"), [one for one in CASES if one[1] != "AllDown"])
 def test_model_checker_does_not_pass(check, protocol):
     """It ignores a scenario's faults, so it cannot be given a cluster that is down."""
@@ -98,12 +101,14 @@ def test_model_checker_does_not_pass(check, protocol):
             assert "no propert" in str(error)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("check", CHECKS)
 def test_protocol_that_does_nothing_is_no_fix(check):
     before = sb.campaign(scenario_for(check, "CrashingAtBoot"), seeds=2)
     assert not sb.fixed(before, protocol=f"{MODULE}:Silent").passed
 
 
+@pytest.mark.slow
 def test_pytest_plugin_passes_none(tmp_path):
     scenarios = [scenario_for(*case) for case in CASES]
     (tmp_path / "test_all.py").write_text(

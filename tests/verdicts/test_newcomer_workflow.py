@@ -40,6 +40,7 @@ SCENARIO = {
 }
 
 
+@pytest.mark.slow
 def test_stopping_the_protocol_satisfies_the_invariant_but_is_no_fix():
     before = sb.campaign(SCENARIO, seeds=20)
     assert sb.fixed(before, parameters={"mode": "correct"}).passed
@@ -48,10 +49,12 @@ def test_stopping_the_protocol_satisfies_the_invariant_but_is_no_fix():
     assert "cannot check progress" in stopped.verdict.why
 
 
+@pytest.mark.slow
 def test_shrinking_keeps_a_node_that_the_invariant_names():
     assert sb.shrink(sb.campaign(SCENARIO, seeds=20)).run().scenario.nodes == ("n2",)
 
 
+@pytest.mark.moderate
 def test_witnesses_may_be_records_of_the_history():
     run = sb.run(SCENARIO, checks=[f"{__name__}:all_fast"])
     assert [one.op for one in run.verdict.counterexample.operations] == ["add"]

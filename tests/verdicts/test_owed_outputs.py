@@ -1,5 +1,7 @@
 """A detector whose wrong output is still excused when the run ends has not passed."""
 
+import pytest
+
 import splitbrain as sb
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 
@@ -46,6 +48,7 @@ def test_memory_does_not_excuse_an_undetected_crash_for_ever():
     assert verdict(faults, check, protocol=NeverSuspects) == "unknown"
 
 
+@pytest.mark.moderate
 def test_loss_that_a_nemesis_leaves_without_an_end_starts_no_deadline():
     scenario = sb.load("heartbeat", faults=[], nemesis={"kinds": ["link:loss"], "mode": "safety"})
     runs = [sb.run(scenario, seed=seed, trace=False) for seed in range(12)]

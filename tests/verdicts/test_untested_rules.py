@@ -54,6 +54,7 @@ def test_only_audited_checks_can_hold_without_a_required_rule():
     } == {"eventually-perfect", "timely-detection", "atomic-commit", "raft-logs"}
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("check", "rule"),
     [("eventually-perfect", "strong-completeness"), ("timely-detection", "detection-time")],
@@ -68,11 +69,13 @@ def test_run_holds_and_lists_the_rule_but_its_campaign_is_inconclusive(check, ru
     assert sb.campaign(case(check, faults=CRASH), seeds=1).verdict == "violated"
 
 
+@pytest.mark.moderate
 def test_adding_a_crash_as_advised_cures_the_campaign():
     assert "add a crash" in sb.campaign(case(protocol="Pinging"), seeds=2).verdict.why
     assert sb.campaign(case(protocol="Pinging", faults=CRASH), seeds=2).passed
 
 
+@pytest.mark.moderate
 def test_sweep_needs_one_run_that_tests_the_rule():
     raw = case(protocol="Pinging")
     assert sb.sweep(raw, {"nodes": [2, 3]}, seeds=1).verdict == "unknown"

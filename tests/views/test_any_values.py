@@ -15,7 +15,10 @@ from splitbrain.views.plots.registry import KINDS, figure_files
 from splitbrain.views.sql.value_encoding import cell
 from tests.views.any_values import AWKWARD, VALUES, Entry, run_with
 
+pytestmark = pytest.mark.moderate
 
+
+@pytest.mark.slow
 @settings(max_examples=25, deadline=None, derandomize=True)
 @given(values=st.lists(VALUES, max_size=6))
 @example(values=[])

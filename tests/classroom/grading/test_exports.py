@@ -20,6 +20,9 @@ from splitbrain.classroom.grading.results import Outcome
 from splitbrain.classroom.grading.source_file import read_source
 from splitbrain.classroom.grading.submissions import collect_submissions
 
+pytestmark = pytest.mark.moderate
+
+
 GOOD, BAD = b"class Gossip: 'good'", b"class Gossip: 'bad'"
 
 
@@ -92,6 +95,7 @@ def test_name_in_an_export_is_parsed(name, expected):
     assert (entry.name, entry.id, entry.late, entry.file) == expected
 
 
+@pytest.mark.slow
 @settings(max_examples=40)
 @given(st.text("azé李", min_size=1), st.integers(1), st.booleans(), st.text("a_1 ", min_size=1))
 def test_students_file_name_does_not_change_the_student(student, id, late, stem):
@@ -133,6 +137,7 @@ def test_zips_that_were_unpacked_in_place_add_no_rows(students, grade):
     assert [f"{row['name']}_{row['id']}" for row in rows] == students
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("form", ["folder", "zip", "repacked"])
 def test_export_gives_one_row_per_student(form, grade):
     files = {

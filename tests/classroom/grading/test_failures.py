@@ -15,6 +15,9 @@ from splitbrain.classroom.grading.stack_dump import describe_stack
 from splitbrain.classroom.grading.supervisor import run_submission
 from splitbrain.scenarios.reading.errors import ScenarioError
 
+pytestmark = pytest.mark.moderate
+
+
 SPEC = """\
 name: idle
 title: Do nothing

@@ -31,6 +31,9 @@ from splitbrain.scenarios.loader import read_raw
 from splitbrain.scenarios.reading.errors import ScenarioError
 from tests.classroom.grading.patches import BUGS, patched
 
+pytestmark = pytest.mark.moderate
+
+
 CLI = [sys.executable, "-m", "splitbrain"]
 CORRECT = patched("gossip")
 linux = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux limits and signals")
@@ -63,6 +66,7 @@ def rows(out="grades/gossip"):
         return {row["name"]: row for row in csv.DictReader(file)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", bundled_names())
 def test_handout_lists_the_stages_and_loads_as_the_same_assignment(name):
     assignment = load_assignment(name)
@@ -73,6 +77,7 @@ def test_handout_lists_the_stages_and_loads_as_the_same_assignment(name):
     assert {bug[0] for bug in BUGS[name].values()} == {one.name for one in assignment.spec.stages}
 
 
+@pytest.mark.slow
 def test_handout_omits_hidden_stages_and_keeps_edits():
     write_assignment(loss={"visibility": "after_due_date"})
     write_handout(load_assignment("task"), Path("work"))
@@ -98,6 +103,7 @@ def test_invalid_stage_is_explained(stage, message):
         load_assignment("task")
 
 
+@pytest.mark.slow
 def test_damaged_assignment_loads_or_raises_a_validation_error():
     write_assignment()
     path, rng = Path("task/assignment.yaml"), random.Random(1)

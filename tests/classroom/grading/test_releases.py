@@ -16,6 +16,9 @@ from splitbrain.classroom.grading.assignment import (
 from splitbrain.cli import main
 from splitbrain.scenarios.loader import read_raw
 
+pytestmark = pytest.mark.moderate
+
+
 SPEC = """\
 name: ordered
 title: Receive in order

@@ -14,6 +14,9 @@ from splitbrain.classroom.lessons.catalogue import lessons
 from splitbrain.cli import main
 from tests.interpreters import ROOT
 
+pytestmark = pytest.mark.moderate
+
+
 PAGE = (ROOT / "docs" / "classroom.md").read_text(encoding="utf-8")
 EXAMPLES = ROOT / "examples" / "lessons"
 README = (EXAMPLES / "README.md").read_text(encoding="utf-8")
@@ -24,6 +27,7 @@ def test_the_table_names_each_lesson() -> None:
     assert rows == [(one.name, one.title) for one in lessons()]
 
 
+@pytest.mark.slow
 def test_custom_lesson_example_works(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (command,) = re.findall(r"^\$ splitbrain (lesson \w+:LESSON .*)$", README, re.MULTILINE)
     shutil.copy(EXAMPLES / "opinions.py", tmp_path)

@@ -9,6 +9,8 @@ import pytest
 from splitbrain.classroom.lessons.catalogue import lesson
 from splitbrain.classroom.lessons.exercise import grade_attempt, read_attempt
 
+pytestmark = pytest.mark.moderate
+
 
 def refusal(attempt: str) -> str:
     one = lesson("raft-figure-8")
@@ -55,6 +57,7 @@ def test_a_whole_scenario_is_an_attempt_too() -> None:
     assert grade_attempt(one, attempt).verdict == "solved"
 
 
+@pytest.mark.slow
 def test_attempt_that_breaks_the_correct_protocol_does_not_count() -> None:
     """Wiping three of five disks loses committed entries even in correct Raft."""
     one = lesson("raft-figure-8")

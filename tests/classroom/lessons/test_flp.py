@@ -4,10 +4,14 @@ from __future__ import annotations
 
 from functools import cache
 
+import pytest
+
 from splitbrain.classroom.lessons.catalogue import lesson
 from splitbrain.classroom.lessons.flp import calm_us
 from splitbrain.classroom.lessons.runner import play
 from splitbrain.classroom.lessons.scene import Scene
+
+pytestmark = pytest.mark.slow
 
 
 @cache

@@ -7,8 +7,9 @@ import pytest
 from splitbrain.classroom.lessons.catalogue import lesson
 from splitbrain.classroom.lessons.exercise import grade_attempt, read_attempt
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.slow
+
 @pytest.mark.parametrize(
     ("name", "faults", "reason"),
     [

@@ -17,6 +17,9 @@ from splitbrain.scenarios.loader import find
 from splitbrain.scenarios.reading.errors import ScenarioError
 from tests.tiers import long_except
 
+pytestmark = pytest.mark.moderate
+
+
 every_lesson = pytest.mark.parametrize("name", NAMES)
 
 
@@ -42,6 +45,7 @@ def test_claim_holds_for_other_seeds(name: str) -> None:
     assert found.count("ok") >= 16, found
 
 
+@pytest.mark.slow
 @every_lesson
 @pytest.mark.parametrize("minutes", PATHS)
 def test_guide_of_each_duration_refers_to_valid_events(name: str, minutes: int) -> None:
@@ -61,6 +65,7 @@ def test_chapter_text_is_short(name: str) -> None:
         assert len(chapter.text.split()) <= 50, chapter.title
 
 
+@pytest.mark.slow
 @every_lesson
 def test_no_step_is_missing(name: str) -> None:
     assert len(list(steps(lesson(name), scene_of(name), 50))) == len(lesson(name).steps)
@@ -80,6 +85,7 @@ def test_modified_lesson_still_has_a_guide(name: str, change: str) -> None:
     assert chapters[1].text.startswith("In this run: ")
 
 
+@pytest.mark.slow
 def test_chapters_that_do_not_apply_to_a_changed_run_are_only_named() -> None:
     change = "workload.2.with.way=ring"
     way = guide(
@@ -176,6 +182,7 @@ def test_lesson_names_titles_and_files_are_consistent() -> None:
         assert one.sources and one.notes
 
 
+@pytest.mark.slow
 def test_phi_lesson_quotes_the_settings_and_the_charted_node() -> None:
     one = lesson("heartbeat-v-phi")
     scene = scene_of(one.name, "parameters.detectors.fixed.timeout=1100ms")
@@ -187,6 +194,7 @@ def test_phi_lesson_quotes_the_settings_and_the_charted_node() -> None:
     assert f"phi {took:.1f} s" in crash.question.why
 
 
+@pytest.mark.slow
 def test_phi_is_slower_without_the_slow_period_and_slower_still_with_it() -> None:
     calm = scene_of("heartbeat-v-phi", "faults=[{at: 60s, crash: n3}]")
     fixed, phi = (detection_times(calm, name)["n1"] for name in ("fixed", "phi"))

@@ -14,6 +14,8 @@ from splitbrain.classroom.live.session import Session
 from splitbrain.views.viewer.guide import Finding, Guide
 from tests.classroom.live.test_session import last_event_before
 
+pytestmark = pytest.mark.slow
+
 
 def start_session(name: str, *changes: str) -> Session:
     one = lesson(name)
@@ -45,7 +47,6 @@ def test_unmodified_live_run_gets_the_original_guide(figure_8: tuple[Session, Li
     assert (finding.good, finding.by_hand) == (True, False)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", NAMES)
 def test_a_live_run_shows_the_claim_as_well(name: str) -> None:
     """A live run gives a lesson the same data as a headless run, including metrics."""
@@ -83,7 +84,6 @@ def test_irrelevant_actions_keep_the_lesson_guide(
     assert found.chapters == unchanged.chapters
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "us", "act", "why"),
     [

@@ -6,7 +6,11 @@ import os
 import time
 from pathlib import Path
 
+import pytest
+
 from splitbrain.classroom.live.access_tokens import TOKEN_EXPIRY_S, Addresses, remove_expired_tokens
+
+pytestmark = pytest.mark.moderate
 
 
 def test_expired_token_files_are_removed(tmp_path: Path) -> None:

@@ -23,6 +23,9 @@ from splitbrain.views.viewer.page_data import page_data
 from tests.classroom.live.test_page_updates import OPERATIONS, run_until
 from tests.classroom.live.test_playgrounds import act
 
+pytestmark = pytest.mark.moderate
+
+
 BOUND = "checks.0.delivered-to-all.bound"
 EVENTUALLY_PERFECT = {"checks": [{"eventually-perfect": {"bound": "10s"}}]}
 

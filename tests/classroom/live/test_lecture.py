@@ -20,6 +20,9 @@ from splitbrain.classroom.site.browser_backend import Lab
 from splitbrain.cli import main
 from tests.classroom.live.test_server import ask, do
 
+pytestmark = pytest.mark.moderate
+
+
 CRASH = {"do": "act", "act": {"crash": "n2"}, "us": 100_000, "run": 0}
 
 

@@ -23,6 +23,9 @@ from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import Source
 from tests.classroom.live.test_playgrounds import act, room_of
 
+pytestmark = pytest.mark.moderate
+
+
 OPERATIONS = {
     "raft": {"client": "c4", "put": ["x", 1]},
     "two-phase-commit": {"node": "n1", "invoke": "Transact", "with": {"write": {"n2/x": 1}}},

@@ -16,7 +16,10 @@ from splitbrain.protocols.api import SECOND
 from splitbrain.scenarios.loader import from_value
 from tests.classroom.live.test_session import RAFT
 
+pytestmark = pytest.mark.moderate
 
+
+@pytest.mark.slow
 def test_session_is_restored_from_its_folder(tmp_path: Path) -> None:
     first, keeper = Session(from_value(RAFT)), SessionStore(tmp_path)
     assert not keeper.take_up(first)

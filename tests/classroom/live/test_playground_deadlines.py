@@ -13,6 +13,9 @@ from splitbrain.scenarios.reading.overrides import parse_assignment
 from splitbrain.scenarios.runner import run_scenario
 from tests.classroom.live.test_page_updates import run_until
 
+pytestmark = pytest.mark.moderate
+
+
 RUMOR = {"workload": [{"at": "1s", "node": "n1", "invoke": "Publish", "with": {"rumor": "A"}}]}
 CRASH = {"faults": [{"at": "20s", "crash": "n2"}]}
 CHECKS_OF_0_6 = {

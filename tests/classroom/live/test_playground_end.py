@@ -12,6 +12,9 @@ from splitbrain.classroom.site.offline_classroom import TabRoom
 from splitbrain.sim.validation import FieldError
 from tests.classroom.live.test_playgrounds import act
 
+pytestmark = pytest.mark.moderate
+
+
 RAFT = PLAYGROUNDS["raft"]
 
 

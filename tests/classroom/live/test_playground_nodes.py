@@ -13,6 +13,9 @@ from splitbrain.classroom.site.offline_classroom import TabRoom
 from splitbrain.scenarios.reading.errors import ScenarioError
 from tests.classroom.live.test_playgrounds import act
 
+pytestmark = pytest.mark.moderate
+
+
 GOSSIP = replace(PLAYGROUNDS["gossip"], parameters=(Parameter("Nodes", "nodes", (10, 20)),))
 
 

@@ -16,6 +16,9 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.validation import FieldError
 from tests.classroom.live.test_playgrounds import act, room_of
 
+pytestmark = pytest.mark.moderate
+
+
 PLAYBACK_S = 40
 VOTE_ONCE = {"do": "start", "label": "Vote only once per term"}
 FIGURE_8 = {"do": "start", "label": "Count replicas only for current-term entries"}

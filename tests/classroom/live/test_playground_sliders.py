@@ -11,7 +11,10 @@ from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.scenarios.runner import run_scenario
 from tests.classroom.live.test_page_updates import OPERATIONS
 
-pytestmark = pytest.mark.filterwarnings("ignore:the first heartbeat can take")
+pytestmark = [
+    pytest.mark.moderate,
+    pytest.mark.filterwarnings("ignore:the first heartbeat can take"),
+]
 
 SETTLE_S = 140
 """Seconds of playback after the last action, which cover every deadline of the checks."""

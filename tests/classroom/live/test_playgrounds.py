@@ -26,6 +26,7 @@ def act(room, action, us):
     room.do({"do": "act", "act": action, "us": us, "run": room.state()["run"]})
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("core", STARTER_PROTOCOLS, ids=lambda core: core.name)
 def test_core_protocol_has_a_quiet_playground_with_valid_parameters(core):
     playground = _playground(core.short)
@@ -35,6 +36,7 @@ def test_core_protocol_has_a_quiet_playground_with_valid_parameters(core):
             playground.scenario({parameter.path: value})
 
 
+@pytest.mark.moderate
 def test_changed_parameters_keep_the_actions_and_survive_a_restart(tmp_path):
     room = room_of("heartbeat")
     act(room, {"crash": "n2"}, 2_000_000)
@@ -71,6 +73,7 @@ def test_invalid_command_is_rejected(command):
     assert len(room.session.branches) == 1
 
 
+@pytest.mark.moderate
 def test_raft_request_goes_to_the_chosen_server_even_after_a_leader_hint():
     room = room_of("raft")
     for value, (client, us) in enumerate((("c1", 400_000), ("c1", 500_000), ("c4", 600_000))):
@@ -80,6 +83,7 @@ def test_raft_request_goes_to_the_chosen_server_even_after_a_leader_hint():
     assert outcomes[2].kind == "ok"  # n4 leads
 
 
+@pytest.mark.moderate
 def test_another_start_drops_the_actions_and_survives_a_restart(tmp_path):
     room = room_of("raft")
     act(room, {"crash": "n2"}, 10_000)
@@ -126,6 +130,7 @@ def test_scenario_named_like_a_playground_keeps_its_meaning(capsys):
     assert "2pc" in capsys.readouterr().err
 
 
+@pytest.mark.moderate
 def test_partition_is_narrated_before_it_has_blocked_a_message():
     room = room_of("two-phase-commit")
     act(room, {"partition": [["n2"]]}, 1000)
@@ -134,6 +139,7 @@ def test_partition_is_narrated_before_it_has_blocked_a_message():
     ]
 
 
+@pytest.mark.moderate
 def test_participant_that_is_still_in_doubt_is_narrated_apart_from_the_others():
     room = room_of("two-phase-commit")
     act(

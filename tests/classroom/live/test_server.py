@@ -31,6 +31,8 @@ from splitbrain.scenarios.runner import run_scenario
 from tests.classroom.live.test_session import RAFT
 from tests.grpc_runner.served_cluster import OPENER, WITH_DEFAULT_ACTION
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.fixture
 def server(tmp_path: Path) -> Iterator[Server]:
@@ -90,6 +92,7 @@ def wait_for_end(server: Server) -> dict[str, Any]:
             return dict(news["state"][1])
 
 
+@pytest.mark.slow
 def test_action_is_applied_and_replays_with_the_same_digest(server: Server, tmp_path: Path) -> None:
     run = wait_for_end(server)["run"]
     status, state = do(server, {"do": "act", "act": {"crash": "n1"}, "after": 99, "run": run})
@@ -118,6 +121,7 @@ def test_run_is_sent_as_a_patch_only_to_a_page_that_names_its_version(server: Se
     assert ask(server, "GET", "/run?known=other")[1] == whole
 
 
+@pytest.mark.slow
 def test_run_pauses_at_the_stop_time_and_resumes(server: Server) -> None:
     wait_for_end(server)
     assert do(server, {"do": "run", "until": "2.5s"})[1]["stop_us"] == 2_500_000
@@ -131,6 +135,7 @@ def test_run_pauses_at_the_stop_time_and_resumes(server: Server) -> None:
     assert wait_for_end(server)["over"]
 
 
+@pytest.mark.slow
 def test_branches_are_switched_and_named(server: Server) -> None:
     wait_for_end(server)
     name = do(server, {"do": "act", "act": {"pause": "n2"}, "after": 50, "run": 0})[1]["branch"]
@@ -177,6 +182,7 @@ def next_event(answer: HTTPResponse, name: str) -> Any:
     raise AssertionError(f"the stream ended without {name}")
 
 
+@pytest.mark.slow
 def test_event_stream_delivers_updates_until_shutdown(server, events):
     wait_for_end(server)
     answer = events(server.follower)
@@ -195,6 +201,7 @@ def test_event_stream_delivers_updates_until_shutdown(server, events):
     assert next_event(answer, "end") == {}
 
 
+@pytest.mark.slow
 def test_answer_tally_goes_only_to_the_teacher(server, events):
     looks, news = events(server.follower), events(server.teacher)
     for page, option in (("x", 0), ("y", 1), ("x", 1)):  # who answers again is counted once
@@ -208,6 +215,7 @@ def test_answer_tally_goes_only_to_the_teacher(server, events):
     assert b"answers" not in looks.read()
 
 
+@pytest.mark.slow
 def test_teacher_always_gets_a_slot_and_slots_are_released(server, events):
     server.places._listeners = BoundedSemaphore(2)
     pages = [events(server.follower) for _ in range(3)]
@@ -328,6 +336,7 @@ def raw(server: Server, data: bytes) -> bytes:
         return found
 
 
+@pytest.mark.slow
 def test_a_command_of_ten_megabytes_is_refused_before_it_is_sent(
     unchanged: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -436,6 +445,7 @@ def test_a_folder_has_one_server_at_a_time(tmp_path: Path) -> None:
         pass
 
 
+@pytest.mark.slow
 def test_a_folder_keeps_what_the_session_did_not_write(tmp_path: Path) -> None:
     """Regression: the first action deleted every file that was named like a branch file."""
     own = tmp_path / "01-introduction.yaml"
@@ -491,6 +501,7 @@ def test_a_name_that_is_taken_gets_a_number(tmp_path: Path) -> None:
     assert texts == ["mine", "changed", session.text()]
 
 
+@pytest.mark.slow
 def test_dual_stack_server_accepts_ipv4_hosts(unchanged: Server) -> None:
     """Regression: with --bind :: the students' URL failed the Host header check."""
     try:

@@ -16,6 +16,9 @@ from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.validation import FieldError
 
+pytestmark = pytest.mark.moderate
+
+
 RAFT: dict[str, Any] = {
     "name": "live",
     "title": "Made for a test",
@@ -108,6 +111,7 @@ def faults(live: Session) -> list[dict[str, Any]]:
     return list(live.branch.scenario.raw["faults"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("first", "back", "line"),
     [
@@ -148,6 +152,7 @@ def test_one_node_of_a_group_crash_can_recover_alone() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_action_targets_a_single_in_flight_message() -> None:
     """Only the second message of a broadcast is dropped, and earlier events are unchanged."""
     live = session(until=3 * SECOND)
@@ -169,6 +174,7 @@ def test_action_targets_a_single_in_flight_message() -> None:
         live.act({"message": {"event": 0, "index": 0}, "does": "drop"}, sent["id"])
 
 
+@pytest.mark.slow
 def test_heal_all_skips_instantaneous_faults() -> None:
     """Regression: "heal all" failed after a single-message drop, which cannot have an end time."""
     live = session(until=2 * SECOND)
@@ -311,6 +317,7 @@ def test_a_protocol_that_raises_ends_the_branch_and_not_the_session() -> None:
 # -- branches -------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_rewinding_creates_a_branch_and_keeps_the_original() -> None:
     live = session()
     early, late = last_event_before(live, 1500 * MS), last_event_before(live, 2 * SECOND)
@@ -355,6 +362,7 @@ def test_branch_names_are_unique() -> None:
         live.switch("the leader die")
 
 
+@pytest.mark.slow
 def test_evicted_branch_is_rerun() -> None:
     live = session(until=SECOND)
     digests = {}
@@ -369,6 +377,7 @@ def test_evicted_branch_is_rerun() -> None:
         assert live.course.digest == digest
 
 
+@pytest.mark.slow
 def test_nemesis_is_expanded_into_explicit_faults() -> None:
     live = session(faults=[], nemesis={"budget": 3, "stop": "2s"})
     assert "nemesis" not in live.branch.scenario.raw
@@ -376,6 +385,7 @@ def test_nemesis_is_expanded_into_explicit_faults() -> None:
     assert headless(live) == live.course.digest
 
 
+@pytest.mark.slow
 def test_scripted_action_becomes_a_fault_of_the_scenario() -> None:
     live = Session(load_scenario("raft-split-brain"))
     live.run_to(3_000_000)

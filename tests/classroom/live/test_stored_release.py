@@ -10,6 +10,9 @@ from splitbrain.classroom.live.session import Session
 from splitbrain.cli.serve import _resume_session
 from splitbrain.scenarios.releases import CURRENT
 
+pytestmark = pytest.mark.moderate
+
+
 SLOW = {"protocol": "heartbeat", "nodes": 2, "duration": "20s", "parameters": {"interval": "2s"}}
 
 

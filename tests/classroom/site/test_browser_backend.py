@@ -16,6 +16,9 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation
 
+pytestmark = pytest.mark.moderate
+
+
 RUMOR = (LIBRARY / "rumor-push.yaml").read_text(encoding="utf-8")
 OWN = skeleton("mine")
 FILES = {"scenario": OWN["mine.yaml"], "protocol": OWN["mine.py"]}
@@ -25,6 +28,7 @@ def ask(lab: Lab, **command: Any) -> Any:
     return json.loads(lab.answer(json.dumps(command)))
 
 
+@pytest.mark.slow
 def test_verdict_is_sent_first_and_the_run_matches_the_cli() -> None:
     told: list[Any] = []
     done = ask(Lab(lambda text: told.append(json.loads(text))), do="run", scenario=RUMOR, seed=2)
@@ -35,6 +39,7 @@ def test_verdict_is_sent_first_and_the_run_matches_the_cli() -> None:
     assert done["page"].startswith("<!doctype html>")
 
 
+@pytest.mark.slow
 def test_a_pass_lists_what_was_evaluated() -> None:
     holds = Evidence(Obligation("commits", "commits", if_none="no commit"))
     holds.count(Obligation("commits", "commits", if_none="no commit"), 600)
@@ -78,12 +83,14 @@ def test_unavailable_module_error_suggests_the_cli() -> None:
     assert "the module in the Protocol editor" in one["text"] and "PYTHONPATH" not in one["text"]
 
 
+@pytest.mark.slow
 def test_node_kind_can_use_the_custom_protocol() -> None:
     kinds = FILES["scenario"].replace("protocol: mine:", "protocol:\n  other: rumor\n  own: mine:")
     nodes = re.sub(r"nodes: \d+", "nodes: {own: 5, other: 1}", kinds)
     assert ask(Lab(), do="run", **{**FILES, "scenario": nodes})["verdict"] == "ok"
 
 
+@pytest.mark.slow
 def test_edited_protocol_is_reloaded() -> None:
     lab = Lab()
     first = ask(lab, do="run", **FILES)
@@ -99,6 +106,7 @@ def test_edited_protocol_is_reloaded() -> None:
     assert again[0] == again[2] != again[1]
 
 
+@pytest.mark.slow
 def test_interactive_run_exports_a_scenario_with_the_same_digest() -> None:
     lab = Lab()
     text = RUMOR.replace("nodes: 60", "nodes: 8").replace("duration: 60s", "duration: 12s")
@@ -130,6 +138,7 @@ def test_invalid_action_reports_what_is_allowed() -> None:
     assert ask(lab, do="ask", path="/do", command=elsewhere)["status"] == 409
 
 
+@pytest.mark.slow
 def test_a_lesson_and_its_exercise_begin_with_their_guides() -> None:
     for more in ({}, {"exercise": True}):
         page = ask(Lab(), do="lesson", name="failure-models", **more)["page"]

@@ -13,7 +13,10 @@ from splitbrain.scenarios.loader import from_bytes, library
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.validation import FieldError
 
+pytestmark = pytest.mark.moderate
 
+
+@pytest.mark.slow
 def test_default_menu_has_all_scenarios_and_lessons() -> None:
     names = [one["name"] for one in items()]
     assert names == [*(f"lesson/{name}" for name in NAMES), *library()]

@@ -15,6 +15,8 @@ from splitbrain.classroom.site.fault_examples import EXAMPLES
 from splitbrain.scenarios.loader import from_bytes, from_value
 from splitbrain.scenarios.reading.yaml import read_yaml, yaml_text
 
+pytestmark = pytest.mark.moderate
+
 
 def wrong_attempt(one: Lesson) -> str:
     """Return a permitted attempt that fails: the solution's first fault, too late to matter."""
@@ -34,6 +36,7 @@ def grade(attempt: str) -> Any:
     )
 
 
+@pytest.mark.slow
 def test_attempt_is_graded_and_a_forbidden_one_is_an_error() -> None:
     assert grade(exercise_of(lesson("clocks")).solution)["verdict"] == "solved"
     assert grade(wrong_attempt(lesson("clocks")))["verdict"] != "solved"

@@ -19,6 +19,9 @@ from splitbrain.classroom.site.pyodide_runtime import MissingRuntime, load_runti
 from splitbrain.scenarios.loader import library, load
 from splitbrain.scenarios.runner import run_scenario
 
+pytestmark = pytest.mark.slow
+
+
 PARTS = 8
 TESTED = range(PARTS) if os.environ.get("SPLITBRAIN_LIBRARY") == "all" else (0,)
 
@@ -41,7 +44,6 @@ def python(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
-@pytest.mark.slow
 @pytest.mark.long
 @pytest.mark.parametrize("part", TESTED)
 def test_pyodide_digests_and_verdicts_match_cpython(python: Path, part: int) -> None:

@@ -17,6 +17,8 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.validation import FieldError
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.fixture(autouse=True)
 def import_path(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -36,10 +38,12 @@ def copy_matches(text: str) -> bool:
     return outcome(copy) == outcome(original)
 
 
+@pytest.mark.slow
 def test_copy_of_raft_gives_the_same_events() -> None:
     assert copy_matches(SCENARIO)
 
 
+@pytest.mark.slow
 def test_copy_is_recognized_by_the_checks_of_the_original() -> None:
     """Some checks select nodes with isinstance, and would hold vacuously."""
     original = load_user_scenario(SCENARIO)
@@ -47,6 +51,7 @@ def test_copy_is_recognized_by_the_checks_of_the_original() -> None:
     assert issubclass(copy, *original.kinds.classes)
 
 
+@pytest.mark.slow
 def test_edited_handler_replaces_the_original() -> None:
     text, source = editable_copy(load_user_scenario(SCENARIO), SCENARIO)
     silent = re.sub(

@@ -22,6 +22,8 @@ from splitbrain.classroom.site.pyodide_runtime import (
 )
 from splitbrain.sim.validation import FieldError
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.fixture(autouse=True)
 def small(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -42,6 +44,7 @@ def test_missing_runtime_error_gives_download_commands(tmp_path: Path) -> None:
     assert "--runtime ." in str(caught.value)
 
 
+@pytest.mark.slow
 def test_fetch_downloads_verifies_and_caches(monkeypatch: pytest.MonkeyPatch) -> None:
     editor = RuntimeFile("c.tgz", sha256(b"c.tgz").hexdigest(), "fetch c.tgz")
     monkeypatch.setattr(runtime, "EDITOR", editor)
@@ -83,6 +86,7 @@ def test_file_with_wrong_checksum_is_rejected(tmp_path: Path) -> None:
         load_runtime(str(tmp_path))
 
 
+@pytest.mark.slow
 def test_runtime_is_downloaded_only_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
     for name in ("a.tgz", "b.whl"):

@@ -9,6 +9,9 @@ from splitbrain.classroom.site.browser_backend import Lab, load_user_scenario
 from splitbrain.cli.site import example_item
 from splitbrain.scenarios.runner import run_scenario
 
+pytestmark = pytest.mark.moderate
+
+
 STARTER = example_item()
 EDITS = {
     "volatile": ("sb.durable(0)", "sb.volatile(0)"),
@@ -34,12 +37,14 @@ def seeds_tried(updates):
     return [one["seed"] for one in updates if one["told"] == "seed"]
 
 
+@pytest.mark.slow
 def test_unedited_starter_holds_in_all_seeds():
     result, updates = press_run()
     assert result["verdict"] == "ok" and "20 seeds" in result["why"]
     assert seeds_tried(updates) == [*range(1, 21)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("edit", EDITS)
 def test_run_shows_the_first_seed_that_an_edit_breaks(edit):
     protocol = edited(*EDITS[edit])
@@ -70,6 +75,7 @@ def test_search_stops_at_the_event_limit(monkeypatch):
     assert seeds_tried(press_run()[1]) == [1]
 
 
+@pytest.mark.slow
 def test_search_is_inconclusive_if_no_seed_passes():
     idle = STARTER["scenario"].replace("number: 3", "number: 0").replace("number: 9", "number: 0")
     result, _ = press_run(
@@ -78,6 +84,7 @@ def test_search_is_inconclusive_if_no_seed_passes():
     assert result["verdict"] == "unknown" and "3 seeds" in result["why"]
 
 
+@pytest.mark.slow
 def test_output_is_that_of_the_run_shown():
     protocol = edited("self.learn(op.number)", "print(op.number); self.learn(op.number)")
     result, updates = press_run(protocol)

@@ -5,8 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from random import Random
 
+import pytest
+
 from splitbrain.grpc_demo.clients.balancing import LeastRequest, PickFirst, RoundRobin
 from tests.grpc_demo.clients.canned import SERVERS
+
+pytestmark = pytest.mark.moderate
 
 
 def test_policies_spread_calls_as_their_names_say() -> None:

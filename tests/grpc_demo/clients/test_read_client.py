@@ -7,12 +7,15 @@ from typing import Any
 
 import grpc
 import grpc.aio
+import pytest
 
 from splitbrain.grpc_demo.clients.balancing import PickFirst
 from splitbrain.grpc_demo.clients.read_client import ReadClient
 from splitbrain.grpc_demo.clients.service_config import Hedging
 from splitbrain.protocols.client import fail, ok
 from tests.grpc_demo.clients.canned import Canned, serving
+
+pytestmark = pytest.mark.moderate
 
 
 async def test_hedged_read_wins_and_cancels_the_slow_call() -> None:
@@ -34,6 +37,7 @@ async def test_hedged_read_wins_and_cancels_the_slow_call() -> None:
             assert not +reader.under_way
 
 
+@pytest.mark.slow
 async def test_non_fatal_status_tries_the_next_server_and_fatal_status_ends_the_read() -> None:
     code = grpc.StatusCode
 

@@ -15,7 +15,10 @@ from splitbrain.grpc_demo.protos.splitbrain.v1.kv_pb2_grpc import (
 )
 from tests.grpc_demo.clients.canned import SERVERS, Canned, serving
 
+pytestmark = pytest.mark.moderate
 
+
+@pytest.mark.slow
 async def test_service_config_enables_retries_and_round_robin() -> None:
     shaky = Canned("a", code=grpc.StatusCode.UNAVAILABLE, times=2)
     config = {**CONFIG, "healthCheckConfig": {}}

@@ -11,8 +11,9 @@ from splitbrain.grpc_demo.local import LocalCluster
 from splitbrain.protocols.machines.kv import Append, Get, Put
 from tests.grpc_demo.clusters import PATIENT
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.slow
+
 async def test_appends_take_effect_exactly_once_despite_crashes(cluster: LocalCluster) -> None:
     """After retries, the value contains every acknowledged append exactly once."""
     async with SessionStream(cluster.addresses, policy=PATIENT) as stream:

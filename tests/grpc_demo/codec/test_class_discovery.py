@@ -32,6 +32,8 @@ from splitbrain.protocols.machines.machine import Machine
 from splitbrain.protocols.step import Receive, Send
 from splitbrain.protocols.values import Map
 
+pytestmark = pytest.mark.moderate
+
 
 def test_known_classes_follow_the_imports_of_a_process() -> None:
     raft = known_classes(RaftServer)
@@ -99,6 +101,7 @@ assert encoding.Codec.for_process(Server).names == codec.names
 """
 
 
+@pytest.mark.slow
 def test_facade_classes_are_found_regardless_of_lazy_attribute_access() -> None:
     """Uses a new interpreter, in which no lazy name has been resolved yet."""
     done = subprocess.run([sys.executable, "-c", FACADE_PROTOCOL], capture_output=True, text=True)

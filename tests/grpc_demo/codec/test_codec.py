@@ -21,6 +21,9 @@ from splitbrain.protocols.consensus.raft.state import Role
 from splitbrain.protocols.machines.kv import Put
 from splitbrain.protocols.values import make_signed
 
+pytestmark = pytest.mark.moderate
+
+
 CODEC = Codec.for_process(RaftServer)
 
 
@@ -49,12 +52,14 @@ VALUE = st.recursive(
 )
 
 
+@pytest.mark.slow
 @given(VALUE)
 def test_values_round_trip(value: Any) -> None:
     back = CODEC.decode(CODEC.encode(value))
     assert canonical.encode(back) == canonical.encode(value)  # equal, and of the same types
 
 
+@pytest.mark.slow
 @given(
     st.lists(st.tuples(st.text(max_size=4), st.integers()), max_size=30, unique_by=lambda p: p[0])
 )
@@ -70,6 +75,7 @@ def test_big_integers_round_trip(number: int) -> None:
         assert CODEC.decode(CODEC.encode(value)) == value
 
 
+@pytest.mark.slow
 @settings(max_examples=300)
 @given(st.binary(max_size=60))
 def test_garbage_raises_only_codec_error(data: bytes) -> None:

@@ -11,6 +11,8 @@ from splitbrain.grpc_demo.codec.field_types import field_checks
 from splitbrain.protocols.api import Log, Map, Signed
 from splitbrain.protocols.values import make_signed
 
+pytestmark = pytest.mark.moderate
+
 
 class Machine(Protocol):
     """Any state machine."""

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from splitbrain.grpc_demo.codec import Codec
 from splitbrain.grpc_demo.disk.deltas import apply_changes, changes_between
 from splitbrain.protocols.api import Log, Map
+
+pytestmark = pytest.mark.slow
+
 
 CODEC = Codec([])
 
@@ -27,6 +31,7 @@ def _log(n: int, first: int, cut: int, more: list[int], drop: int) -> tuple[Log[
     return old, new.discard(min(drop, new.last_index)) if len(new) else new
 
 
+@pytest.mark.lowest
 @settings(max_examples=300)
 @given(LOGS)
 def test_log_deltas_reconstruct_the_new_log(pair: tuple[Log[int], Log[int]]) -> None:
@@ -37,6 +42,7 @@ def test_log_deltas_reconstruct_the_new_log(pair: tuple[Log[int], Log[int]]) -> 
     assert (made.first, made.last_index) == (new.first, new.last_index)
 
 
+@pytest.mark.lowest
 @given(
     st.dictionaries(st.integers(0, 30), st.integers(), max_size=30),
     st.dictionaries(st.integers(0, 30), st.one_of(st.none(), st.integers()), max_size=8),

@@ -14,8 +14,9 @@ from splitbrain.protocols.client import ok
 from splitbrain.protocols.machines.kv import Get, Put
 from tests.grpc_demo.clusters import PATIENT, leader_of, service
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.slow
+
 async def test_full_disk_stops_the_node_and_keeps_acknowledged_writes(
     cluster: LocalCluster,
 ) -> None:

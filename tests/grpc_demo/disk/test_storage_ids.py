@@ -9,6 +9,8 @@ import pytest
 from splitbrain.grpc_demo.disk.segments import CorruptStore
 from splitbrain.grpc_demo.disk.storage_ids import KnownStorages, own_id, storage_id
 
+pytestmark = pytest.mark.moderate
+
 
 def test_a_folder_keeps_its_id(tmp_path: Path) -> None:
     assert storage_id(tmp_path) == storage_id(tmp_path / "none") == ""

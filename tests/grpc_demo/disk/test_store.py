@@ -48,6 +48,7 @@ def filled(path: Path, count: int = 6, **more: Any) -> list[dict[str, Any]]:
     return states
 
 
+@pytest.mark.moderate
 def test_synced_state_is_recovered(tmp_path: Path) -> None:
     states = filled(tmp_path / "a")
     store = opened(tmp_path / "a")
@@ -196,6 +197,8 @@ def test_every_flipped_bit_is_refused(tmp_path: Path) -> None:
     opened(tmp_path / "a").close()
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_a_snapshot_bounds_the_log_and_its_damage_is_refused(tmp_path: Path) -> None:
     store = opened(tmp_path / "a", segment_bytes=400)
     compactions = 0

@@ -16,6 +16,8 @@ from splitbrain.protocols.client import ok
 from splitbrain.protocols.machines.kv import Put
 from tests.grpc_demo.clusters import refused, service, solo
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.slow
 async def test_access_log_records_caller_method_and_status(

@@ -9,6 +9,8 @@ import pytest
 
 from splitbrain.grpc_demo.interceptors.base import status_of
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.parametrize(
     ("left_s", "code"),

@@ -10,7 +10,10 @@ from splitbrain.grpc_demo.interceptors import deadlines
 from splitbrain.grpc_demo.protos.splitbrain.v1 import kv_pb2 as pb
 from tests.grpc_demo.clusters import refused, service, solo, stalled_disk
 
+pytestmark = pytest.mark.slow
 
+
+@pytest.mark.lowest
 async def test_a_call_without_a_deadline_gets_one(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

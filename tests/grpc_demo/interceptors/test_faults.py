@@ -4,13 +4,18 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from splitbrain.grpc_demo.client import CallPolicy, KvClient
 from splitbrain.grpc_demo.wire.fault_rules import WireRule
 from splitbrain.protocols.client import info, ok
 from splitbrain.protocols.machines.kv import Get, Put
 from tests.grpc_demo.clusters import solo
 
+pytestmark = pytest.mark.slow
 
+
+@pytest.mark.lowest
 async def test_partition_rule_affects_only_the_named_client(tmp_path: Path) -> None:
     async with solo(tmp_path) as node:
         short = CallPolicy(attempt_s=0.1, deadline_s=0.15)

@@ -6,11 +6,15 @@ import asyncio
 import re
 from pathlib import Path
 
+import pytest
+
 from splitbrain.grpc_demo.client import KvClient
 from splitbrain.grpc_demo.interceptors.metrics import sample
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.machines.kv import Put
 from tests.grpc_demo.clusters import solo
+
+pytestmark = pytest.mark.moderate
 
 
 async def page(address: str, path: str = "/metrics") -> tuple[str, list[str]]:
@@ -26,6 +30,8 @@ async def page(address: str, path: str = "/metrics") -> tuple[str, list[str]]:
 SAMPLE = re.compile(r'[a-z_]+(\{[a-z_]+="[^"]*"(,[a-z_]+="[^"]*")*\})? [-+0-9.e]+')
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 async def test_the_metrics_page_counts_calls_and_shows_the_process(tmp_path: Path) -> None:
     async with solo(tmp_path, metrics="127.0.0.1:0") as node:
         async with KvClient({"n1": node.address}) as client:

@@ -12,6 +12,8 @@ from splitbrain.grpc_demo.interceptors.rate_limit import Buckets
 from splitbrain.grpc_demo.protos.splitbrain.v1 import kv_pb2 as pb
 from tests.grpc_demo.clusters import refusal_of, service, solo
 
+pytestmark = pytest.mark.moderate
+
 
 def test_a_bucket_fills_at_its_rate_and_each_caller_has_one() -> None:
     """10 a second, burst 2: two at once, then one each 100 ms."""

@@ -12,7 +12,10 @@ from splitbrain.grpc_demo.client import new_traceparent
 from splitbrain.grpc_demo.protos.splitbrain.v1 import kv_pb2 as pb
 from tests.grpc_demo.clusters import refused, service, solo
 
+pytestmark = pytest.mark.slow
 
+
+@pytest.mark.lowest
 async def test_spans_continue_the_callers_trace(tmp_path: Path) -> None:
     pytest.importorskip("opentelemetry.sdk")
     parent, path = new_traceparent(Random(1)), tmp_path / "spans"

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.grpc_demo.messages.fault_rules import request_of, rule_of
 from splitbrain.grpc_demo.wire.fault_rules import WireRule
+
+pytestmark = pytest.mark.moderate
 
 
 def test_wire_rule_round_trips() -> None:

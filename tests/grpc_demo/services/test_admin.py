@@ -18,6 +18,8 @@ from splitbrain.protocols.client import ok
 from splitbrain.protocols.machines.kv import Get, Put
 from tests.grpc_demo.clusters import PATIENT, leader_of, refused, service
 
+pytestmark = pytest.mark.slow
+
 
 async def test_partitioned_leader_is_replaced_and_its_calls_time_out(
     shared: LocalCluster,
@@ -44,7 +46,6 @@ async def test_partitioned_leader_is_replaced_and_its_calls_time_out(
             await asyncio.sleep(0.01)
 
 
-@pytest.mark.slow
 @pytest.mark.realtime
 async def test_membership_transfer_snapshot_and_drain(cluster: LocalCluster) -> None:
     leader = await leader_of(cluster)

@@ -9,12 +9,16 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
+import pytest
+
 from splitbrain.grpc_demo.client import KvClient
 from splitbrain.grpc_demo.services.client_gateway import MAX_BATCH_DELAY_S, Gateway
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.clients.messages import Request, Response
 from splitbrain.protocols.machines.kv import Put
 from tests.grpc_demo.clusters import solo
+
+pytestmark = pytest.mark.moderate
 
 
 class Host:
@@ -109,6 +113,7 @@ def test_idle_clients_do_not_delay_a_batch() -> None:
     assert put(4) == [4]
 
 
+@pytest.mark.slow
 async def test_concurrent_writes_share_log_records(tmp_path: Path) -> None:
     """Thirty closed-loop clients over ten rounds produce far fewer records than puts."""
     async with solo(tmp_path) as node, KvClient({"n1": node.address}) as client:

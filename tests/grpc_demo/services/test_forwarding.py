@@ -7,12 +7,16 @@ from pathlib import Path
 from typing import Any
 from unittest.mock import AsyncMock, patch
 
+import pytest
+
 from splitbrain.grpc_demo.protos.splitbrain.v1 import kv_pb2 as pb
 from splitbrain.grpc_demo.services import kv
 from splitbrain.grpc_demo.wire.fault_rules import WireRule
 from splitbrain.protocols.client import fail
 from tests.grpc_demo.clients.canned import Canned, serving
 from tests.grpc_demo.clusters import service, solo
+
+pytestmark = pytest.mark.slow
 
 
 async def test_deadline_and_cancellation_reach_the_leader(tmp_path: Path) -> None:

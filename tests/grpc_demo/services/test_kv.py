@@ -29,6 +29,8 @@ from tests.grpc_demo.clusters import (
     value,
 )
 
+pytestmark = pytest.mark.moderate
+
 
 def numbered(session: int, sequence: int, acked: int = 0) -> tuple[tuple[str, str], ...]:
     names = {"client": "c1", "session": session, "sequence": sequence, "acked": acked}
@@ -67,6 +69,7 @@ async def test_automatic_retry_of_a_write_requires_a_session(
         assert sure.text == read.value.text == "a"
 
 
+@pytest.mark.slow
 async def test_oversized_response_is_refused(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -83,6 +86,7 @@ async def test_oversized_response_is_refused(
             assert stream.reconnects == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("size", "code"), [((1 << 20) + 1, "INVALID_ARGUMENT"), (17 << 20, "RESOURCE_EXHAUSTED")]
 )
@@ -99,6 +103,7 @@ async def test_too_large_a_command_is_refused(size: int, code: str, tmp_path: Pa
                 await client.call(Put("x", bytes(size)))
 
 
+@pytest.mark.slow
 async def test_stalled_stream_reader_is_disconnected(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -123,6 +128,7 @@ async def test_stalled_stream_reader_is_disconnected(
         assert "nothing was read for 0.2 s" in str(caught.value.details())
 
 
+@pytest.mark.slow
 async def test_a_deadline_ends_the_call_at_the_server_too(tmp_path: Path) -> None:
     async with solo(tmp_path) as node:
         policy = CallPolicy(attempt_s=0.1, deadline_s=0.1)
@@ -135,6 +141,7 @@ async def test_a_deadline_ends_the_call_at_the_server_too(tmp_path: Path) -> Non
                 assert node.host.syncing  # the disk is not done yet, and nobody waits for it
 
 
+@pytest.mark.slow
 async def test_a_follower_refuses_with_a_hint(shared: LocalCluster) -> None:
     leader = await leader_of(shared)
     follower = next(n for n in shared.nodes if n != leader)
@@ -148,6 +155,7 @@ async def test_a_follower_refuses_with_a_hint(shared: LocalCluster) -> None:
         await refused(stub.Put(pb.PutRequest(key="a"), timeout=10), "INVALID_ARGUMENT")
 
 
+@pytest.mark.slow
 async def test_follower_forwards_to_the_leader_on_request(
     shared: LocalCluster,
 ) -> None:

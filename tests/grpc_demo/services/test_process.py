@@ -18,6 +18,8 @@ from splitbrain.protocols.consensus.raft.admin import TakeSnapshot
 from splitbrain.protocols.machines.kv import Put
 from tests.grpc_demo.clusters import refused, service, solo
 
+pytestmark = pytest.mark.moderate
+
 
 @asynccontextmanager
 async def waiting(directory: Path) -> AsyncIterator[tuple[Node, Any]]:
@@ -29,6 +31,7 @@ async def waiting(directory: Path) -> AsyncIterator[tuple[Node, Any]]:
         yield node, stub
 
 
+@pytest.mark.slow
 async def test_process_starts_on_begin_and_exchanges_client_messages(tmp_path: Path) -> None:
     async with waiting(tmp_path) as (node, stub):
         encode, decode = node.codec.encode, node.codec.decode

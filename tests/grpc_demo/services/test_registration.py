@@ -15,6 +15,8 @@ from grpc_reflection.v1alpha import reflection_pb2, reflection_pb2_grpc
 from splitbrain.grpc_demo.channels import open_channel
 from tests.grpc_demo.clusters import solo, value
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("sent", [b"\x00" * 100, b"GET / HTTP/1.1\r\n\r\n", bytes(range(256)) * 40])
 async def test_garbage_bytes_close_only_their_own_connection(sent: bytes, tmp_path: Path) -> None:

@@ -18,6 +18,9 @@ from splitbrain.protocols.machines.kv import Append, Delete, Put
 from tests.grpc_demo import clusters
 from tests.grpc_demo.clusters import refusal_of, refused, service, solo, stalled_disk, value
 
+pytestmark = pytest.mark.moderate
+
+
 APPEND = pb.AppendRequest(key="k", text="x")
 
 
@@ -42,6 +45,7 @@ def test_error_names_the_invalid_metadata_key(name, text):
         _session_of(dict(metadata(**{name: text})))
 
 
+@pytest.mark.slow
 @given(st.text("0123456789+-_. x") | st.integers())
 def test_any_sequence_number_is_parsed_or_rejected(given):
     try:

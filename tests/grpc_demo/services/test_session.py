@@ -21,6 +21,8 @@ from splitbrain.protocols.machines.kv import Append, Get, Put
 from splitbrain.protocols.machines.transactions import Txn
 from tests.grpc_demo.clusters import leader_of, refused, service, solo
 
+pytestmark = pytest.mark.moderate
+
 
 async def test_stream_accepts_transactions_unless_nested(tmp_path: Path) -> None:
     async with solo(tmp_path) as node:
@@ -44,6 +46,7 @@ async def test_large_response_batches_are_split(
         assert stream.reconnects == 0
 
 
+@pytest.mark.slow
 async def test_unread_responses_cause_backpressure(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -77,6 +80,7 @@ async def test_unread_responses_cause_backpressure(
         assert 0 < answers <= len(taken) < 100
 
 
+@pytest.mark.slow
 async def test_bad_sessions_are_refused(shared: LocalCluster) -> None:
     leader = await leader_of(shared)
     async with service(shared.addresses[leader]) as stub:

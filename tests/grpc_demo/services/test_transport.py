@@ -17,6 +17,9 @@ from splitbrain.protocols.consensus.raft.messages import RequestVote
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from tests.grpc_demo.clusters import refused, service
 
+pytestmark = pytest.mark.slow
+
+
 CODEC = Codec.for_process(RaftServer)
 NO_TERM = 1_000_000
 """A term that no election in these tests reaches, so it reveals a delivered frame."""

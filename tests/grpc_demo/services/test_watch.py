@@ -16,7 +16,10 @@ from splitbrain.protocols.clients.messages import Request
 from splitbrain.protocols.machines.kv import Delete, Put
 from tests.grpc_demo.clusters import PATIENT, leader_of, service
 
+pytestmark = pytest.mark.moderate
 
+
+@pytest.mark.slow
 async def test_watch_reports_durable_changes(shared: LocalCluster) -> None:
     leader = await leader_of(shared)
     async with service(shared.addresses[leader]) as stub:
@@ -31,6 +34,7 @@ async def test_watch_reports_durable_changes(shared: LocalCluster) -> None:
         assert changes == [("w/a", True), ("w/b", True), ("w/a", False)]
 
 
+@pytest.mark.slow
 async def test_watch_resumes_on_every_node(shared: LocalCluster) -> None:
     async with service(shared.addresses[await leader_of(shared)]) as stub:
         call = stub.Watch(kv_pb2.WatchRequest(prefix="r/"), timeout=60)

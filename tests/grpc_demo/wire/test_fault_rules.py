@@ -9,6 +9,8 @@ import pytest
 
 from splitbrain.grpc_demo.wire.fault_rules import Wire, WireRule
 
+pytestmark = pytest.mark.moderate
+
 
 class Later:
     def __init__(self) -> None:

@@ -18,6 +18,8 @@ from splitbrain.protocols.client import ok
 from splitbrain.protocols.machines.kv import Delete, Get, Put
 from tests.grpc_demo.clusters import PATIENT
 
+pytestmark = pytest.mark.moderate
+
 
 async def test_a_message_longer_than_a_frame_arrives_whole_or_not_at_all(
     monkeypatch: pytest.MonkeyPatch,

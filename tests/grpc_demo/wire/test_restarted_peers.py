@@ -21,6 +21,9 @@ from splitbrain.grpc_demo.services import transport
 from splitbrain.grpc_demo.wire import peers
 from splitbrain.protocols.consensus.raft.server import RaftServer
 
+pytestmark = pytest.mark.moderate
+
+
 CODEC = Codec.for_process(RaftServer)
 
 

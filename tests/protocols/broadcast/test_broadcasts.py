@@ -97,6 +97,7 @@ CLAIMS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cls", CLAIMS, ids=lambda cls: cls.__name__)
 @settings(max_examples=40)
 @given(events=EVENTS)

@@ -239,6 +239,7 @@ def test_invalid_timing_parameters_are_rejected(parameters: dict[str, object]) -
         scenario_of("chain-replication", {"parameters": parameters})
 
 
+@pytest.mark.slow
 def test_model_checking_finds_no_violation() -> None:
     changes = {"nodes": {"master": ["m"], "server": ["s1", "s2"]}, "checks": ["linearizable"]}
     scenario = scenario_of("chain-cut-tail", {**changes, "faults": []})
@@ -247,6 +248,7 @@ def test_model_checking_finds_no_violation() -> None:
     assert (found.verdict.verdict, found.exhausted) == ("ok", True)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("lease_pings", [None, 4])
 def test_partitioned_tail_is_safe_only_with_leases(lease_pings: int | None) -> None:
     parameters = {"parameters": {"master": {"lease_pings": lease_pings}}}

@@ -29,6 +29,7 @@ SCENARIO = {
 FORGETFUL = {**SCENARIO, "protocol": f"{toy_clients.__name__}:Forgetful"}
 
 
+@pytest.mark.moderate
 def test_clients_are_of_the_class_that_the_protocol_names() -> None:
     assert (spec_of(Keeper).client, spec_of(Forgetful).client, spec_of(Asker).client) == (
         Asker,
@@ -44,6 +45,7 @@ def test_clients_are_of_the_class_that_the_protocol_names() -> None:
     assert build_initial_states(header)["c2"]["fields"].keys() == {"asked"}
 
 
+@pytest.mark.moderate
 def test_the_explorer_has_the_same_clients() -> None:
     for scenario, wrong in ((SCENARIO, False), (FORGETFUL, True)):
         model, _ = model_of_scenario(from_value(scenario), calls=2)

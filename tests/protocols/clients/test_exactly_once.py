@@ -150,6 +150,7 @@ def test_each_increment_is_applied_once(seed: int) -> None:
     assert made.network.drop_counts_by_reason()["loss"] >= 10
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("seed", range(12))
 @pytest.mark.parametrize("run", ["udp", "tcp"])
 def test_reported_outcomes_match_the_final_state(run: str, seed: int) -> None:
@@ -161,6 +162,7 @@ def test_reported_outcomes_match_the_final_state(run: str, seed: int) -> None:
     assert not appends(made, "open")
 
 
+@pytest.mark.slow
 def test_runs_cover_every_kind_of_outcome() -> None:
     """Guard against the outcome checks passing vacuously."""
     infos_in_effect, fails = 0, dict[str, int]()

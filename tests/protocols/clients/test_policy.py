@@ -29,6 +29,7 @@ def test_jitter_is_a_fraction_of_the_backoff() -> None:
     assert Backoff(base_us=100, factor=1, jitter=0).delay_range_us(10**9) == (100, 100)
 
 
+@pytest.mark.slow
 @given(
     st.integers(1, 10**7), st.integers(1, 5), st.integers(0, 10**9), st.floats(0, 1), st.integers(0)
 )
@@ -87,6 +88,7 @@ def test_values_out_of_range_are_refused(
         make(**given_values)
 
 
+@pytest.mark.slow
 @given(st.lists(st.one_of(st.none(), st.integers(0, 9))))
 def test_calls_keep_the_order_of_arrival(steps: list[int | None]) -> None:
     calls, plain, number = Calls(), dict[int, Call](), 0

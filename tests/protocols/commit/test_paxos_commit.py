@@ -136,6 +136,7 @@ def test_timeout_grows_only_if_a_majority_answers(answers: int, factor: int) -> 
     assert SetTimer(StillInDoubt(TX), (least, 2 * least)) in step(made, Fire(StillInDoubt(TX)))
 
 
+@pytest.mark.moderate
 @pytest.mark.filterwarnings("ignore:a round trip can take 800ms")
 @pytest.mark.parametrize("latency", ["70ms", "400ms"])
 @pytest.mark.parametrize(
@@ -159,6 +160,7 @@ def test_duplicate_acceptor_is_rejected() -> None:
         check_parameters(twice)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("faster", [False, True])
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_random_failures_preserve_atomicity(seed: int, faster: bool) -> None:

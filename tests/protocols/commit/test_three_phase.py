@@ -165,6 +165,7 @@ def test_random_crashes_preserve_atomicity(seed: int) -> None:
     assert history.verdict == "ok" or history.rule == "observed-state"  # every write may abort
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:the key 'n4/z' goes to")  # three nodes have no n4
 def test_model_checker_finds_a_split_decision_after_a_false_timeout() -> None:
     """The participant n2 takes over too early, and aborts; n1 has all votes, and commits."""

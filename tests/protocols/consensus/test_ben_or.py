@@ -101,6 +101,7 @@ def test_later_rounds_are_buffered_and_duplicates_ignored() -> None:
     assert step(made, Receive("n2", Report(2, 0))) == ()
 
 
+@pytest.mark.moderate
 def test_a_thousand_buffered_rounds_are_processed_in_one_step() -> None:
     """Message delay is unbounded, so the other servers may be arbitrarily far ahead."""
     made = server(coin=False)
@@ -161,6 +162,7 @@ def restarted(cls: type[BenOr]) -> int:
     return wrong
 
 
+@pytest.mark.moderate
 def test_crash_recovery_preserves_agreement() -> None:
     assert restarted(BenOr) == 0 < restarted(BeginsAnew)
 
@@ -183,6 +185,7 @@ def runs(count: int, ones: tuple[str, ...], *, crash: bool) -> list[Cluster]:
     return found
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("crash", [False, True])
 def test_all_live_servers_agree(crash: bool) -> None:
     values = []

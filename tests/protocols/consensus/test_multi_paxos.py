@@ -102,6 +102,7 @@ def test_raft_scenarios_run_on_multi_paxos(name: str) -> None:
     assert found.verdict.verdict == "ok", found.verdict
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "seed"),
     [("misplaces-chosen", 1), ("learns-old-votes", 7), ("keeps-only-its-own-votes", 18)],

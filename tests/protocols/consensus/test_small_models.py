@@ -13,6 +13,9 @@ from splitbrain.sim.explore import Model, always, explore, witness
 from splitbrain.sim.explore.log_invariants import with_log_invariants
 from splitbrain.sim.explore.state import State
 
+pytestmark = pytest.mark.slow
+
+
 NODES = ("n1", "n2", "n3")
 
 
@@ -43,7 +46,6 @@ def decision_is_locked(state: State) -> bool:
     return all(one.decided in (None, other.value) for one in servers for other in servers)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("cls", "verdict"), [(BenOr, "ok"), (DecidesOnOneProposal, "violated")])
 def test_ben_or_decision_binds_the_next_round(cls: type[BenOr], verdict: str) -> None:
     model = Model(

@@ -39,6 +39,7 @@ def test_overtaken_beats_are_ignored() -> None:
     assert fd.heartbeat(1, 3 * SECOND) is fd
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(-(10**9), 10**9), min_size=1, max_size=50))
 def test_deadlines_are_whole_microseconds(arrivals: list[int]) -> None:
     assert type(feed_heartbeats(Bertier(eta_us=SECOND), arrivals).deadline_us()) is int

@@ -1,3 +1,4 @@
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -29,6 +30,7 @@ def test_nfd_s_stays_suspicious_when_a_beat_comes_after_its_interval() -> None:
     assert fd.is_peer_suspected(2_600_000)
 
 
+@pytest.mark.slow
 @given(st.integers(1, 10**6), st.integers(0, 10**7), st.integers(1, 1000), st.integers(0, 10**9))
 def test_nfd_s_detects_within_delta_plus_eta(eta: int, delta: int, last: int, late: int) -> None:
     """Theorem 4: T_D ≤ δ + η, whatever the delay of the last beat (sent at last·η)."""

@@ -39,6 +39,7 @@ def test_qos_with_loss_and_no_delay_matches_the_formula() -> None:
     assert q.duration == pytest.approx((loss + loss * loss) / 2 / (0.9 * 0.1), abs=1e-8)
 
 
+@pytest.mark.slow
 @given(st.floats(0.2, 3), st.floats(0.0, 0.5), st.floats(0.01, 0.5))
 def test_metrics_are_consistent(delta: float, loss: float, mean: float) -> None:
     """P_A = 1 - E(T_M)/E(T_MR): Chen et al. 2002, theorem 1."""
@@ -47,6 +48,7 @@ def test_metrics_are_consistent(delta: float, loss: float, mean: float) -> None:
         assert q.accuracy == pytest.approx(1 - q.duration / q.recurrence, abs=1e-9)
 
 
+@pytest.mark.slow
 @given(
     st.floats(0.0, 0.2),
     st.floats(0.01, 0.5),
@@ -66,6 +68,7 @@ def test_choice_for_a_known_distribution_meets_its_targets(
     assert q.duration <= duration * (1 + 1e-6)
 
 
+@pytest.mark.slow
 @given(st.floats(0.0, 0.2), st.floats(0.01, 0.3))
 def test_choice_from_mean_and_variance_meets_its_targets(loss: float, mean: float) -> None:
     choice = tune_for_delay_moments(10.0, DAY, 30.0, loss, mean, mean * mean)

@@ -343,6 +343,7 @@ events = st.lists(
 )
 
 
+@pytest.mark.slow
 @given(events, st.sampled_from([None, 2 * SECOND]))
 def test_outputs_alternate_and_every_trusted_peer_has_a_timer(
     course: list[tuple[str, int, int | None]], guard: int | None

@@ -1,3 +1,4 @@
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -19,6 +20,7 @@ def test_nothing_is_known_before_the_first_sample() -> None:
     assert RoundTrip().timeout_us() is None
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(0, 10**12), min_size=1))
 def test_a_timeout_is_never_below_the_smoothed_round_trip(samples: list[int]) -> None:
     known = RoundTrip()

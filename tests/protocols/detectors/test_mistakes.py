@@ -156,6 +156,7 @@ def convicts_the_skewed(make: Make, skew_us: int) -> tuple[bool, bool]:
     return live, convicted(alone)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("skew", "wrong"), [(-DAY, (True, True)), (DAY, (False, False))])
 def test_sender_clock_trusted(skew: int, wrong: tuple[bool, bool]) -> None:
     assert convicts_the_skewed(PushHeartbeat, skew) == (False, True)

@@ -280,6 +280,7 @@ def history(opts: PhiOptions, gaps: list[int], start: int) -> PhiAccrual:
     return feed_heartbeats(PhiAccrual(opts), times)
 
 
+@pytest.mark.slow
 @given(
     options, intervals, st.integers(-(10**15), 10**15), st.integers(0, 10**13), st.integers(0, 9)
 )
@@ -293,6 +294,7 @@ def test_phi_is_finite_and_never_falls(
     assert levels == sorted(levels)
 
 
+@pytest.mark.slow
 @given(options, intervals, st.integers(-(10**15), 10**15))
 def test_the_deadline_is_the_first_microsecond_of_suspicion(
     opts: PhiOptions, gaps: list[int], start: int
@@ -304,6 +306,7 @@ def test_the_deadline_is_the_first_microsecond_of_suspicion(
     assert fd.is_peer_suspected(deadline) and not fd.is_peer_suspected(deadline - 1)
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(-(2**62), 2**62), min_size=1, max_size=30), options)
 def test_arrivals_in_any_order_and_of_any_size_raise_nothing(
     times: list[int], opts: PhiOptions

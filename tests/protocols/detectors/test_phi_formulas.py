@@ -80,6 +80,7 @@ numbers = st.floats(-1e15, 1e15)
 positive = st.floats(0, 1e15)
 
 
+@pytest.mark.slow
 @given(numbers, numbers, positive, positive)
 def test_every_formula_is_finite_and_never_falls(
     a: float, b: float, mean: float, sd: float
@@ -104,6 +105,7 @@ def test_no_deviation_at_all_is_a_step() -> None:
     assert 1e90 < phi("exponential", 1, 0, 0) < float("inf")
 
 
+@pytest.mark.slow
 @given(st.sampled_from(FORM_NAMES), st.floats(1e-6, 1e6))
 def test_y_at_is_the_least_float_that_reaches_the_threshold(form: Form, threshold: float) -> None:
     y = normalized_time_at_phi(form, threshold)

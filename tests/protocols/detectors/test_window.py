@@ -1,6 +1,7 @@
 import statistics
 from fractions import Fraction
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -9,6 +10,7 @@ from splitbrain.protocols.detectors.window import Window
 samples = st.lists(st.integers(-(10**13), 10**13), min_size=1, max_size=200)
 
 
+@pytest.mark.slow
 @given(samples, st.integers(1, 100))
 def test_holds_the_last_samples_and_their_exact_statistics(given_: list[int], size: int) -> None:
     window = Window(size)

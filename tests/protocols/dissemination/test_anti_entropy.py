@@ -334,6 +334,7 @@ def cluster(n: int, *, seed: int = 1, lost: Any = None, **parameters: Any) -> Dr
     return Driver(sites, seed=seed, **({"lost": lost} if lost else {}))
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("mode", "exchange"), list(product(MODES, EXCHANGES)))
 def test_every_update_reaches_every_site_though_half_the_messages_are_lost(
     mode: Any, exchange: Any
@@ -355,6 +356,7 @@ writes = st.lists(
 )
 
 
+@pytest.mark.slow
 @given(writes=writes, data=st.data())
 def test_any_order_and_repetition_of_delivery_leaves_replicas_equal(
     writes: list[tuple[str, str, bool]], data: st.DataObject
@@ -376,6 +378,7 @@ def test_any_order_and_repetition_of_delivery_leaves_replicas_equal(
     assert sites["n1"].store == sites["n2"].store == sites["n3"].store
 
 
+@pytest.mark.slow
 @given(store=st.dictionaries(st.sampled_from("xyz"), st.sampled_from(ORDERED)), data=st.data())
 def test_full_and_digest_exchange_give_the_same_result(
     store: dict[str, Entry], data: st.DataObject

@@ -72,6 +72,7 @@ def differs_from_the_model(kind: type[RumorMongering]) -> bool:
     return bool(abs(mean(ours) - mean(model)) > 4 * error)
 
 
+@pytest.mark.slow
 def test_the_right_counter_has_the_traffic_of_the_model() -> None:
     assert not differs_from_the_model(RumorMongering)
 
@@ -82,6 +83,7 @@ def test_buggy_counters_deviate_from_the_model_traffic(kind: type[RumorMongering
     assert differs_from_the_model(kind)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "dies_down"), [(RumorMongering, True), (CountsNeeded, False)])
 def test_the_rumor_dies_down(kind: type[RumorMongering], dies_down: bool) -> None:
     driver = spread(kind, seed=1)

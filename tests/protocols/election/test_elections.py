@@ -168,12 +168,14 @@ def test_properties_describe_their_violations() -> None:
     assert the_highest_leads(split) == "n1 follows n2, and n3 is up"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, 31))
 def test_after_any_crashes_the_highest_leads(seed: int) -> None:
     found = run_scenario(load("hunt-victors"), seed, trace=False)
     assert found.verdict.verdict == "ok", found.verdict
 
 
+@pytest.mark.slow
 @given(st.permutations(range(1, 8)), st.lists(st.booleans(), min_size=7, max_size=7).filter(any))
 def test_any_ring_elects_its_highest(numbers: list[int], begin: list[bool]) -> None:
     nodes = [f"n{place}" for place in range(1, 8)]
@@ -209,6 +211,7 @@ DETECTORS: dict[str, dict[str, Any]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_omega_elects_a_leader_with_each_detector(kind: str) -> None:
     scenario = load("omega-pauses")

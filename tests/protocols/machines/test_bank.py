@@ -13,6 +13,7 @@ SOME = st.sampled_from([*ACCOUNTS, "nobody"])
 TRANSFERS = st.builds(Transfer, SOME, SOME, st.integers(-2, 30))
 
 
+@pytest.mark.slow
 @given(st.lists(TRANSFERS, max_size=40))
 def test_the_total_is_conserved_and_no_account_goes_below_zero(transfers: list[Transfer]) -> None:
     bank = Bank.with_equal_balances(ACCOUNTS, 20)
@@ -24,6 +25,7 @@ def test_the_total_is_conserved_and_no_account_goes_below_zero(transfers: list[T
     assert bank.apply(Balance("nobody"))[1] is None
 
 
+@pytest.mark.slow
 @given(st.lists(TRANSFERS, max_size=40))
 def test_bank_matches_a_dict_model(transfers: list[Transfer]) -> None:
     bank, held = Bank.with_equal_balances(ACCOUNTS, 20), dict.fromkeys(ACCOUNTS, 20)

@@ -1,9 +1,12 @@
 """The counter: the sum of what was added."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.protocols.machines.counter import Add, Counter, Read
+
+pytestmark = pytest.mark.slow
 
 
 @given(st.lists(st.integers()))

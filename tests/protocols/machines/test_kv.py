@@ -39,6 +39,7 @@ def plainly(store: dict[str, Any], command: Any) -> Any:
     return held if isinstance(command, Get) else None
 
 
+@pytest.mark.slow
 @given(st.lists(COMMANDS, max_size=40))
 def test_store_matches_a_dict_model(commands: list[Any]) -> None:
     machine, store = KeyValueStore(), dict[str, Any]()

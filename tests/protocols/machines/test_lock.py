@@ -2,6 +2,7 @@
 
 from typing import Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -72,6 +73,7 @@ def test_time_never_goes_back() -> None:
     assert locks.time_us == 200
 
 
+@pytest.mark.slow
 @given(TIMED)
 def test_mutual_exclusion_and_growing_tokens_against_a_plain_dict(
     commands: list[tuple[Any, int]],

@@ -77,6 +77,7 @@ def test_all_machines_and_commands_are_known_by_name() -> None:
     assert set(READS) == {Get, Balance, Total, Holder, Read}
 
 
+@pytest.mark.slow
 @given(RUNS)
 def test_equal_commands_give_equal_machines_and_answers(run: Run) -> None:
     first, second = applied(*run), applied(*run)
@@ -86,6 +87,7 @@ def test_equal_commands_give_equal_machines_and_answers(run: Run) -> None:
     assert [describe_mutability(answer) for answer in first[1]] == [None] * len(first[1])
 
 
+@pytest.mark.slow
 @given(RUNS)
 def test_apply_leaves_the_machine_as_it_was(run: Run) -> None:
     machine, commands = run
@@ -94,6 +96,7 @@ def test_apply_leaves_the_machine_as_it_was(run: Run) -> None:
     assert encode(machine) == before
 
 
+@pytest.mark.slow
 @given(RUNS)
 def test_a_read_only_command_gives_the_machine_itself(run: Run) -> None:
     machine, commands = run
@@ -105,6 +108,7 @@ def test_a_read_only_command_gives_the_machine_itself(run: Run) -> None:
         machine = after
 
 
+@pytest.mark.slow
 @given(RUNS, st.integers(1, 5))
 def test_parts_are_bounded_immutable_and_round_trip(run: Run, size: int) -> None:
     machine, _ = applied(*run)
@@ -118,6 +122,7 @@ def test_parts_are_bounded_immutable_and_round_trip(run: Run, size: int) -> None
         assert all(len(part) <= size for part in parts)
 
 
+@pytest.mark.slow
 @given(st.permutations(["a", "b", "c", "d", "e"]))
 def test_parts_do_not_depend_on_insertion_order(order: list[str]) -> None:
     machine: Machine = KeyValueStore()

@@ -51,6 +51,7 @@ def test_precedence_is_that_of_section_4_2() -> None:
     assert not said(suspected, 2).supersedes(said(State.FAILED, 1))
 
 
+@pytest.mark.slow
 @given(PIECES, PIECES)
 def test_update_precedence_is_asymmetric(one, other) -> None:
     """If two updates overrode each other, they could circulate forever."""
@@ -114,6 +115,7 @@ def test_every_member_is_probed_once_per_round() -> None:
     assert rounds[0] != rounds[1] != rounds[2]
 
 
+@pytest.mark.slow
 def test_a_members_work_does_not_grow_with_the_group() -> None:
     """Section 3.1. Counted in calls of functions, so that a busy machine does not matter."""
 

@@ -66,6 +66,7 @@ def test_overdraft_is_rejected() -> None:
     assert step(bank("n1"), Invoke(1, Pay("n2", 101))) == (Reply(1, fail("n1 has 100")),)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("network", "verdict"), [("fifo", "ok"), ("multiset", "violated")])
 def test_snapshots_are_consistent_only_on_fifo_channels(network: str, verdict: str) -> None:
     """Two payments during a snapshot; on links that do not keep the order, money is lost."""
@@ -85,6 +86,7 @@ def test_snapshots_are_consistent_only_on_fifo_channels(network: str, verdict: s
     assert network != "fifo" or found.unique == 1_334
 
 
+@pytest.mark.moderate
 def test_snapshot_results_match_the_checker_totals() -> None:
     run = run_scenario(load_scenario("chandy-lamport"), 2, trace=False)
     assert {record.outcome for record in run.history} == {ok(500)}

@@ -52,6 +52,7 @@ def history(moments: list[tuple[str, int | None, int]]) -> list[dict[str, Any]]:
     return events
 
 
+@pytest.mark.slow
 @given(MOMENTS)
 def test_all_clocks_respect_happened_before(moments: list[tuple[str, int | None, int]]) -> None:
     """Lamport 1978, Clock Condition; Mattern 1989, theorem; Kulkarni and others 2014, theorems."""

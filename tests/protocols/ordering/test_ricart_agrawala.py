@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.ordering.ricart_agrawala import (
     Enter,
@@ -72,6 +74,7 @@ def test_a_node_alone_enters_at_once() -> None:
     assert step(alone, Invoke(1, Enter())) == (Observe(Entered()), SetTimer(WorkDone(), WORK))
 
 
+@pytest.mark.slow
 def test_mutual_exclusion_holds_in_every_interleaving() -> None:
     """Three nodes that all ask: at most one is inside, in each reachable state."""
     raw = {

@@ -122,6 +122,7 @@ def test_an_asynchronous_primary_answers_first() -> None:
     assert primary.waiting == ()
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("synchronous", [False, True])
 def test_asynchronous_primary_crash_loses_acknowledged_writes(synchronous: bool) -> None:
     parameters = {"parameters": {"server": {"synchronous": synchronous}}}
@@ -150,6 +151,7 @@ def test_a_restarted_backup_takes_no_old_data() -> None:
     assert sent(again, "s1", replace(data, view=4)) == [("s1", DataTaken(4))]
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("server", ["s1", "s2"])
 def test_service_survives_a_short_crash_right_after_state_transfer(server: str) -> None:
     faults = [{"at": "320ms", "for": "100ms", "crash": server}]
@@ -165,6 +167,7 @@ def test_times_of_0_are_refused(parameters: dict[str, object]) -> None:
         scenario_of("primary-backup", {"parameters": parameters})
 
 
+@pytest.mark.slow
 def test_model_checker_catches_only_the_seeded_bug() -> None:
     """The only server may crash between a write and a read, at any point."""
     right = explore(model_for("begins-again", right=True))
@@ -172,6 +175,7 @@ def test_model_checker_catches_only_the_seeded_bug() -> None:
     assert explore(model_for("begins-again")).verdict.verdict == "violated"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mistake", [None, "reads-alone"])
 def test_a_primary_that_was_replaced_does_not_answer(mistake: str | None) -> None:
     run = run_scenario(scenario_of("primary-backup", {"mistake": mistake}), 1, trace=False)

@@ -29,6 +29,7 @@ def values(group):
 # -- random schedules -----------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @settings(max_examples=25)
 @given(events=EVENTS)
 def test_text_replicas_converge_with_every_character(events) -> None:
@@ -40,6 +41,7 @@ def test_text_replicas_converge_with_every_character(events) -> None:
     assert len(one.letters) == sum(node.added for node in group.nodes.values())
 
 
+@pytest.mark.moderate
 @settings(max_examples=25)
 @given(events=EVENTS)
 def test_counter_replicas_converge_to_the_sum(events) -> None:

@@ -83,6 +83,7 @@ def verdict_of(checked, **bounds):
     return explore(model).verdict.verdict
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("w", "verdict"), [(2, "ok"), (1, "violated")])
 def test_dynamo_model_is_linearizable_only_if_quorums_intersect(w, verdict) -> None:
     calls = [
@@ -116,6 +117,7 @@ def test_crdt_model_is_strongly_eventually_consistent(protocol, parameters, call
     assert verdict_of(checked, timeouts=1) == "ok"
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("groups", [["all"], ["n1", "n2", "n3"]])
 @pytest.mark.parametrize("depth", [1, 6])
 def test_dynamo_restarts_with_new_n_and_depth(groups, depth) -> None:

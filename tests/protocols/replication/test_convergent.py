@@ -89,6 +89,7 @@ def test_wiped_counter_is_checked_against_acknowledged_increments(second, verdic
     assert [result.verdict for _, result in run.checks] == [verdict, verdict]
 
 
+@pytest.mark.moderate
 def test_byzantine_replicas_do_not_corrupt_other_counts() -> None:
     twins = [
         {"at": "1s", "for": "3s", "twin": "n2", "both_talk_to": "all"},
@@ -119,6 +120,7 @@ def sent(replica):
     return next((effect.message for effect in effects if isinstance(effect, Send)), None)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("kind", CALLS)
 @settings(max_examples=25)
 @given(events=EVENTS)

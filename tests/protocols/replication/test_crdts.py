@@ -46,6 +46,7 @@ def replicas(cls, steps):
     return copies
 
 
+@pytest.mark.slow
 @every_type
 @given(steps=STEPS)
 def test_merge_is_commutative_associative_and_idempotent(cls, steps) -> None:
@@ -56,6 +57,7 @@ def test_merge_is_commutative_associative_and_idempotent(cls, steps) -> None:
     assert one.merge(two).merge(two) == one.merge(two)
 
 
+@pytest.mark.slow
 @every_type
 @given(steps=STEPS, item=st.sampled_from(ITEMS), number=st.integers(0, 3))
 def test_updates_are_inflationary(cls, steps, item, number) -> None:
@@ -65,6 +67,7 @@ def test_updates_are_inflationary(cls, steps, item, number) -> None:
     assert two.merge(one).merge(changed) == two.merge(changed)
 
 
+@pytest.mark.slow
 @given(steps=STEPS)
 def test_no_increment_is_lost_or_doubled(steps) -> None:
     copies = replicas(Counter, steps)
@@ -72,6 +75,7 @@ def test_no_increment_is_lost_or_doubled(steps) -> None:
     assert together.value == sum(number - 2 for _, _, number, _ in steps)
 
 
+@pytest.mark.slow
 @given(steps=STEPS)
 def test_deltas_do_what_whole_states_do(steps) -> None:
     whole = delta = AddWinsSet()

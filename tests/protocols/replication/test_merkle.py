@@ -28,6 +28,7 @@ def test_one_difference_takes_two_hashes_a_level_and_the_root(depth, change) -> 
     )
 
 
+@pytest.mark.moderate
 @settings(max_examples=30, derandomize=True, deadline=None)
 @given(*[st.dictionaries(st.sampled_from("abcdefghijkl"), st.integers(0, 2))] * 2)
 def test_a_key_that_differs_lies_in_a_leaf_that_differs(one, other) -> None:

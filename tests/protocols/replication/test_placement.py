@@ -12,6 +12,7 @@ NODES = tuple(f"n{number}" for number in range(1, 8))
 GROUPS = st.lists(st.sampled_from(NODES), min_size=2, unique=True)
 
 
+@pytest.mark.slow
 @given(st.text(max_size=8), GROUPS)
 def test_a_key_stays_where_it_is_unless_its_node_leaves(key, nodes) -> None:
     left = nodes[:-1]
@@ -20,6 +21,7 @@ def test_a_key_stays_where_it_is_unless_its_node_leaves(key, nodes) -> None:
         assert before == nodes[-1] or owner(key, left) == before
 
 
+@pytest.mark.slow
 @given(st.integers(0, 2**64 - 1), st.integers(1, 500))
 def test_jump_moves_keys_only_to_the_new_bucket(key, buckets) -> None:
     before, after = jump_hash(key, buckets), jump_hash(key, buckets + 1)

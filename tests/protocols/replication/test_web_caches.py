@@ -59,6 +59,7 @@ def test_a_cache_asks_the_database_once_and_again_after_a_crash() -> None:
     assert [*step(recovered(cache, {}), ask)] == [Send("db", Fetch("p1", 1))]
 
 
+@pytest.mark.slow
 def test_misplaced_page_is_reported() -> None:
     """Pages are misplaced right after a new cache has joined."""
     run = run_scenario(load("web-cache-joins"), 1)
@@ -68,6 +69,7 @@ def test_misplaced_page_is_reported() -> None:
     assert "but is cached at" in str(all_in_place(state))
 
 
+@pytest.mark.slow
 def test_a_page_that_the_database_never_sent_is_named() -> None:
     run = run_scenario(load("web-cache-joins"), 1)
     state = {name: node.process for name, node in run.cluster.nodes.items()}

@@ -14,6 +14,9 @@ from splitbrain.sim.programs.output import reports_error
 from splitbrain.sim.trace.read import read_trace
 from tests.sim.programs.linux.support import why_no_containers
 
+pytestmark = pytest.mark.moderate
+
+
 CLIENTS = [f"c{number}" for number in range(1, 61)]
 
 
@@ -42,6 +45,7 @@ def requests(*faults, **changes):
     return sb.explain(sb.run(scenario, seed=1, **changes))
 
 
+@pytest.mark.slow
 def test_overload_shows_the_attempts_the_backlog_and_the_fault_that_began_it():
     found = requests({"at": "1s", "for": "1s", "slow": "n1", "factor": 10}, service="10ms")
     (failed,) = found.operations
@@ -54,6 +58,7 @@ def test_overload_shows_the_attempts_the_backlog_and_the_fault_that_began_it():
     assert "backlog" in found.notes[0] and "repeated an earlier one" in found.notes[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("service", [{}, {"service": "1ms"}])
 def test_slow_network_is_not_taken_for_a_backlog(service):
     found = requests(
@@ -62,6 +67,7 @@ def test_slow_network_is_not_taken_for_a_backlog(service):
     assert "backlog" not in str(found) and "delayed by 700ms" in str(found)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "service"),
     [
@@ -74,6 +80,7 @@ def test_backlog_names_a_pause_or_the_slowdown_of_an_instant_server(fault, servi
     assert len(found.faults) == 1 and "backlog" in found.notes[0]
 
 
+@pytest.mark.slow
 def test_backlog_that_ended_in_a_crash_does_not_explain_later_timeouts():
     slow = {"at": "1s", "for": "1s", "slow": "n1", "factor": 10}
     found = requests(slow, {"at": "1500ms", "crash": "n1"}, service="2ms")
@@ -97,6 +104,7 @@ def test_distant_clients_are_not_taken_for_a_backlog():
     assert "backlog" not in str(found) and found.faults == ("n1 and n2 crash at 2s",)
 
 
+@pytest.mark.slow
 def test_operation_that_timed_out_is_followed_to_the_drop_of_its_response():
     found = requests(
         {"at": "3s", "link": {"from": "n1", "to": CLIENTS}, "both": False, "loss": "100%"}
@@ -136,6 +144,7 @@ def every_job_is_done(state):
     return not lost or f"lost {', '.join(lost)}"
 
 
+@pytest.mark.slow
 def test_lost_job_is_followed_to_the_worker_that_took_it_and_crashed():
     scenario = {
         "protocol": {"broker": f"{__name__}:broker", "worker": f"{__name__}:worker"},
@@ -172,6 +181,7 @@ sleep 10
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("runtime", ["function", "command"])
 def test_damaged_file_that_the_server_read_comes_first(runtime, tmp_path):
     if runtime == "command" and (reason := why_no_containers()):
@@ -206,6 +216,7 @@ async def binary(node):
     await asyncio.sleep(1)
 
 
+@pytest.mark.slow
 def test_binary_message_shows_its_printable_part_but_the_trace_does_not(tmp_path):
     scenario = {"protocol": f"{__name__}:binary", "nodes": 2, "duration": "1s"}
     run = sb.run(scenario, seed=1, raises=False, out=tmp_path)
@@ -228,6 +239,7 @@ async def datagrams(node):
                 udp.sendto(data, ("n1", 5000))
 
 
+@pytest.mark.slow
 def test_printable_part_is_not_added_to_a_text_or_to_another_packet_of_the_same_size():
     scenario = {"protocol": f"{__name__}:datagrams", "nodes": 2, "duration": "1s"}
     found = sb.explain(sb.run(scenario, seed=1, raises=False))
@@ -244,6 +256,7 @@ async def chatty(node):
     raise RuntimeError
 
 
+@pytest.mark.slow
 def test_error_line_is_shown_in_preference_to_other_output():
     found = sb.explain(
         sb.run({"protocol": f"{__name__}:chatty", "nodes": 1, "duration": "1s"}, raises=False)
@@ -271,6 +284,7 @@ def never(state):
     return "no"
 
 
+@pytest.mark.slow
 def test_start_delay_is_not_a_crash(tmp_path):
     (tmp_path / "late.py").write_text("import time\nprint('up')\ntime.sleep(5)\n")
     scenario = {
@@ -325,6 +339,7 @@ def runs_once(state):
     return (state.processes[0].app or {}).get("jobs", 0) < 2 or "job-7 ran twice"
 
 
+@pytest.mark.slow
 def test_lost_segment_that_tcp_sent_again_is_not_blamed():
     scenario = {
         "protocol": f"{__name__}:sends_twice",
@@ -338,6 +353,7 @@ def test_lost_segment_that_tcp_sent_again_is_not_blamed():
     assert found.happened == "job-7 ran twice"
 
 
+@pytest.mark.slow
 def test_lost_message_that_only_shares_the_key_is_not_blamed():
     found = sb.explain(sb.run("abd-rolling-restarts", mistake="copies-not-durable", seed=1))
     assert any(step.kind == "drop" for step in found.steps)
@@ -391,6 +407,7 @@ async def forgetful_set(node):
     await node.record("read", "s", call=returning(frozenset([*elements[1:], "unsure"])))
 
 
+@pytest.mark.slow
 def test_unacknowledged_element_is_not_blamed_beside_a_lost_one():
     scenario = {"protocol": forgetful_set, "nodes": 1, "duration": "2s"}
     found = sb.explain(sb.run(scenario | {"checks": [{"linearizable": {"model": "set"}}]}))
@@ -450,6 +467,7 @@ async def producer(node, broker: str):
     writer.close()
 
 
+@pytest.mark.slow
 def test_worker_is_not_taken_for_a_client_of_the_history():
     kinds = {"broker": queue, "worker": worker, "producer": producer}
     scenario = {

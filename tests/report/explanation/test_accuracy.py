@@ -11,6 +11,8 @@ from splitbrain.sim.programs.host import machine
 from splitbrain.sim.programs.host.net import packets
 from splitbrain.sim.programs.python import handle
 
+pytestmark = pytest.mark.moderate
+
 
 @sb.message
 class Add:

@@ -16,6 +16,9 @@ from splitbrain.report.explanation import explain
 from splitbrain.scenarios import rerun
 from splitbrain.sim.programs.host.inspection.app_snapshots import AppSnapshots
 
+pytestmark = pytest.mark.moderate
+
+
 SOURCE = Path(__file__).read_text(encoding="utf-8").splitlines()
 
 
@@ -72,6 +75,7 @@ def one_leader_per_term(state):
     return len(terms) == len(set(terms))
 
 
+@pytest.mark.slow
 def test_a_crash_loses_what_the_program_does_not_restore():
     faults = [{"at": "300ms", "crash": "n3", "for": "50ms"}]
     run = run_of(elect, one_leader_per_term, 3, faults=faults, parameters={"crash": "kill"})
@@ -100,6 +104,7 @@ def no_three_holders(state):
     return sum(bool(p.app and p.app["holder"]) for p in state.processes) <= 2
 
 
+@pytest.mark.slow
 def test_a_step_that_only_changes_the_app_names_the_assignment():
     found = explain(run_of(lease, one_holder))
     for node in ("n1", "n2"):
@@ -128,6 +133,7 @@ def at_most_one_key(state):
     return all(len(p.app or ()) < 2 for p in state.processes)
 
 
+@pytest.mark.slow
 def test_a_dict_whose_keys_change_is_shown_as_a_map():
     found = explain(run_of(store, at_most_one_key, 1))
     assert found.steps[-1].effects == (r"app[b]=b'1\r\n'",)

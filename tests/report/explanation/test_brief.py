@@ -13,6 +13,8 @@ from splitbrain.report.explanation.model import Effect, Explanation, Location, S
 from splitbrain.report.explanation.values import Phrase
 from splitbrain.sim.trace.validate import STEPS
 
+pytestmark = pytest.mark.moderate
+
 
 def vote(number, sender, yes=True, node="n1", **more):
     label = f"Vote(tx=[n1, 1], yes={yes})"

@@ -18,6 +18,9 @@ from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.changes import describe_change, differences
 from splitbrain.report.explanation.values import Phrase
 
+pytestmark = pytest.mark.moderate
+
+
 LEASE = Path(__file__).parents[3] / "examples/classic_bugs/lease-class.yaml"
 
 

@@ -7,6 +7,9 @@ from hypothesis import strategies as st
 import splitbrain as sb
 from splitbrain.testing import check, scenarios
 
+pytestmark = pytest.mark.moderate
+
+
 LATE_DETECTION = {
     "protocol": "heartbeat",
     "nodes": 2,

@@ -13,6 +13,9 @@ import splitbrain as sb
 from splitbrain.cli import main
 from splitbrain.report.explanation import explain
 
+pytestmark = pytest.mark.moderate
+
+
 HERE = "tests/report/explanation/test_exceptions.py"
 SOURCE = Path(__file__).read_text(encoding="utf-8").splitlines()
 
@@ -76,6 +79,7 @@ async def calls_library(node):
         group.create_task(parse(node, "seven"))
 
 
+@pytest.mark.slow
 def test_an_exception_shows_the_library_frame_that_raised_and_the_last_output():
     explanation = explain(sb.run(scenario(calls_library), raises=False))
     *own, library = map(str, explanation.frames)
@@ -126,6 +130,7 @@ def command(tmp_path, monkeypatch):
     return lambda *words: CliRunner().invoke(main, words)
 
 
+@pytest.mark.slow
 def test_the_command_stores_the_run_for_explain_replay_and_shrink(command):
     done = command("run", "s.json", "--out", "kept", "--json")
     assert done.exit_code == 3 and "splitbrain replay kept" in done.stderr

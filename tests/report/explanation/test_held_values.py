@@ -15,6 +15,9 @@ import pytest
 
 import splitbrain as sb
 
+pytestmark = pytest.mark.moderate
+
+
 NAMES = "a", "b", "c"
 CHANGE = re.compile(r"\b(app|[abc]) (\S+) → ([^\s,;]+)")
 ASSIGNMENT = re.compile(r"\b(app|[abc])=([^\s,;]+)")

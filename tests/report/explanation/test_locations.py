@@ -15,6 +15,9 @@ from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.locations import locate_steps
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 
+pytestmark = pytest.mark.moderate
+
+
 SOURCE = Path(__file__).read_text(encoding="utf-8").splitlines()
 
 
@@ -191,6 +194,7 @@ class LoudLeader(RaftServer):
         ctx.observe(Won())
 
 
+@pytest.mark.slow
 def test_an_override_is_shown_only_for_steps_that_must_have_called_it():
     run = run_of(LoudLeader, nodes=3, duration="2s", traffic={"clients": 1})
     [elected] = [n for _, _, seen, n in run.observations if isinstance(seen, Won)]
@@ -201,6 +205,7 @@ def test_an_override_is_shown_only_for_steps_that_must_have_called_it():
     assert markers(run, lambda event: event["node"] == "c1") == {None}
 
 
+@pytest.mark.slow
 def test_an_override_that_guards_a_changed_field_is_shown():
     last = explain(sb.run("raft-figure-8", mistake="commits-old-terms")).steps[-1].location
     assert last.file == "splitbrain/protocols/seeded_bugs/raft/commitment.py"
@@ -247,6 +252,7 @@ def has_effect(text):
     return lambda event: text in str(event.get("effects"))
 
 
+@pytest.mark.slow
 def test_a_step_of_a_program_is_located_at_the_line_that_acted():
     run, tracer = run_of(streams), sys.gettrace()
     assert markers(run, has_effect("'question'")) == {"asks"}
@@ -277,6 +283,7 @@ def never_asked(state):
     return state["n1"].app is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("trace", [True, False])
 def test_a_reply_that_a_library_sends_is_located_at_the_handler(trace):
     scenario = {"name": "t", "protocol": rpc, "nodes": 2, "duration": "1s"}
@@ -285,6 +292,7 @@ def test_a_reply_that_a_library_sends_is_located_at_the_handler(trace):
     assert run.replayable
 
 
+@pytest.mark.slow
 def test_the_reruns_that_explain_a_failure_also_confirm_it(monkeypatch):
     from splitbrain.scenarios import runner
 

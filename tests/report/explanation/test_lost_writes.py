@@ -4,7 +4,11 @@ import asyncio
 import os
 from pathlib import Path
 
+import pytest
+
 import splitbrain as sb
+
+pytestmark = pytest.mark.moderate
 
 
 async def journal(node):
@@ -18,6 +22,7 @@ async def journal(node):
     assert path.read_text() == "entry"
 
 
+@pytest.mark.slow
 def test_early_power_loss_that_discarded_a_write_is_shown_despite_later_crashes():
     faults = [{"at": f"{second}s", "crash": "n1", "for": "10ms"} for second in range(1, 9)]
     scenario = {

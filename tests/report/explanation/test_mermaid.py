@@ -5,8 +5,13 @@ from __future__ import annotations
 import re
 from random import Random
 
+import pytest
+
 from splitbrain.report.explanation.mermaid import to_mermaid
 from splitbrain.report.explanation.model import Explanation, Location, Step, WitnessOperation
+
+pytestmark = pytest.mark.moderate
+
 
 FRAGMENTS = (
     *(";", "#", "#59;", "%%", "%%{init: {}}%%", ":", "wrap:", "nowrap: ", "style a:#b;", "@{"),

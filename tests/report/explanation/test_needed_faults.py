@@ -11,6 +11,8 @@ from splitbrain.report.explanation import explain, needed_faults
 from splitbrain.search import confirmation
 from splitbrain.sim.cluster import Cluster
 
+pytestmark = pytest.mark.moderate
+
 
 @sb.timer
 class Tick:

@@ -7,6 +7,9 @@ import pytest
 
 import splitbrain as sb
 
+pytestmark = pytest.mark.moderate
+
+
 FENCING = Path(__file__).parents[3] / "examples/fencing/paused-holder.yaml"
 
 

@@ -77,6 +77,7 @@ CUT = {"at": "950ms", "for": "100ms", "partition": {"isolate": "n3"}}
 HARMLESS = {"at": "3020ms", "for": "20ms", "pause": "n1"}
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("partition", "ending"),
     [
@@ -130,6 +131,7 @@ def test_crash_shows_the_state_that_it_erased():
     assert crash.text == "crashes for 20ms: loses data[target]=lost"
 
 
+@pytest.mark.moderate
 def test_steps_are_in_time_order_and_one_line_each():
     found = explain(replicas(CUT, value="two\nlines \x1b[31m"))
     assert [step.event for step in found.steps] == sorted({step.event for step in found.steps})
@@ -165,6 +167,7 @@ def test_passing_run_has_no_explanation():
     assert explain(replicas()) is None
 
 
+@pytest.mark.moderate
 def test_api_explains_a_run_and_its_folder_alike(tmp_path):
     run = replicas(CUT, out=tmp_path / "run")
     assert sb.explain(run) == sb.explain(tmp_path / "run") == sb.explain(run, "converged")
@@ -185,6 +188,7 @@ def test_functions_of_earlier_releases_render_the_explanation():
     assert next(summarize_violation(run)).startswith("Property: ")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("scenario", "bug", "seed", "changes", "expected"),
     [
@@ -277,6 +281,7 @@ VALUES = st.recursive(
 )
 
 
+@pytest.mark.slow
 @given(VALUES)
 @settings(max_examples=60, derandomize=True)
 def test_any_value_is_formatted_on_one_short_line(value):
@@ -284,6 +289,7 @@ def test_any_value_is_formatted_on_one_short_line(value):
     assert text and "\n" not in text and len(text) < 400
 
 
+@pytest.mark.moderate
 def test_drift_is_given_as_the_clocks_rate_until_it_ends(tmp_path) -> None:
     write = {"write": {"n2/x": 1, "n3/y": 1}}
     run = sb.run(

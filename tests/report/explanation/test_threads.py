@@ -5,8 +5,12 @@ import socket
 import threading
 import time
 
+import pytest
+
 import splitbrain as sb
 from splitbrain.report.explanation import explain
+
+pytestmark = pytest.mark.moderate
 
 
 def waits_in_every_way(node):

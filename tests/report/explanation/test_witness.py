@@ -29,6 +29,8 @@ from splitbrain.sim.check.workloads.offset_logs import check_offset_logs
 from splitbrain.sim.history.operations import Operation
 from tests.scenarios.checks import test_recovers
 
+pytestmark = pytest.mark.moderate
+
 
 def recorded(name, seed, *changes):
     return run_scenario(load_scenario(name, changes), seed, trace=True, raises=False)
@@ -41,6 +43,7 @@ def witness(name, seed, *changes, check="") -> tuple[Witness, LazyEvents]:
     return witness_of(run, kind, found, events), events
 
 
+@pytest.mark.slow
 def test_a_stale_read_names_the_lost_write_and_the_source_of_its_value():
     short = ("mistake=answers-before-commit", "duration=7s", "traffic.until=6s")
     found, events = witness("raft-split-brain", 1, *short)

@@ -171,6 +171,7 @@ def most_down(scenario):
 # -- the time scale ---------------------------------------------------------------------------
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("changes", "expected_ms"),
     [
@@ -187,6 +188,7 @@ def test_time_scale_follows_timers_latency_and_recovery(changes, expected_ms):
     assert auto_settings(from_value(raw(**changes))).time_scale_us == expected_ms * sb.MS
 
 
+@pytest.mark.moderate
 def test_pilot_runs_once_for_all_seeds(monkeypatch):
     pilots, run_pilot = [], generator.run_pilot
     monkeypatch.setattr(generator, "run_pilot", lambda one: pilots.append(one) or run_pilot(one))
@@ -194,21 +196,25 @@ def test_pilot_runs_once_for_all_seeds(monkeypatch):
     assert len(pilots) == 1
 
 
+@pytest.mark.slow
 def test_an_exception_in_the_pilot_is_reported_by_the_seeds():
     result = sb.campaign(raw(Broken), seeds=2, workers=1)
     assert len(result.failing_seeds) == 2
 
 
+@pytest.mark.slow
 def test_a_timer_too_slow_for_the_duration_is_pointed_out():
     assert not any("note" in line for line in auto_settings(from_value(raw())).lines())
     *_, note = auto_settings(from_value(raw(SlowRepair))).lines()
     assert "a timeout of 1.5s" in note and "raise duration to 15s" in note
 
 
+@pytest.mark.slow
 def test_pilot_of_a_very_long_run_ends_early():
     assert auto_settings(from_value(raw(duration="300d"))).time_scale_us == 50 * sb.MS
 
 
+@pytest.mark.slow
 def test_campaign_prints_what_was_chosen(capsys):
     sb.campaign(raw(duration="1s"), seeds=1, workers=1)
     assert "time_scale:  50ms" in capsys.readouterr().err
@@ -217,6 +223,7 @@ def test_campaign_prints_what_was_chosen(capsys):
 # -- assumptions ------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_default_model_draws_every_kind_of_fault():
     faults = faults_of(raw())
     assert {type(fault) for fault in faults} == {Crash, Pause, Partition, Hold, Link}
@@ -225,6 +232,7 @@ def test_default_model_draws_every_kind_of_fault():
     assert all(fault.optional and fault.until_us for fault in faults)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("assumptions", "is_forbidden"),
     [
@@ -243,6 +251,7 @@ def test_an_assumption_rules_out_its_faults(assumptions, is_forbidden):
     assert any(map(is_forbidden, faults_of(raw())))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("crashes", ["stop", "recover"])
 def test_no_more_than_max_failures_are_down(crashes):
     scenarios = drawn(raw(assumptions={"crashes": crashes, "max_failures": 2}))
@@ -250,6 +259,7 @@ def test_no_more_than_max_failures_are_down(crashes):
     assert not any(map(departures, scenarios))
 
 
+@pytest.mark.slow
 def test_listed_crashes_count_towards_max_failures():
     listed = [{"at": "1s", "for": "2s", "crash": "n1"}]
     for crashes in ("stop", "recover"):
@@ -257,6 +267,7 @@ def test_listed_crashes_count_towards_max_failures():
         assert max(map(most_down, drawn(raw(faults=listed, assumptions=assumptions)))) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("nodes", "most"), [({"a": 2, "b": 2}, 0), ({"a": 3, "b": 2}, 1)])
 def test_crash_stop_leaves_a_majority_of_each_kind(nodes, most):
     protocol = dict.fromkeys(nodes, f"{__name__}:Pinger")
@@ -264,12 +275,14 @@ def test_crash_stop_leaves_a_majority_of_each_kind(nodes, most):
     assert max(map(most_down, drawn(value))) == most
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("link", ["1ms..2ms", None])
 def test_fifo_applies_to_every_form_of_link(link):
     (scenario,) = drawn(raw(link=link, assumptions={"fifo": True}), [1])
     assert scenario.topology.common_link_spec.fifo
 
 
+@pytest.mark.slow
 def test_messages_arrive_within_max_delay():
     draw = {"link.latency": ["1ms..2ms", "8ms..12ms"]}
     scenario = from_value(raw(assumptions={"max_delay": "30ms"}, duration="2s", draw=draw))
@@ -280,6 +293,7 @@ def test_messages_arrive_within_max_delay():
     assert 15 * sb.MS < max(delays) <= 30 * sb.MS
 
 
+@pytest.mark.slow
 def test_fifo_without_duplicates_is_what_the_nodes_see():
     def verdicts(**assumptions):
         scenario = from_value(raw(assumptions=assumptions, duration="1s"))
@@ -289,6 +303,7 @@ def test_fifo_without_duplicates_is_what_the_nodes_see():
     assert "violated" in verdicts(fifo=True) & verdicts(duplicates=False)
 
 
+@pytest.mark.slow
 def test_scenario_overrides_a_declaration_key_by_key():
     declared = auto_settings(from_value(raw(Fragile))).model
     assert str(declared) == "crash-stop, at most 2 down; asynchronous, FIFO"
@@ -296,6 +311,7 @@ def test_scenario_overrides_a_declaration_key_by_key():
     assert lifted.assumptions == replace(declared.assumptions, max_failures=None)
 
 
+@pytest.mark.slow
 def test_each_kind_of_node_has_its_own_crash_model():
     protocol = dict.fromkeys(("front", "back"), f"{__name__}:Pinger")
     value = {**raw(), "protocol": protocol, "nodes": {"front": 2, "back": 2}}
@@ -331,6 +347,7 @@ _VALUES = st.recursive(
 )
 
 
+@pytest.mark.slow
 @settings(max_examples=60, derandomize=True, deadline=None)
 @given(_VALUES)
 def test_any_assumptions_are_rejected_or_usable(value):
@@ -351,6 +368,7 @@ def test_assumes_rejects_unknown_names_and_values(given):
 # -- load and healing -------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_faults_heal_in_time_for_the_bounds():
     scenario = from_value(RAFT)
     for seed in range(1, 7):
@@ -366,12 +384,14 @@ def test_bounds_run_from_the_arrival_of_the_last_delayed_message():
     assert stable_from(run) == last_sent_us + 300 * sb.MS
 
 
+@pytest.mark.slow
 def test_some_seeds_reach_what_happens_only_late():
     checks = [{"always": {"that": f"{__name__}:never_repaired"}}]
     late = raw(SlowRepair, parameters={"repair": "7s"}, checks=checks, nodes=2, duration="8s")
     assert sb.campaign(late, seeds=40, stop_after=1, workers=1).failing_seeds
 
 
+@pytest.mark.slow
 def test_final_state_waits_for_the_slowest_timer():
     checks, work = [{"converged": {"field": "repairs"}}], [{**NOTES[1], "at": "3900ms"}]
     for one in drawn(raw(SlowRepair, checks=checks, workload=work)):
@@ -393,17 +413,20 @@ def test_clients_that_still_retry_after_the_faults_violate_progress():
     assert verdict.verdict == "unknown" and not verdict.vacuous
 
 
+@pytest.mark.slow
 def test_load_that_must_succeed_is_not_made_harder():
     once = {**RAFT["traffic"], "client": {"attempts": 1}}
     timeouts = {one.traffic.options.timeout_us for one in drawn({**RAFT, "traffic": once})}
     assert timeouts == {500 * sb.MS}
 
 
+@pytest.mark.slow
 def test_added_clients_take_no_name_of_a_node():
     scenarios = drawn({**RAFT, "nodes": ["c4", "c5", "c6"]})
     assert {one.traffic.clients for one in scenarios} == {3}
 
 
+@pytest.mark.slow
 def test_a_minority_of_seeds_keeps_the_load_or_adds_noise():
     scenarios = drawn(RAFT, range(100))
     unchanged = [one for one in scenarios if one.raw["traffic"] == RAFT["traffic"]]
@@ -413,6 +436,7 @@ def test_a_minority_of_seeds_keeps_the_load_or_adds_noise():
     assert 5 < len(unchanged) < 50 and 5 < len(noisy) < 50
 
 
+@pytest.mark.slow
 def test_drawn_and_given_client_settings_are_left_alone():
     traffic = {**RAFT["traffic"], "client": {"timeout": "400ms"}}
     scenarios = drawn({**RAFT, "traffic": traffic, "draw": {"traffic.clients": [7, 8]}})
@@ -433,12 +457,14 @@ NOTES = [
 ]
 
 
+@pytest.mark.slow
 def test_a_users_invariant_sees_the_same_number_of_calls():
     workloads = [one.workload for one in drawn(raw(workload=NOTES))]
     assert {tuple(item.times for item in items) for items in workloads} == {(5, 1)}
     assert len({items[1].at_us for items in workloads}) > 10
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "changes",
     [
@@ -457,6 +483,7 @@ def test_times_are_kept_if_the_scenario_counts_on_them(changes):
 # -- the stored scenario ----------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_seed_is_an_ordinary_scenario_that_needs_no_pilot(monkeypatch):
     run = run_scenario(from_value(RAFT), 3)
     monkeypatch.delattr(generator, "run_pilot")
@@ -464,6 +491,7 @@ def test_a_seed_is_an_ordinary_scenario_that_needs_no_pilot(monkeypatch):
     assert stored.nemesis is None and run_scenario(stored, 3).digest == run.digest
 
 
+@pytest.mark.moderate
 def test_generator_depends_only_on_its_random_stream():
     first, second = (auto_settings(from_value(raw())) for _ in range(2))
     assert first.generate(Random(1)) == second.generate(Random(1)) != first.generate(Random(2))
@@ -473,6 +501,7 @@ def test_removing_the_nemesis_in_python_removes_the_faults():
     assert replace(from_value(raw()), nemesis=None).for_seed(1).faults == Plan()
 
 
+@pytest.mark.slow
 def test_auto_is_never_dropped_silently():
     drawing = raw(nemesis=None, draw={"nemesis": ["auto", None]})
     assert 5 < sum(bool(one.faults) for one in drawn(drawing)) < 35
@@ -487,6 +516,7 @@ def test_a_fault_pickled_before_it_could_be_optional_is_restored():
     assert restored == crash == pickle.loads(pickle.dumps(crash))
 
 
+@pytest.mark.slow
 def test_fixed_keeps_the_time_scale_of_the_campaign(tmp_path):
     before = sb.campaign(raw(duration="2s"), seeds=10, workers=1)
     assert before.failing_seeds and before.auto_nemesis["time_scale_us"] == 50 * sb.MS
@@ -495,6 +525,7 @@ def test_fixed_keeps_the_time_scale_of_the_campaign(tmp_path):
     assert summary["auto_nemesis"]["time_scale_us"] == 50 * sb.MS and result.known_seeds_run
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("optional", "verdict"), [(True, "ok"), (False, "unknown")])
 def test_only_an_optional_fault_may_miss(optional, verdict):
     faults = [{"at": "1ms", "for": "1ms", "partition": [["n1"]], "optional": optional}]
@@ -503,6 +534,7 @@ def test_only_an_optional_fault_may_miss(optional, verdict):
     assert sb.campaign(scenario, seeds=3, workers=1).verdict.verdict == "unknown"
 
 
+@pytest.mark.moderate
 def test_campaign_is_unknown_if_no_fault_fits_the_assumptions():
     scenario = raw(assumptions={"crashes": "none", "max_delay": "2ms"}, duration="200ms")
     verdict = sb.campaign(scenario, seeds=3, workers=1).verdict
@@ -521,6 +553,7 @@ def test_campaign_tolerates_only_a_few_runs_without_activity(vacuous, undecided,
     assert tally.verdict().verdict == verdict
 
 
+@pytest.mark.slow
 def test_only_runs_of_the_automatic_nemesis_count_as_vacuous():
     silent = raw(parameters={"period": "1h"}, checks=[{"converged": {"field": "ticks"}}])
     for nemesis, expected in (("auto", True), ({"kinds": ["partition"]}, None)):
@@ -532,6 +565,7 @@ def test_only_runs_of_the_automatic_nemesis_count_as_vacuous():
     assert row["verdict"] == "unknown" and "vacuous" not in row
 
 
+@pytest.mark.slow
 def test_shrinking_stays_within_the_assumptions():
     # Without `fifo`, the latencies alone would reorder the pings and break the invariant.
     scenario = raw(link={"latency": "1ms..200ms"}, assumptions={"fifo": True}, time_scale="50ms")

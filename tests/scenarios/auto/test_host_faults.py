@@ -39,6 +39,7 @@ PROGRAM = {
 }
 
 
+@pytest.mark.slow
 def test_a_crash_falls_between_two_file_operations():
     assert sb.campaign(PROGRAM, 30, stop_after=1, workers=1).failing_seeds
 
@@ -59,6 +60,7 @@ def never_shrinks(state):
     return all(size == state.memory["size"] for size in sizes)
 
 
+@pytest.mark.slow
 def test_a_generated_slow_disk_undoes_no_fsync_that_has_returned():
     slow = {"disk": "n1", "fault": "slow", "delay": "900ms", "at": "10ms"}
     crash = {"crash": "n1", "at": "650ms", "for": "10ms"}
@@ -74,6 +76,7 @@ def test_a_generated_slow_disk_undoes_no_fsync_that_has_returned():
     assert {fault.undo for fault in faults if isinstance(fault, Disk)} == {False}
 
 
+@pytest.mark.moderate
 def test_half_of_the_aimed_crashes_follow_an_unsynced_send():
     def events(**changes):
         seeds = map(sb.load(PROGRAM, **changes).for_seed, range(10))
@@ -83,6 +86,7 @@ def test_half_of_the_aimed_crashes_follow_an_unsynced_send():
     assert "UnsyncedSend" not in events(release="0.5")
 
 
+@pytest.mark.moderate
 def test_a_disk_with_a_latency_is_slowed_down_too():
     def kinds(**changes):
         return auto_settings(sb.load(PROGRAM, disk={"sync": "2ms"}, **changes)).to_json()["faults"]
@@ -125,6 +129,7 @@ def test_clock_faults_are_off_unless_declared_and_the_report_says_so():
     assert "max_clock_skew, clock_steps, max_drift" in line
 
 
+@pytest.mark.slow
 def test_declared_clock_faults_keep_their_bounds_and_the_other_faults():
     plain, skewed = drawn(RAFT, range(30)), drawn({**RAFT, "assumptions": CLOCKS}, range(30))
     assert {ClockOffset, ClockDrift} <= {type(fault) for one in skewed for fault in one.faults}
@@ -137,11 +142,13 @@ def test_declared_clock_faults_keep_their_bounds_and_the_other_faults():
         assert [f for f in after.faults if not isinstance(f, CLOCK_FAULTS)] == [*before.faults]
 
 
+@pytest.mark.slow
 def test_clients_finish_before_a_final_check():
     for one in drawn({**RAFT, "checks": ["converged"]}, range(10)):
         assert one.faults.last_end_us() < one.traffic.until_us <= one.duration_us - sb.SECOND
 
 
+@pytest.mark.slow
 def test_release_0_4_draws_no_disk_fault_and_keeps_the_traffic():
     def as_in_0_4(value):
         return [*map(sb.load(value, release="0.4").for_seed, range(10))]

@@ -49,6 +49,7 @@ def run(later, boots_served=1, puts=1):
     return sb.run(raw | {"faults": [CRASH], "parameters": {"boots_served": boots_served}})
 
 
+@pytest.mark.moderate
 def test_a_run_without_a_success_gives_the_outcomes():
     assert run(later=2, boots_served=0).verdict.why == "no operation succeeded: 4 × locked"
 
@@ -86,6 +87,7 @@ def run_lock(times, every="100ms", **more):
     return sb.run({}, protocol=Lock, nodes=1, workload=workload, duration="1s", **more)
 
 
+@pytest.mark.moderate
 def test_a_refusal_that_also_preceded_the_faults_counts_as_activity():
     assert spans_crash(run_lock(times=6))
     assert spans_crash(run_lock(times=4, every="200ms")) is False

@@ -47,6 +47,7 @@ def test_manual_names_every_check_metric_and_observation() -> None:
             assert contract.signature(name).replace("(peer", "(detector, peer") in page
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("cls", [Actor, Raft])
 @pytest.mark.parametrize("keys", [{}, {"nodes": 1}, {"faults": [{"at": "0s", "crash": "all"}]}])
 def test_no_check_holds_on_an_empty_run(cls: type, keys: dict[str, Any]) -> None:
@@ -87,6 +88,7 @@ def test_raft_log_representations_pass_and_fail_alike(log: Any) -> None:
     assert why.startswith("log matching") and "index 1" in why
 
 
+@pytest.mark.moderate
 def test_raft_indexes_may_count_from_zero() -> None:
     assert play(scripted.ZeroBasedRaft, first_commit(index=0), "replicated-log").passed
     run = play(scripted.ZeroBasedRaft, first_commit(index=1), "replicated-log")
@@ -252,6 +254,7 @@ def test_verdict_follows_the_contract(check: str, script: Script, verdict: str, 
     assert found.verdict == verdict and text in found.why, found.why
 
 
+@pytest.mark.moderate
 def test_inner_detector_without_suspicions_is_measured_like_a_plain_one() -> None:
     inner, plain = (play(cls, [], metrics=["qos"]) for cls in (scripted.Owner, PushHeartbeat))
     assert inner.metrics["qos"] == plain.metrics["qos"] != {}
@@ -263,6 +266,7 @@ def test_undeclared_detector_is_unknown_with_the_declaration_named(cls: type) ->
     assert found.verdict == "unknown" and "detector: str" in found.why
 
 
+@pytest.mark.moderate
 def test_outage_threshold_is_configurable_and_outages_survive_truncation() -> None:
     keys: dict[str, Any] = {"protocol": "single-copy", "nodes": 1, "link": "40ms"}
     keys |= {"traffic": {"clients": 1}, "metrics": ["operations"], "duration": "3s"}
@@ -273,6 +277,7 @@ def test_outage_threshold_is_configurable_and_outages_survive_truncation() -> No
     assert "unavailable for" in "".join(metric_lines(metrics, 2))
 
 
+@pytest.mark.moderate
 def test_steps_name_both_writers_and_no_bystander() -> None:
     check = {"always": {"that": f"{scripted.__name__}:one_deposit"}}
     run = play(scripted.Depositor, [], check, nodes=4)

@@ -184,5 +184,6 @@ def test_difference_after_the_traffic_has_stopped_is_a_violation_in_time(limit: 
     assert hasty[0] == "violated"
 
 
+@pytest.mark.moderate
 def test_failure_that_an_earlier_release_stored_still_fails() -> None:
     assert verdict_of(**BUSY_RAFT, traffic=WRITES, release="0.5")[0] == "violated"

@@ -68,6 +68,7 @@ def test_a_monitor_that_dies_before_its_timeout_misses_nothing():
     assert (qos["undetected"], qos["interrupted"], qos["t_d"]["n"]) == (0, 1, 4)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     "faults",
     [
@@ -87,6 +88,7 @@ def test_initial_and_lingering_suspicions_are_no_mistakes(faults):
     assert "wrongly" not in str(result.timeline)
 
 
+@pytest.mark.moderate
 def test_a_detector_that_never_trusts_again_does_not_pass():
     faults, bug = [{"at": "3s", "for": "6s", "crash": "n2"}], {"mistake": "never-trusts-again"}
     assert run(["strong-accuracy"], faults, **bug).verdict == "unknown"

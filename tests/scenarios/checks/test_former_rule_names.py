@@ -26,6 +26,7 @@ def test_other_kinds_are_unchanged(kind):
     assert current_kind(kind) == kind
 
 
+@pytest.mark.slow
 def test_a_former_kind_selects_the_failure_of_a_stored_campaign(tmp_path):
     folder = tmp_path / "campaign"
     found = sb.campaign("raft-figure-8", mistake="commits-old-terms", seeds=1, out=folder)
@@ -41,6 +42,7 @@ def test_a_former_kind_selects_the_failure_of_a_stored_campaign(tmp_path):
         assert (result.kind, result.failing_seed) == (CURRENT, 1)
 
 
+@pytest.mark.slow
 def test_may_skip_accepts_former_names(tmp_path, monkeypatch):
     (tmp_path / "former_names_raft.py").write_text(patched("raft"), encoding="utf-8")
     monkeypatch.syspath_prepend(tmp_path)

@@ -39,6 +39,7 @@ def _run(machine: str, **check: object) -> RunResult:
     return run_scenario(scenario, 1, trace=False)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("machine", ["kv", "lock", "counter"])
 def test_model_defaults_to_the_traffic_machine(machine: str) -> None:
     run = _run(machine)
@@ -48,12 +49,14 @@ def test_model_defaults_to_the_traffic_machine(machine: str) -> None:
     assert dict(result.evidence)["returned"] > 50  # type: ignore[union-attr]
 
 
+@pytest.mark.moderate
 def test_exhausted_budget_does_not_pass() -> None:
     ((_, result),) = _run("counter", steps=5).checks
     assert result.verdict == "unknown"
     assert "5 steps" in result.why
 
 
+@pytest.mark.moderate
 def test_a_wrong_answer_is_found_and_named() -> None:
     run = _run("kv")
     tampered = [r for r in run.history if isinstance(r.call, Get)][-1]
@@ -65,6 +68,7 @@ def test_a_wrong_answer_is_found_and_named() -> None:
     assert "never written" in result.counterexample.explanation  # type: ignore[union-attr]
 
 
+@pytest.mark.moderate
 def test_without_operations_there_is_no_verdict() -> None:
     run = _run("kv")
     run.cluster.history.clear()

@@ -62,6 +62,7 @@ def two_holders(state):
     return one_holder(state, limit=2)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("invariant", [reads_time, reads_date, formats_time, calls_a_method])
 def test_an_invariant_that_reads_the_real_clock_is_inconclusive(invariant):
     run = run_leases(invariant)
@@ -94,6 +95,7 @@ def test_a_failure_before_a_read_of_the_real_clock_does_not_last_until_the_end()
     assert run.verdict.verdict == "unknown"
 
 
+@pytest.mark.slow
 def test_an_invariant_may_log_and_read_a_nodes_clock():
     assert run_leases(two_holders).passed
     assert run_leases(one_holder).verdict.verdict == "violated"
@@ -103,6 +105,7 @@ def has_nodes(state):
     return bool(state.processes)
 
 
+@pytest.mark.moderate
 def test_a_program_warns_if_captured_clocks_cannot_be_redirected(monkeypatch):
     assert "warnings" not in run_leases(has_nodes).to_json()
     monkeypatch.setattr(sys, "_is_gil_enabled", lambda: False, raising=False)
@@ -149,6 +152,7 @@ def never_decreases(state, memory=None):
 CRASH = {"crash": "n1", "at": "55ms", "until": "75ms"}
 
 
+@pytest.mark.moderate
 def test_memory_lasts_for_one_run():
     for _ in range(2):
         assert sb.run(counters(never_decreases, faults=[CRASH])).passed
@@ -207,6 +211,7 @@ class OnlyBoots:
     count: int = sb.durable(0)
 
 
+@pytest.mark.moderate
 def test_an_idle_system_is_inconclusive_unless_it_has_no_handlers():
     assert sb.run(counters(below_two), duration="5ms").verdict.verdict == "unknown"
     assert sb.run(counters(below_two), protocol=OnlyBoots).passed
@@ -319,6 +324,7 @@ def reaches_100(state):
     return any(p.count == 100 for p in state.processes)
 
 
+@pytest.mark.slow
 def test_a_campaign_warns_about_a_coverage_condition_that_no_seed_reaches():
     conditions = {"five": f"{HERE}:reaches_5", "hundred": f"{HERE}:reaches_100"}
     with pytest.warns(UserWarning, match="'hundred' was never reached"):

@@ -20,6 +20,7 @@ TRANSFER = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mistake", "verdicts"),
     [

@@ -69,6 +69,7 @@ def test_an_enum_without_a_leader_is_named_with_its_members() -> None:
     assert result.verdict == "unknown" and "only PRIMARY, BACKUP" in result.why
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("node", "expected"), [("n1", "unknown"), ("n2", "ok")])
 def test_byzantine_leader_is_unknown(node: str, expected: str) -> None:
     faults = [{"at": "1s", "until": "2s", "twin": node, "talks_to": ["n3"]}]

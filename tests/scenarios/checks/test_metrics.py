@@ -45,6 +45,7 @@ def test_broadcasts_are_counted_and_timed() -> None:
     assert 100_000 <= found["to_all_us"]["max"] < 400_000  # by the slow link, or from others
 
 
+@pytest.mark.moderate
 def test_false_suspicions_are_counted_per_node() -> None:
     changes = ("duration=40s", "faults=[{at: 5s, for: 10s, hold: {from: all, to: n1}}]", "nodes=6")
     found = {}

@@ -87,6 +87,7 @@ class ForgetfulProperty(Forgetful):
 class Shrinking(Forgetful): ...
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("cls", "verdict"),
     [(Forgetful, "violated"), (ForgetfulProperty, "violated"), (Shrinking, "ok")],
@@ -145,6 +146,7 @@ class Rebooting(Plain):
             ctx.observe(value(name, peer="n3", term=self.boots))
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("when", "verdict"), [("first", "ok"), ("again", "violated")])
 def test_restart_ends_only_the_earlier_critical_section(when, verdict) -> None:
     keys = {"parameters": {when: "Entered"}, "faults": restart("n1", "5ms")}

@@ -58,6 +58,7 @@ class DetectingTwice(Detecting):
     detectors: tuple[str, ...] = ("other",)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("cls", "expected"), [(Detecting, "unknown"), (DetectingTwice, "ok")])
 def test_suspicion_under_an_undeclared_name_is_not_ignored(cls, expected):
     script = [
@@ -95,6 +96,7 @@ class Fleeting(Actor):
         ctx.observe(value("Left"))
 
 
+@pytest.mark.moderate
 def test_instantaneous_critical_sections_test_nothing():
     assert verdict([], "mutual-exclusion", Fleeting) == "unknown"
 

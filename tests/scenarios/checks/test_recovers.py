@@ -90,6 +90,7 @@ def failed_checks(result):
     return [name for name, found in result.checks if found.verdict == "violated"]
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("symptom", "expected"),
     [
@@ -105,6 +106,7 @@ def test_a_store_that_never_recovers_is_violated(symptom, expected):
     assert symptom == "hangs" or "× still starting" in result.verdict.why
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     "settings",
     [
@@ -118,6 +120,7 @@ def test_other_failures_without_faults_are_no_excuse(settings):
     assert failed_checks(run(restart=FOREVER, **settings)) == ["recovers"]
 
 
+@pytest.mark.moderate
 def test_a_type_that_a_fault_disabled_before_its_first_success_is_owed():
     result = run(restart=FOREVER, symptom="read-only", faults=[CRASH | {"at": "1ms"}])
     assert "no put succeeded" in result.verdict.why
@@ -139,6 +142,7 @@ def test_a_bound_below_the_latency_is_inconclusive():
     assert verdict == "unknown" and "raise the `bound`" in verdict.why
 
 
+@pytest.mark.moderate
 def test_every_client_takes_part_in_the_extension():
     loaded = scenario({"clients": 12}, restart="10s")
     history = run_scenario(loaded, 1, trace=False, probing="in-place").history
@@ -156,11 +160,13 @@ def test_a_minimal_scenario_keeps_the_listed_bound():
     assert explicit_scenario(result, "linearizable")["checks"] == ["linearizable", listed]
 
 
+@pytest.mark.moderate
 def test_a_call_without_a_deadline_that_hangs_is_a_failure():
     result = run(restart=FOREVER, symptom="hangs", traffic={"client": {"deadline": None}})
     assert failed_checks(result) == ["recovers"] and "no answer" in result.verdict.why
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     "seeds", [range(12), pytest.param(range(12, 600), marks=[pytest.mark.slow, pytest.mark.long])]
 )
@@ -191,6 +197,7 @@ def test_the_verdict_follows_the_time_that_the_store_takes_to_restart(seeds):
     assert verdicts >= {"ok", "violated"}
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     "settings",
     [
@@ -240,6 +247,7 @@ def test_a_bound_of_zero_is_refused():
         scenario(checks=[{"recovers": {"bound": "0s"}}])
 
 
+@pytest.mark.moderate
 def test_a_run_that_passes_is_returned_as_it_ended():
     settings = {"traffic": {"until": "900ms"}, "restart": "5s"}
     probed, plain = sb.run(scenario(**settings)), sb.run(scenario(**settings, checks=[OFF]))
@@ -248,11 +256,13 @@ def test_a_run_that_passes_is_returned_as_it_ended():
     assert not probed.cluster.nodes["n1"].process.is_ready
 
 
+@pytest.mark.moderate
 def test_the_history_checks_see_the_extension():
     lost = {"traffic": {"until": "900ms"}, "forgets": True}
     assert failed_checks(run(restart="5s", **lost)) == ["linearizable"]
 
 
+@pytest.mark.moderate
 def test_an_exception_in_the_extension_is_the_runs_error():
     loaded = scenario({"until": "900ms"}, restart=FOREVER, symptom="raises")
     assert "the log is closed" in sb.run(loaded, raises=False).verdict.why
@@ -290,6 +300,7 @@ def at_most_five_calls(state):
     assert len(state.operations) <= 5
 
 
+@pytest.mark.moderate
 def test_invariants_are_not_evaluated_in_the_extension():
     checks = [{"always": {"that": at_most_five_calls}}]
     loaded = scenario({"clients": 1, "operations": 5}, checks, restart="3s")
@@ -317,6 +328,7 @@ def test_scripted_calls_may_fail_as_they_do_without_faults_or_succeed_late():
     assert scripted(3, restart="2s", symptom="hangs").passed
 
 
+@pytest.mark.moderate
 def test_the_bound_does_not_change_the_generated_faults():
     def drawn(*checks):
         loaded = scenario(checks=checks, faults=[], more={"nemesis": "auto"}).for_seed(3)
@@ -325,6 +337,7 @@ def test_the_bound_does_not_change_the_generated_faults():
     assert drawn() == drawn({"recovers": {"bound": "30s"}}) == drawn("recovers")
 
 
+@pytest.mark.moderate
 def test_a_violation_repeats_with_the_same_events():
     loaded = scenario(restart=FOREVER)
     first, in_place = run_scenario(loaded, 1), run_scenario(loaded, 1, probing="in-place")
@@ -336,6 +349,7 @@ def test_an_earlier_release_is_not_extended_but_still_inconclusive():
     assert (result.verdict.verdict, result.end_us) == ("unknown", 2 * sb.SECOND)
 
 
+@pytest.mark.moderate
 def test_a_regression_test_checks_recovery_unless_an_earlier_release_wrote_it():
     text = yaml_text(scenario(restart=FOREVER).raw)
     assert not failed_checks(check_regression(text, 1, more_seeds=2))

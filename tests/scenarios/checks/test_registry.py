@@ -11,6 +11,7 @@ from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.runner import run_scenario
 
 
+@pytest.mark.moderate
 def test_always_holds_when_the_second_node_knows_the_lock_is_taken(lock: dict[str, Any]) -> None:
     ((name, result),) = run_scenario(from_value(lock), 1).checks
     assert (name, result.verdict) == ("always[eager_lock:one_holder]", "ok")
@@ -96,6 +97,7 @@ def test_invariant_that_stops_holding_is_reported_with_times(lock: dict[str, Any
     )
 
 
+@pytest.mark.moderate
 def test_a_dead_node_that_nobody_ever_suspects_breaks_completeness() -> None:
     raw = {
         "name": "patient",
@@ -124,6 +126,7 @@ SLOW_DISK = {
 }
 
 
+@pytest.mark.moderate
 def test_paxos_promise_lost_before_fsync_does_not_count() -> None:
     """The Prepare reaches n3 at 1.045s; its promise would be stored at 1.085s."""
     raw = {
@@ -138,6 +141,7 @@ def test_paxos_promise_lost_before_fsync_does_not_count() -> None:
     assert "lost_writes" in "".join(map(str, run.cluster.recorder.events()))
 
 
+@pytest.mark.moderate
 def test_servers_that_agree_on_a_whole_log_do_not_agree_on_one_value() -> None:
     raw = {**SLOW_DISK, "protocol": "multi-paxos", "checks": ["agreement"]}
     assert run_scenario(from_value(raw), 1).checks[0][1].why == (

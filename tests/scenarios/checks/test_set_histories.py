@@ -2,8 +2,12 @@
 
 import asyncio
 
+import pytest
+
 import splitbrain as sb
 from splitbrain.views.viewer.linearization import linearization_data
+
+pytestmark = pytest.mark.moderate
 
 
 async def client(node, timeouts: int = 0):
@@ -25,6 +29,7 @@ def run(timeouts):
     return sb.run({}, protocol=client, parameters=parameters, nodes=1, checks=checks, duration="1s")
 
 
+@pytest.mark.slow
 def test_timeouts_do_not_hide_a_lost_element():
     verdict = run(timeouts=24).verdict
     assert verdict.verdict == "violated"
@@ -35,6 +40,7 @@ def test_the_headline_names_the_element_that_a_long_result_lacks():
     assert "element-3" in sb.explain(run(timeouts=0)).happened
 
 
+@pytest.mark.slow
 def test_the_viewer_finds_a_lost_element_without_a_search(monkeypatch):
     def operation(time, name, value, outcome, result=None):
         call = {"$": "RecordedCall", "op": name, "key": "s", "value": value}

@@ -32,6 +32,7 @@ def audit(run):
     return f"{'alice' if run.seed % 2 else 'bob'}: balance is negative"
 
 
+@pytest.mark.slow
 def test_messages_of_a_users_check_are_one_kind_that_matches_the_stored_ones() -> None:
     name = f"{__name__}:audit"
     raw = {"protocol": "anti-entropy", "nodes": 2, "duration": "1ms", "checks": [name]}

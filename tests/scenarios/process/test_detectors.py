@@ -20,6 +20,7 @@ def test_heartbeat_has_default_parameters() -> None:
     assert process.detectors == (("heartbeat", FixedTimeout(3 * SECOND)),)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("change", "muted"),
     [

@@ -54,6 +54,7 @@ def test_invalid_node_parameters_are_rejected(own: Any, says: str) -> None:
     assert says in refused(node_parameters=own)
 
 
+@pytest.mark.moderate
 def test_restart_changes_parameters_and_keeps_durable_state() -> None:
     plan = [restart(), restart("2500ms", "n2", **{"for": "500ms"}), restart("3s", "n3")]
     assert set(heartbeats(scenario(faults=plan, duration="4s")).values()) == {20 * MS}

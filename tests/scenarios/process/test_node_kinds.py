@@ -87,6 +87,7 @@ def refused(**changes: Any) -> str:
     return str(error.value)
 
 
+@pytest.mark.moderate
 def test_each_node_runs_the_class_of_its_kind_and_knows_the_others() -> None:
     scenario = from_value(SCENARIO)
     make = scenario.maker()
@@ -180,6 +181,7 @@ def test_validation_error_has_a_line_number() -> None:
     assert len(error.value.problems) == 1
 
 
+@pytest.mark.moderate
 def test_a_bundled_protocol_keeps_to_its_own_kind() -> None:
     """With Raft next to a monitor, only the store nodes are members and known to clients."""
     raw = {

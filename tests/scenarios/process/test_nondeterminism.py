@@ -73,6 +73,7 @@ def scenario(body: str, name: str = "Node") -> dict[str, Any]:
     return {"name": "s", "title": "S", "protocol": f"suspect:{name}", "nodes": 2, "duration": "1s"}
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("body", "kind", "name"),
     [
@@ -105,6 +106,7 @@ def test_every_run_reports_the_finding(body: str, kind: str, name: str) -> None:
         assert [(f["kind"], f["name"]) for f in run.to_json()["nondeterminism"]] == [(kind, name)]
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     "body",
     [
@@ -121,6 +123,7 @@ def test_deterministic_code_has_no_findings(body: str) -> None:
     assert sb.run(scenario(body)).nondeterminism == ()
 
 
+@pytest.mark.moderate
 def test_changing_a_global_between_runs_is_no_finding() -> None:
     raw = scenario("self.value = len(TABLE)")
     sb.run(raw)
@@ -128,11 +131,13 @@ def test_changing_a_global_between_runs_is_no_finding() -> None:
     assert sb.run(raw).nondeterminism == ()
 
 
+@pytest.mark.moderate
 def test_inner_processes_are_scanned() -> None:
     with pytest.warns(sb.NondeterminismWarning, match="random.random"):
         sb.run(scenario("pass", "Outer"))
 
 
+@pytest.mark.moderate
 def test_programs_are_not_scanned() -> None:
     assert sb.run(scenario("time.time(); next(IDS)", "Program")).nondeterminism == ()
 

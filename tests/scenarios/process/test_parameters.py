@@ -55,6 +55,7 @@ def test_routed_topologies_let_everybody_reach_everybody() -> None:
     assert made("rumor", {}, routed, "n1").neighbours == ("n2", "n4")
 
 
+@pytest.mark.slow
 def test_many_nodes_are_cheap() -> None:
     many = tuple(f"n{at}" for at in range(100_000))
     make = ProcessFactory(registry.resolve("rumor"), {"k": 3}, many, Topology.full_mesh(many))
@@ -125,6 +126,7 @@ def test_a_term_is_that_of_the_last_entry_if_not_given() -> None:
     assert cluster.nodes["n1"].process.current_term == 2
 
 
+@pytest.mark.moderate
 def test_initial_state_survives_a_crash_and_appears_in_the_trace() -> None:
     faults = [{"at": "1ms", "for": "100ms", "crash": "n1"}]
     result = run_scenario(scenario(parameters=START, faults=faults), 1)

@@ -73,6 +73,7 @@ def scenario(traffic: dict[str, Any] | None = None, **keys: Any) -> dict[str, An
     return {**base, "traffic": TRAFFIC | (traffic or {}), "checks": ["linearizable"], **keys}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("raw", "verdict"),
     [
@@ -104,6 +105,7 @@ def test_users_code_decides_the_verdict(raw: dict[str, Any], verdict: str) -> No
     assert result.verdict == verdict, result.why
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("protocol", "nodes"),
     [
@@ -156,6 +158,7 @@ def test_unknown_name_error_mentions_a_plugin_in_the_wrong_group(
         sb.load(scenario(**keys))
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("section", ["checks", "metrics"])
 def test_exception_is_attributed_to_the_extension(section: str) -> None:
     with pytest.raises(sb.RunError, match="acme:raises raised KeyError") as caught:
@@ -163,6 +166,7 @@ def test_exception_is_attributed_to_the_extension(section: str) -> None:
     assert "acme.py" in caught.value.place
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     "raw",
     [
@@ -184,18 +188,21 @@ def test_unrelated_parameter_called_machine_is_not_code() -> None:
     assert modules_named(scenario(parameters={"machine": "rack:a"})) == ("raft",)
 
 
+@pytest.mark.slow
 def test_trace_header_covers_a_plugin() -> None:
     recorder = sb.run(scenario(checks=["unique"])).cluster.recorder
     assert recorder is not None
     assert recorder.header["code"] == code_digest("acme:unique") != code_digest()
 
 
+@pytest.mark.slow
 def test_codec_of_a_server_knows_the_commands_of_its_machine() -> None:
     run = sb.run(scenario({"machine": "tickets"}))
     codec, command = Codec.of(run.cluster.nodes["n1"].process), run.history[0].call
     assert codec.decode(codec.encode(command)) == command
 
 
+@pytest.mark.slow
 def test_shrinking_and_its_story_keep_a_check_named_by_path() -> None:
     raw = scenario(
         {"operations": 1},
@@ -219,6 +226,7 @@ def test_plugin_inside_a_run_needs_trust(site: Path) -> None:
         sb.load(scenario(checks=["unique"]))
 
 
+@pytest.mark.slow
 def test_only_the_original_run_imports_from_its_source(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -235,6 +243,7 @@ def test_only_the_original_run_imports_from_its_source(
             assert (str(source) in sys.path) is imports
 
 
+@pytest.mark.moderate
 def test_plugins_command_warns_about_broken_shadowing_and_ambiguous_plugins(site: Path) -> None:
     install(site, "rival", "[splitbrain.checks]\nunique = acme:raises\n")
     result = CliRunner().invoke(main, ["plugins", "--json"])

@@ -91,6 +91,7 @@ def test_correct_protocol_passes_several_seeds(name: str) -> None:
 # -- fuzzing scenarios ----------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", HUNTS)
 def test_fuzzing_scenario_is_registered_for_a_seeded_bug(name: str) -> None:
     scenario = load(name)
@@ -149,6 +150,7 @@ def with_mistake(name: str, mistake: object) -> None:
     from_value({**read_raw(name), "mistake": mistake})
 
 
+@pytest.mark.moderate
 def test_mistake_key_replaces_only_the_process_class() -> None:
     raw = {**read_raw("raft-figure-8"), "mistake": "commits-old-terms"}
     scenario, right = from_value(raw), load("raft-figure-8")

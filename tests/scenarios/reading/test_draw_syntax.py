@@ -62,6 +62,8 @@ def test_a_range_has_round_steps_and_both_ends(text: str, expected: list[object]
     assert [values[index]["x"] for index in (0, 1, -1)] == expected
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 @settings(max_examples=50)
 @given(st.integers(0, 50), st.integers(0, 50), st.sampled_from(["", "ms", ".5s", "%"]), st.data())
 def test_a_range_finds_the_index_of_each_value(
@@ -125,6 +127,7 @@ def test_the_draw_of_a_seed_is_stable() -> None:
     assert scenario.for_seed(1).drawn["link.loss"] == "1.7%"
 
 
+@pytest.mark.moderate
 def test_a_drawn_run_has_the_events_of_the_same_settings_written_out() -> None:
     run = run_scenario(fuzzed("nodes: 4..5", "parameters.compare: 100ms..200ms"), 3)
     plain = run_scenario(scenario_of(fuzzed(), run.scenario.drawn), 3)
@@ -134,6 +137,7 @@ def test_a_drawn_run_has_the_events_of_the_same_settings_written_out() -> None:
     assert "drawn" not in plain.to_json()
 
 
+@pytest.mark.moderate
 def test_pinning_one_path_does_not_shift_the_others() -> None:
     scenario = fuzzed("nodes: 3..9", "link.loss: 0%..5%")
     pinned = configurations(scenario_of(scenario, {"nodes": 4}))
@@ -155,6 +159,7 @@ def test_an_override_inside_a_drawn_setting_applies_to_every_choice() -> None:
     assert links == {("1ms", "9%"), ("2ms", "9%")}
 
 
+@pytest.mark.moderate
 def test_correlated_settings_stay_together_when_drawn_or_pinned() -> None:
     scenario = fuzzed(SIZES)
     assert sizes(scenario) == {(2, 2), (3, 3), (5, 5)}

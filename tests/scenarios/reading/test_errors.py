@@ -34,6 +34,7 @@ def test_the_corpus_is_large() -> None:
     assert len(FILES) >= 45
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("path", FILES, ids=[path.stem for path in FILES])
 def test_every_error_has_the_expected_position_and_hint(path: Path) -> None:
     first = path.read_text(encoding="utf-8").splitlines()[0]
@@ -41,6 +42,7 @@ def test_every_error_has_the_expected_position_and_hint(path: Path) -> None:
     assert [brief(problem) for problem in problems_of(path)] == first[2:].split(" || ")
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("path", FILES, ids=[path.stem for path in FILES])
 def test_every_error_lists_the_allowed_values(path: Path) -> None:
     for problem in problems_of(path):

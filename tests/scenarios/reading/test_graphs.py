@@ -35,6 +35,8 @@ LABELS = (
 )
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 @pytest.mark.filterwarnings("ignore:topology. the graph has .* components")
 @settings(max_examples=40)
 @given(st.lists(st.tuples(LABELS, LABELS), min_size=1, max_size=8), st.booleans())
@@ -196,6 +198,8 @@ WRITERS = {
 NAMES = st.sampled_from("abcde")
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 @pytest.mark.filterwarnings("ignore:topology. the graph has .* components")
 @settings(max_examples=10)
 @given(
@@ -213,6 +217,8 @@ def test_every_file_format_gives_the_links_of_the_graph(tmp_path_factory, edges,
         assert links_of(gossip(topology)) == expected, name
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 @settings(max_examples=40)
 @given(st.sampled_from(list(WRITERS)), st.text('ab 1,.{}[]<>\n#"graph', max_size=30))
 def test_malformed_file_is_a_scenario_error(tmp_path_factory, name, text):
@@ -230,6 +236,7 @@ def test_gml_may_repeat_edges_and_labels(tmp_path):
     assert list(links_of(gossip(str(tmp_path / "map.gml")))) == [("n0", "n1"), ("n1", "n0")]
 
 
+@pytest.mark.moderate
 def test_stored_run_needs_no_file_and_has_the_causal_order_of_its_trace(tmp_path):
     nx.write_graphml(nx.cycle_graph(4), tmp_path / "ring.graphml")
     (tmp_path / "ring.yaml").write_text(
@@ -256,6 +263,8 @@ def test_large_graph_is_stored_in_a_loadable_scenario(tmp_path):
     assert links_of(sb.load(tmp_path / "run/scenario.yaml")) == links_of(run.scenario)
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_graph_that_a_scenario_file_cannot_hold_is_refused():
     for graph in (nx.complete_graph(250), nx.empty_graph(str(n) * 20 for n in range(5000))):
         with pytest.raises(sb.ScenarioError, match="fits into a scenario file"):

@@ -49,6 +49,8 @@ TEXT_ONLY = {
 }
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_schema_is_valid_json_schema() -> None:
     jsonschema.Draft202012Validator.check_schema(SCHEMA)
     assert SCHEMA["$schema"] == "https://json-schema.org/draft/2020-12/schema"
@@ -59,6 +61,8 @@ def test_schema_describes_every_key() -> None:
     assert all(one["description"] for one in SCHEMA["properties"].values())
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 @pytest.mark.parametrize("name", library())
 def test_schema_accepts_the_library(name: str) -> None:
     VALIDATOR.validate(read_raw(name))
@@ -99,6 +103,8 @@ def test_every_exemption_names_an_existing_file() -> None:
     assert {*NOT_SEEN, *TEXT_ONLY} <= {path.stem for path in BAD.glob("*.yaml")}
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 @settings(max_examples=300)
 @given(names, st.data())
 def test_schema_accepts_whatever_the_loader_accepts(name: str, data: Any) -> None:

@@ -26,6 +26,7 @@ def test_user_modules_include_transitive_local_imports(latch: Path) -> None:
     )
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("edited", ["latch_rules.py", "latch_parts/more.py"])
 def test_campaign_does_not_resume_after_a_user_module_changes(latch: Path, edited: str) -> None:
     out = latch.parent / "out"

@@ -15,6 +15,8 @@ from splitbrain.search.campaign.campaign import plan_campaign
 from tests.interpreters import ROOT
 from tests.scenarios.runs.conftest import FILES, as_in_a_new_process
 
+pytestmark = pytest.mark.slow
+
 
 def test_worker_receives_missing_or_outdated_modules(latch: Path) -> None:
     shut = plan_campaign(latch).job()
@@ -27,7 +29,6 @@ def test_worker_receives_missing_or_outdated_modules(latch: Path) -> None:
     assert [job(1)["verdict"] for job in (shut, opened, shut)] == ["violated", "ok", "violated"]
 
 
-@pytest.mark.slow
 @pytest.mark.long
 @pytest.mark.filterwarnings("default")
 def test_custom_protocol_runs_on_workers_started_in_another_directory(latch: Path) -> None:

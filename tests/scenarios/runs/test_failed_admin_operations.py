@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
+import pytest
+
 from splitbrain.report.run_summary import report
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.runner import run_scenario
@@ -26,6 +28,7 @@ def run(*workload: dict[str, Any]) -> RunResult:
     return run_scenario(scenario, 1)
 
 
+@pytest.mark.moderate
 def test_if_no_change_of_a_kind_succeeds_the_run_is_inconclusive() -> None:
     found = run({"at": "1ms", "node": "n1", **REMOVE}, SNAPSHOT)
     assert [result.verdict for _, result in found.checks] == ["ok"]
@@ -55,6 +58,7 @@ def test_a_change_that_took_effect_without_an_answer_succeeded() -> None:
     assert [one.last for one in rejected_operations([lost])] == ["no answer"]
 
 
+@pytest.mark.moderate
 def test_an_optional_operation_must_succeed_in_some_run_instead_of_in_each() -> None:
     early, late = (
         {

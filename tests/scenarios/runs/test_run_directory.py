@@ -12,6 +12,7 @@ from splitbrain.scenarios.runs.run_directory import check_writable, default_fold
 from splitbrain.sim.validation import FieldError
 
 
+@pytest.mark.moderate
 def test_environment_variable_sets_the_runs_directory(monkeypatch: pytest.MonkeyPatch) -> None:
     run = run_scenario(load("single-copy-register"), 7, trace=False)
     monkeypatch.delenv("SPLITBRAIN_RUNS", raising=False)

@@ -43,6 +43,7 @@ def test_keys_are_drawn_evenly_or_by_zipf() -> None:
     assert {Zipf(10).sampler(1, Random(1))() for _ in range(10)} == {0}
 
 
+@pytest.mark.slow
 def test_written_values_are_unique() -> None:
     cluster = run({"clients": 3, "mix": {"put": "60%", "append": "40%"}})
     written = [call.value for call in calls(cluster, Put, Append)]
@@ -74,6 +75,7 @@ def test_cas_expects_what_the_client_last_knew() -> None:
         assert kv.next_command().expected is None
 
 
+@pytest.mark.slow
 def test_some_cas_succeed() -> None:
     cluster = run({"clients": 2, "keys": 3})
     answers = Tally(
@@ -83,6 +85,7 @@ def test_some_cas_succeed() -> None:
     assert answers[False] > 0
 
 
+@pytest.mark.slow
 def test_transfers_go_to_another_account_and_conserve_the_total() -> None:
     cluster = run({"clients": 3, "machine": "bank", "keys": 3, "balance": 20, "amount": 9})
     for transfer in calls(cluster, Transfer):
@@ -95,6 +98,7 @@ def test_transfers_go_to_another_account_and_conserve_the_total() -> None:
     assert caller("bank", keys=1, mix=(("transfer", 1.0),)).next_command().dst == "a1"
 
 
+@pytest.mark.slow
 def test_locks_are_acquired_released_and_contended_for() -> None:
     cluster = run({"clients": 3, "machine": "lock", "keys": 2, "think": "3ms"})
     ends = Tally(
@@ -128,6 +132,7 @@ def test_acquire_with_an_unknown_outcome_is_retried() -> None:
     assert lock.next_command().name != first.name
 
 
+@pytest.mark.slow
 def test_counters_count() -> None:
     cluster = run({"clients": 3, "machine": "counter"})
     added = sum(1 for call in calls(cluster) if getattr(call, "by", 0))

@@ -84,6 +84,7 @@ def test_even_arrivals_keep_their_rate_with_a_fractional_interval() -> None:
     assert times(cluster)[-1] == 9 * SECOND
 
 
+@pytest.mark.moderate
 def test_poisson_arrivals_have_their_rate() -> None:
     cluster = run({"clients": 3, "loop": "open", "rate": "100/s"})
     # 1,000 in the mean in 10 s; five standard deviations of sqrt(1000) = 32.
@@ -131,6 +132,7 @@ def test_the_same_seed_gives_the_same_history_and_another_seed_another() -> None
     assert history(1) != history(2)
 
 
+@pytest.mark.slow
 def test_extra_client_does_not_change_the_commands_of_others() -> None:
     def commands(clients: int) -> list[object]:
         cluster = run({"clients": clients, "keys": 5, "mix": {"get": "50%", "put": "50%"}})
@@ -175,6 +177,7 @@ def test_calls_may_be_made_beside_a_loop() -> None:
     assert [(r.node, r.invoked_us, r.outcome) for r in run.history][: len(before)] == before
 
 
+@pytest.mark.moderate
 def test_a_client_may_be_cut_off_from_the_beginning() -> None:
     cut = {"at": "0s", "until": "2s", "partition": [["c1"], ["n1", "n2", "n3", "c2"]]}
     traffic = {"clients": 2, "think": "50ms", "from": "500ms"}
@@ -188,6 +191,7 @@ def times_answered(cluster: Cluster, client: str) -> list[int]:
     return [r.completed_us or 0 for r in answered if r.node == client]
 
 
+@pytest.mark.moderate
 def test_clients_with_a_short_deadline_leave_a_dead_leader() -> None:
     """The deadline expires before any individual request times out."""
     policy = {"deadline": "300ms", "timeout": "500ms"}

@@ -1,6 +1,10 @@
 """``{i}`` in the arguments of a repeated operation."""
 
+import pytest
+
 import splitbrain as sb
+
+pytestmark = pytest.mark.moderate
 
 
 def test_index_in_mapping_keys_gives_each_transaction_its_own_keys():

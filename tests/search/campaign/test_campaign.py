@@ -17,6 +17,8 @@ from splitbrain.sim.campaign.result_store import Row
 from tests.search.campaign.conftest import FIRST_BAD, interrupted_after, rows_of, run
 from tests.tiers import long_except
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.slow
 @pytest.mark.parametrize("chunk", long_except([None], [None, 1, 13]))
@@ -30,6 +32,8 @@ def test_process_pool_output_matches_a_single_process(
     assert [row["seed"] for row in rows_of(alone[0])] == list(seeds)
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_stopping_at_a_failure_keeps_the_same_seeds_with_any_pool(
     campaign: Campaign, tmp_path: Path
 ) -> None:
@@ -62,6 +66,8 @@ class StalledPool(InlinePool):
         return Future()
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 @pytest.mark.parametrize("killed", [False, True])
 def test_a_failure_after_interrupted_seeds_does_not_count_as_the_first(
     campaign: Campaign, tmp_path: Path, killed: bool

@@ -13,7 +13,10 @@ from splitbrain.search.campaign.seed_rows import WORKER_DIED
 from splitbrain.sim.campaign.result_store import Row, decode_row
 from tests.search.campaign.conftest import FIRST_BAD, interrupted_after, rows_of, run
 
+pytestmark = pytest.mark.moderate
 
+
+@pytest.mark.slow
 @pytest.mark.parametrize("cut_off", [False, True])
 def test_a_resumed_campaign_matches_an_uninterrupted_one(
     campaign: Campaign, tmp_path: Path, cut_off: bool
@@ -32,12 +35,14 @@ def test_a_resumed_campaign_matches_an_uninterrupted_one(
     assert len(ran) == 18 + cut_off
 
 
+@pytest.mark.slow
 def test_more_seeds_may_be_added(campaign: Campaign, tmp_path: Path) -> None:
     whole = run(campaign, tmp_path / "whole", range(1, 41))
     run(campaign, tmp_path / "out", range(21, 41))
     assert run(campaign, tmp_path / "out", range(1, 41), resume=True) == whole
 
 
+@pytest.mark.slow
 def test_stopping_at_a_failure_keeps_previously_stored_seeds(
     campaign: Campaign, tmp_path: Path
 ) -> None:

@@ -30,6 +30,9 @@ from splitbrain.sim.links.latency import Constant
 from splitbrain.sim.links.links import LinkSpec
 from splitbrain.sim.topology.topology import Topology
 
+pytestmark = pytest.mark.moderate
+
+
 ALL = (f.Target("all"),)
 
 
@@ -183,6 +186,7 @@ def test_state_changes_are_sampled_in_large_clusters() -> None:
     assert 1 < len(probed(Gears, size=size).states) <= changes // 3
 
 
+@pytest.mark.slow
 def test_a_probe_changes_nothing_in_a_run_of_raft() -> None:
     scenario = load("raft-split-brain")
     assert scenario.traffic is not None

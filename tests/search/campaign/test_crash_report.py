@@ -23,6 +23,9 @@ from splitbrain.sim.campaign.pools import InlinePool, Pool, ProcessPool
 from splitbrain.sim.campaign.scheduler import ChunkScheduler, Outcome
 from tests.search.campaign.conftest import rows_of, run
 
+pytestmark = pytest.mark.moderate
+
+
 PROTOCOL = """
 import os
 
@@ -87,6 +90,7 @@ def test_a_hung_seed_is_reported_and_the_campaign_continues(
     assert hung["traceback"][-1].endswith(", in loops")
 
 
+@pytest.mark.slow
 def test_each_seed_has_a_time_limit(unlucky: Campaign, tmp_path: Path, monkeypatch) -> None:
     """The per-seed limit applies even if handlers have no time limit."""
     monkeypatch.setenv(HANDLER_TIME, "0")

@@ -1,6 +1,10 @@
 """The row of a seed that ends in an error."""
 
+import pytest
+
 import splitbrain as sb
+
+pytestmark = pytest.mark.slow
 
 
 @sb.process

@@ -16,6 +16,9 @@ from splitbrain.search.campaign import sweep
 from splitbrain.search.campaign.fix_confidence import KnownFailure
 from splitbrain.search.campaign.tally import Tally
 
+pytestmark = pytest.mark.moderate
+
+
 DICE = """
 import importlib, warnings
 from pathlib import Path
@@ -95,6 +98,7 @@ def test_inconclusive_seeds_are_grouped_by_rule_whatever_their_messages():
     assert [group["seeds"] for group in groups] == [[2, 3], [1], [4]]
 
 
+@pytest.mark.slow
 def test_an_edited_invariant_is_not_a_fix():
     before = sb.campaign(dice("fixed", "no_six"), 20)
     Path("dice.py").write_text(DICE.replace("!= 6 for", "!= 6  # six\n for"))
@@ -103,6 +107,7 @@ def test_an_edited_invariant_is_not_a_fix():
     assert sb.fixed(before).edited_settings == ("dice:no_six",)
 
 
+@pytest.mark.slow
 def test_a_row_names_the_check_and_rule_of_its_failure():
     result = sb.campaign(dice("fixed", "no_six"), 20)
     ((check, violation),) = result.run().checks
@@ -110,6 +115,7 @@ def test_a_row_names_the_check_and_rule_of_its_failure():
     assert (failure["check"], failure["rule"]) == (check, violation.rule)
 
 
+@pytest.mark.slow
 def test_a_nemesis_without_effect_is_inconclusive_in_every_front_end():
     file = dice("fixed", nemesis={"kinds": ["link:loss"]}, nodes=2)  # no message is ever sent
     for result in (sb.campaign(file, 3), sb.sweep(file, {}, 3)):
@@ -122,6 +128,7 @@ def test_a_nemesis_without_effect_is_inconclusive_in_every_front_end():
     assert sb.campaign(file, 5, nemesis={"kinds": ["crash"]}).passed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, pytest.param(2, marks=pytest.mark.slow)])
 @pytest.mark.parametrize("tool", [sb.campaign, lambda file, *a, **k: sb.sweep(file, {}, *a, **k)])
 def test_a_warning_is_reported_once_with_its_seeds(tool, workers):
@@ -134,11 +141,13 @@ def test_a_warning_is_reported_once_with_its_seeds(tool, workers):
     assert len(high) > 1
 
 
+@pytest.mark.slow
 def test_a_sweep_limits_the_time_of_each_run():
     result = sb.sweep(dice("fixed"), {"parameters.mode": ["hangs"]}, [2], seed_time="50ms")
     assert [failure["kind"] for failure in result.rows[0]["failures"]] == ["hung"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "file", ["lib/dice_rules.py", "lib/dice_extra.py", "limit.txt", "label.txt"]
 )
@@ -152,6 +161,7 @@ def test_results_are_not_reused_after_an_input_changed(tool, file):
         tool("dice.yaml", 3, out="out", resume=True)
 
 
+@pytest.mark.slow
 def test_fixed_does_not_count_seeds_that_end_with_a_known_error():
     before = sb.campaign(dice("plain", "no_six"), 40)
     assert set(before.failures) == {"always: no_six", "error: KeyError"}
@@ -199,6 +209,7 @@ def check(state):
 """
 
 
+@pytest.mark.slow
 def test_warnings_keep_their_class_module_and_line():
     Path("dice_rules.py").write_text(NOISY)
     Path("lib/dice_rules.py").unlink()

@@ -12,6 +12,8 @@ import pytest
 from splitbrain.search.campaign.fix_confidence import KnownFailure, known_failure, new_seeds
 from splitbrain.search.campaign.sweep import CampaignError
 
+pytestmark = pytest.mark.moderate
+
 
 def known(failures: int, seeds: int) -> KnownFailure:
     return KnownFailure("check", failures, seeds, "", (), (), (), "")

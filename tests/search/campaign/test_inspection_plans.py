@@ -12,6 +12,8 @@ import splitbrain as sb
 from splitbrain.report.explanation import explain
 from splitbrain.sim.cluster import Cluster
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.fixture
 def simulations(monkeypatch: pytest.MonkeyPatch) -> list[int]:

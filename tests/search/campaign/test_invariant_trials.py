@@ -10,7 +10,10 @@ import splitbrain as sb
 from splitbrain.search.campaign import invariant_trials
 from splitbrain.search.campaign.invariant_trials import MIN_RUNS, InvariantTrials
 
-pytestmark = pytest.mark.skipif(not hasattr(os, "fork"), reason="trials need fork")
+pytestmark = [
+    pytest.mark.moderate,
+    pytest.mark.skipif(not hasattr(os, "fork"), reason="trials need fork"),
+]
 
 
 def trials_of(scenario):

@@ -9,6 +9,9 @@ import pytest
 from splitbrain.scenarios.loader import load_scenario
 from splitbrain.search.campaign.scenario_edits import ScenarioEdits, scenario_edits
 
+pytestmark = pytest.mark.moderate
+
+
 SCENARIO = """\
 name: pair
 title: A server and its client are both commands

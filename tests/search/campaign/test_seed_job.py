@@ -12,6 +12,9 @@ from splitbrain.search.campaign.campaign import Campaign, CampaignError, plan_ca
 from splitbrain.sim.campaign.pools import ProcessPool
 from tests.search.campaign.conftest import FIRST_BAD, run
 
+pytestmark = pytest.mark.moderate
+
+
 FRAGILE = '''\
 from dataclasses import dataclass
 from splitbrain.protocols.api import Context, on_timer, process, volatile
@@ -78,6 +81,7 @@ def test_a_worker_with_other_code_is_refused(campaign: Campaign) -> None:
         replace(campaign.job(), code="0000")(1)
 
 
+@pytest.mark.slow
 def test_a_run_that_raises_is_a_failure_of_its_own_kind(tmp_path: Path) -> None:
     (tmp_path / "fragile_dice.py").write_text(FRAGILE)
     (tmp_path / "fragile.yaml").write_text(FRAGILE_SCENARIO.replace("checks: []\n", ""))

@@ -13,6 +13,9 @@ import splitbrain as sb
 from splitbrain.scenarios.process.class_loading import clear_class_cache
 from splitbrain.scenarios.runs.user_files import FileWatcher
 
+pytestmark = pytest.mark.moderate
+
+
 GAUGE = """
 import importlib
 import splitbrain as sb

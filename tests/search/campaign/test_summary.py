@@ -13,7 +13,10 @@ from splitbrain.search.campaign.summary import ranges
 from splitbrain.sim.check.stats import mean, percentile, student_interval
 from tests.search.campaign.conftest import rows_of, run
 
+pytestmark = pytest.mark.moderate
 
+
+@pytest.mark.slow
 def test_the_faults_that_are_drawn_are_summed(campaign: Campaign, tmp_path: Path) -> None:
     from splitbrain.search.campaign.coverage import fault_kind
 
@@ -45,6 +48,7 @@ def test_each_effect_of_a_link_fault_counts_by_itself() -> None:
     assert coverage["faults_never_bit"] == ["link:duplicate"]
 
 
+@pytest.mark.slow
 def test_summary_reports_metric_distributions(tmp_path: Path) -> None:
     campaign = plan_campaign("heartbeat-lossy", ["duration=100s"])
     lines, _, summary = run(campaign, tmp_path / "out", range(1, 5))

@@ -19,6 +19,8 @@ from splitbrain.search.campaign.sweep import (
 from splitbrain.search.campaign.sweep_store import Store
 from splitbrain.sim.campaign.result_store import Row
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.parametrize(
     ("text", "expected"),
@@ -51,6 +53,7 @@ def test_every_combination_has_every_seed_the_last_setting_varying_quickest(
     assert jobs[6].settings == {"link.loss": "10%", "parameters.interval": "1s"}
 
 
+@pytest.mark.slow
 def test_invalid_sweeps_are_rejected_before_any_run(scenario: Path) -> None:
     for vary, message in (
         ([("link.lost", ("1%",))], "link.lost"),
@@ -69,6 +72,7 @@ def test_invalid_sweeps_are_rejected_before_any_run(scenario: Path) -> None:
             plan_sweep(scenario, twice)
 
 
+@pytest.mark.slow
 def test_rows_are_the_same_whatever_the_number_of_workers(planned: Sweep) -> None:
     alone = run_sweep(planned, workers=1)
     together = run_sweep(planned, workers=2)
@@ -76,6 +80,7 @@ def test_rows_are_the_same_whatever_the_number_of_workers(planned: Sweep) -> Non
     assert [row["job"] for row in alone] == list(range(12))
 
 
+@pytest.mark.slow
 def test_a_row_matches_a_direct_run_with_the_same_settings(planned: Sweep) -> None:
     from splitbrain.scenarios.loader import from_value
     from splitbrain.scenarios.reading.overrides import with_overrides
@@ -89,6 +94,7 @@ def test_a_row_matches_a_direct_run_with_the_same_settings(planned: Sweep) -> No
     assert row["verdict"] == run.verdict.verdict
 
 
+@pytest.mark.slow
 def test_progress_is_reported_and_completed_jobs_are_skipped(planned: Sweep) -> None:
     first = run_sweep(planned)
     ran: list[Row] = []

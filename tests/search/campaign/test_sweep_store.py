@@ -11,6 +11,9 @@ from splitbrain.search.campaign.sweep import CampaignError, Sweep, plan_sweep, r
 from splitbrain.search.campaign.sweep_store import Store
 from splitbrain.sim.campaign.result_store import Row
 
+pytestmark = pytest.mark.moderate
+
+
 IDLE = """
 from splitbrain.protocols.api import NodeId, process
 
@@ -20,6 +23,7 @@ class Idle:
 """
 
 
+@pytest.mark.slow
 def test_a_resumed_sweep_matches_an_uninterrupted_one(planned: Sweep, tmp_path: Path) -> None:
     whole, broken = tmp_path / "whole", tmp_path / "broken"
     with Store(whole, planned, resume=False) as store:

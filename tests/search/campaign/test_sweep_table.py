@@ -17,6 +17,8 @@ from splitbrain.search.campaign.sweep_table import (
 )
 from splitbrain.sim.campaign.result_store import Row
 
+pytestmark = pytest.mark.moderate
+
 
 def rows_of(*values: float | None) -> list[Row]:
     """Build result rows with three seeds per setting."""

@@ -13,6 +13,9 @@ from splitbrain.search.model_checking import model_of_scenario
 from splitbrain.sim.explore.explorer import explore
 from tests.scenarios.checks.scripted import Actor
 
+pytestmark = pytest.mark.moderate
+
+
 COMMIT = {
     "name": "commit",
     "title": "One transaction at two shards",
@@ -59,6 +62,7 @@ def test_every_check_is_translated_or_omitted_with_a_reason() -> None:
         assert model.properties or any(f"the check {name}: " in text for text in left_out), name
 
 
+@pytest.mark.slow
 def test_atomic_commit_is_model_checked() -> None:
     model, left_out = model_of_scenario(from_value(COMMIT))
     assert [p.name for p in model.properties] == ["AC1 to AC4", "atomic-transactions"]
@@ -148,12 +152,14 @@ def test_bundled_commit_holds_when_the_only_participant_votes_no() -> None:
     assert verdicts(raw, timeouts=0) == {"AC1 to AC4": "ok"}
 
 
+@pytest.mark.slow
 def test_paxos_agreement_is_model_checked() -> None:
     scenario = load("paxos-crashes")
     model, _ = model_of_scenario(scenario, timeouts=0)
     assert explore(model, states=20_000).results["agreement"].verdict == "unknown"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["abd", "single-copy"])
 def test_history_verdicts_agree_across_search_modes(protocol: str) -> None:
     """Parallel search and symmetry reduction must not change the verdict."""

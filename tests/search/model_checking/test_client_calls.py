@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.protocols.machines import is_read_only
 from splitbrain.scenarios.loader import load
 from splitbrain.search.model_checking.client_calls import (
     traffic_calls_by_client,
     workload_calls_by_node,
 )
+
+pytestmark = pytest.mark.moderate
 
 
 def test_clients_alternate_between_writing_and_reading_one_key() -> None:

@@ -5,6 +5,8 @@ import pytest
 import splitbrain as sb
 from splitbrain.report.model_checking import exploration
 
+pytestmark = pytest.mark.moderate
+
 
 @sb.message
 class Value:

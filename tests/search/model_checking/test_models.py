@@ -11,6 +11,8 @@ from splitbrain.search.model_checking import limits, model_of_protocol, model_of
 from splitbrain.sim.explore.explorer import explore
 from splitbrain.sim.validation import FieldError
 
+pytestmark = pytest.mark.moderate
+
 
 def test_calls_that_a_scenario_lists_are_in_its_model(tmp_path: Path) -> None:
     path = tmp_path / "calls.yaml"

@@ -14,6 +14,9 @@ from splitbrain.sim.explore.result import Path
 from splitbrain.sim.trace.read import parse_trace
 from tests.search.model_checking.test_checks import COMMIT, registers
 
+pytestmark = pytest.mark.moderate
+
+
 BUDGETS = {"timeouts": 1, "crashes": 1, "partitions": 1, "drops": 1, "duplicates": 1}
 
 
@@ -32,6 +35,7 @@ def test_run_checks_confirm_the_counterexample() -> None:
     assert run.on == "explorer"
 
 
+@pytest.mark.slow
 def test_the_trace_header_reproduces_the_run() -> None:
     raw = {**COMMIT, "mistake": "decision-not-forced"}
     scenario, search, path = found(raw, timeouts=1, crashes=1, crashable=("n1",))
@@ -43,6 +47,7 @@ def test_the_trace_header_reproduces_the_run() -> None:
     assert replay_from_header(scenario, explored).digest == run.digest
 
 
+@pytest.mark.slow
 def test_a_byzantine_double_vote_is_found_and_replayed() -> None:
     """In the shortest counterexample, both proposers contact the two copies of n2."""
     raw = {**load("beyond-paxos-twin").raw, "faults": []}
@@ -56,6 +61,7 @@ def test_a_byzantine_double_vote_is_found_and_replayed() -> None:
     assert {trace.events[vote["cause"]]["node"] for vote in votes} == {"n2", "n2.twin"}
 
 
+@pytest.mark.slow
 def test_every_kind_of_step_can_be_replayed() -> None:
     """Replaying random walks with all fault kinds enabled reproduces the node states."""
     scenario, search = from_value(COMMIT), Search(BUDGETS)

@@ -13,6 +13,9 @@ from splitbrain.sim.explore.log_invariants import with_log_invariants
 from splitbrain.sim.validation import FieldError
 from tests.scenarios.checks.scripted import Actor, Mixed, Raft, value
 
+pytestmark = pytest.mark.moderate
+
+
 NODES = ("n1", "n2")
 
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from benchmarks.museum import DOCS, results_row
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 from splitbrain.search.mutants.model_checker_models import MODELS
@@ -11,6 +13,9 @@ from splitbrain.search.mutants.results import (
     stored_results,
 )
 from splitbrain.search.mutants.search_strategies import BUGS_WITH_SHIFTED_FAULTS
+
+pytestmark = pytest.mark.moderate
+
 
 SHOWN = [mistake for mistake in SEEDED_BUGS.values() if mistake.scenarios]
 

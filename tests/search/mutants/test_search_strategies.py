@@ -18,6 +18,9 @@ from splitbrain.search.mutants.search_strategies import (
 )
 from splitbrain.sim.explore.explorer import explore
 
+pytestmark = pytest.mark.moderate
+
+
 QUICK = ("votes-twice", "aborts-in-doubt", "forgets-too-early", "prefers-its-own")
 SOON = (
     "longer-log-wins",
@@ -43,11 +46,13 @@ def test_campaign_and_hypothesis_find_the_seeded_bug(name: str) -> None:
     assert fails(drawn.raw, drawn.seed) == drawn.kind
 
 
+@pytest.mark.slow
 def test_hypothesis_search_is_deterministic() -> None:
     one, other = (by_hypothesis(SEEDED_BUGS["keeps-own-on-tie"]) for _ in range(2))
     assert (one.count, one.raw, one.kind) == (other.count, other.raw, other.kind)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", QUICK)
 def test_model_checker_finds_the_bug_and_passes_the_correct_protocol(name: str) -> None:
     find = by_explorer(SEEDED_BUGS[name])
@@ -67,6 +72,7 @@ def test_model_checker_finds_the_remaining_seeded_bugs(name: str) -> None:
     assert [r.verdict for r in right.results.values() if r.verdict == "violated"] == []
 
 
+@pytest.mark.slow
 def test_an_unsuccessful_search_reports_its_effort() -> None:
     find = by_campaign(SEEDED_BUGS["never-trusts-again"], seeds=2)
     assert not find

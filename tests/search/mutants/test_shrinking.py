@@ -10,6 +10,9 @@ from splitbrain.search.mutants.search_strategies import by_campaign
 from splitbrain.search.mutants.shrinking import case_of, shrink_failure, test_fails, without_mistake
 from tests.tiers import long_except
 
+pytestmark = pytest.mark.slow
+
+
 SHOWN = [mistake for mistake in SEEDED_BUGS.values() if mistake.scenarios]
 
 
@@ -24,7 +27,6 @@ def test_removing_the_seeded_bug_makes_the_generated_test_pass() -> None:
         without_mistake(small.test, "votes-twice")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "mistake", long_except(SHOWN[2::60], SHOWN[2::5]), ids=lambda m: f"{m.protocol}:{m.name}"
 )

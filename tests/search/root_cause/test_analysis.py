@@ -21,6 +21,9 @@ from splitbrain.search.root_cause.branched_runs import (
 from splitbrain.search.root_cause.report import root_cause_lines
 from tests.search.root_cause import tossing
 
+pytestmark = pytest.mark.moderate
+
+
 HERE = "tests.search.root_cause.tossing"
 TOSSED = {
     "name": "tossed",
@@ -56,6 +59,7 @@ def failure(raw: dict[str, Any]) -> FailingRun:
     raise AssertionError("no seed fails")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("draws", [1, 2])
 def test_a_random_choice_is_found_as_the_deciding_event(draws: int) -> None:
     """The failure rate jumps from 1/12 to 1 at n1's random choice, before others learn of it."""
@@ -111,6 +115,7 @@ def test_a_nondeterministic_protocol_cannot_be_analyzed(
         failure({**TOSSED, "protocol": f"{HERE}:Moody"})
 
 
+@pytest.mark.slow
 def test_a_stopped_analysis_resumes_from_its_cache(tmp_path: Path) -> None:
     run, file = failure(TOSSED), tmp_path / "answers.jsonl"
     whole = decide(run)

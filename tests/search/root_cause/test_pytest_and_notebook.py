@@ -10,13 +10,15 @@ from splitbrain._api import decided, run
 from tests.search.root_cause.test_analysis import TOSSED, failure
 from tests.testing.test_pytest_plugin import _pytest
 
+pytestmark = pytest.mark.slow
+
+
 TEST = f"""
 def test_lucky(simulate):
     simulate({TOSSED!r}, seed=SEED)
 """
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_pytest_reports_the_root_cause_on_request(tmp_path: Path) -> None:
     seed = failure(TOSSED).seed

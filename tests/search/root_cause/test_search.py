@@ -9,6 +9,9 @@ import pytest
 
 from splitbrain.search.root_cause.search import Search
 
+pytestmark = pytest.mark.slow
+
+
 MOMENTS = 1000
 
 

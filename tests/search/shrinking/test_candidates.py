@@ -11,6 +11,8 @@ from splitbrain.search.shrinking.candidates import CandidateRunner
 from splitbrain.search.shrinking.shrink import Shrinker
 from tests.search.shrinking.conftest import TIE, failing, noisy
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.slow
 def test_shrinking_resumes_from_its_cache(tmp_path: Path) -> None:
@@ -47,6 +49,7 @@ def test_cached_outcomes_of_different_code_are_ignored(
     assert other.attempt(case.raw, case.seed) is not None and other.made == 1
 
 
+@pytest.mark.slow
 def test_the_time_limit_interrupts_a_long_candidate_run(monkeypatch: pytest.MonkeyPatch) -> None:
     def for_ever(raw: object, seed: int, probing: str = "copy") -> None:
         while True:

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.scenarios.loader import from_value
 from splitbrain.search.shrinking.cluster_reductions import (
     cluster_simplifications,
     fewer_nodes,
     renumber_nodes,
 )
+
+pytestmark = pytest.mark.moderate
+
 
 RAW = {
     "name": "small",

@@ -4,6 +4,8 @@ import pytest
 
 import splitbrain as sb
 
+pytestmark = pytest.mark.moderate
+
 
 @sb.operation
 class Announce:
@@ -48,6 +50,7 @@ def all_informed(state):
     return all(process.informed for process in state.processes)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "check",
     [
@@ -71,6 +74,7 @@ def test_shrinking_keeps_the_input_that_a_correct_protocol_needs(check):
     assert minimal.run(parameters={"repeats": True}).passed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "network",
     [
@@ -96,6 +100,7 @@ def two_nodes_and_no_crash(state):
     return len(state.processes) >= 2
 
 
+@pytest.mark.slow
 def test_shrinking_keeps_the_nodes_that_an_invariant_counts_on():
     scenario = {
         "protocol": Announcer,

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.protocols.values import MS, SECOND, Map
 from splitbrain.search.shrinking.fault_reductions import (
     merge_windows,
@@ -11,6 +13,9 @@ from splitbrain.search.shrinking.fault_reductions import (
     without_node,
 )
 from splitbrain.sim.faults.faults import Crash, Link, Partition, Restart, Target, Twin
+
+pytestmark = pytest.mark.moderate
+
 
 N1, N2 = Target("node", "n1"), Target("node", "n2")
 CRASH = Crash(at_us=1_234 * MS, until_us=2_345 * MS, targets=(Target("all"),))

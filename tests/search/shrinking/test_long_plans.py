@@ -4,12 +4,16 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 import splitbrain as sb
 from splitbrain.protocols.values import SECOND
 from splitbrain.scenarios.loader import from_value
 from splitbrain.search.shrinking.candidates import CandidateRunner
 from splitbrain.search.shrinking.shrink import Shrinker
 from tests.search.shrinking.conftest import failing
+
+pytestmark = pytest.mark.moderate
 
 
 @sb.message
@@ -67,6 +71,7 @@ def test_idle_faults_that_decide_a_later_random_target_are_kept() -> None:
     assert len(shrinker.faults) == 41 and shrinker.tries.made == 2
 
 
+@pytest.mark.slow
 def test_the_time_before_a_late_cause_is_skipped() -> None:
     noise = [{"at": f"{n}s", "for": "100ms", "crash": "n2"} for n in range(1, 90)]
     best = shrinker_of([*noise, {"at": "90s", "for": "1s", "crash": "n1"}]).run()

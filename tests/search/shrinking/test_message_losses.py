@@ -38,6 +38,7 @@ def _case(max_lost: int = 100) -> tuple[Case, str]:
     raise AssertionError("no seed of 200 loses a rumor")
 
 
+@pytest.mark.moderate
 def test_lost_messages_become_drop_faults() -> None:
     case, kind = _case()
     raw = with_explicit_losses(case)
@@ -47,6 +48,7 @@ def test_lost_messages_become_drop_faults() -> None:
     assert all(isinstance(fault, OneMessage) for fault in run.plan.faults)
 
 
+@pytest.mark.moderate
 def test_an_exhausted_budget_reverts_unreduced_drop_faults() -> None:
     """A loss rate is easier to read than hundreds of individual drops."""
     case, kind = _case()
@@ -59,6 +61,7 @@ def test_an_exhausted_budget_reverts_unreduced_drop_faults() -> None:
     assert shrinker.best == case
 
 
+@pytest.mark.slow
 def test_shrinking_leaves_no_randomness_in_the_network() -> None:
     case, kind = _case(max_lost=3)  # more drops are kept as a loss rate
     best = Shrinker(case, CandidateRunner(kind)).run()

@@ -16,6 +16,8 @@ from splitbrain.search.shrinking.output import write_minimal
 from splitbrain.search.shrinking.shrink import Shrinker
 from tests.search.shrinking.conftest import NEVER, failing
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.slow
 def test_the_generated_test_fails_until_the_bug_is_fixed(tmp_path: Path) -> None:
@@ -52,6 +54,7 @@ def minimal(folder):
     return sb.shrink(run, runs=1, out=folder)
 
 
+@pytest.mark.slow
 def test_the_generated_files_keep_a_users_text_as_text(minimal, folder):
     assert minimal.story == str(minimal.explanation) and '"""hi"""' in minimal.story
     assert minimal.story in (ast.get_docstring(ast.parse(minimal.test_source), clean=False) or "")

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import pytest
+
 from splitbrain.protocols.values import SECOND
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_value, load
@@ -12,6 +14,8 @@ from splitbrain.search.shrinking.candidates import CandidateRunner
 from splitbrain.search.shrinking.failing_cases import size_of
 from splitbrain.search.shrinking.shrink import Shrinker, last_event_us
 from tests.search.shrinking.conftest import TIE, failing, noisy
+
+pytestmark = pytest.mark.slow
 
 
 def test_irrelevant_faults_are_removed() -> None:

@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.search.shrinking.workload import expand_workload
+
+pytestmark = pytest.mark.moderate
 
 
 def test_expanded_operations_are_pinned_to_their_nodes() -> None:

@@ -19,6 +19,7 @@ from tests.interpreters import ROOT
 from tests.sim.campaign.jobs import Deadly, Logged, refuses, squared
 
 
+@pytest.mark.slow
 def test_process_pool_matches_sequential_results(tmp_path: Path) -> None:
     pool = ProcessPool(2)
     found = list(
@@ -31,6 +32,7 @@ def test_process_pool_matches_sequential_results(tmp_path: Path) -> None:
     assert str(os.getpid()) not in ran_by
 
 
+@pytest.mark.slow
 def test_killed_worker_loses_no_results_and_fatal_key_is_reported(tmp_path: Path) -> None:
     pool = ProcessPool(2)
     once = Deadly((3, 17), marks=tmp_path)
@@ -42,6 +44,7 @@ def test_killed_worker_loses_no_results_and_fatal_key_is_reported(tmp_path: Path
     assert [o.key for o in always if o.dead] == [2]
 
 
+@pytest.mark.slow
 def test_job_exception_propagates() -> None:
     pool = ProcessPool(1)
     with pytest.raises(ValueError, match="five"):
@@ -49,6 +52,7 @@ def test_job_exception_propagates() -> None:
     pool.close(kill=True)
 
 
+@pytest.mark.slow
 def test_forced_close_leaves_no_process(tmp_path: Path) -> None:
     others = multiprocessing.active_children()
     pool = ProcessPool(2)
@@ -60,6 +64,7 @@ def test_forced_close_leaves_no_process(tmp_path: Path) -> None:
     assert not [p for p in multiprocessing.active_children() if p not in others]
 
 
+@pytest.mark.slow
 def test_forced_close_waits_until_the_executor_has_closed_its_pipe(monkeypatch) -> None:
     """Otherwise Python's exit handler can find the pipe half closed, and print a traceback."""
     close, closed = _ThreadWakeup.close, []
@@ -88,6 +93,7 @@ if __name__ == "__main__":
 """
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not Path("/proc").is_dir(), reason="looks for processes in /proc")
 def test_workers_end_when_their_parent_is_killed(tmp_path: Path) -> None:
     script = tmp_path / "parent.py"

@@ -84,6 +84,7 @@ def by_key(outcomes: Sequence[Outcome]) -> list[Outcome]:
     return sorted(outcomes, key=lambda outcome: outcome.key)
 
 
+@pytest.mark.slow
 @given(
     keys=st.lists(st.integers(0, 10_000), unique=True, max_size=60).map(sorted),
     chunk=st.none() | st.integers(1, 20),
@@ -109,6 +110,7 @@ def test_job_exception_aborts_the_campaign() -> None:
         list(outcomes)
 
 
+@pytest.mark.slow
 @given(chunk=st.integers(1, 9), slots=st.integers(1, 4), deadly=st.sets(st.integers(0, 29)))
 def test_a_key_that_always_kills_is_dead_and_all_others_have_their_outcome(
     chunk: int, slots: int, deadly: set[int]

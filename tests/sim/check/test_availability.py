@@ -185,6 +185,7 @@ def operations(draw: st.DrawFn) -> ClientOperation:
     return op(start, None if kind == "open" else start + took, kind)
 
 
+@pytest.mark.slow
 @given(st.lists(operations(), max_size=12))
 def test_gaps_match_their_definition(drawn: list[ClientOperation]) -> None:
     found = gaps_between_successes(drawn, 100)

@@ -119,6 +119,7 @@ def explore(cls: type, script: Script, **keys: Any) -> Any:
         return sb.explore(with_log_invariants(model)).verdict
 
 
+@pytest.mark.moderate
 def test_names_and_tallies_do_not_excuse_a_commit_without_a_majority() -> None:
     tallies = {"votes": frozenset({"n1", "n2"}), "acks": frozenset({"n1"}), "config_version": 1}
     script = [*commit_alone(value("Put", reply_via="n1")), ("n1", tallies)]
@@ -126,6 +127,7 @@ def test_names_and_tallies_do_not_excuse_a_commit_without_a_majority() -> None:
     assert (found.verdict, found.rule) == ("violated", "committed entries are on a majority")
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("cls", "script", "field"),
     [
@@ -179,6 +181,7 @@ def test_removal_of_a_past_leader_needs_no_field() -> None:
     assert found.verdict == "unknown" and "`log`" in found.why
 
 
+@pytest.mark.slow
 def test_declared_membership_resolves_the_doubt() -> None:
     script = [("n1", {"group": ("n1",)}), *commit_alone()]
     assert check_log(Changing, script).rule == "state machine safety"  # only n1 has the entry
@@ -202,6 +205,7 @@ def test_other_rules_are_still_checked_after_a_doubtful_majority(group, rule) ->
 COMMITTED = [*elect("a", "b", "c"), ("n1", {"commit_index": 2})]
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("cut", "log"), [(2, ((1, "c"),)), (3, ((1, "c"),)), (2, ((1, None), (1, "c")))]
 )
@@ -212,6 +216,7 @@ def test_sliced_log_is_unknown_whatever_its_offset_is_called(cut, log) -> None:
     assert check_log(NeverCompacts, script).verdict == "violated"
 
 
+@pytest.mark.moderate
 def test_model_checker_rejects_a_sliced_log() -> None:
     log = tuple((1, command) for command in "abc")
 
@@ -230,6 +235,7 @@ def test_names_do_not_excuse_the_loss_of_committed_entries() -> None:
     assert check_log(Cluttered, [*COMMITTED, ("n1", erase)]).verdict == "violated"
 
 
+@pytest.mark.moderate
 def test_declared_roles_are_read_like_the_documented_names() -> None:
     vote = {"term": 1, "voted_for": "n1", "log": ((1, "a"),)}
     script = [("n2", vote), ("n1", {**vote, "role": "leader"})]
@@ -263,6 +269,7 @@ def test_counts_are_of_steps_that_could_have_failed() -> None:
     assert counts[EQUAL_STATES] > 0
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 def test_counts_do_not_depend_on_recording(protocol) -> None:
     keys = {"traffic": {"clients": 1, "think": "20ms"}, "duration": "1500ms"}
@@ -298,6 +305,7 @@ def test_state_machines_are_compared_between_the_samples(cls, script) -> None:
     assert found.counterexample.nodes == ("n1", "n2")
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("cls", "script"),
     [
@@ -358,6 +366,7 @@ class UnindexedRaft(Serving): ...
 class UnindexedLearner(Learner): ...
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("cls", [UnindexedRaft, UnindexedLearner])
 @pytest.mark.parametrize(("machine", "verdict"), [("a", "ok"), ("aa", "unknown")])
 def test_state_machines_without_last_applied_are_compared_by_commit(cls, machine, verdict) -> None:
@@ -395,6 +404,7 @@ def test_agreement_is_checked_without_proposals(other, verdict, rule) -> None:
 class Instrumented(Mixed): ...
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("cls", "verdict"), [(Mixed, "unknown"), (Instrumented, "violated")])
 def test_value_that_nobody_proposed_is_invalid_if_proposals_are_declared(cls, verdict) -> None:
     found = play(cls, [*ACCEPTED, CHOSEN], "agreement").verdict
@@ -407,6 +417,7 @@ def test_value_learned_before_a_majority_accepts_it_is_a_violation(disk) -> None
     assert (found.verdict, found.rule) == ("violated", "a majority accepted the chosen value")
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("disk", [{}, {"disk": {"sync": "1ms"}}])
 def test_learner_may_complete_the_majority_in_the_same_step(disk) -> None:
     assert play(LearnsOnAccepting, [PROPOSED, *ACCEPTED], "agreement", **disk).passed
@@ -442,6 +453,7 @@ class ProposingAcceptor(Proposer, Mixed): ...
 class OnlyProposer(Proposer, NoAcceptor): ...
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("cls", "accepted", "verdict"),
     [

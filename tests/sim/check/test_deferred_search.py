@@ -29,6 +29,7 @@ def test_each_kind_of_search_is_deferred(history, model, consistency):
     assert exhausted[consistency].verdict == "unknown"
 
 
+@pytest.mark.moderate
 def test_search_that_is_not_deferred_has_the_result_of_the_full_budget():
     deferred = 0
     for seed in range(40):

@@ -323,6 +323,7 @@ def says(record, t):
     return said[-1] if said else record.initially_suspected
 
 
+@pytest.mark.slow
 @given(runs(), st.integers(0, 30), st.integers(0, 40))
 def test_verdicts_agree_with_the_definition(run, bound, stable):
     crash, records = run
@@ -345,6 +346,7 @@ def test_verdicts_agree_with_the_definition(run, bound, stable):
         assert verdict == ("ok" if live and after else "unknown")
 
 
+@pytest.mark.moderate
 @given(runs())
 def test_strong_accuracy_and_qos_count_the_suspicions_that_begin_between_live_nodes(run):
     crash, records = run
@@ -362,6 +364,7 @@ def test_strong_accuracy_and_qos_count_the_suspicions_that_begin_between_live_no
     assert (fd.check_strong_accuracy(records).verdict == "violated") == (mistakes > 0)
 
 
+@pytest.mark.slow
 @given(runs(), st.integers(0, 30), st.integers(0, 40))
 def test_a_stronger_class_implies_the_weaker(run, bound, stable):
     _, records = run

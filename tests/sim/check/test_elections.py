@@ -141,6 +141,7 @@ events = st.lists(
 ).map(lambda telling: sorted(telling, key=lambda one: one[0]))
 
 
+@pytest.mark.slow
 @given(events)
 def test_every_moment_has_no_leader_one_or_several(telling: list[LeaderEvent]) -> None:
     led = leader_tenures(telling, [], 100)

@@ -72,6 +72,7 @@ def test_bad_input_is_refused():
         measure_spread(INFORMED, 5).coverage_delay(50)
 
 
+@pytest.mark.slow
 @given(
     st.dictionaries(st.sampled_from([f"n{i}" for i in range(30)]), st.integers(0, 99), min_size=1)
 )
@@ -99,6 +100,7 @@ def push_epidemic(rng, n):
     return measure_spread(((t, f"n{i}") for i, t in informed.items()), n, messages=messages)
 
 
+@pytest.mark.slow
 def test_push_takes_as_many_cycles_as_published():
     # Push on the complete graph, n = 100: mean 12.25 cycles (log2 n + ln n = 11.25, + O(1)).
     # Only nodes informed before a cycle push in it. 300 runs, sd of one about 1.6: error 0.09.

@@ -339,10 +339,12 @@ def apps_are_names(state):
     return all(process.app in (None, name) for name, process in state.items())
 
 
+@pytest.mark.slow
 def test_program_that_only_starts_is_no_activity():
     assert run(apps_are_names, protocol=only_starts).verdict.rule == "activity"
 
 
+@pytest.mark.slow
 def test_warning_names_the_nodes_whose_app_an_invariant_never_saw():
     with pytest.warns(UserWarning, match="n2 never assigned"):
         assert run(apps_are_names, protocol=assigns_its_app_on_n1).passed
@@ -407,6 +409,7 @@ def one_ballot_each(state):
     return all(process.ballots <= process.quorum for process in state.processes)
 
 
+@pytest.mark.moderate
 def test_unmarked_field_does_not_survive_a_crash():
     voter = Voter(members=("n1",))
     sb.step(voter, sb.Start(), choose=min)

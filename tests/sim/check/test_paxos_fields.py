@@ -91,6 +91,7 @@ def test_learning_does_not_excuse_a_promise_lost_in_a_crash(retired, disk) -> No
     assert ("no other" if retired else "n1 went back from ballot 1 to None") in verdict.why
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("acceptor", "why"), [(VolatileProperty, "went back"), (DurableProperty, "no other")]
 )
@@ -114,6 +115,7 @@ def test_tuple_promise_is_not_compared_with_the_proposers_ballot(disk) -> None:
     assert (verdict.verdict, verdict.skipped) == ("ok", ())
 
 
+@pytest.mark.moderate
 def test_volatile_tuple_can_be_a_ballot() -> None:
     script = [("n1", {"promised": (1, "n2")}), ("n1", {"promised": ()})]
     assert "went back" in play(Proposer, script, "agreement").verdict.why
@@ -127,6 +129,7 @@ def test_tuple_of_received_promises_is_not_a_ballot(acceptors: tuple[str, ...], 
     assert not verdict.skipped
 
 
+@pytest.mark.moderate
 def test_machines_are_compared_when_applied_after_the_choice() -> None:
     chosen = [(node, {"chosen": tuple(range(16))}) for node in ("n1", "n2")]
     applied = [(node, {"last_applied": 16, "machine": node}) for node in ("n1", "n2")]
@@ -135,6 +138,7 @@ def test_machines_are_compared_when_applied_after_the_choice() -> None:
     )
 
 
+@pytest.mark.moderate
 def test_client_field_named_chosen_does_not_disable_the_raft_invariants() -> None:
     run = play(
         Raft,
@@ -158,6 +162,7 @@ def test_cluster_of_raft_and_multi_paxos_does_not_hold(other, verdict) -> None:
     assert run.verdict.verdict == verdict
 
 
+@pytest.mark.moderate
 def test_log_without_a_state_machine_is_checked_beside_raft() -> None:
     run = play(
         Raft,

@@ -56,6 +56,7 @@ def test_gamma_function_is_the_poisson_tail():
         assert law.gamma_regularised(k, x) == pytest.approx(1 - below, rel=1e-9)
 
 
+@pytest.mark.slow
 @given(st.floats(0.001, 0.999), st.floats(0.5, 500))
 def test_gamma_quantile_inverts_the_distribution(p, shape):
     x = law.gamma_quantile(p, shape)

@@ -205,6 +205,7 @@ def up(spans, time_us):
     return not any(start <= time_us < end for start, end in spans)
 
 
+@pytest.mark.slow
 @given(records())
 def test_times_agree_with_a_walk_over_every_microsecond(record):
     down = [*record.downs, *([(record.crash_us, 10**9)] if record.crash_us is not None else [])]
@@ -221,6 +222,7 @@ def test_times_agree_with_a_walk_over_every_microsecond(record):
     assert found.mistakes == len(found.t_m_us) + found.open_mistakes
 
 
+@pytest.mark.slow
 @given(records())
 def test_an_accuracy_is_a_probability(record):
     found = summarise_pair_qos(record)
@@ -228,6 +230,7 @@ def test_an_accuracy_is_a_probability(record):
     assert all(t >= 0 for t in extract_qos_samples(record).t_d_us)
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(1, 50), min_size=2, max_size=60))
 def test_a_renewal_cycle_is_a_mistake_and_a_good_period(lengths):
     # alternating: good, bad, good, bad ...; T_MR = T_M + T_G in every complete cycle
@@ -242,6 +245,7 @@ def test_a_renewal_cycle_is_a_mistake_and_a_good_period(lengths):
     assert list(found.t_mr_us) == [b - a for a, b in pairwise(starts)]
 
 
+@pytest.mark.slow
 @given(st.lists(records(), min_size=1, max_size=6))
 def test_pooled_metrics_are_weighted_means(many):
     pooled, single = summarise_pooled_qos(many), [summarise_pair_qos(record) for record in many]
@@ -262,6 +266,7 @@ def test_pooled_metrics_are_weighted_means(many):
         assert pooled.mistake_rate_per_s.value == pytest.approx(rate)
 
 
+@pytest.mark.slow
 @given(st.lists(records(), min_size=1, max_size=6))
 def test_the_means_obey_theorem_1(many):
     """Chen et al. 2002, theorem 1: λ_M = 1 / E(T_MR), P_A = E(T_G) / E(T_MR), T_G = T_MR - T_M."""
@@ -298,6 +303,7 @@ GOOD, BAD = 100_000, 25_000  # P_A = 100/125 = 0.8; rate 1/125 ms = 8 per second
 TRUTH = {"p_a": 0.8, "mistake_rate_per_s": 8.0, "t_m": 25_000, "t_g": 100_000, "t_fg": 100_000}
 
 
+@pytest.mark.slow
 def test_runs_shorter_than_the_recurrence_time_give_the_true_means():
     # Good periods of 1 s and mistakes of 10 ms, watched for 0.5 s at a time: complete periods would
     # average under 0.2 s. About 2,000 mistakes give a standard error of 2.2 %; 8 % is 3.5 of them.
@@ -375,6 +381,7 @@ NFD_S = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("delta_us", "t_mr_s", "t_m_s", "p_a"), NFD_S)
 def test_the_detector_of_chen_has_the_qos_of_its_theorem(delta_us, t_mr_s, t_m_s, p_a):
     found = summarise_pair_qos(chen_nfd_s(random.Random(31), 150_000, delta_us), level=0.99)
@@ -395,6 +402,7 @@ def test_units_are_pairs_or_batches_and_the_method_says_which():
     assert summarise_pair_qos(regular(50)).t_m.interval.method == "ratio, delta method, n=10"
 
 
+@pytest.mark.slow
 def test_passing_an_rng_selects_the_bootstrap():
     many = [regular(80 + 5 * shift, shift) for shift in range(12)]
     found = summarise_pooled_qos(many, rng=random.Random(1)).t_m.interval
@@ -404,6 +412,7 @@ def test_passing_an_rng_selects_the_bootstrap():
     assert found.high - found.low == pytest.approx(plain.high - plain.low, rel=0.35)
 
 
+@pytest.mark.moderate
 def test_monitors_of_one_crash_are_one_unit():
     # 8 targets × 10 monitors: 80 pairs, but 8 crashes only, too few for an interval of T_D
     many = [

@@ -308,15 +308,18 @@ class AppliesLate(RaftServer):
             self.last_applied -= 1
 
 
+@pytest.mark.moderate
 def test_a_log_may_be_compacted_up_to_what_is_committed() -> None:
     assert caught(AppliesLate).result().verdict == "ok"
 
 
+@pytest.mark.moderate
 def test_a_leader_with_a_configuration_of_its_own_is_caught_without_snapshots() -> None:
     alone = leader(lambda p: put(p, "configuration", Configuration([p.me])))
     assert caught(alone, snapshot_every=0).rule is BY_NAME["servers use the latest configuration"]
 
 
+@pytest.mark.moderate
 def test_invalid_next_index_on_a_follower_is_reported() -> None:
     sends = follower(lambda p: put(p, "next_index", Map({peer(p): 0})))
     assert caught(sends).rule is BY_NAME["match < next"]
@@ -365,6 +368,7 @@ def _only_note(rule: Rule) -> Rule:
     return replace(rule, judge=check)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("name", [name for name in WRONG if len(WRONG[name]) > 1])
 def test_correct_server_passes_all_rules(name: str) -> None:
     """Repeats each seeded bug's run with the correct server and all rules."""
@@ -396,6 +400,7 @@ def test_fast_path_finds_the_same_violations_as_the_full_rules(name: str, has_di
         assert getattr(swift.known, known) == getattr(thorough.known, known), known
 
 
+@pytest.mark.moderate
 def test_an_expired_session_may_be_cleared() -> None:
     """An expired session keeps only its number."""
     cluster, invariants = build(RaftServer, session_lifetime_us=200 * MS, session_sweep=1)
@@ -451,6 +456,7 @@ def test_run_without_a_commit_is_unknown() -> None:
     assert invariants.result().verdict == "unknown"
 
 
+@pytest.mark.moderate
 def test_snapshots_of_every_entry_hide_no_commit() -> None:
     cluster, invariants = build(RaftServer, snapshot_every=1)
     cluster.run_until(2 * SECOND)
@@ -458,6 +464,7 @@ def test_snapshots_of_every_entry_hide_no_commit() -> None:
     assert found.verdict == "ok" and dict(found.evidence)["committed"] > 100
 
 
+@pytest.mark.moderate
 def test_checker_memory_is_bounded_by_log_compaction() -> None:
     cluster, invariants = build(RaftServer)
     cluster.run_until(4 * SECOND)
@@ -469,6 +476,7 @@ def test_checker_memory_is_bounded_by_log_compaction() -> None:
     assert len(known.machines) <= 64
 
 
+@pytest.mark.moderate
 def test_leaders_of_old_terms_need_not_hold_what_a_newer_term_committed() -> None:
     """Leader Completeness is about leaders of higher terms (figure 3): votes may come late."""
     cluster, invariants = build(RaftServer)

@@ -119,6 +119,7 @@ def test_all_ok_lists_what_was_checked():
     assert both == Ok("all 3 checks hold", {"checks": 3, "whys": ("first", "second")})
 
 
+@pytest.mark.slow
 @given(st.lists(st.lists(st.sampled_from(RESULTS), min_size=1), min_size=1))
 def test_the_verdict_does_not_depend_on_grouping_or_order(groups):
     flat = [result for group in groups for result in group]

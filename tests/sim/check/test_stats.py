@@ -43,6 +43,7 @@ def test_student_interval_by_hand():
     assert 25 + 1.01 * half not in found
 
 
+@pytest.mark.moderate
 def test_no_interval_without_data_or_spread():
     assert stats.student_interval([3.0]) is None
     assert stats.student_interval([0.1] * 50) is None
@@ -95,6 +96,7 @@ def test_ratio_interval_by_hand():
     assert (found.low, found.high) == pytest.approx((2.25 - 2.593325, 2.25 + 2.593325), abs=1e-5)
 
 
+@pytest.mark.moderate
 def test_bootstrap_is_deterministic_given_the_rng():
     values = [float(x * x % 37) for x in range(25)]
     one, two, other = (
@@ -103,6 +105,7 @@ def test_bootstrap_is_deterministic_given_the_rng():
     assert one == two != other
 
 
+@pytest.mark.moderate
 def test_bootstrap_corrects_towards_the_long_tail():
     rng = random.Random(11)
     values = [rng.expovariate(1.0) ** 2 for _ in range(40)]
@@ -135,6 +138,7 @@ def test_student_interval_covers_at_its_level():
     assert_nominal(hits, trials, 0.9)
 
 
+@pytest.mark.moderate
 def test_ratio_interval_covers_at_its_level():
     rng, trials = random.Random(7), 600
 
@@ -146,6 +150,7 @@ def test_ratio_interval_covers_at_its_level():
     assert_nominal(hits, trials, 0.95)
 
 
+@pytest.mark.slow
 def test_bootstrap_coverage_of_a_skewed_mean_matches_a_reference():
     # BCa is exact in the limit only. For the mean of 20 exponential values and 400 resamples an
     # implementation of its own in NumPy covered 90.6 % (30,000 trials); so must this one.
@@ -157,6 +162,7 @@ def test_bootstrap_coverage_of_a_skewed_mean_matches_a_reference():
     assert_nominal(hits, trials, 0.906)
 
 
+@pytest.mark.moderate
 def test_poisson_interval_covers_at_least_its_level():
     # Exact coverage by summing the law itself, no sampling.
     for rate in (0.5, 2.0, 7.3):
@@ -165,6 +171,7 @@ def test_poisson_interval_covers_at_least_its_level():
         assert 0.95 <= covered < 0.995
 
 
+@pytest.mark.slow
 @given(st.integers(0, 50), st.integers(0, 50))
 def test_wilson_interval_holds_the_estimate_and_stays_in_0_1(successes, failures):
     trials = successes + failures

@@ -90,6 +90,7 @@ class LateMisuse(Fields):
         ctx.set_timer(t, after=sb.MS)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("trace", [False, True])
 @pytest.mark.parametrize(("name", "error"), [("voters", "is mutable"), ("votrs", "not declared")])
 def test_crash_does_not_hide_an_invalid_field(name: str, error: str, trace: bool) -> None:

@@ -19,6 +19,9 @@ from splitbrain.sim.links.links import LinkSpec
 from splitbrain.sim.topology.topology import Topology
 from tests.sim.talkers import Say, nodes, talkers
 
+pytestmark = pytest.mark.moderate
+
+
 TOPOLOGY = Topology.full_mesh(nodes(4), LinkSpec(Uniform(MS, 30 * MS), loss=0.05))
 
 
@@ -166,6 +169,7 @@ def test_all_execution_paths_agree(plan: tuple[f.Fault, ...], seed: int) -> None
     assert lines(runs[2]) == lines(runs[3])
 
 
+@pytest.mark.slow
 def test_another_seed_gives_another_run() -> None:
     digests = set()
     for seed in range(5):

@@ -13,6 +13,8 @@ from splitbrain.sim.links.latency import Constant
 from splitbrain.sim.links.links import LinkSpec
 from splitbrain.sim.topology.topology import Topology
 
+pytestmark = pytest.mark.moderate
+
 
 @message
 class Token:

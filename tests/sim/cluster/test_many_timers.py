@@ -17,6 +17,8 @@ from splitbrain.sim.links.latency import Constant
 from splitbrain.sim.links.links import LinkSpec
 from splitbrain.sim.topology.topology import Topology
 
+pytestmark = pytest.mark.slow
+
 
 @timer
 class Due:
@@ -49,7 +51,6 @@ def as_if_large() -> Iterator[None]:
         yield
 
 
-@pytest.mark.slow
 @given(
     moves=st.lists(MOVES, min_size=40, max_size=60),
     pauses=st.lists(st.integers(0, 80 * MS), max_size=2),

@@ -69,6 +69,7 @@ def got(cluster: Cluster, node: str = "n2") -> list[tuple[int, int]]:
     return list(cluster.nodes[node].process.got)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("loss", [0, 0.2])
 def test_duplicating_link_behaves_the_same_on_the_fast_and_general_paths(loss: float) -> None:
     fast, general = (pair(latency=Uniform(MS, 9 * MS), loss=loss, duplicate=0.3) for _ in range(2))
@@ -83,6 +84,7 @@ def test_duplicating_link_behaves_the_same_on_the_fast_and_general_paths(loss: f
     )
 
 
+@pytest.mark.moderate
 def test_latency_and_loss() -> None:
     cluster = pair(loss=0.25)
     send(cluster, 4000, MS)
@@ -171,6 +173,7 @@ def test_without_a_link_nothing_arrives() -> None:
     assert len(got(cluster, "n2")) == 3
 
 
+@pytest.mark.moderate
 def test_hop_by_hop_adds_latencies_and_losses() -> None:
     cluster = line("hops")
     send(cluster, 3, MS, dst="n4")

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any, ClassVar
 
 import msgspec
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -41,12 +42,14 @@ def as_json(value: object) -> Any:
     return json.loads(msgspec.json.encode(to_json_data(value)))
 
 
+@pytest.mark.slow
 @given(VALUES, VALUES)
 def test_a_delta_leads_from_old_to_new(old: object, new: object) -> None:
     change = json.loads(msgspec.json.encode(compute_delta(old, new)))
     assert apply_delta(as_json(old), change) == as_json(new)
 
 
+@pytest.mark.slow
 @given(
     st.lists(st.integers(), max_size=80), st.integers(0, 80), st.integers(0, 80), st.integers(0, 40)
 )
@@ -93,6 +96,7 @@ class Counted:
         return self.number
 
 
+@pytest.mark.moderate
 def test_delta_cost_is_proportional_to_the_change() -> None:
     """Uses a map and a log of 20,000 entries, whose size must not affect the cost."""
     old = Map({key: Counted(key) for key in range(20_000)})

@@ -11,6 +11,8 @@ import pytest
 from splitbrain.sim.cluster import trace_buffer
 from splitbrain.sim.cluster.recorder import Recorder
 
+pytestmark = pytest.mark.slow
+
 
 def recorded(path: Path) -> tuple[list[bytes], str, bytes]:
     recorder = Recorder({"name": "long"})

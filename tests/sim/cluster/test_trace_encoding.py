@@ -25,6 +25,7 @@ def written(data: Any) -> str:
     return msgspec.json.encode(data).decode()
 
 
+@pytest.mark.slow
 @given(ODD, ODD)
 def test_converted_value_encodes_like_the_plain_value(value: object, other: object) -> None:
     deep = Point(Point(value, 'ü\u0000"\\\n\x7f'), other)
@@ -34,6 +35,7 @@ def test_converted_value_encodes_like_the_plain_value(value: object, other: obje
     assert written(MESSAGE_CONVERTERS[Point](deep)) == text
 
 
+@pytest.mark.moderate
 @given(st.floats())
 def test_a_number_looks_the_same_everywhere(value: float) -> None:
     assert written(VALUE_CONVERTERS[Point](Point(value))) == written(to_json_data(Point(value)))

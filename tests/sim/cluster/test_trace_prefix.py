@@ -13,6 +13,8 @@ from splitbrain.sim.cluster.trace_prefix import PrefixMismatchError, PrefixRecor
 from splitbrain.sim.faults import faults as f
 from tests.sim.cluster.test_instrumented_step import END_US, FAULTS, begun, lines, outcome, run
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.slow
 @settings(max_examples=40)

@@ -71,6 +71,7 @@ LOSSY = LinkSpec(Uniform(1 * MS, 40 * MS), loss=0.2, duplicate=0.2)
 PLAIN = LinkSpec(Uniform(1 * MS, 40 * MS))
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("model", "link", "crashing", "least"),
     [

@@ -67,6 +67,7 @@ def test_crashes_exercise_a_protocol_without_handlers() -> None:
     assert explore(model.but(crashes=2)).verdict.verdict == "violated"
 
 
+@pytest.mark.moderate
 def test_only_handled_transitions_are_counted_on_any_number_of_workers() -> None:
     model = notes(properties=(each("fine", lambda process: True),), crashes=1)
     one, two = (explore(model, workers=workers) for workers in (1, 2))
@@ -93,6 +94,7 @@ def test_unreachable_witness_is_unknown(workers: int) -> None:
     assert explore(able, workers=workers).verdict.verdict == "ok"
 
 
+@pytest.mark.moderate
 def test_ctrl_c_keeps_partial_results() -> None:
     def interrupt(unique: int, generated: int, depth: int) -> None:
         if unique > 3_000:

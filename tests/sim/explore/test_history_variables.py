@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from itertools import permutations
 
+import pytest
+
 from splitbrain.protocols.client import info, ok
 from splitbrain.protocols.machines.kv import Get, Put
 from splitbrain.protocols.step import Invoke, Observe, Reply, Send
@@ -89,6 +91,7 @@ def test_history_without_a_response_is_unknown() -> None:
     assert "no client operation completed" in verdict.why
 
 
+@pytest.mark.moderate
 def test_custom_history_is_independent_of_linearizability() -> None:
 
     def count(history: int, step: Step) -> int:

@@ -12,6 +12,8 @@ from splitbrain.sim.explore.explorer import explore
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.properties import always
 
+pytestmark = pytest.mark.moderate
+
 
 @dataclass(frozen=True, slots=True)
 class Toss:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.protocols.api import Context, NodeId, on, on_operation, process, volatile
 from splitbrain.protocols.consensus.raft.entries import NOOP, Entry
 from splitbrain.protocols.consensus.raft.server import RaftServer, Role
@@ -22,6 +24,7 @@ from tests.sim.explore.models.raft_election import PLAIN, election
 from tests.sim.explore.test_raft import SMALL
 
 
+@pytest.mark.slow
 def test_correct_server_satisfies_the_log_invariants() -> None:
     options = dict(crashes=1, crashable=("n2",), timeouts=2, record=None, properties=())
     model = with_log_invariants(election(2, **options))
@@ -31,6 +34,7 @@ def test_correct_server_satisfies_the_log_invariants() -> None:
     assert has_replicated_log(model.nodes["n1"])
 
 
+@pytest.mark.moderate
 def test_two_leaders_in_a_term_are_reported() -> None:
     options = dict(crashes=0, record=None, properties=(), **SMALL)
     found = explore(with_log_invariants(election(3, wrong.VotesTwice, **options)))

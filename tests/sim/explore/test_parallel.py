@@ -53,6 +53,7 @@ def test_counts_and_verdicts_match_a_single_process(model, workers: int) -> None
         assert getattr(many, name) == getattr(one, name), name
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shared", [3, 1000])
 def test_fork_threshold_does_not_change_the_result(
     shared: int, monkeypatch: pytest.MonkeyPatch
@@ -64,17 +65,20 @@ def test_fork_threshold_does_not_change_the_result(
     assert (two.handler_runs > one.handler_runs) == (shared == 3)  # each learns some by itself
 
 
+@pytest.mark.slow
 def test_counterexample_matches_a_single_process() -> None:
     one, many = explore(hasty(3)), explore(hasty(3), workers=2)
     assert many.results == one.results
     assert str(many.paths["consistent"]) == str(one.paths["consistent"])
 
 
+@pytest.mark.slow
 def test_unreachable_condition_is_reported() -> None:
     model = two_phase(2, properties=(sometimes("never", lambda s: False),))
     assert explore(model, workers=2).results == explore(model).results
 
 
+@pytest.mark.moderate
 def test_limits_stop_a_parallel_search() -> None:
     found = explore(two_phase(4), workers=2, depth=3)
     assert (found.depth, found.exhausted) == (3, False)
@@ -92,6 +96,7 @@ def test_predicate_error_stops_all_workers_and_propagates() -> None:
     assert not [p for p in multiprocessing.active_children() if p not in others]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("which", [0, 1])
 def test_error_in_one_worker_stops_all(which: int) -> None:
     def wrong(process) -> bool:

@@ -137,6 +137,7 @@ def test_reduction_is_sound_on_random_protocols(kind, changes) -> None:
     assert less >= 10
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("model", "name"),
     [

@@ -23,6 +23,7 @@ def safety(server: type, **budgets) -> Model:
     return election(3, server, **{"crashes": 0, "properties": alone, **SMALL, **budgets})
 
 
+@pytest.mark.moderate
 def test_election_is_safe_with_two_candidates_and_a_crash() -> None:
     found = explore(election(3, crashes=1, crashable=("n3",), **SMALL))
     assert found.exhausted
@@ -30,6 +31,7 @@ def test_election_is_safe_with_two_candidates_and_a_crash() -> None:
     assert found.results["a leader of term 2"].verdict == "violated"  # by the limit
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("server", "steps", "budgets"),
     [
@@ -68,6 +70,7 @@ def test_election_is_safe_with_four_messages_in_flight() -> None:
     assert (found.unique, found.exhausted, found.verdict.verdict) == (451_090, True, "ok")
 
 
+@pytest.mark.slow
 def test_an_election_has_as_many_states_up_to_symmetry_as_orbits() -> None:
     """Also where maps have nodes as keys, whatever the order in which they hold them."""
     model = election(3, crashes=0, timeouts=1, messages=3, symmetric=("n1", "n2", "n3"), view=ALIKE)
@@ -84,6 +87,7 @@ def test_election_is_safe_with_unbounded_messages() -> None:
     assert (found.exhausted, found.verdict.verdict) == (True, "ok")
 
 
+@pytest.mark.moderate
 def test_unbounded_counter_makes_the_space_infinite() -> None:
     """Heartbeat rounds grow without limit; a view and a bound together make the space finite."""
     model = election(2, crashes=0, limits={"current_term": 1}, messages=2)

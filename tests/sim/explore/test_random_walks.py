@@ -41,6 +41,7 @@ def test_pct_reports_its_probability_bound() -> None:
     assert found.facts["guarantee_per_walk"] == 1 / (n * k)
 
 
+@pytest.mark.slow
 def test_pct_meets_its_probability_bound() -> None:
     """At least the guaranteed fraction of 400 walks finds a bug of depth 3."""
     hits = 0
@@ -67,6 +68,7 @@ def test_walks_check_step_invariants() -> None:
     assert found.paths["no decision"].steps[-1].step.node == "tm"
 
 
+@pytest.mark.moderate
 def test_walk_stops_at_the_depth_limit() -> None:
     found = explore(election(2), strategy="walk", walks=5, depth=12)
     assert found.depth <= 12

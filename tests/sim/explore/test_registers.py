@@ -7,6 +7,8 @@ of a linearizability tester is part of the state.
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.sim.check.result import Violated
 from splitbrain.sim.explore.explorer import explore
 from tests.sim.explore.models.registers import abd, paxos, single_copy
@@ -25,17 +27,20 @@ def test_two_unreplicated_copies_are_not_linearizable() -> None:
     assert found.unique < 20
 
 
+@pytest.mark.moderate
 def test_abd_is_linearizable() -> None:
     found = explore(abd())
     assert (found.unique, found.exhausted, found.verdict.verdict) == (544, True, "ok")
 
 
+@pytest.mark.moderate
 def test_consuming_ignored_messages_adds_abd_states() -> None:
     """There are 82 more states, since late acknowledgements may or may not be in flight."""
     found = explore(abd(keep_ignored=False))
     assert (found.unique, found.exhausted, found.verdict.verdict) == (626, True, "ok")
 
 
+@pytest.mark.slow
 def test_paxos_agrees() -> None:
     found = explore(paxos())
     assert (found.unique, found.exhausted, found.verdict.verdict) == (16_668, True, "ok")

@@ -4,18 +4,21 @@ from __future__ import annotations
 
 from itertools import combinations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.sim.explore.shrink import ddmin, minimize_integer
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(0, 30), unique=True, min_size=1), st.data())
 def test_ddmin_returns_exactly_the_required_items(items: list[int], data: st.DataObject) -> None:
     needed = data.draw(st.sets(st.sampled_from(items)))
     assert ddmin(items, lambda some: needed <= set(some)) == [x for x in items if x in needed]
 
 
+@pytest.mark.slow
 @given(st.lists(st.sets(st.integers(0, 5), min_size=1), min_size=1, max_size=4))
 def test_ddmin_result_is_1_minimal(causes: list[set[int]]) -> None:
     def fails(some: list[int]) -> bool:
@@ -51,6 +54,7 @@ def test_ddmin_may_return_an_empty_list() -> None:
     assert ddmin([1, 2, 3], lambda some: True) == []
 
 
+@pytest.mark.slow
 @given(st.integers(0, 1000), st.integers(0, 1000), st.integers(1, 50))
 def test_least_finds_the_minimum_within_the_grain(low: int, more: int, grain: int) -> None:
     high = low + more

@@ -62,6 +62,7 @@ MODELS = {
 }
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("name", MODELS)
 def test_successors_agree_with_moves(name: str) -> None:
     """They agree in order too, and each fingerprint is the sum of its parts' hashes."""
@@ -80,6 +81,7 @@ def test_successors_agree_with_moves(name: str) -> None:
     assert len(seen) > 10
 
 
+@pytest.mark.slow
 def test_counts_are_independent_of_the_hash_seed() -> None:
     code = (
         "from tests.sim.explore.models.two_phase import two_phase\n"

@@ -24,6 +24,7 @@ def test_symmetry_requires_equivalent_nodes() -> None:
         explore(called.but(symmetric=("a", "b")))
 
 
+@pytest.mark.slow
 def test_servers_that_know_each_other_are_symmetric() -> None:
     """The state count equals the brute-force orbit count, although peer lists differ in order.
 

@@ -110,6 +110,7 @@ def test_a_retry_that_succeeds_passes_even_if_it_is_cut_off_or_goes_on(cls, boun
     assert explore(model(cls, drops=1, **bounds)).verdict.verdict == "ok"
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("cls", "verdict"), [(OnlyWaits, "unknown"), (Courier, "ok")])
 @pytest.mark.parametrize(
     "options", [{"strategy": "dfs"}, {"strategy": "iddfs"}, {"reduction": True}, {"workers": 2}]

@@ -17,6 +17,7 @@ DIAMETER = {3: 10, 5: 16}
 """Each RM prepares, the TM hears of each, commits, and each hears of it: 3·RMs + 1 steps."""
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("rms", "states"), COUNTS.items())
 def test_state_counts_match_tlc(rms: int, states: int) -> None:
     found = explore(two_phase(rms))
@@ -27,6 +28,7 @@ def test_state_counts_match_tlc(rms: int, states: int) -> None:
     assert found.results["consistent"].facts()["states"] == states
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("rms", "depth"), DIAMETER.items())
 def test_depth_is_the_length_of_the_commit_path(rms: int, depth: int) -> None:
     found = explore(two_phase(rms))
@@ -57,6 +59,7 @@ def test_iterative_deepening_finds_shortest_paths() -> None:
 # -- symmetry -----------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_symmetric_states_count_once() -> None:
     """The state count equals the number of orbits found by brute force."""
     for rms in (3, 4):
@@ -65,6 +68,7 @@ def test_symmetric_states_count_once() -> None:
         assert found.verdict.verdict == "ok"
 
 
+@pytest.mark.slow
 def test_five_resource_managers_have_314_orbits() -> None:
     """314 orbits. Stateright's 665 counts states sorted by the RMs' own state alone.
 
@@ -79,6 +83,7 @@ def test_seven_resource_managers_have_920_orbits() -> None:
     assert explore(two_phase(7, symmetric=names(7))).unique == 920
 
 
+@pytest.mark.slow
 def test_counting_as_stateright_does() -> None:
     """665: RMs sorted by their own state; of RMs in the same state the order is kept.
 

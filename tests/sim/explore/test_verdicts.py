@@ -129,6 +129,7 @@ class ChoosesUnasked(Chooses):
     pass
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("protocol", "check", "expected"),
     [

@@ -47,6 +47,7 @@ def test_a_derived_scenario_has_the_loss_once():
         assert losses(sb.load(dict(scenario.raw))) == [(0.4, 6 * sb.SECOND)]
 
 
+@pytest.mark.moderate
 def test_the_schema_accepts_it():
     jsonschema.validate(ENDING, schema())
     jsonschema.validate(ENDING | {"loss_until": {"at": "6s", "if_loss": "40%"}}, schema())

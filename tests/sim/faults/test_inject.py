@@ -40,6 +40,7 @@ def process(cluster: Cluster, node: str) -> Any:
     return cluster.nodes[node].process
 
 
+@pytest.mark.moderate
 def test_crash_and_recover() -> None:
     cluster, touched = run(f.Crash(at_us=SECOND, until_us=2 * SECOND, targets=at("n1")))
     assert touched == [1]
@@ -56,6 +57,7 @@ def test_crash_and_recover() -> None:
     assert (apart.nodes["n1"].up, touched) == (True, [1, 1])
 
 
+@pytest.mark.moderate
 def test_a_crash_inside_a_step_stores_then_lets_a_prefix_escape() -> None:
     """At n1's next step the ping to n2 gets out, those to n3, n4, n5 do not."""
     plan = f.Crash(at_us=SECOND, targets=at("n1"), escape=1)
@@ -96,6 +98,7 @@ def test_pause_and_resume() -> None:
     assert not any(node.paused for node in cluster.nodes.values())
 
 
+@pytest.mark.moderate
 def test_slow_node() -> None:
     fast, _ = run(until=9 * SECOND)
     fault = f.Slow(at_us=0, until_us=9500 * MS, targets=at("n1"), factor=50)
@@ -108,6 +111,7 @@ def test_slow_node() -> None:
     assert slow.nodes["n1"].slowdown == 1
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("fault", "shows_us"),
     [
@@ -180,6 +184,7 @@ def test_partition_drops_in_flight_messages_by_default(keep: bool) -> None:
     assert cluster.network.drop_counts_by_reason()["partition"] > 0
 
 
+@pytest.mark.moderate
 def test_link_loss_delay_duplicate_reorder_corrupt() -> None:
     def sent_and_seen(**trouble: Any) -> tuple[Cluster, int, int]:
         link = f.Link(
@@ -224,6 +229,7 @@ def test_hold_keeps_messages_and_delivers_them_in_order() -> None:
     assert len(process(free, "n2").seen) == len(process(plain, "n2").seen)
 
 
+@pytest.mark.moderate
 def test_single_messages_are_dropped_delayed_or_duplicated() -> None:
     def seen(**more: Any) -> tuple[list[int], int]:
         more = {"type": "Ping", **more}  # the pongs are others
@@ -364,6 +370,7 @@ def test_role_rack_zone_region_and_random_targets() -> None:
     assert hit(*at("n2", "n3")) == {"n2", "n3"}
 
 
+@pytest.mark.slow
 def test_disk_lose_unsynced_torn_full_wipe_corrupt_slow() -> None:
     def boots(*plan: f.Fault, sync_us: int = 0) -> tuple[Cluster, list[int], int]:
         cluster = talkers(mesh(3))
@@ -438,6 +445,7 @@ def test_trace_records_the_links_blocked_by_a_partition() -> None:
     assert reported == [[[few, many], [many, few]], [[["n1"], ["n4", "n5"]]]]
 
 
+@pytest.mark.moderate
 def test_trace_records_state_lost_by_a_disk() -> None:
     """n1's boot count survives on a healthy disk and is lost on a wiped one."""
     crash = f.Crash(at_us=SECOND, until_us=2 * SECOND, targets=at("n1"))

@@ -163,6 +163,7 @@ def specs(draw: st.DrawFn, mode: str) -> NemesisSpec:
 both_modes = specs("safety") | specs("liveness")
 
 
+@pytest.mark.slow
 @given(both_modes, counts, seeds)
 def test_a_drawn_plan_is_valid_sorted_and_within_its_budget(
     spec: NemesisSpec, count: int, seed: int
@@ -178,6 +179,7 @@ def test_a_drawn_plan_is_valid_sorted_and_within_its_budget(
     assert plan.last_end_us() <= spec.latest_fault_end_us
 
 
+@pytest.mark.slow
 @given(both_modes, counts, seeds)
 def test_never_more_nodes_are_down_than_max_down(spec: NemesisSpec, count: int, seed: int) -> None:
     if spec.max_down is not None:
@@ -218,6 +220,7 @@ def test_each_kind_that_takes_nodes_down_keeps_to_the_limit(name: str) -> None:
     assert max(most_down(plan) for plan in plans) == 2
 
 
+@pytest.mark.slow
 @given(specs("liveness"), counts, seeds)
 def test_liveness_mode_takes_down_at_most_a_minority_by_default(
     spec: NemesisSpec, count: int, seed: int
@@ -227,6 +230,7 @@ def test_liveness_mode_takes_down_at_most_a_minority_by_default(
         assert most_down(drawn(spec, seed, nodes), nodes) <= (count - 1) // 2
 
 
+@pytest.mark.slow
 @given(specs("liveness"), counts, seeds)
 def test_liveness_mode_heals_all_faults_on_time(spec: NemesisSpec, count: int, seed: int) -> None:
     assert spec.heal_at_us is not None
@@ -238,6 +242,7 @@ def test_liveness_mode_heals_all_faults_on_time(spec: NemesisSpec, count: int, s
         assert not isinstance(fault, Link) or fault.corrupt_mode == "drop"
 
 
+@pytest.mark.slow
 @given(both_modes, seeds)
 def test_under_a_limit_no_node_is_in_two_downtimes_at_once(spec: NemesisSpec, seed: int) -> None:
     if spec.max_nodes_down(len(NODES)) is None:
@@ -268,6 +273,7 @@ def members(target: Target) -> tuple[str, ...] | None:
     return NODES if target.kind == "all" else (target.name,)
 
 
+@pytest.mark.slow
 @given(st.sampled_from(sorted(KINDS)), seeds)
 def test_each_kind_generates_only_its_own_fault_type(name: str, seed: int) -> None:
     kind = KINDS[name]
@@ -280,6 +286,7 @@ def test_each_kind_generates_only_its_own_fault_type(name: str, seed: int) -> No
     )
 
 
+@pytest.mark.slow
 @given(seeds)
 def test_max_down_also_limits_byzantine_nodes(seed: int) -> None:
     kinds = ("twin", "crash")
@@ -301,6 +308,7 @@ def words_of(spec: NemesisSpec) -> list[set[str]]:
     return [{NAMES[type(fault)] for fault in drawn(spec, seed)} for seed in MANY]
 
 
+@pytest.mark.slow
 def test_300_seeds_cover_every_fault_but_no_single_plan_does() -> None:
     words = words_of(SAFETY)
     # Which of a protocol's messages, timers and parameters matter, only its author knows.
@@ -314,6 +322,7 @@ def test_300_seeds_cover_every_fault_but_no_single_plan_does() -> None:
     assert all(plan != drawable for plan in words)
 
 
+@pytest.mark.slow
 def test_over_300_seeds_every_variant_is_drawn() -> None:
     plans = [drawn(SAFETY, seed) for seed in MANY]
     faults = [fault for plan in plans for fault in plan]
@@ -338,6 +347,7 @@ def _effect(fault: Link) -> str:
     return effect.removesuffix("_us")
 
 
+@pytest.mark.slow
 def test_300_liveness_seeds_cover_every_fault_without_permanent_effects() -> None:
     left_out = {*EXCLUDED_FROM_LIVENESS, "twin", "reset"}  # the last two unless asked for
     healing = {kind.keyword for name, kind in KINDS.items() if name not in left_out}
@@ -348,6 +358,7 @@ def test_300_liveness_seeds_cover_every_fault_without_permanent_effects() -> Non
     }
 
 
+@pytest.mark.moderate
 def test_plan_uses_one_or_several_fault_kinds() -> None:
     spec = NemesisSpec(kinds=("crash", "partition"), budget=10, intensity=1.0, stop_us=30 * S)
     words = words_of(spec)
@@ -358,6 +369,7 @@ def test_plan_uses_one_or_several_fault_kinds() -> None:
     assert 0 < words.count({"crash", "partition"}) < 75 + 4 * 7.5
 
 
+@pytest.mark.slow
 def test_more_intensity_means_more_longer_and_stronger_faults() -> None:
     def average(intensity: float) -> tuple[float, float, float]:
         spec = NemesisSpec(kinds=("link:loss",), budget=20, intensity=intensity, stop_us=60 * S)
@@ -421,6 +433,7 @@ for seed in range(30):
 """
 
 
+@pytest.mark.slow
 def test_hash_seeds_do_not_change_what_is_drawn() -> None:
     root = Path(__file__).parents[3]
     printed = [
@@ -453,6 +466,7 @@ def test_impossible_fault_kinds_are_rejected(spec: NemesisSpec, nodes: tuple[str
         drawn(spec, 1, nodes)
 
 
+@pytest.mark.slow
 def test_only_sole_roles_are_taken_down_under_a_limit() -> None:
     spec = NemesisSpec(stop_us=30 * S, kinds=("crash", "pause"), budget=9, max_down=2)
     promised = NemesisSpec(
@@ -467,6 +481,7 @@ def test_only_sole_roles_are_taken_down_under_a_limit() -> None:
     assert roles(promised) == {"leader"}
 
 
+@pytest.mark.moderate
 def test_held_messages_and_pairs_end_after_they_begin() -> None:
     spec = NemesisSpec(stop_us=30 * S, kinds=("recover", "resume", "release"), budget=2)
     for seed in MANY:
@@ -480,6 +495,7 @@ def _same_targets(first: Fault, second: Fault) -> bool:
     return bool(getattr(first, "targets") == getattr(second, "targets"))  # noqa: B009
 
 
+@pytest.mark.moderate
 def test_generated_plans_can_be_written_to_a_scenario() -> None:
     for seed in range(50):
         plan = drawn(SAFETY, seed)

@@ -22,6 +22,7 @@ def test_a_specification_is_read_with_its_defaults() -> None:
     assert parse_nemesis({"stop": "9s", "intensity": "25%"}).intensity == 0.25
 
 
+@pytest.mark.slow
 @given(both_modes)
 def test_specification_round_trips(spec: NemesisSpec) -> None:
     assert parse_nemesis(spec.to_value()) == spec

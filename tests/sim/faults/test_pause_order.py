@@ -67,11 +67,13 @@ def test_the_order_does_not_carry_over_to_the_next_pause(ending):
     assert suspicions(stalled(brief, *ending, STALL)) == []
 
 
+@pytest.mark.moderate
 def test_the_guard_prevents_the_suspicions_that_the_seeded_bug_makes():
     assert suspicions(stalled(GC_PAUSE, guard="500ms")) == []
     assert suspicions(stalled(GC_PAUSE, guard="500ms", mistake="pause-unguarded"))
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("nemesis", ["auto", {"kinds": ["pause", "resume", "crash"], "stop": "5s"}])
 def test_a_nemesis_draws_the_order_and_otherwise_the_faults_of_release_0_5(nemesis):
     # A FIFO link rules out the late duplicates that release 0.5 did not draw.

@@ -473,6 +473,7 @@ plans = st.lists(any_fault, max_size=5).map(lambda faults: Plan(tuple(faults)))
 ENDLESS = SETTING | {"duration_us": None}
 
 
+@pytest.mark.slow
 @given(plans)
 def test_reading_what_was_written_gives_the_same_plan(plan: Plan) -> None:
     assert parse_plan(serialize_plan(plan), **ENDLESS) == plan
@@ -546,6 +547,7 @@ def test_every_line_of_every_example_has_its_description() -> None:
     assert len(EXAMPLES) == sum(block.count("- {") for block in BLOCKS) > len(FAULTS)
 
 
+@pytest.mark.moderate
 def test_the_page_has_a_row_a_section_and_an_example_for_every_fault() -> None:
     rows = re.findall(r"^\| \[`(\w+)`\].* \| (?:yes|no) \|$", PAGE, re.MULTILINE)
     sections = re.findall(r"^### ([a-z_]+)$", PAGE, re.MULTILINE)

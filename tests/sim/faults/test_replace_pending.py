@@ -50,6 +50,7 @@ def test_pending_twins_determine_the_byzantine_nodes() -> None:
     assert "n1" not in cluster.byzantine and "n2" in cluster.byzantine
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kinds", [("crash", "pause"), ("crash", "recover", "resume", "link")])
 def test_future_faults_respect_max_down(kinds: tuple[str, ...]) -> None:
     """Nodes that are already down count towards the limit."""

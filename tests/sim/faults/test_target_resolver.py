@@ -51,6 +51,7 @@ def test_random_picks_the_only_node_that_the_fault_can_affect(before, fault):
     assert {hits(loaded, seed)[1] for seed in range(8)} == {("n3",)}
 
 
+@pytest.mark.moderate
 def test_release_0_5_picks_among_all_nodes():
     faults = "{at: 100ms, crash: {random: 1}}, {at: 200ms, crash: {random: 1}}"
     old, new = (

@@ -139,6 +139,7 @@ def test_max_down_accounts_for_later_faults() -> None:
     assert result.usage[0].start_time_us > 1501 * MS
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("seed", range(6))
 @pytest.mark.parametrize("more", [{}, {"random_ties": True, "disk": {"sync": "1ms..3ms"}}])
 def test_drawn_plan_replays_untraced_and_within_limits(seed: int, more: dict[str, Any]) -> None:
@@ -165,6 +166,7 @@ def test_permanent_crashes_reach_but_never_exceed_a_minority(mode: str) -> None:
     assert {fault.until_us for plan in drawn for fault in plan} == {None}
 
 
+@pytest.mark.moderate
 def test_late_duplicates_arrive_seconds_late_but_before_healing() -> None:
     for plan in plans("link:late-duplicate", mode="liveness", heal_at="8s"):
         assert all(SECOND <= one.duplicate_us <= 8 * SECOND - one.until_us for one in plan)
@@ -216,6 +218,7 @@ def test_real_cluster_refuses_triggers(more: dict[str, Any]) -> None:
         supported.check(scenario, scenario.faults)
 
 
+@pytest.mark.moderate
 def test_schema_and_serializer_agree_with_the_parser() -> None:
     scenario = raft(nemesis=NEMESIS, faults=[crash(ELECTED, until="1s", **{"for": "1us"})])
     validator = Draft202012Validator(schema())
@@ -233,6 +236,7 @@ def test_shrinking_simplifies_a_trigger() -> None:
     assert without_node(fault, "n5") is None
 
 
+@pytest.mark.moderate
 def test_continuations_redraw_armed_triggers_but_keep_written_ones() -> None:
     kinds = [{"kind": "crash:instant", "after": ELECTED}, "slow"]
     scenario = raft(nemesis={"kinds": kinds}, faults=[crash({"sends": "AppendReply"})])

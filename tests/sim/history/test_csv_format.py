@@ -104,6 +104,7 @@ def test_literals_are_parsed(text: str, value: Any) -> None:
 scalars = st.one_of(st.none(), st.booleans(), st.integers(), st.text("ab1 .:\"'\\n", max_size=4))
 
 
+@pytest.mark.slow
 @given(
     st.one_of(
         scalars,

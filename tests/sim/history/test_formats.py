@@ -8,11 +8,15 @@ import json
 from collections.abc import Callable
 from typing import Any, TypeAlias
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from splitbrain.sim.check.linearizable import check
 from splitbrain.sim.history import parse_history, serialize_history_lines
+
+pytestmark = pytest.mark.slow
+
 
 Event: TypeAlias = tuple[int, str, str, Any]
 """An event as ``(process, type, operation, value)``."""

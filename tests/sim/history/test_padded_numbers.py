@@ -85,6 +85,7 @@ def test_converted_file_stays_ambiguous(tmp_path):
     assert sb.check_history(tmp_path / "h.jsonl").verdict.verdict == "unknown"
 
 
+@pytest.mark.slow
 @settings(max_examples=30)
 @given(st.lists(st.tuples(st.integers(0, 120), st.integers(1, 4)), min_size=1, max_size=5))
 def test_padding_does_not_change_a_counter(amounts):

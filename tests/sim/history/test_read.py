@@ -313,6 +313,7 @@ def parses(data: bytes) -> History | None:
         return None
 
 
+@pytest.mark.slow
 @settings(max_examples=300, deadline=None)
 @given(st.binary(max_size=200), st.sampled_from([b"", HEAD, b"[:process ", b"jepsen.util - "]))
 @example(b"\x1f\x8b\x08\x00", b"")

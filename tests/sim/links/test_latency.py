@@ -129,6 +129,7 @@ def test_the_cdf_is_a_distribution_with_the_declared_mean(law: Latency) -> None:
     assert mean <= law.expected_us + 0.5 + step + 2e-4 * law.expected_us
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("law", LAWS, ids=repr)
 def test_sample_means(law: Latency) -> None:
     """The standard error of the mean is s/sqrt(n), s estimated from the samples; 5 of them.

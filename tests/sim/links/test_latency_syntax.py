@@ -32,6 +32,7 @@ def test_distributions_round_trip_and_hash(law: Latency) -> None:
 durations = st.integers(1, 10**9)
 
 
+@pytest.mark.slow
 @given(
     st.one_of(
         st.builds(Constant, durations),

@@ -5,6 +5,7 @@ from __future__ import annotations
 from fractions import Fraction
 from math import ceil
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -48,6 +49,7 @@ class ExactQueue:
         return ceil(end - now)
 
 
+@pytest.mark.slow
 @given(
     st.integers(1, 10**8),
     st.none() | st.integers(0, 5_000),
@@ -62,6 +64,7 @@ def test_queue_agrees_with_exact_fractions(
         assert ours.enqueue(now, size) == exact.enqueue(now, size)
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.integers(0, 100), st.integers(0, 1_000)), max_size=60))
 def test_fifo_preserves_order_and_never_shortens_a_delay(sends: list[tuple[int, int]]) -> None:
     clock, now, last = FifoClock(), 0, 0

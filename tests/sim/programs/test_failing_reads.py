@@ -6,6 +6,8 @@ import pytest
 
 import splitbrain as sb
 
+pytestmark = pytest.mark.moderate
+
 
 async def client(node, failures: int):
     async def get(attempt):

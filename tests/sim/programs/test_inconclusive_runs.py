@@ -6,6 +6,8 @@ import splitbrain as sb
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.search.campaign.tally import evidence_fields
 
+pytestmark = pytest.mark.moderate
+
 
 async def main(node):
     node.app = 1

@@ -7,6 +7,8 @@ from splitbrain.report.explanation import explain
 from splitbrain.sim.programs.json_messages import find_type_field
 from tests.sim.programs.command.conftest import project  # noqa: F401
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.parametrize(
     ("text", "field"),

@@ -11,6 +11,9 @@ from importlib.metadata import version
 
 import pytest
 
+pytestmark = pytest.mark.moderate
+
+
 SURVEY = """
 import importlib, importlib.util, json, sys
 from splitbrain.sim.programs.python.environment import optional_patches

@@ -28,6 +28,9 @@ from splitbrain.sim.testing.stateful import ClusterMachine
 from splitbrain.testing import check, scenarios
 from tests.sim.programs.host import store
 
+pytestmark = pytest.mark.moderate
+
+
 BOOTS = count()
 OWNER = None
 HASH_ORDER = """
@@ -127,6 +130,7 @@ def test_failure_is_found_reported_shrunk_explained_and_fixed(starter, tmp_path)
     assert sb.fixed(found, parameters__fsync=True).passed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "reason"), [(["explore"], "cannot be copied"), (["run", "--on", "grpc"], "own I/O")]
 )
@@ -135,12 +139,14 @@ def test_unsupported_tools_give_the_reason(starter, words, reason):
     assert result.exit_code == 2 and reason in result.output
 
 
+@pytest.mark.slow
 def test_crash_map_finds_the_blocking_window():
     scenario = sb.load({"protocol": two_phase_commit, "nodes": 2, "duration": "1s"})
     coordinator, participant = crash_map(scenario, recover_after_us=None).rows
     assert {"blocked", "committed"} <= {*coordinator.fates} and "blocked" not in participant.fates
 
 
+@pytest.mark.slow
 def test_live_session_branches_and_replays(starter):
     with closing(Session(sb.load(starter))) as session:
         for second, node in enumerate(("n2", "n1"), 3):
@@ -168,6 +174,7 @@ def test_hypothesis_drives_programs():
         )
 
 
+@pytest.mark.slow
 def test_failure_is_replayable_only_if_a_rerun_agrees():
     scenario = {"protocol": leaky, "nodes": 1, "duration": "1s"}
     assert sb.run(scenario, raises=False).replayable
@@ -178,6 +185,7 @@ def test_failure_is_replayable_only_if_a_rerun_agrees():
     assert run.to_json()["replayable"] is False
 
 
+@pytest.mark.slow
 def test_refusal_makes_a_campaign_inconclusive():
     found = sb.campaign({"protocol": threaded, "nodes": 1, "duration": "1s"}, 1)
     assert found.verdict.verdict == "unknown"

@@ -4,6 +4,8 @@ import pytest
 
 import splitbrain as sb
 
+pytestmark = pytest.mark.moderate
+
 
 async def server(node, assigns: bool):
     if assigns:

@@ -257,6 +257,7 @@ def read(tmp_path):
     return read
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [*FORMS, *WAITING_FORMS])
 def test_every_form_gives_the_same_recording(name, read):
     form = FORMS.get(name) or WAITING_FORMS[name]
@@ -385,6 +386,7 @@ def test_round_trip_of_zero_is_a_loss_unless_rounding_explains_it(others, lost, 
     assert read(f"rtt,ttl\n{others},60\n0,60\n{others},59\n").lost == lost
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("gap", [40_000, 65_000, 65_536, 70_000])
 def test_sequence_column_does_not_wrap_in_a_gap(gap, read):
     found = read(f"seq,rtt\n1,1\n2,1\n{3 + gap},1\n")

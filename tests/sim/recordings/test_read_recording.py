@@ -44,6 +44,7 @@ def read(folder: Path, text: str, encoding: str = "utf-8") -> Recording:
     return read_recording(folder / "log", loss_us=1_000_000)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("form", FORMATS)
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "cp850"])
 def test_every_format_gives_the_same_silences(form: str, encoding: str, tmp_path: Path) -> None:
@@ -104,6 +105,7 @@ def test_windows_timeout_lasts_five_probes(tmp_path: Path) -> None:
     assert read_recording(tmp_path / "log").lost == 5
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("form", FORMATS)
 def test_damaged_file_loads_or_names_a_line(form: str, tmp_path: Path) -> None:
     rng, errors = Random(form), []

@@ -9,6 +9,8 @@ from hypothesis.stateful import run_state_machine_as_test
 import splitbrain as sb
 from splitbrain.testing import ClusterMachine, step_invariant
 
+pytestmark = pytest.mark.slow
+
 
 @sb.process
 class Counter:
@@ -31,7 +33,6 @@ class Machine(ClusterMachine):
         assert self.cluster.nodes["n1"].process.boots <= 1
 
 
-@pytest.mark.slow
 def test_no_line_is_offered_as_an_explanation(monkeypatch):
     monkeypatch.setattr(Machine, "tracers", [])
     every_phase = settings(

@@ -81,10 +81,14 @@ class TwoCallers(OneCaller):
     callers = ("n1", "n2")
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_one_caller_never_gets_a_number_twice() -> None:
     run_state_machine_as_test(OneCaller, settings=SETTINGS)
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_two_callers_get_a_duplicate_in_a_short_counterexample() -> None:
     with pytest.raises(AssertionError) as caught:
         run_state_machine_as_test(TwoCallers, settings=SETTINGS)
@@ -131,6 +135,8 @@ class ReturnsDark(Blinkers):
         return not self.cluster.nodes["n1"].process.lit
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 @pytest.mark.parametrize("machine", [AssertsDark, ReturnsDark])
 def test_a_step_invariant_finds_a_violation_between_rules(machine) -> None:
     with pytest.raises(AssertionError) as caught:
@@ -138,6 +144,7 @@ def test_a_step_invariant_finds_a_violation_between_rules(machine) -> None:
     assert "300us: dark fails" in "\n".join(caught.value.__notes__).replace("µ", "u")
 
 
+@pytest.mark.moderate
 def test_a_step_invariant_that_holds_passes() -> None:
     class EveryStep(OneCaller):
         @step_invariant
@@ -147,6 +154,7 @@ def test_a_step_invariant_that_holds_passes() -> None:
     run_state_machine_as_test(EveryStep, settings=settings(SETTINGS, max_examples=5))
 
 
+@pytest.mark.moderate
 def test_a_step_invariant_waits_for_initialization() -> None:
     class Initialized(Blinkers):
         @initialize()
@@ -161,6 +169,7 @@ def test_a_step_invariant_waits_for_initialization() -> None:
     run_state_machine_as_test(Initialized, settings=settings(SETTINGS, max_examples=5))
 
 
+@pytest.mark.moderate
 def test_a_step_invariant_respects_preconditions_in_either_order() -> None:
     def is_whole_millisecond(machine):
         return machine.cluster.now % 1000 == 0
@@ -179,6 +188,8 @@ def test_a_step_invariant_respects_preconditions_in_either_order() -> None:
     run_state_machine_as_test(Guarded, settings=settings(SETTINGS, max_examples=10))
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_a_precondition_may_hold_only_within_a_rule() -> None:
     class Transient(Blinkers):
         @precondition(lambda self: self.cluster.now == 300)
@@ -190,6 +201,8 @@ def test_a_precondition_may_hold_only_within_a_rule() -> None:
         run_state_machine_as_test(Transient, settings=SETTINGS)
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_changed_hypothesis_internals_hide_no_violation_and_leave_a_doubt(monkeypatch) -> None:
     monkeypatch.setattr(hypothesis_internals, "_invariants", lambda machine: machine.renamed)
     with pytest.raises(AssertionError, match="dark"):
@@ -204,6 +217,7 @@ def test_changed_hypothesis_internals_hide_no_violation_and_leave_a_doubt(monkey
 FEW = settings(SETTINGS, max_examples=10, stateful_step_count=6, derandomize=True)
 
 
+@pytest.mark.moderate
 def test_time_passes_in_nearly_every_example() -> None:
     ends = []
 
@@ -225,6 +239,7 @@ def test_time_passes_in_nearly_every_example() -> None:
     assert len(ends) >= 20 and ends.count(0) <= len(ends) / 10
 
 
+@pytest.mark.moderate
 def test_time_stands_still_if_a_subclass_removes_the_rule() -> None:
     class Frozen(OneCaller):
         def pass_time(self, ms):
@@ -249,6 +264,7 @@ class DrawsAParameter(ClusterMachine):
         assert all(len(one.process.peers) == self.copies for one in self.cluster.nodes.values())
 
 
+@pytest.mark.moderate
 def test_the_cluster_boots_after_all_initialize_rules() -> None:
     class Late(DrawsAParameter):
         @initialize(copies=st.integers(1, 9))
@@ -267,6 +283,7 @@ def test_the_cluster_boots_after_all_initialize_rules() -> None:
     run_state_machine_as_test(Late, settings=FEW)
 
 
+@pytest.mark.moderate
 def test_the_cluster_boots_when_an_initialize_rule_uses_it() -> None:
     class Early(DrawsAParameter):
         @initialize(copies=st.integers(1, 9))
@@ -281,6 +298,7 @@ def test_the_cluster_boots_when_an_initialize_rule_uses_it() -> None:
     assert len(pasted.cluster.nodes["n3"].process.peers) == 4
 
 
+@pytest.mark.moderate
 def test_an_overridden_start_decides_when_the_cluster_boots() -> None:
     class Own(DrawsAParameter):
         @initialize(copies=st.integers(1, 9))

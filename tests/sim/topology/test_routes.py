@@ -28,6 +28,7 @@ GRAPHS = [
 ]
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("graph", GRAPHS, ids=str)
 def test_hops_take_the_first_of_all_shortest_paths(graph: nx.Graph[Any]) -> None:
     topology = Topology.from_graph(graph, LINK, mode="hops")
@@ -44,6 +45,7 @@ def test_hops_take_the_first_of_all_shortest_paths(graph: nx.Graph[Any]) -> None
             assert topology.links_on_route(str(src), str(dst)) == (LINK,) * (len(first) - 1)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("fractions", [False, True])
 def test_weighted_hops_take_the_first_of_the_cheapest_paths(fractions: bool) -> None:
     graph = nx.gnp_random_graph(20, 0.25, seed=3, directed=True)

@@ -19,6 +19,7 @@ from tests.sim.talkers import nodes
 LINK = LinkSpec(Constant(7))
 
 
+@pytest.mark.moderate
 def test_full_mesh_shares_one_link_and_never_lists_pairs() -> None:
     mesh = Topology.full_mesh(nodes(100_000), LINK)  # 10^10 pairs
     assert mesh.link("n1", "n99999") is LINK

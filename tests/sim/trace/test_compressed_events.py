@@ -9,6 +9,9 @@ from splitbrain.sim.trace.compressed_events import BLOCK, PackedEvents, iter_eve
 from splitbrain.sim.trace.diff import diff
 from splitbrain.sim.trace.read import Trace, parse_trace
 
+pytestmark = pytest.mark.moderate
+
+
 HEADER = (
     b'{"splitbrain_trace":1,"version":"1","name":"a","scenario":null,"seed":1,"nodes":["n1"],'
     b'"parameters":{},"plan":[],"code":""}\n'

@@ -43,6 +43,7 @@ def delivered(trace: Trace, kind: str = "message") -> dict[str, Any]:
 # -- equal and nearly ---------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @given(settings())
 def test_a_trace_does_not_differ_from_itself(chosen: Settings) -> None:
     assert diff(make_trace(chosen), make_trace(chosen)) is None

@@ -124,6 +124,7 @@ def test_format_chain() -> None:
     )
 
 
+@pytest.mark.slow
 @given(traces())
 def test_every_event_can_be_put_into_one_printable_line(trace: Trace) -> None:
     for event in trace.events:

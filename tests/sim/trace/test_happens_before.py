@@ -81,6 +81,7 @@ def test_a_vector_clock_counts_the_events_it_knows_of(trace: Trace) -> None:
         assert clock == {lane: known.count(lane) for lane in known}
 
 
+@pytest.mark.slow
 @given(traces(60))
 def test_vector_clocks_decide_happens_before_between_events_of_processes(trace: Trace) -> None:
     clocks, pasts, lanes = vector_clocks(trace), naive_pasts(trace), processes(trace)

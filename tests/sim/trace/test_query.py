@@ -127,6 +127,7 @@ def test_a_wrong_filter_says_what_is_allowed(text: str, message: str) -> None:
         Filter.parse(text)
 
 
+@pytest.mark.slow
 @given(st.text(alphabet='nodekit=!".,s 1µ\n', max_size=30) | st.text(max_size=20))
 def test_any_text_is_a_filter_or_a_filter_error(text: str) -> None:
     try:

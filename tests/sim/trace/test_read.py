@@ -67,6 +67,7 @@ def test_the_synthetic_system_shows_every_kind_it_can() -> None:
     assert {e["kind"] for e in model.events} == set(KINDS) - {"pause", "resume"}
 
 
+@pytest.mark.slow
 @given(settings())
 def test_every_synthetic_trace_can_be_read(chosen: Settings) -> None:
     model = Model(chosen).run()
@@ -162,6 +163,7 @@ def test_a_missing_file_and_a_folder_are_trace_errors(tmp_path: Path) -> None:
         list(iter_events("a\0b"))
 
 
+@pytest.mark.moderate
 def test_truncated_gzip(tmp_path: Path) -> None:
     packed = gzip.compress(b"".join(make_lines()), mtime=0)
     for size in range(10, len(packed), 37):
@@ -524,6 +526,7 @@ def test_damaged_values_give_a_trace_or_a_trace_error(
         readable_or_trace_error(data, folder)
 
 
+@pytest.mark.slow
 @given(st.binary(max_size=300))
 def test_any_bytes_give_a_trace_error(
     tmp_path_factory: pytest.TempPathFactory, data: bytes
@@ -538,6 +541,7 @@ JSON = st.recursive(
 )
 
 
+@pytest.mark.slow
 @given(st.lists(JSON, max_size=3))
 def test_any_json_after_a_header_gives_a_trace_or_a_trace_error(values: list[Any]) -> None:
     lines = [make_lines(events=0)[0], *(json.dumps(value).encode() + b"\n" for value in values)]

@@ -29,6 +29,7 @@ def replayed(initial, *events):
     return replay
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name", ["two-phase-coordinator-crash", "abd-rolling-restarts", "beyond-paxos-twin"]
 )

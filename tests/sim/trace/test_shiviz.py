@@ -53,6 +53,7 @@ def body(text: str) -> str:
     return log
 
 
+@pytest.mark.slow
 @given(traces(), st.booleans())
 def test_the_log_obeys_the_rules_of_shiviz(trace: Trace, environment: bool) -> None:
     log = parse(body("".join(format_shiviz_file(trace, environment=environment))), PARSER)
@@ -63,6 +64,7 @@ def test_the_log_obeys_the_rules_of_shiviz(trace: Trace, environment: bool) -> N
         assert len(log) == len(trace.events)
 
 
+@pytest.mark.slow
 @given(traces())
 def test_the_clocks_are_the_vector_clocks_of_the_trace(trace: Trace) -> None:
     off_node = ("fault", "heal", "drop", "duplicate", "delay", "hold", "corrupt")

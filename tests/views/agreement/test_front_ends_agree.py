@@ -24,6 +24,9 @@ from tests.oracles.experiments import MS, SECOND
 from tests.oracles.runs import NEVER
 from tests.views.agreement.disk_runs import DiskRun, slow_down_disks
 
+pytestmark = pytest.mark.moderate
+
+
 # No other time in a scenario is a multiple of these, so no event coincides with an fsync's end.
 COMMIT_SYNC, RAFT_SYNC, GOSSIP_SYNC, DETECTOR_SYNC = 23_003, 17_003, 1_300_003, 5_300_003
 

@@ -17,6 +17,8 @@ from splitbrain.views.plots.story import Story
 from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import source_of
 
+pytestmark = pytest.mark.moderate
+
 
 @sb.observation
 class BecameLeader:

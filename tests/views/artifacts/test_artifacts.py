@@ -72,6 +72,7 @@ def test_equal_runs_give_equal_files(tiny: Scenario) -> None:
     assert contents[0] == contents[1]
 
 
+@pytest.mark.moderate
 def test_rewriting_a_run_folder_keeps_user_files(tiny: Scenario) -> None:
     folder = Path("run")
     write_run(run_scenario(tiny, 1), folder)
@@ -97,6 +98,7 @@ def test_plots_are_listed_in_the_run_artifacts(tiny: Scenario) -> None:
     assert all(is_generated(Path("run") / name) for name in names(Path("run")) - {".splitbrain"})
 
 
+@pytest.mark.moderate
 def test_add_figures_rejects_a_changed_folder_or_user_file(tiny: Scenario) -> None:
     result = write_run(run_scenario(tiny, 1), Path("run"))
     (Path("run") / "roles.svg").write_text("mine")
@@ -154,6 +156,7 @@ def test_free_folder_avoids_occupied_names(tiny: Scenario) -> None:
     assert free_folder(Path("new")) == Path("new")
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("name", ["cut", "highest", "real"])
 def test_a_run_of_the_first_release_is_replaced(tiny: Scenario, name: str) -> None:
     """Release 0.1 folders have no manifest, so generated files are recognized by content."""
@@ -172,6 +175,7 @@ def test_modified_files_in_a_legacy_run_folder_are_kept(tiny: Scenario) -> None:
         write_run(run_scenario(tiny, 1), Path("cut"))
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("error", [KeyboardInterrupt, OSError(28, "full"), MemoryError])
 def test_failed_write_leaves_no_partial_files(
     tiny: Scenario, folder: Path, error: Any, monkeypatch: pytest.MonkeyPatch

@@ -14,6 +14,8 @@ from tests.views.plots.plot_scenarios import gossip, ran
 matplotlib = pytest.importorskip("matplotlib")
 from matplotlib.figure import Figure  # noqa: E402
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.fixture(scope="module")
 def rumor():
@@ -66,6 +68,7 @@ def test_labels_from_a_run_are_not_parsed_as_math(rumor) -> None:
     assert sb.figure(replace(view(rumor), title="$a$")).get_suptitle() == r"\$a\$"
 
 
+@pytest.mark.slow
 def test_several_panels_need_a_subfigure(run) -> None:
     with pytest.raises(PlotError, match=r"has 3 panels.*fig="):
         sb.figure(run, ax=Figure().subplots())

@@ -15,11 +15,15 @@ from splitbrain.views.plots import (
 from splitbrain.views.plots.client_operations import _bin_us, _downsample, _occupied_spans, _rates
 from tests.views.plots.plot_scenarios import SECOND
 
+pytestmark = pytest.mark.moderate
+
+
 pytest.importorskip("matplotlib")
 
 Written = Callable[..., str]
 
 
+@pytest.mark.slow
 def test_operations_plot_works_without_a_leader(led: RunResult, written: Written) -> None:
     run = replace(view(led), observations=())
     shown = written(run, "operations")

@@ -14,6 +14,9 @@ from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
 from splitbrain.views.plots.distributions import Curve, _curves, _steps
 from tests.views.plots.plot_scenarios import SECOND
 
+pytestmark = pytest.mark.moderate
+
+
 pytest.importorskip("matplotlib")
 
 Written = Callable[..., str]
@@ -37,6 +40,7 @@ def test_cdf_has_a_curve_per_detector_and_setting() -> None:
     }
 
 
+@pytest.mark.slow
 def test_latency_plot_shows_tail_percentiles(led: RunResult, written: Written) -> None:
     shown = written(led, "latency").splitlines()
     assert {"50", "90", "latency, ms"} <= set(shown)

@@ -9,6 +9,9 @@ import pytest
 from splitbrain.views.plots.election_cdf import plot_election_cdf
 from splitbrain.views.plots.errors import PlotError
 
+pytestmark = pytest.mark.moderate
+
+
 pytest.importorskip("matplotlib")
 
 

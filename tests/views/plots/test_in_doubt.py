@@ -16,9 +16,13 @@ from splitbrain.views.plots.in_doubt import doubt_intervals
 from splitbrain.views.plots.registry import WHOLE_RUN, default_plot_kind
 from splitbrain.views.plots.trace_observations import TraceObservation
 
+pytestmark = pytest.mark.moderate
+
+
 pytest.importorskip("matplotlib")
 
 
+@pytest.mark.slow
 def test_bars_match_the_in_doubt_metric(written: Callable[..., str], tmp_path: Path) -> None:
     run = sb.run("two-phase-coordinator-crash")
     assert run.cluster.recorder is not None

@@ -15,11 +15,15 @@ from splitbrain.views.plots import (
 )
 from tests.views.plots.plot_scenarios import RAFT, ran
 
+pytestmark = pytest.mark.moderate
+
+
 pytest.importorskip("matplotlib")
 
 Written = Callable[..., str]
 
 
+@pytest.mark.slow
 def test_roles_plot_labels_terms_outcomes_and_faults(led: RunResult, written: Written) -> None:
     shown = written(led, "roles")
     ok = sum(o.outcome is not None and o.outcome.kind == "ok" for o in led.history)
@@ -49,6 +53,7 @@ def test_roles_plot_from_trace_equals_plot_from_result(led: RunResult, tmp_path:
     assert plot_run(tmp_path, "roles", tmp_path / "b.svg").read_bytes() == first
 
 
+@pytest.mark.slow
 def test_roles_plot_omits_client_panels_without_clients(written: Written) -> None:
     raw = {name: value for name, value in RAFT.items() if name != "traffic"}
     shown = written(ran(raw), "roles")
@@ -61,6 +66,7 @@ def test_roles_plot_rejects_a_run_without_leaders(run: RunResult, tmp_path: Path
         plot_run(run, "roles", tmp_path / "f.svg")
 
 
+@pytest.mark.slow
 def test_roles_plot_of_bully_has_no_terms(written: Written, tmp_path: Path) -> None:
     run = ran(
         {"name": "three", "title": "Bully", "protocol": "bully", "nodes": 3, "duration": "3s"}

@@ -4,8 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from splitbrain.sim.trace.query import Filter
 from splitbrain.views.plots.message_arrows import MessageArrow, message_arrows, step_markers
+
+pytestmark = pytest.mark.moderate
 
 
 def message(t: int, cause: int, **more: Any) -> dict[str, Any]:

@@ -19,6 +19,9 @@ from splitbrain.views.plots import (
 from splitbrain.views.plots.plot_filters import Choice
 from splitbrain.views.plots.registry import kind_for
 
+pytestmark = pytest.mark.moderate
+
+
 pytest.importorskip("matplotlib")
 
 Written = Callable[..., str]
@@ -107,6 +110,8 @@ def test_a_missing_matplotlib_says_what_to_install(
         plot_run(run, "suspicion", tmp_path / "f.svg")
 
 
+@pytest.mark.slow
+@pytest.mark.lowest
 def test_importing_the_plots_does_not_import_matplotlib() -> None:
     modules = "splitbrain.views.plots, splitbrain.cli.plot"
     code = f"import sys, {modules}; sys.exit('matplotlib' in sys.modules)"

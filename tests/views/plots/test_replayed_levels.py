@@ -10,6 +10,9 @@ from splitbrain.views.plots.single_run_results import view
 from splitbrain.views.plots.suspicion_data import choose_pairs
 from tests.views.plots.plot_scenarios import ran
 
+pytestmark = pytest.mark.moderate
+
+
 PHI = {
     "name": "phi",
     "title": "Phi accrual on a lossy link",
@@ -22,6 +25,7 @@ PHI = {
 PAIRS = list(permutations(("n1", "n2", "n3"), 2))
 
 
+@pytest.mark.slow
 def test_replayed_levels_equal_the_recorded_ones():
     faults = [
         {"at": "4s", "for": "3s", "crash": "n3"},

@@ -8,6 +8,9 @@ import pytest
 
 from tests.views.plots.plot_scenarios import gossip, ran
 
+pytestmark = pytest.mark.slow
+
+
 pytest.importorskip("matplotlib")
 
 Written = Callable[..., str]

@@ -16,6 +16,9 @@ from splitbrain.views.plots import (
 from splitbrain.views.plots.single_run_results import FaultSpan
 from tests.views.plots.plot_scenarios import DETECTORS, SECOND, ran
 
+pytestmark = pytest.mark.moderate
+
+
 pytest.importorskip("matplotlib")
 
 

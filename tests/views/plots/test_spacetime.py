@@ -19,6 +19,9 @@ from splitbrain.views.plots.plot_filters import Choice
 from splitbrain.views.plots.spacetime import _default_window
 from tests.views.plots.plot_scenarios import RAFT, SECOND, ran
 
+pytestmark = pytest.mark.moderate
+
+
 pytest.importorskip("matplotlib")
 
 Written = Callable[..., str]
@@ -33,6 +36,7 @@ def test_default_window_is_short_and_starts_before_the_first_fault(
     assert end - begin < SECOND // 4  # latencies are 1 to 5 ms
 
 
+@pytest.mark.slow
 def test_the_diagram_names_nodes_types_losses_and_faults(led: RunResult, written: Written) -> None:
     window = (990_000, 1_010_000)
     shown = written(led, "spacetime", Choice(window))
@@ -48,6 +52,7 @@ def test_the_diagram_names_nodes_types_losses_and_faults(led: RunResult, written
         assert text in shown, text
 
 
+@pytest.mark.slow
 def test_only_the_chosen_messages_are_drawn(led: RunResult, written: Written) -> None:
     choice = Choice((0, SECOND), only=Filter.parse("type=RequestVote,Vote"))
     shown = written(led, "spacetime", choice)

@@ -13,6 +13,9 @@ from splitbrain.views.plots.in_doubt import transaction_outcomes
 from splitbrain.views.plots.registry import WHOLE_RUN, default_plot_kind
 from tests.interpreters import ROOT
 
+pytestmark = pytest.mark.moderate
+
+
 pytest.importorskip("matplotlib")
 CUT_LEADER = {
     "protocol": "raft",

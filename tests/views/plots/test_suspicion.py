@@ -16,11 +16,15 @@ from splitbrain.views.plots import (
 from splitbrain.views.plots.plot_filters import Choice
 from tests.views.plots.plot_scenarios import DETECTORS, gossip, ran
 
+pytestmark = pytest.mark.moderate
+
+
 pytest.importorskip("matplotlib")
 
 Written = Callable[..., str]
 
 
+@pytest.mark.slow
 def test_suspicion_plot_is_fully_labelled(run: RunResult, written: Written) -> None:
     pairs = [("n1", "n4"), ("n1", "n2")]
     shown = written(run, "suspicion", Choice(pairs=pairs))
@@ -42,12 +46,14 @@ def test_suspicion_plot_is_fully_labelled(run: RunResult, written: Written) -> N
         assert text in shown, text
 
 
+@pytest.mark.slow
 def test_chosen_pairs_are_the_ones_shown(run: RunResult, written: Written) -> None:
     shown = written(run, "suspicion", Choice(pairs=[("n3", "n2")]))
     assert "phi: n3 suspects n2" in shown
     assert "n1 →" not in shown and "n1 suspects" not in shown
 
 
+@pytest.mark.slow
 def test_suspicion_plot_without_samples_has_lanes_and_a_note(written: Written) -> None:
     parameters = {"detectors": {"timeout": {"use": "fixed", "timeout": "3s"}}}
     shown = written(ran({**DETECTORS, "parameters": parameters}), "suspicion")
@@ -55,6 +61,7 @@ def test_suspicion_plot_without_samples_has_lanes_and_a_note(written: Written) -
     assert "timeout: n1 suspects n4" in shown
 
 
+@pytest.mark.slow
 def test_phi_is_drawn_without_samples_and_the_selection_is_named(written: Written) -> None:
     raw = {**DETECTORS, "parameters": {**DETECTORS["parameters"], "sample_every": "0s"}}
     shown = written(ran(raw), "suspicion")

@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from splitbrain.views.plots import (
     RunView,
 )
 from splitbrain.views.plots.suspicion_data import choose_pairs, counts, levels, suspicion_intervals
 from splitbrain.views.plots.trace_observations import TraceObservation
+
+pytestmark = pytest.mark.moderate
 
 
 def made(

@@ -9,6 +9,9 @@ from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
 from splitbrain.views.plots.style import plot_style
 from splitbrain.views.plots.sweep_figure import _x_positions, sweep_figure
 
+pytestmark = pytest.mark.moderate
+
+
 pytest.importorskip("matplotlib")
 
 

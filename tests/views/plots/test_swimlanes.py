@@ -12,6 +12,9 @@ from splitbrain.views.plots import view
 from splitbrain.views.plots.swimlanes import Lane, cut_off_intervals, draw_lanes, fault_lanes
 from tests.views.plots.plot_scenarios import SECOND, ran
 
+pytestmark = pytest.mark.moderate
+
+
 pytest.importorskip("matplotlib")
 RANDOM = {"random": 1}
 BASE = {"name": "chosen", "title": "Chosen", "protocol": "heartbeat", "nodes": 5, "duration": "4s"}

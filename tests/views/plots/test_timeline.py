@@ -9,6 +9,9 @@ import pytest
 from splitbrain.scenarios.runs.result import RunResult
 from tests.views.plots.plot_scenarios import gossip, ran
 
+pytestmark = pytest.mark.slow
+
+
 pytest.importorskip("matplotlib")
 
 Written = Callable[..., str]

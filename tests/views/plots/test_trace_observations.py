@@ -17,6 +17,9 @@ from splitbrain.views.plots.rumor_spread import gossip_figure
 from splitbrain.views.plots.single_run_results import view
 from splitbrain.views.viewer.page import page
 
+pytestmark = pytest.mark.moderate
+
+
 SCENARIO = {
     "name": "crash",
     "title": "One crashes",

@@ -19,6 +19,9 @@ from splitbrain.views.viewer.initial_state import StateReplayer, build_initial_s
 from splitbrain.views.viewer.run_loading import Source, source_of
 from splitbrain.views.viewer.trace_lines import TraceLines
 
+pytestmark = pytest.mark.moderate
+
+
 QUESTIONS = re.findall(
     r"^-- (.+\?)\n([^;]+);$",
     (Path(__file__).parents[3] / "examples" / "queries.sql").read_text(encoding="utf-8"),

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from splitbrain.protocols.api import Context, Map, NodeId, durable, inner, process, volatile
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.runner import run_scenario
@@ -11,6 +13,8 @@ from splitbrain.views.sql.query import ask
 from splitbrain.views.sql.state_intervals import FieldTracker
 from splitbrain.views.viewer.initial_state import build_initial_states
 from splitbrain.views.viewer.run_loading import source_of
+
+pytestmark = pytest.mark.moderate
 
 
 @process

@@ -3,10 +3,14 @@
 import json
 from typing import Any
 
+import pytest
+
 from splitbrain.scenarios.loader import load
 from splitbrain.views.plots.shown_facts import facts_from_observations
 from splitbrain.views.plots.trace_observations import event_observations
 from splitbrain.views.viewer.chart_series import SeriesCollector
+
+pytestmark = pytest.mark.moderate
 
 
 def series_of(*steps, end_us, header=None, lifecycle=()):

@@ -11,6 +11,9 @@ from splitbrain.report.run_timeline.record import record_run
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.views.viewer.detector_comparison import detector_comparison
 
+pytestmark = pytest.mark.moderate
+
+
 DETECTORS = PLAYGROUNDS["detectors"]
 
 

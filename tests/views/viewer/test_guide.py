@@ -10,6 +10,9 @@ import pytest
 from splitbrain.sim.validation import FieldError, FieldErrors
 from splitbrain.views.viewer.guide import PANELS, Chapter, Guide, Question
 
+pytestmark = pytest.mark.moderate
+
+
 ASK = Question("Who leads now?", ("n1", "nobody"), 1, "n1 heard of a higher `term`.")
 
 

@@ -14,6 +14,9 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.faults.in_flight import list_in_flight_messages
 from splitbrain.views.viewer.page_data import page_data
 
+pytestmark = pytest.mark.moderate
+
+
 TWO = {
     "name": "late",
     "title": "Late",
@@ -33,6 +36,7 @@ def in_flight_counts(run: RunResult, **part: Any) -> Counter[tuple[str, str, str
     return Counter((events[event]["node"], to, name) for event, to, name, *_ in flying)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("end_us", [5_301_000, 4_003_000])
 def test_in_flight_messages_match_the_event_queue(end_us: int) -> None:
     run = run_scenario(replace(load("raft-rolling-restarts"), duration_us=end_us), 1)

@@ -9,6 +9,9 @@ from splitbrain.protocols.step import field_names, flatten_snapshot, snapshot
 from splitbrain.views.viewer.initial_state import StateReplayer, build_initial_states
 from tests.browser.conftest import run_first_seed
 
+pytestmark = pytest.mark.slow
+
+
 NAMES = (
     "two-phase-coordinator-crash",
     "abd-rolling-restarts",

@@ -6,6 +6,8 @@ import pytest
 from splitbrain.views.viewer.event_columns import Line
 from splitbrain.views.viewer.leaders import LeaderTracker
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.parametrize("role", ["leader", "Leader", "LEADER"])
 def test_leader_role_is_recognized_in_any_case(role):

@@ -9,6 +9,8 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.views.viewer.linearization import linearization_data
 from splitbrain.views.viewer.page_data import page_data
 
+pytestmark = pytest.mark.moderate
+
 
 def header(*checks: str) -> dict[str, Any]:
     return {"scenario": {**load("single-copy-register").raw, "checks": list(checks)}}
@@ -66,6 +68,7 @@ def test_run_without_history_check_has_no_linearization():
     assert linearization_data({}, []) is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "check"),
     [

@@ -9,6 +9,8 @@ import splitbrain as sb
 from splitbrain.cli import main, serve
 from splitbrain.views.viewer.page_data import page_data
 
+pytestmark = pytest.mark.moderate
+
 
 def test_rumor_among_hundreds_has_one_line_that_counts_every_node():
     run = sb.run(

@@ -4,8 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from splitbrain import run
 from splitbrain.views.viewer.page_data import page_data
+
+pytestmark = pytest.mark.slow
 
 
 def test_a_violation_of_an_unregistered_check_is_explained():

@@ -2,10 +2,14 @@
 
 from typing import Any
 
+import pytest
+
 from splitbrain.scenarios.loader import from_value, read_raw
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.views.viewer.run_comparison import comparison_data
+
+pytestmark = pytest.mark.moderate
 
 
 def commit(**changes: Any) -> RunResult:

@@ -9,9 +9,13 @@ import pytest
 from splitbrain.views.viewer import trace_lines
 from splitbrain.views.viewer.trace_lines import TraceLines
 
+pytestmark = pytest.mark.moderate
+
+
 TEXT = b"".join(b"%d %s\n" % (n, b"x" * (n * 37 % 500)) for n in range(300))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("piece", [64, 1000, 2**18])
 @pytest.mark.parametrize("end", [b"", b"cut off"])
 def test_lines_are_independent_of_storage_and_chunk_size(

@@ -13,6 +13,9 @@ from splitbrain.views.viewer.run_loading import source_of
 from splitbrain.views.viewer.trace_window import select_window
 from tests.browser.conftest import run_first_seed
 
+pytestmark = pytest.mark.moderate
+
+
 NAMES = ("two-phase-coordinator-crash", "abd-rolling-restarts", "flapping-node")
 
 
@@ -21,6 +24,7 @@ def run(request: pytest.FixtureRequest) -> RunResult:
     return run_first_seed(request.param)
 
 
+@pytest.mark.slow
 def test_the_events_of_a_span_are_found(run: RunResult) -> None:
     trace = source_of(run).trace
     assert run.cluster.recorder is not None

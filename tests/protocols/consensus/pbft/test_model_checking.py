@@ -16,6 +16,9 @@ from splitbrain.protocols.values import make_signed
 from splitbrain.sim.explore import Exploration, Model, always, explore, witness
 from splitbrain.sim.explore.state import State
 
+pytestmark = pytest.mark.slow
+
+
 NODES = ("n1", "n2", "n3", "n4")
 
 
@@ -60,7 +63,6 @@ def explored(**options: int) -> Exploration:
     )
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_quorum_of_three_preserves_agreement() -> None:
     found = explored()

@@ -303,6 +303,7 @@ def run_without_faults(*changes: str) -> None:
     assert found.verdict.verdict == "ok", found.verdict
 
 
+@pytest.mark.moderate
 def test_full_window_starves_no_client() -> None:
     run_without_faults("nodes=4", "link=15ms", "traffic={clients: 7}")
 

@@ -26,6 +26,9 @@ from splitbrain.sim.links.latency import Uniform
 from tests.protocols.consensus.raft.clusters import Raft, at, check_appends, servers
 from tests.tiers import long_except
 
+pytestmark = pytest.mark.moderate
+
+
 BEGIN, END = 500 * MS, 4 * SECOND
 NODES = servers(5)
 EVERYTHING: dict[str, Any] = {"snapshot_every": 7, "trailing": 2, "chunk": 2, "max_batch": 3}

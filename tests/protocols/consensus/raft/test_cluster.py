@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from splitbrain.protocols.api import MS, SECOND
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.consensus.raft.admin import TransferLeadership
@@ -157,6 +159,7 @@ def partly_connected(raft: Raft) -> None:
     raft.cluster.network.rules.append(cut)
 
 
+@pytest.mark.moderate
 def test_a_leader_stays_although_two_servers_do_not_reach_it() -> None:
     """PreVote, CheckQuorum and stickiness keep the leader (dissertation §9.6, §6.2, §4.2.3)."""
     raft = Raft(5, clients=0)

@@ -154,6 +154,7 @@ def test_invalid_changes_raise_descriptive_errors(change: Any, says: str) -> Non
         change()
 
 
+@pytest.mark.slow
 def test_nothing_depends_on_the_order_of_hashes() -> None:
     program = (
         "from splitbrain.protocols.consensus.raft.configuration import *\n"

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import chain, combinations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -69,11 +70,13 @@ def overlap(one: Configuration, other: Configuration) -> bool:
 # -- any two quorums of neighbouring configurations have a node in common -----------------------
 
 
+@pytest.mark.slow
 @given(made=configurations())
 def test_quorums_of_one_configuration_intersect(made: Configuration) -> None:
     assert quorums(made) and overlap(made, made)
 
 
+@pytest.mark.slow
 @given(made=plain_configurations, wanted=changes)
 def test_quorums_intersect_across_a_simple_change(
     made: Configuration, wanted: list[Change]
@@ -85,6 +88,7 @@ def test_quorums_intersect_across_a_simple_change(
     assert overlap(made, after)
 
 
+@pytest.mark.slow
 @given(made=plain_configurations, wanted=changes)
 def test_quorums_intersect_on_either_side_of_a_joint_configuration(
     made: Configuration, wanted: list[Change]
@@ -107,6 +111,7 @@ def test_changing_two_voters_at_once_allows_disjoint_quorums() -> None:
 # -- what is committed ------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @given(made=configurations(), match=matches)
 def test_the_committed_index_is_the_highest_that_a_quorum_holds(
     made: Configuration, match: dict[str, int]
@@ -122,6 +127,7 @@ def voting(made: Configuration) -> Configuration:
     return Configuration(made.voters, (), made.voters_outgoing)
 
 
+@pytest.mark.slow
 @given(made=configurations(), match=matches, further=node)
 def test_the_committed_index_never_falls_when_a_node_gets_further(
     made: Configuration, match: dict[str, int], further: str
@@ -166,6 +172,7 @@ def by_definition(made: Configuration, votes: dict[str, bool]) -> VoteResult:
     return VoteResult.PENDING if hoped_for in quorums(made) else VoteResult.LOST
 
 
+@pytest.mark.slow
 @given(made=configurations(), votes=st.dictionaries(node, st.booleans()))
 def test_a_vote_is_won_by_a_quorum_and_lost_when_none_can_be_reached(
     made: Configuration, votes: dict[str, bool]
@@ -173,6 +180,7 @@ def test_a_vote_is_won_by_a_quorum_and_lost_when_none_can_be_reached(
     assert vote_result(made, votes) is by_definition(made, votes)
 
 
+@pytest.mark.slow
 @given(made=configurations(), votes=st.dictionaries(node, st.booleans()), late=node, vote=...)
 def test_a_decided_vote_stays_decided(
     made: Configuration, votes: dict[str, bool], late: str, vote: bool
@@ -185,6 +193,7 @@ def test_a_decided_vote_stays_decided(
         assert after is (VoteResult.WON if vote else VoteResult.LOST)
 
 
+@pytest.mark.slow
 @given(made=configurations(), votes=st.dictionaries(node, st.booleans()), swayed=node)
 def test_one_more_grant_never_does_harm(
     made: Configuration, votes: dict[str, bool], swayed: str

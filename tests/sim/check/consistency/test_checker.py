@@ -45,6 +45,7 @@ def returned(operations: list[Operation]) -> bool:
 # -- by the definitions -------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @given(programs("distinct", 7))
 def test_register_verdicts_match_brute_force(operations: list[Operation]) -> None:
     """Covers both constraint inference and the search without hints."""
@@ -60,6 +61,7 @@ def test_register_verdicts_match_brute_force(operations: list[Operation]) -> Non
     assert consistency_of(found["causal"]) == WORDS[is_causal(operations)]
 
 
+@pytest.mark.slow
 @given(st.sampled_from(list(MODELS)), st.data())
 def test_other_data_types_match_brute_force(name: str, data: st.DataObject) -> None:
     operations = data.draw(programs(name, 5))
@@ -71,6 +73,7 @@ def test_other_data_types_match_brute_force(name: str, data: st.DataObject) -> N
         )
 
 
+@pytest.mark.slow
 @given(programs("distinct", 9))
 def test_stronger_models_imply_weaker_ones(operations: list[Operation]) -> None:
     verdicts = {
@@ -88,6 +91,7 @@ DEFINITIONS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("seed", "histories"), [(1, 300), pytest.param(2, 10_000, marks=pytest.mark.long)]
 )
@@ -186,6 +190,7 @@ def test_sequential_consistency_allows_stale_reads() -> None:
     assert [r.verdict for r in found.values()][:3] == ["violated", "ok", "ok"]
 
 
+@pytest.mark.slow
 def test_non_linearizable_etcd_logs_are_sequentially_consistent() -> None:
     """Uses Jepsen's recordings, and replays each order found to verify it."""
     model = MODELS["cas-register"]

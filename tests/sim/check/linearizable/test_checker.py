@@ -96,6 +96,7 @@ def test_step_budget_is_deterministic() -> None:
     assert seen[0].search_step_count == 1000
 
 
+@pytest.mark.moderate
 def test_time_budget_stops_the_search() -> None:
     result = check(hard(60, "x", wrong=True), "kv", Budget(10**12, seconds=0.05))
     assert isinstance(result, Unknown)

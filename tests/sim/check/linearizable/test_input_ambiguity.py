@@ -177,6 +177,7 @@ def spelt(operation: Operation) -> Operation:
     return replace(operation, result=str(reported)) if type(reported) is int else operation
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(
     st.randoms(use_true_random=False),

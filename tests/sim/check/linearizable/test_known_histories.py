@@ -26,6 +26,7 @@ def known(kind: str) -> list[tuple[Path, str]]:
     ]
 
 
+@pytest.mark.slow
 def test_the_etcd_logs_get_their_verdicts() -> None:
     files = known("etcd")
     assert files
@@ -39,12 +40,14 @@ def test_the_etcd_logs_get_their_verdicts() -> None:
     assert wrong == {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("option", [{"nil": "unread"}, {"untyped": True}, {"initial": None}])
 def test_options_that_change_nothing_change_no_verdict(option: dict[str, Any]) -> None:
     for path, verdict in known("etcd")[:15]:
         assert analyse_history(read_history(path, **option)).result.verdict == verdict, path.name
 
 
+@pytest.mark.slow
 def test_the_key_value_histories_get_their_verdicts() -> None:
     files = known("kv")
     assert files
@@ -64,6 +67,7 @@ def test_key_value_verdicts_hold_without_partitioning(size: str) -> None:
         )
 
 
+@pytest.mark.slow
 def test_the_registers_get_their_verdicts() -> None:
     files = sorted(shared_data("linearizability", "cas_register").glob("*.edn"))
     assert files

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -11,6 +12,7 @@ from splitbrain.sim.check.linearizable.strict_booleans import to_plain_value, to
 small = st.integers(0, 2)
 
 
+@pytest.mark.slow
 @given(st.lists(st.one_of(small, st.none()), max_size=12), st.lists(small, max_size=6))
 def test_items_behaves_like_a_list(changes: list[int | None], others: list[int]) -> None:
     """A change of None removes the first item."""
@@ -28,6 +30,7 @@ def test_items_behaves_like_a_list(changes: list[int | None], others: list[int])
     assert to_plain_value(state) == tuple(held)
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(small, small, st.booleans())), st.dictionaries(small, small))
 def test_table_behaves_like_a_dict(
     changes: list[tuple[int, int, bool]], others: dict[int, int]
@@ -44,6 +47,7 @@ def test_table_behaves_like_a_dict(
     assert (hash(state) == hash(other)) or held != others
 
 
+@pytest.mark.slow
 @given(st.lists(st.text("aé😀", max_size=2)), st.lists(st.text("aé😀", max_size=2)))
 def test_text_behaves_like_a_str(pieces: list[str], others: list[str]) -> None:
     one, other = Text(""), Text("".join(others[:1]))

@@ -127,6 +127,7 @@ def test_history_of_an_atomic_object_is_linearizable(name: str, seed: int) -> No
     assert result.verdict == "ok", result
 
 
+@pytest.mark.moderate
 def test_partitioning_does_not_change_the_verdict() -> None:
     model = MODELS["cas-register"]
     for seed in range(60):
@@ -146,6 +147,7 @@ def test_partitioning_does_not_change_the_verdict() -> None:
         assert parts.verdict == whole.verdict
 
 
+@pytest.mark.slow
 def test_equal_pending_writes_do_not_multiply_the_work() -> None:
     lost = [Operation(n, f"l{n}", n, None, "info", "write", None, n % 3) for n in range(60)]
     wrong = Operation(60, "r", 100, 101, "ok", "read", None, None, 9)

@@ -57,6 +57,7 @@ def test_zones_agree_with_the_search(operations: list[Operation]) -> None:
         assert Zones(tasks, REGISTER, cut).linearizable == (cut <= search.furthest)
 
 
+@pytest.mark.slow
 @settings(max_examples=200, deadline=None)
 @given(distinct(5))
 def test_zones_agree_with_brute_force(operations: list[Operation]) -> None:
@@ -113,12 +114,14 @@ def big(count: int, stale: bool) -> list[Operation]:
     return operations
 
 
+@pytest.mark.slow
 def test_twenty_thousand_operations_need_no_search() -> None:
     analysis = analyse_history(big(20_000, stale=False))
     assert (analysis.result.verdict, analysis.search_step_count) == ("ok", 0)
     assert analysis.parts[0].method == "zones"
 
 
+@pytest.mark.slow
 def test_a_violation_found_by_zones_is_explained() -> None:
     analysis = analyse_history(big(2_000, stale=True))
     failure = analysis.failure

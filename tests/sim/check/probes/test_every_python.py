@@ -9,8 +9,9 @@ import pytest
 
 from tests.interpreters import extra_packages
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.slow
+
 def test_the_probes_work_on_every_python(every_interpreter, tmp_path):
     packages = extra_packages(every_interpreter, "hypothesis", "pytest")
     shutil.copy(Path(__file__).with_name("test_type_probe.py"), tmp_path)

@@ -184,6 +184,7 @@ def test_stale_reads_are_serializable() -> None:
 SEEDS = [range(300), pytest.param(range(300, 10_300), marks=pytest.mark.long)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seeds", SEEDS)
 def test_verdicts_match_brute_force_on_small_histories(seeds: range) -> None:
     seen: dict[tuple[str, bool], int] = {}

@@ -31,6 +31,7 @@ def with_session_tokens(operations: list[Operation]) -> list[Operation]:
     return encoded
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lists", [True, False])
 @pytest.mark.parametrize("level", ["read-committed", "snapshot-isolation", "serializable"])
 def test_session_levels_agree_with_brute_force(level: str, lists: bool) -> None:
@@ -96,6 +97,7 @@ def unrestricted(rng: Random, write: str) -> History:
     return History.of(operations)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("write", [":w", ":append"])
 def test_default_check_agrees_with_exhaustive_search(write: str) -> None:
     verdicts: Counter[str] = Counter()

@@ -143,6 +143,7 @@ def drawn(rng: Random, model: str, amounts: tuple[int, ...] = (1,)) -> History:
     return History.of(operations, model=model)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "amounts"),
     [("set", ()), ("queue", ()), ("counter", (1,)), ("counter", (3,)), ("counter", (1, 2, -2))],
@@ -157,6 +158,7 @@ def test_default_check_agrees_with_exhaustive_search(model: str, amounts: tuple[
     assert min(verdicts["ok"], verdicts["violated"]) > SEEDS // 20
 
 
+@pytest.mark.moderate
 def test_counter_bounds_agree_with_every_subset_of_adds() -> None:
     for seed in range(SEEDS):
         history = drawn(Random(seed), "counter", (1, 2, -2))
@@ -174,6 +176,7 @@ def test_counter_bounds_agree_with_every_subset_of_adds() -> None:
         assert consistency_of(check_workload(history, "counter")) == expected, seed
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("name", "op"), [("set", "read"), ("total-queue", "drain")])
 def test_final_contents_agree_with_every_outcome_of_the_timeouts(name: str, op: str) -> None:
     for seed in range(SEEDS):

@@ -8,6 +8,9 @@ import splitbrain as sb
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.programs.lifecycle import CannotRun, why_no_tracer
 
+pytestmark = pytest.mark.moderate
+
+
 GREETER = """
 import socket, sys, time
 own, target = sys.argv[1:]

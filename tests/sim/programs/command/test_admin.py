@@ -8,6 +8,9 @@ from splitbrain.scenarios.runs.code_digest import program_references
 from splitbrain.sim.programs.command.keys import remembering_trust
 from tests.sim.programs.linux.support import why_no_containers
 
+pytestmark = pytest.mark.moderate
+
+
 FILES = {
     "server.py": """
         import os, socket, time
@@ -59,6 +62,7 @@ def scenario(project):
     return make
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("runtime", ["python", pytest.param("ptrace", marks=pytest.mark.slow)])
 def test_bootstrap_runs_once_before_the_faults_and_is_durable(project, scenario, runtime):
     if runtime == "ptrace" and (why := why_no_containers()):
@@ -73,6 +77,7 @@ def test_bootstrap_runs_once_before_the_faults_and_is_durable(project, scenario,
             assert project.output(run, node=node) == expected
 
 
+@pytest.mark.slow
 def test_timed_command_survives_a_crash_of_all_nodes(project, scenario):
     own = {"n2": {"run_at": {"1s": "python tell.py late {name}"}}}
     faults = [{"at": "1100ms", "for": "100ms", "crash": "all"}]
@@ -84,6 +89,7 @@ def test_timed_command_survives_a_crash_of_all_nodes(project, scenario):
     assert "got late" not in project.output(run, node="n1")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("keys", "reason"),
     [
@@ -100,15 +106,18 @@ def test_command_that_does_not_succeed_gives_no_verdict(scenario, keys, reason):
     assert verdict.verdict == "unknown" and reason in str(verdict)
 
 
+@pytest.mark.slow
 def test_failed_bootstrap_ends_the_run(scenario):
     assert sb.run(scenario({"bootstrap": "python fail.py"})).end_us < 2_000_000
 
 
+@pytest.mark.slow
 def test_violation_after_a_failed_command_is_no_finding(scenario):
     timed = {"0s": "python fail.py", "1s": "python tell.py late n1"}
     assert sb.run(scenario({"run_at": timed}, checks=NEVER_TOLD)).verdict.verdict == "unknown"
 
 
+@pytest.mark.slow
 def test_exit_of_a_server_after_a_failed_command_is_no_finding(project, scenario):
     project.write({"server.py": "import time; print('serving'); time.sleep(2); exit(3)"})
     with pytest.warns(UserWarning, match="exited with status 3"):
@@ -116,6 +125,7 @@ def test_exit_of_a_server_after_a_failed_command_is_no_finding(project, scenario
     assert verdict.verdict == "unknown" and "node is not empty" in verdict.why
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("keys", [{"bootstrap": TELL_OWNER}, {"run_at": {"1s": TELL_OWNER}}])
 def test_command_in_node_parameters_runs_for_each_node(project, scenario, keys):
     run = sb.run(scenario({}, node_parameters={"n1": keys, "n2": keys}))
@@ -160,6 +170,7 @@ def test_script_of_a_traced_bootstrap_counts_towards_the_code_digest(project, sc
     assert len(digests) == 2
 
 
+@pytest.mark.slow
 def test_driver_keeps_its_own_parameter_bootstrap(project, scenario):
     driver = """
         import splitbrain as sb

@@ -12,6 +12,9 @@ from splitbrain.scenarios.runs.code_digest import program_references
 from splitbrain.sim.programs.lifecycle import CannotRun
 from tests.sim.programs.linux.support import why_no_containers
 
+pytestmark = pytest.mark.moderate
+
+
 SERVER = """
     import asyncio, sys
 
@@ -127,6 +130,7 @@ def outcomes(run, name):
     return [op.outcome for op in run.history if type(op.call).__name__ == name and op.outcome]
 
 
+@pytest.mark.slow
 @RUNTIMES
 @pytest.mark.parametrize("client", [CLIENT, ASYNC_CLIENT], ids=["plain", "async"])
 def test_correct_server_passes_and_the_run_repeats(scenario, client, runtime):
@@ -137,6 +141,7 @@ def test_correct_server_passes_and_the_run_repeats(scenario, client, runtime):
     assert sb.run(scenario(client, runtime)).digest == run.digest
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workload", ["kv", "set"])
 def test_final_reads_find_the_writes_that_a_crash_lost(scenario, workload):
     mix = {"put" if workload == "kv" else "add": "100%"}
@@ -158,12 +163,14 @@ def test_once_is_not_tested_if_read_returns_a_set(scenario):
     assert sb.run(scenario(listing, **fields)).verdict.verdict == "violated"
 
 
+@pytest.mark.slow
 def test_timeline_names_the_check_and_then_the_anomaly(scenario):
     traffic = {"workload": "set", "mix": {"add": "100%"}, "until": "400ms"}
     run = sb.run(scenario(traffic=traffic, faults=CRASH, checks=[{"eventual": {"within": "1ms"}}]))
     assert timeline(run).entries[-1].text == "eventual is violated: the last reads are wrong"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("client", [CLIENT, ASYNC_CLIENT], ids=["plain", "async"])
 def test_write_that_times_out_is_indeterminate_and_its_reply_is_not_reused(scenario, client):
     calls = [{"at": "100ms", "client": "n2", "put": ["x", "late"]}]
@@ -175,6 +182,7 @@ def test_write_that_times_out_is_indeterminate_and_its_reply_is_not_reused(scena
     assert (reads[0], reads[-1]) == (sb.ok(None), sb.ok("late")) and run.passed
 
 
+@pytest.mark.slow
 def test_write_fails_only_if_it_was_never_called(scenario):
     faults = [{"at": "300ms", "for": "400ms", "crash": "server"}]
     traffic = {"mix": {"put": "100%"}, "think": "50ms"}
@@ -185,6 +193,7 @@ def test_write_fails_only_if_it_was_never_called(scenario):
     assert outcomes(run, "Get")[-1].kind == "ok"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "outcome"),
     [
@@ -200,6 +209,7 @@ def test_unacknowledged_write_is_not_ok(scenario, body, outcome):
     assert set(outcomes(run, "Put")) == {outcome} and run.verdict.verdict == "unknown"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("partition", "cut_off"),
     [([["n1"], ["n2"]], set()), ({"isolate": "n1"}, {"n3", "n4"}), ([["n1", "n3"]], {"n3", "n4"})],
@@ -211,11 +221,13 @@ def test_clients_meet_a_partition_unless_it_lists_only_the_servers(scenario, par
     assert {op.node for op in run.history if op.outcome and op.outcome.kind != "ok"} == cut_off
 
 
+@pytest.mark.slow
 def test_run_without_a_final_read_is_unknown(scenario):
     run = sb.run(scenario(faults=[{"at": "700ms", "crash": "server"}]))
     assert run.verdict.verdict == "unknown" and "no final read" in run.verdict.why
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("at", "verdict"), [("100ms", "ok"), ("900ms", "unknown")])
 def test_final_read_must_follow_the_last_administrative_command(project, scenario, at, verdict):
     project.write({"admin.py": "import time; time.sleep(0.08)"})
@@ -225,6 +237,7 @@ def test_final_read_must_follow_the_last_administrative_command(project, scenari
     assert ("no final read" in run.verdict.why) == (verdict == "unknown")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "message"),
     [
@@ -240,6 +253,7 @@ def test_bug_in_the_client_gives_no_verdict(scenario, code, message):
         sb.run(scenario(f"{CLIENT}\n{code}\n"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("pinned", [True, False])
 def test_clients_use_every_server_unless_they_are_pinned(scenario, project, pinned):
     client = CLIENT.replace("def connect(server):", "def connect(server):\n    print(server)")
@@ -247,6 +261,7 @@ def test_clients_use_every_server_unless_they_are_pinned(scenario, project, pinn
     assert set(project.output(run, node="n4")) == ({"n2"} if pinned else {"n1", "n2"})
 
 
+@pytest.mark.slow
 def test_final_reads_do_not_trust_an_old_connection(scenario):
     # Each connection has a store of its own, like a primary that does not know it was deposed.
     client = "def connect(): return []\ndef add(own, value): own.append(value)\nread = list"
@@ -255,17 +270,20 @@ def test_final_reads_do_not_trust_an_old_connection(scenario):
     assert run.verdict.verdict == "violated"
 
 
+@pytest.mark.slow
 def test_unknown_verdict_says_why_the_final_reads_failed(scenario):
     run = sb.run(scenario(CLIENT.replace("7000", "7001")))
     assert "ConnectionRefusedError in connect" in run.verdict.why
 
 
+@pytest.mark.slow
 def test_rate_of_an_open_loop_is_shared_by_the_clients(scenario):
     traffic = {"loop": "open", "rate": "20/s", "arrivals": "even", "mix": {"put": "100%"}}
     run = sb.run(scenario(traffic={**traffic, "until": "490ms"}))
     assert len(outcomes(run, "Put")) == 10
 
 
+@pytest.mark.slow
 def test_closing_a_connection_calls_no_remote_method(scenario, project):
     client = """
         class Proxy:
@@ -283,6 +301,7 @@ def test_closing_a_connection_calls_no_remote_method(scenario, project):
     assert set(project.output(sb.run(scenario(client)), node="n2")) == {"closed"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("caught_up_s", "verdict"), [(1.1, "ok"), (1.5, "violated")])
 def test_replicas_may_converge_after_the_last_fault(scenario, caught_up_s, verdict):
     client = f"""
@@ -334,6 +353,7 @@ def test_default_grace_does_not_convict_a_queue_whose_jobs_may_all_be_slow(
     assert run.verdict.verdict == verdict
 
 
+@pytest.mark.slow
 def test_crashed_client_resumes(scenario):
     run = sb.run(scenario(faults=[{"at": "200ms", "for": "100ms", "crash": "n2"}]))
     assert run.passed and any(op.node == "n2" and op.invoked_us > 500_000 for op in run.history)

@@ -11,6 +11,9 @@ from splitbrain.scenarios.loader import trust_commands
 from splitbrain.scenarios.runs.code_digest import program_references
 from splitbrain.search.shrinking.cluster_reductions import cluster_simplifications, fewer_nodes
 
+pytestmark = pytest.mark.moderate
+
+
 FILES = {
     "src/server.py": """
         import random, time

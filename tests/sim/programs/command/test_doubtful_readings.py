@@ -8,6 +8,9 @@ import pytest
 from splitbrain.sim.programs.python.scripts.suggestions import VariableHistory
 from tests.sim.programs.command.test_watch import SAFETY, assert_unknown, run
 
+pytestmark = pytest.mark.moderate
+
+
 # Each server leads the term of its number. `step` runs after each election.
 ELECTIONS = """
 for turn in range(1, 4):

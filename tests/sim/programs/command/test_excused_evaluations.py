@@ -2,6 +2,9 @@
 
 import pytest
 
+pytestmark = pytest.mark.moderate
+
+
 TWO_LEADERS = """
 import sys, threading, time
 

@@ -8,6 +8,9 @@ import splitbrain as sb
 from splitbrain.cli.error_handling import RunStopped, _explain
 from splitbrain.sim.programs.lifecycle import CannotRun
 
+pytestmark = pytest.mark.moderate
+
+
 SEND = """
 import os, socket, sys, threading, time
 socket.socket(type=socket.SOCK_DGRAM).sendto(b"x", ("n2", 1))
@@ -27,6 +30,7 @@ def holds(state):
 CHECK = {"always": {"that": holds}}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("restart", "status", "boots"),
     [("never", 0, 1), ("on-failure", 0, 1), ("on-failure", 1, 3), ("always", 0, 3)],
@@ -38,18 +42,21 @@ def test_restart_policy(project, restart, status, boots):
     assert run.passed
 
 
+@pytest.mark.slow
 def test_nonzero_exit_is_an_error_with_the_last_output(project):
     with pytest.raises(sb.RunError, match=r"(?s)status 2.*output was:\s+up\n +bad") as raised:
         run_script(project, f"{SEND}print('bad', file=sys.stderr)\nsys.exit(2)")
     assert raised.value.place.endswith("server.py:5, in <module>")
 
 
+@pytest.mark.slow
 def test_last_output_keeps_a_long_line_and_marks_the_cut_of_a_longer_one(project):
     with pytest.raises(sb.RunError) as raised:
         run_script(project, f"{SEND}print('a' * 1000)\nprint('b' * 1001)\nsys.exit(2)")
     assert raised.value.output == ("up", "a" * 1000, "b" * 999 + "…")
 
 
+@pytest.mark.slow
 def test_exception_in_the_main_thread_names_its_line(project):
     with pytest.raises(sb.RunError, match="ZeroDivisionError") as raised:
         run_script(project, f"{SEND}1 / 0")
@@ -57,6 +64,7 @@ def test_exception_in_the_main_thread_names_its_line(project):
     assert "up" in str(raised.value.explanation)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("statement", "is_ours"),
     [
@@ -79,11 +87,13 @@ def test_exception_without_a_frame_of_the_user_is_attributed(project, capsys, st
     assert ("program did not handle" in message and "`unhandled: log`" in message) != is_ours
 
 
+@pytest.mark.slow
 def test_quoted_output_begins_with_an_error_that_a_long_usage_text_follows(project):
     usage = "print('Error: no port', *range(99), '--quiet hides each error', sep='\\n')"
     assert "was:\n    Error: no port\n    …\n    88\n" in run_script(project, usage).verdict.why
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("unhandled", ["fail", "log"])
 def test_missing_dependency_says_where_to_install_it(project, unhandled):
     with pytest.raises(CannotRun, match="no_such_library") as raised:
@@ -91,6 +101,7 @@ def test_missing_dependency_says_where_to_install_it(project, unhandled):
     assert f"{sys.executable} -m pip install" in str(raised.value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("script", "parameters", "why"),
     [
@@ -120,19 +131,23 @@ def test_script_that_finishes_without_the_network_is_not_said_to_have_never_star
     ]
 
 
+@pytest.mark.slow
 def test_client_script_may_finish_at_once(project):
     assert run_script(project, f"{SEND}time.sleep(0.01)").passed
 
 
+@pytest.mark.slow
 def test_server_may_wait_at_a_prompt(project):
     assert run_script(project, f"{SEND}time.sleep(0.01)\ninput('> ')").passed
 
 
+@pytest.mark.slow
 def test_first_boot_may_fail_if_a_later_one_works(project):
     script = "import os\nif not os.path.exists('a'):\n    open('a', 'w')\n    exit(1)"
     assert run_script(project, f"{script}{SEND}time.sleep(99)", restart="on-failure").passed
 
 
+@pytest.mark.slow
 def test_node_is_down_until_its_start_delay_has_passed(project):
     project.write({"server.py": f"{SEND}print(int(time.time()) % 60)\ntime.sleep(9)"})
     only_n1 = {"always": {"that": n2_is_down_at_first}}
@@ -148,6 +163,7 @@ def n2_is_down_at_first(state):
     return state["n2"] is None or not 100_000 < state.local_time("n1") < 2_000_000
 
 
+@pytest.mark.slow
 def test_timed_input_arrives_in_order_and_counts_from_each_start(project):
     script = f"{SEND}for _ in range(3): print(input(), int(time.time()) % 60)"
     stdin = {"2s": "late", "1100ms": "a\n{name}"}

@@ -1,9 +1,14 @@
 """What a user reads while and after a watched program fails."""
 
+import pytest
+
 from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain.report.explanation import explain
 from splitbrain.scenarios import runner
 from splitbrain.scenarios.run_status import announce_if_slow
+
+pytestmark = pytest.mark.moderate
+
 
 PARTICIPANT = """
 import socket

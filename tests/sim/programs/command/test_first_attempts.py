@@ -17,6 +17,9 @@ from tests.sim.programs.command.test_watch import (
     scenario,
 )
 
+pytestmark = pytest.mark.moderate
+
+
 LEADER = [{"eventual-leader": {"bound": "1s"}}]
 CANDIDATE = """
 role, term = "candidate", 1

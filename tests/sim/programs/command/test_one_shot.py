@@ -15,6 +15,9 @@ from splitbrain.scenarios.runs.one_shot import without_one_shot_restarts
 from splitbrain.search.campaign.tally import Tally, evidence_fields
 from splitbrain.sim.programs.host.net.network_errors import is_network_error
 
+pytestmark = pytest.mark.moderate
+
+
 SERVER = """
 import socket
 listener = socket.create_server(("", 8000))

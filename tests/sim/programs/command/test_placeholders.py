@@ -10,6 +10,9 @@ import splitbrain as sb
 from splitbrain.sim.programs.command.placeholders import Scope
 from splitbrain.sim.programs.command.words import split_command
 
+pytestmark = pytest.mark.moderate
+
+
 NODES = ("n1", "n2", "n3")
 SCOPE = Scope(
     {"peers": ("n1", "n3"), "members": NODES, "none": ()},
@@ -109,6 +112,7 @@ def test_invalid_port_is_rejected(project, port):
         sb.load(project.scenario(parameters={"port": port}))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("localhost", "hosts"), [("node", NODES), ("cluster", ["127.0.0.1"] * 3)])
 def test_placeholders_see_other_kinds_and_overrides(project, localhost, hosts):
     project.write({"s.py": "import os, sys; print(sys.argv[1:], os.environ['ID'], input())"})

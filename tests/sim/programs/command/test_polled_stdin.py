@@ -2,6 +2,9 @@
 
 import pytest
 
+pytestmark = pytest.mark.moderate
+
+
 SCRIPT = """
 import asyncio, os, select, selectors, socket, sys, time
 sock = socket.socket(type=socket.SOCK_DGRAM)

@@ -14,6 +14,9 @@ from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.views.viewer.event_columns import Line
 from splitbrain.views.viewer.leaders import LeaderTracker
 
+pytestmark = pytest.mark.moderate
+
+
 SLOW = """
 import sys, time
 print("loading")
@@ -51,6 +54,7 @@ def crashes(run):
     return [(at, node) for at, node, kind in run.cluster.lifecycle if kind == "crash"]
 
 
+@pytest.mark.slow
 def test_faults_and_the_duration_count_from_the_end_of_startup(project):
     run = slow(project, faults=[{"at": "1s", "for": "500ms", "crash": "n1"}])
     assert run.startup_us == STARTUP_US and run.end_us == STARTUP_US + 3 * SECOND
@@ -58,12 +62,14 @@ def test_faults_and_the_duration_count_from_the_end_of_startup(project):
     assert run.plan.faults[0].at_us == SECOND
 
 
+@pytest.mark.slow
 def test_report_gives_a_fault_in_the_time_of_the_run_and_states_the_offset(project):
     run = slow(project, faults=[{"at": "1s", "for": "500ms", "crash": "n1"}])
     text = "\n".join(report(run, "folder"))
     assert "n1 crashes at 3.1s and recovers at 3.6s\n  These times include 2.1s of start-up" in text
 
 
+@pytest.mark.slow
 def test_startup_waits_for_the_slowest_server(project):
     run = slow(project, nodes=2, node_parameters={"n2": {"start_delay": "1s"}})
     assert run.startup_us == STARTUP_US + SECOND
@@ -74,6 +80,7 @@ def test_the_nemesis_waits_for_startup(project):
     assert slow(project, nodes=3, nemesis=nemesis).cluster.lifecycle[0][0] >= STARTUP_US
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("protocol", "parameters", "delay_us"),
     [
@@ -94,6 +101,7 @@ def test_clients_start_after_startup(project, protocol, parameters, delay_us):
     assert 0 <= at - STARTUP_US - delay_us < 50 * MS
 
 
+@pytest.mark.slow
 def test_traffic_starts_after_startup(project):
     driver = """
     import splitbrain as sb
@@ -107,11 +115,13 @@ def test_traffic_starts_after_startup(project):
     assert 0 <= times[0] < 100 * MS and 900 * MS < times[-1] <= SECOND
 
 
+@pytest.mark.slow
 def test_a_log_record_can_report_readiness(project):
     project.write({"server.py": "import logging, time\nlogging.warning('up')\ntime.sleep(99)"})
     assert project.run(parameters={"ready": "up$"}).startup_us == 100 * MS
 
 
+@pytest.mark.slow
 def test_a_server_that_is_never_ready_makes_the_run_inconclusive(project):
     parameters = {"ready": "serving", **ROLES}
     run = slow(project, parameters=parameters, checks=[{"eventual-leader": {"bound": "1s"}}])
@@ -119,6 +129,7 @@ def test_a_server_that_is_never_ready_makes_the_run_inconclusive(project):
     assert "`ready: serving`" in run.verdict.why and "listening on 7000" in run.verdict.why
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("duration", "count"), [("3s", 0), ("10s", 1)])
 def test_a_server_that_is_not_ready_again_is_reported(project, duration, count):
     script = "import os, time\nprint('stuck' if os.path.exists('f') else 'up')\nopen('f', 'w')"
@@ -130,6 +141,7 @@ def test_a_server_that_is_not_ready_again_is_reported(project, duration, count):
     assert sum("stuck" in str(one.message) for one in seen) == count
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", ["sys.exit(2)", "sys.exit(0)", "raise OSError('no config')"])
 def test_an_exit_before_the_first_readiness_gets_no_verdict(project, ending):
     project.write({"server.py": f"import sys\nprint('usage: server PORT')\n{ending}"})
@@ -137,6 +149,7 @@ def test_an_exit_before_the_first_readiness_gets_no_verdict(project, ending):
         project.run(parameters=READY)
 
 
+@pytest.mark.slow
 def test_a_server_must_not_exit_with_status_0(project):
     with pytest.raises(sb.RunError, match="exited with status 0") as raised:
         slow(project, "time.sleep(1); sys.exit(0)")
@@ -144,6 +157,7 @@ def test_a_server_must_not_exit_with_status_0(project):
     assert crashes(slow(project, "time.sleep(1); sys.exit(0)", {"restart": "always"}))
 
 
+@pytest.mark.slow
 def test_an_exit_quotes_the_start_of_a_panic_and_the_last_lines(project):
     then = "print('panic: index', *('frame %d' % n for n in range(99)), sep='\\n'); sys.exit(2)"
     with pytest.raises(sb.RunError) as raised:
@@ -152,6 +166,7 @@ def test_an_exit_quotes_the_start_of_a_panic_and_the_last_lines(project):
     assert {"panic: index", "frame 6", "frame 98"} <= {*lines} and "frame 50" not in lines
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("at", "role", "nodes"),
     [("1s", "leader", ["n1"]), ("1s", "follower", ["n2", "n3"]), ("2.5s", "leader", ["n2"])],
@@ -162,16 +177,19 @@ def test_a_fault_targets_a_role_and_the_latest_leader(project, at, role, nodes):
     assert [run.cluster.nodes[node].process.role for node in nodes] == [None] * len(nodes)
 
 
+@pytest.mark.slow
 def test_the_last_match_in_a_line_gives_the_role(project):
     roles = {"roles": {"leader": "leader", "follower": "follower"}}
     run = slow(project, "print('leader -> follower'); print('follower -> leader')", roles)
     assert run.cluster.nodes["n1"].process.role == "leader"
 
 
+@pytest.mark.slow
 def test_a_command_without_roles_has_no_role(project):
     assert not hasattr(claims(project, {}).cluster.nodes["n1"].process, "role")
 
 
+@pytest.mark.slow
 def test_a_driver_may_use_the_names_itself(project):
     driver = """
     import splitbrain as sb
@@ -211,6 +229,7 @@ def test_a_driver_with_its_own_role_cannot_use_roles(project):
         claims(project, protocol="driver:Driver")
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:no line of output matched")
 @pytest.mark.parametrize(
     ("roles", "duration", "verdict"),
@@ -228,6 +247,7 @@ def test_eventual_leader_needs_conclusive_lines(project, roles, duration, verdic
     assert ("`roles`" in run.verdict.why) == (verdict == "unknown")
 
 
+@pytest.mark.slow
 def test_eventual_leader_is_violated_if_nobody_succeeds_a_crashed_leader(project):
     checks, faults = [{"eventual-leader": {"bound": "1s"}}], [{"at": "2.5s", "crash": ["n1", "n2"]}]
     assert (
@@ -235,6 +255,7 @@ def test_eventual_leader_is_violated_if_nobody_succeeds_a_crashed_leader(project
     )
 
 
+@pytest.mark.slow
 def test_a_pattern_that_never_matched_is_reported(project):
     with pytest.warns(UserWarning, match="leader: elected"):
         run = claims(
@@ -243,6 +264,7 @@ def test_a_pattern_that_never_matched_is_reported(project):
     assert run.verdict.verdict == "unknown"
 
 
+@pytest.mark.slow
 def test_the_viewer_shows_roles(project):
     trace = claims(project, faults=[{"at": "1s", "crash": "leader"}]).cluster.recorder.events()
     tracker = LeaderTracker({})
@@ -251,6 +273,7 @@ def test_the_viewer_shows_roles(project):
     assert [role for _, node, role, *_ in tracker.changes if node == "n1"] == ["leader", None]
 
 
+@pytest.mark.slow
 def test_auto_nemesis_aims_at_the_leader(project):
     project.write({"server.py": CLAIMS})
     raw = project.scenario("python server.py {name}", ROLES, nodes=3, nemesis="auto")
@@ -258,12 +281,14 @@ def test_auto_nemesis_aims_at_the_leader(project):
     assert any("'role'" in repr(scenario.for_seed(seed).faults.faults) for seed in range(20))
 
 
+@pytest.mark.slow
 def test_an_invariant_applies_from_a_time_after_startup(project):
     project.write({"properties.py": "def never(state):\n    return False"})
     run = slow(project, checks=[{"always": {"that": "properties:never", "from": "4s"}}])
     assert run.verdict.verdict == "unknown"
 
 
+@pytest.mark.slow
 def test_a_triggered_fault_is_armed_after_startup(project):
     script = "import socket, time\ns = socket.socket(type=socket.SOCK_DGRAM)\nfor n in range(99):"
     project.write({"server.py": f"{script}\n s.sendto(b'', ('n2', 1)); print(n); time.sleep(0.1)"})
@@ -289,12 +314,14 @@ def test_shrinking_and_root_cause_analysis_allow_for_startup(project):
     assert failing_run(run).branch(1, "other", faults=False)
 
 
+@pytest.mark.slow
 def test_a_driver_that_hides_the_key_ready_is_told_so(project):
     project.write({"driver.py": "import splitbrain as sb\nclass D(sb.Command):\n    ready = 'up'"})
     with pytest.warns(UserWarning, match="ready_pattern"):
         assert claims(project, {}, protocol="driver:D").startup_us == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("policy", [{"restart": "on-failure"}, {"unhandled": "log"}])
 def test_a_server_that_exits_instead_of_recovering_is_reported(project, policy):
     script = "import os, sys, time\nos.path.exists('f') and sys.exit('bad log')\nopen('f', 'w')"

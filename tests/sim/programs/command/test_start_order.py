@@ -10,6 +10,9 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.programs.output import Output
 from splitbrain.testing import check_regression
 
+pytestmark = pytest.mark.moderate
+
+
 FILES = {
     "registry.py": """
         import os, socket, sys

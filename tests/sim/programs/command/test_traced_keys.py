@@ -17,9 +17,12 @@ from splitbrain.sim.programs.command.keys import Launch, launch_of, remembering_
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.linux.tracer.executable import find_executable
 
-pytestmark = pytest.mark.skipif(
-    (sys.platform, platform.machine()) != ("linux", "x86_64"), reason="needs Linux x86-64"
-)
+pytestmark = [
+    pytest.mark.moderate,
+    pytest.mark.skipif(
+        (sys.platform, platform.machine()) != ("linux", "x86_64"), reason="needs Linux x86-64"
+    ),
+]
 TEMPORARY = posixpath.join("/tmp", "id")
 ELF = b"\x7fELF\2\1\1" + bytes(9) + b"\2\0\x3e\0"
 
@@ -184,6 +187,7 @@ class OwnNames(sb.Command):
         self.files = self.setup()
 
 
+@pytest.mark.slow
 def test_driver_keeps_its_own_use_of_the_names(project):
     project.write({"server.py": "import time; time.sleep(9)"})
     run = project.run(protocol=OwnNames, parameters={"runtime": 4})
@@ -233,6 +237,7 @@ def test_large_executable_is_read_once(project, monkeypatch):
     assert program_references(project.scenario("./server")) == before
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", ["import sqlite3; sqlite3.connect('a')", "import os; os.fork()"])
 def test_refusal_names_the_tracer(project, code):
     project.write({"server.py": code})

@@ -14,6 +14,9 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.programs.command import keys
 from splitbrain.sim.programs.lifecycle import why_no_tracer
 
+pytestmark = pytest.mark.moderate
+
+
 PRELUDE = """
 import asyncio, enum, os, socket, sys, threading, time
 me = int(sys.argv[1])

@@ -12,6 +12,9 @@ from splitbrain.scenarios.loader import scenario_of
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.programs.output import Output
 
+pytestmark = pytest.mark.moderate
+
+
 ROOT = Path(__file__).parents[4]
 EXAMPLES = ROOT / "examples" / "scripts"
 SEEDS = [

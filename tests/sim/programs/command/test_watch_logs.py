@@ -20,6 +20,9 @@ from splitbrain.sim.programs.output import Output
 from splitbrain.views.plots.story import read_story
 from tests.sim.programs.command import test_watch
 
+pytestmark = pytest.mark.moderate
+
+
 WATCH = {key: f"Server.{key}" for key in ("role", "term", "log")} | {
     "commit": "Server.commit_index"
 }

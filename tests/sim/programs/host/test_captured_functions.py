@@ -11,6 +11,9 @@ import pytest
 
 from tests.sim.programs.host.harness import simulate
 
+pytestmark = pytest.mark.moderate
+
+
 HEADER = """
 import datetime, functools, os, random, time, uuid
 FACTORIES = {
@@ -32,6 +35,7 @@ RECORDS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("library", RECORDS)
 def test_default_factories_of_an_installed_model_follow_the_node(library, tmp_path, monkeypatch):
     pytest.importorskip(library)

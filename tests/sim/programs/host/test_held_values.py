@@ -10,6 +10,9 @@ import pytest
 
 from tests.sim.programs.host.harness import simulate
 
+pytestmark = pytest.mark.slow
+
+
 LIBRARY = """
 import dataclasses, functools, threading, time, types
 from threading import RLock

@@ -42,6 +42,7 @@ def output_of(main, **parameters):
     return lines
 
 
+@pytest.mark.moderate
 def test_clocks_are_virtual_also_under_imported_names():
     async def main():
         start = monotonic()
@@ -67,6 +68,7 @@ def test_drift_moves_both_clocks_and_a_jump_only_the_wall_clock():
     assert list(map(round, passed)) == [116, 16]
 
 
+@pytest.mark.moderate
 def test_busy_waits_end():
     async def main():
         start = time.time()
@@ -80,6 +82,7 @@ def test_busy_waits_end():
     assert 0.015 <= simulate(main) < 0.02
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("name", ["process_time", "thread_time"])
 def test_cpu_time_counts_a_busy_wait_but_not_a_sleep(name):
     async def main():
@@ -98,6 +101,7 @@ class Peer:
         self.number = number
 
 
+@pytest.mark.slow
 def test_seed_determines_randomness_and_boot_time():
     async def main():
         ids = uuid.uuid4(), uuid.uuid1(), secrets.token_hex(), os.urandom(8)
@@ -107,6 +111,7 @@ def test_seed_determines_randomness_and_boot_time():
     assert first == again and all(a != b for a, b in zip(first, other, strict=True))
 
 
+@pytest.mark.moderate
 def test_sets_of_tasks_and_objects_have_a_reproducible_order():
     async def main():
         peers = {Peer(number) for number in range(50)}
@@ -117,6 +122,7 @@ def test_sets_of_tasks_and_objects_have_a_reproducible_order():
     assert list(map(vars, first)) == list(map(vars, second))
 
 
+@pytest.mark.moderate
 def test_equal_delays_expire_in_order():
     async def main():
         order: list[int] = []
@@ -128,6 +134,7 @@ def test_equal_delays_expire_in_order():
     assert simulate(main) == list(range(20))
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("workers", "seconds"), [(1, 4), (2, 2)])
 def test_executor_limits_concurrent_jobs(workers, seconds):
     async def main():
@@ -139,6 +146,7 @@ def test_executor_limits_concurrent_jobs(workers, seconds):
     assert simulate(main) == seconds
 
 
+@pytest.mark.moderate
 def test_output_goes_to_the_trace_only(capsys, caplog):
     async def main():
         logging.basicConfig(level=logging.DEBUG, force=True)
@@ -160,6 +168,7 @@ async def broken(error=KeyError):
     raise error("term")
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("held", [False, True])
 def test_unhandled_exception_in_a_task_ends_the_run(held):
     async def main(node):
@@ -183,6 +192,7 @@ def test_exception_that_is_awaited_later_is_no_failure(error, delay):
     assert type(simulate(main)[0]) is error
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("mid_step", [False, True])
 def test_crash_has_no_effects_through_finally(mid_step):
     async def main(node):
@@ -204,6 +214,7 @@ def test_crash_has_no_effects_through_finally(mid_step):
     assert (lines, cluster.network.sent, cluster.history) == (["stdout: up"], 0, [])
 
 
+@pytest.mark.moderate
 def test_crash_ends_a_task_that_swallows_every_exception():
     attempts = []
 
@@ -219,6 +230,7 @@ def test_crash_ends_a_task_that_swallows_every_exception():
     assert len(attempts) < 20
 
 
+@pytest.mark.moderate
 def test_record_classifies_outcomes_and_propagates_programming_errors():
     async def main(node):
         await node.record("get", call=asyncio.sleep(0, [1]))
@@ -233,6 +245,7 @@ def test_record_classifies_outcomes_and_propagates_programming_errors():
     assert [one.outcome for one in cluster.history] == [sb.ok((1,)), sb.fail("no"), *unknown]
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("what", "call"),
     [
@@ -275,6 +288,7 @@ def test_run_works_inside_a_real_event_loop():
     assert asyncio.run(outer()) == ("inner", "outer")
 
 
+@pytest.mark.slow
 def test_crashed_incarnations_are_freed_during_and_after_the_run():
     alive = []
 

@@ -13,6 +13,8 @@ from splitbrain.sim.programs.host.running import running
 from splitbrain.sim.trace.read import read_trace
 from tests.sim.programs.host.harness import cluster_of, simulate
 
+pytestmark = pytest.mark.moderate
+
 
 async def sleep_until(seconds):
     await asyncio.sleep(seconds - running.host.machine.node.cluster.now / 1e6)
@@ -84,6 +86,7 @@ def test_only_a_power_loss_is_silent(crash, error, at, service):
     assert received(result) == error
 
 
+@pytest.mark.slow
 def test_any_crash_draws_both_outcomes():
     runs = [run({"at": "0s", "crash": "n1"}, seed=n, parameters={"crash": "any"}) for n in range(8)]
     assert set(map(received, runs)) == {"ConnectionRefusedError", "TimeoutError"}
@@ -175,6 +178,7 @@ def never_refused(state):
     return all(p.app != "ConnectionRefusedError" for p in state.processes)
 
 
+@pytest.mark.slow
 def test_trace_and_explanation_show_the_kernel_of_a_node_that_stays_down(tmp_path):
     result = run({"at": "100ms", "crash": "n1"}, checks=[{"always": {"that": never_refused}}])
     result.cluster.recorder.write(tmp_path / "trace.jsonl", result.end_us)
@@ -188,6 +192,7 @@ def test_trace_and_explanation_show_the_kernel_of_a_node_that_stays_down(tmp_pat
     assert "crashes" in text and "receives TCP rst from n1" in text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("gap_s", [None, 0.0001, 0.01])
 def test_close_writes_coalesce_in_some_seeds(gap_s):
     async def main():
@@ -252,6 +257,7 @@ async def appender():
         await asyncio.sleep(0.02)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("more", [{}, {"disk": {"sync": "30ms"}}, {"service": "3ms"}])
 def test_random_kills_and_pauses_lose_no_acknowledged_write(more, tmp_path):
     scenario = {

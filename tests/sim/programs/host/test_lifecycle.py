@@ -13,6 +13,9 @@ import splitbrain as sb
 from splitbrain.sim.programs.host.running import running
 from tests.sim.programs.host.harness import cluster_of
 
+pytestmark = pytest.mark.moderate
+
+
 CRASH = [{"at": "200ms", "for": "10ms", "crash": "n1"}]
 
 
@@ -31,6 +34,7 @@ async def broken():
     raise KeyError("term")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("faults", [[], [{"at": "200ms", "crash": "n1"}]])
 @pytest.mark.parametrize(
     "start",

@@ -12,6 +12,9 @@ from splitbrain._runtime.error_attribution import RunError, unhandled_advice
 from splitbrain.protocols.api import SECOND
 from tests.sim.programs.host.harness import cluster_of, simulate
 
+pytestmark = pytest.mark.moderate
+
+
 REQUEST = ContextVar("request")
 FINALIZED = []
 count = 0

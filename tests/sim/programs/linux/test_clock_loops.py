@@ -4,6 +4,9 @@ import subprocess
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
+
 SOURCE = r"""
     #include <pthread.h>
     #include <stdio.h>
@@ -45,7 +48,6 @@ SOURCE = r"""
 """
 
 
-@pytest.mark.slow
 def test_loop_ends_as_on_linux_and_after_the_same_rounds_in_every_run(traced):
     command = traced.compile(SOURCE)
     real = subprocess.check_output([command], cwd=traced.folder, text=True).splitlines()

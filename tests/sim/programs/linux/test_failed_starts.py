@@ -10,6 +10,9 @@ from splitbrain.cli import main
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.linux.syscalls import container
 
+pytestmark = pytest.mark.slow
+
+
 THREAD = """
     #define _GNU_SOURCE
     #include <pthread.h>
@@ -28,7 +31,6 @@ THREAD = """
 """
 
 
-@pytest.mark.slow
 def test_refusal_names_the_child_and_its_thread(traced, monkeypatch):
     traced.compile(THREAD, "queue")
     with pytest.raises(CannotRun, match=r"^queue uses futex operation 6") as raised:
@@ -62,7 +64,6 @@ def test_error_lists_the_files_that_were_never_found(traced, script, keys):
     assert _failed_opens(str(raised.value)) == ["/etc/server.conf: No such file or directory"]
 
 
-@pytest.mark.slow
 def test_error_names_the_asynchronous_io_that_the_server_tried(traced):
     source = "#include <sys/syscall.h>\n#include <unistd.h>\n#include <errno.h>\n"
     traced.compile(source + "int main() { syscall(SYS_io_setup, 1, 0); return errno; }", "aio")
@@ -75,7 +76,6 @@ def test_server_that_is_never_ready_lists_them_too(traced):
     assert _failed_opens(run.verdict.why)[0].startswith("/etc/server.conf: No such file")
 
 
-@pytest.mark.slow
 def test_refused_run_is_stored_with_its_logs_and_without_a_verdict(traced, tmp_path, capsys):
     traced.write({"main.sh": "echo one; sleep 1; echo two; kill -STOP $$"})
     scenario = traced.scenario("sh main.sh")

@@ -9,6 +9,9 @@ import splitbrain as sb
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.output import DirectoryChange, FileSync, FileTruncate, FileWrite
 
+pytestmark = pytest.mark.moderate
+
+
 CRASH = {"at": "1500ms", "for": "10ms", "crash": "n1"}
 OUTCOMES = {  # after a kill, and only after a power loss
     "append": ("f=old12", {"f=old", "f=old1", "f=old00"}),
@@ -48,6 +51,7 @@ def every_second(count, at_ms=500):
     return {"faults": [loop], "duration": f"{1000 * count + at_ms + 100}ms"}
 
 
+@pytest.mark.slow
 def test_kill_keeps_unsynced_changes(traced):
     found = survivors(traced, OUTCOMES, "kill", **every_second(2))
     assert found == {action: {kept} for action, (kept, _) in OUTCOMES.items()}
@@ -84,6 +88,7 @@ def test_sync_covers_neither_other_file_systems_nor_other_pages(traced):
     assert starts[1] == starts[2] == {"f=old", "f=new"}
 
 
+@pytest.mark.slow
 def test_triggered_crash_falls_right_after_its_operation(traced):
     fault = {"at": "500ms", "after": {"observes": "FileTruncate"}, "crash": "trigger", "escape": 0}
     found = survivors(traced, ["rewrite_in_place"], "kill", [{**fault, "for": "1ms"}])
@@ -97,6 +102,7 @@ def test_timed_crash_with_escape_falls_at_a_random_operation(traced):
     assert found == {"rewrite_in_place": {"f=old", "f=", "f=N"}}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("at", "files"), [("1005ms", "f="), ("1015ms", "f=N")])
 def test_plain_crash_falls_between_two_changes_on_a_disk_with_latency(traced, at, files):
     faults, disk = [{**CRASH, "at": at}], {"sync": "100ms"}
@@ -117,6 +123,7 @@ def test_lying_disk_loses_synced_data_only_during_the_fault(traced):
         assert (found["append_and_sync"] != {"f=old12"}) == is_lost
 
 
+@pytest.mark.slow
 def test_torn_fault_never_keeps_a_whole_unsynced_write(traced):
     fields = every_second(6)
     fields["faults"].append({"at": "0s", "disk": "n1", "fault": "torn"})
@@ -130,6 +137,7 @@ def test_crash_with_both_keys_cuts_the_power_and_never_keeps_a_whole_write(trace
     assert found == {"append": {"f=old", "f=old1"}}
 
 
+@pytest.mark.slow
 def test_fsync_blocks_only_its_thread_and_for_the_latency_of_the_disk(traced):
     source = """
         import _thread
@@ -157,6 +165,7 @@ def test_fsync_blocks_only_its_thread_and_for_the_latency_of_the_disk(traced):
     assert traced.output(traced.python(source, punctual, disk={"sync": "7ms"}))[0] == "7 ms"
 
 
+@pytest.mark.slow
 def test_full_disk_refuses_what_needs_space(traced):
     source = """
         fd = os.open("f", os.O_RDWR | os.O_CREAT)
@@ -183,6 +192,7 @@ def test_full_disk_refuses_what_needs_space(traced):
 COUNT_BOOTS = "printf x >>count; cat count; echo; sync; sleep 99"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", [{"fault": "wipe"}, {"fault": "corrupt", "detected": False}])
 def test_erased_disk_has_the_initial_files_again(traced, fault):
     crashes = [{**CRASH, "at": at} for at in ("500ms", "1500ms", "2500ms")]
@@ -191,12 +201,14 @@ def test_erased_disk_has_the_initial_files_again(traced, fault):
     assert traced.output(run) == ["-x", "-xx", "-x", "-xx"]
 
 
+@pytest.mark.slow
 def test_twin_starts_with_a_copy_of_the_files(traced):
     faults = [{"at": "1s", "twin": "n1", "talks_to": "n2"}, CRASH]
     run = traced.shell(COUNT_BOOTS, nodes=2, faults=faults)
     assert (traced.output(run), traced.output(run, node="n1.twin")) == (["x", "xx"], ["xx"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("crash", "kept"), [("kill", "data tmp run dev/shm"), ("power", "data tmp")]
 )
@@ -208,6 +220,7 @@ def test_directories_in_memory_survive_only_a_kill(traced, crash, kept):
     assert traced.output(traced.shell(script, {"crash": crash}, faults=[CRASH])) == ["", kept]
 
 
+@pytest.mark.slow
 def test_files_of_start_up_are_durable_but_later_ones_are_not(traced):
     script = """
         if mkdir d; then echo old >d/f; fi
@@ -252,6 +265,7 @@ def test_crash_is_aimed_between_a_send_and_its_fsync(traced, order, found):
     assert traced.output(run) == [found] * (2 if order == "send sync" else 1)
 
 
+@pytest.mark.slow
 def test_trace_records_operations_and_losses(traced):
     script = "mkdir d; echo a >d/f; mv d e; : >e/f; sync e/f; rm -r e; sleep 9"
     faults = [{**CRASH, "at": f"{n}00ms"} for n in range(1, 4)]
@@ -270,6 +284,7 @@ def test_trace_records_operations_and_losses(traced):
     )
 
 
+@pytest.mark.slow
 def test_change_that_the_model_has_missed_gives_no_verdict(traced):
     source = """
         import ctypes
@@ -329,6 +344,7 @@ def test_sqlite_keeps_committed_rows(traced, journal, synchronous):
     assert any(lost_rows(traced, journal, "off")[0])
 
 
+@pytest.mark.slow
 def test_disk_that_lies_from_the_beginning_keeps_the_files_of_start_up(traced):
     faults = [{"at": "0s", "disk": "n1", "fault": "lose-unsynced"}, CRASH]
     script = "test -e f || echo old >f; echo ready $(cat f); sleep 9"
@@ -337,6 +353,7 @@ def test_disk_that_lies_from_the_beginning_keeps_the_files_of_start_up(traced):
     assert traced.output(run) == ["ready old"] * 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("runtime", ["python", "ptrace"])
 def test_power_discard_loses_every_unsynced_write_and_name(traced, runtime):
     source = """

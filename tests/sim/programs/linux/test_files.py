@@ -14,6 +14,9 @@ from splitbrain.sim.programs.linux.disk.file_mirror import Mirror
 from splitbrain.sim.programs.linux.tracer.executable import PROJECT
 from tests.sim.programs.python.files import cases
 
+pytestmark = pytest.mark.slow
+
+
 CRASH = {"at": "1s", "for": "10ms", "crash": "n1"}
 ALL_CASES = """
     import hashlib, pathlib, cases
@@ -31,7 +34,6 @@ ALL_CASES = """
 """
 
 
-@pytest.mark.slow
 def test_files_match_the_real_disk_and_survive_a_power_loss_once_synced(traced, tmp_path):
     expected, root = [], tmp_path / "real"
     for name, case in cases.CASES.items():

@@ -10,6 +10,9 @@ import splitbrain as sb
 from tests.report.test_narration import assert_stored_like_live
 from tests.sim.programs.linux import full_disk_calls
 
+pytestmark = pytest.mark.moderate
+
+
 FULL = {"at": "500ms", "for": "1s", "disk": "n1", "fault": "full"}
 ACTIONS = """
     import os, time

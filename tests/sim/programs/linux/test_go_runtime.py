@@ -9,6 +9,9 @@ import pytest
 from splitbrain.sim.programs.linux.syscalls.container import Container
 from splitbrain.sim.programs.linux.tracer.executable import Executable, is_built_by_go
 
+pytestmark = pytest.mark.moderate
+
+
 SOURCE = """
 package main
 

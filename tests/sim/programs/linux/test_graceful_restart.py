@@ -8,6 +8,9 @@ from splitbrain.sim.faults.describe import describe
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.trace.read import read_trace
 
+pytestmark = pytest.mark.slow
+
+
 SERVER = """
     [ -f clean ] && echo "$1 finds a clean stop" || echo "$1 finds nothing"
     trap "$2" TERM

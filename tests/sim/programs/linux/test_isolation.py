@@ -17,6 +17,8 @@ from splitbrain.scenarios.runs.manifest import MANIFEST_NAME
 from splitbrain.search.campaign.campaign_directory import IDENTITY
 from splitbrain.sim.programs.linux.tracer import namespaces
 
+pytestmark = pytest.mark.slow
+
 
 def test_nodes_have_their_own_writable_directories_and_no_others(traced):
     script = f"""
@@ -64,7 +66,6 @@ def test_run_leaves_no_process_or_descriptor(traced):
     assert len(os.listdir("/proc/self/fd")) == len(before)
 
 
-@pytest.mark.slow
 def test_nothing_outlives_a_simulator_that_is_killed(traced, tmp_path):
     mark, segments = f"8{os.getpid()}", Path("/proc/sysvipc/shm").read_text()
     script = (

@@ -7,6 +7,9 @@ from uuid import UUID
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
+
 PROGRAM = """
     import os, signal, socket, subprocess, sys, threading, time
     import psutil
@@ -71,7 +74,6 @@ def _tools():
         pytest.skip("ps or ss is not installed")
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("_tools")
 def test_psutil_ps_and_ss_see_what_they_see_on_linux(traced, tmp_path):
     pytest.importorskip("psutil")
@@ -101,7 +103,6 @@ def test_proc_repeats_and_has_only_the_nodes_processes_and_time(traced):
     assert float(first[1].split()[0]) - started_s == pytest.approx(2, abs=0.1)
 
 
-@pytest.mark.slow
 def test_ids_follow_the_seed_and_only_the_boot_id_lasts_until_the_next_boot(traced):
     script = "cd /proc/sys/kernel/random; cat ../hostname boot_id boot_id uuid uuid"
     crash = [{"at": "1s", "for": "1s", "crash": "n1"}]
@@ -116,7 +117,6 @@ def test_ids_follow_the_seed_and_only_the_boot_id_lasts_until_the_next_boot(trac
     assert len(ids) == 12 and {one.version for one in ids} == {4}
 
 
-@pytest.mark.slow
 def test_common_files_parse_and_agree_with_the_system_calls(traced):
     pytest.importorskip("psutil")
     script = """

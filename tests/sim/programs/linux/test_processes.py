@@ -11,6 +11,8 @@ import splitbrain as sb
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.linux.syscalls import container, streams
 
+pytestmark = pytest.mark.slow
+
 
 def test_shell_runs_pipelines_and_background_jobs_in_virtual_time(traced):
     script = """
@@ -288,7 +290,6 @@ def test_clock_jump_moves_only_the_wall_clock(traced):
     assert traced.output(run) == ["62 2"]
 
 
-@pytest.mark.slow
 def test_multiprocessing_is_deterministic(traced):
     source = """
         import multiprocessing
@@ -370,7 +371,6 @@ THREAD_IN_CHILD = r"""
 """
 
 
-@pytest.mark.slow
 def test_library_that_starts_a_thread_in_forked_children_changes_nothing(traced):
     scenario = traced.scenario(traced.compile(RACE))
     expected = sb.run(scenario).digest

@@ -6,9 +6,13 @@ import splitbrain as sb
 from splitbrain.protocols.values import MS
 from splitbrain.sim.programs.lifecycle import CannotRun
 
+pytestmark = pytest.mark.moderate
+
+
 KEYS = {"ready": "^serving$", "roles": {"leader": "elected"}}
 
 
+@pytest.mark.slow
 def test_a_fault_on_the_leader_follows_startup(traced):
     script = "sleep 2\necho serving >&2\n[ $NAME = n2 ] && echo elected\nsleep 99"
     faults = [{"at": "1s", "crash": "leader"}]
@@ -16,6 +20,7 @@ def test_a_fault_on_the_leader_follows_startup(traced):
     assert run.cluster.lifecycle == [(3100 * MS, "n2", "crash")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("first_line", "has_verdict"), [("serving", True), ("usage", False)])
 def test_an_exit_has_a_verdict_only_after_readiness(traced, first_line, has_verdict):
     with pytest.raises(sb.RunError, match=rf"output was:\s+{first_line}\n +bye") as raised:
@@ -33,6 +38,7 @@ LISTENS = """
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("runtime", ["python", "ptrace"])
 def test_a_server_is_ready_when_it_listens_on_the_given_port(traced, runtime):
     traced.write({"server.py": LISTENS})
@@ -41,6 +47,7 @@ def test_a_server_is_ready_when_it_listens_on_the_given_port(traced, runtime):
     assert traced.run(command, keys).startup_us == 2100 * MS
 
 
+@pytest.mark.slow
 def test_a_port_that_never_opens_is_named(traced):
     run = traced.shell("echo 80; sleep 99", {"ready": {"port": 80}})
     assert "did not listen on TCP port 80" in run.verdict.why

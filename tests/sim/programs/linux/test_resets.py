@@ -11,6 +11,9 @@ from splitbrain.scenarios.auto.generator import auto_settings
 from splitbrain.sim.faults.faults import Reset
 from tests.report.test_narration import assert_stored_like_live
 
+pytestmark = pytest.mark.moderate
+
+
 # n1 counts requests. Each other node sends one every 100 ms, and repeats it until it has a reply.
 PROGRAM = """
     import socket, threading, time

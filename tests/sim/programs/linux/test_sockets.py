@@ -16,6 +16,9 @@ from splitbrain.sim.programs.linux.syscalls.socket_inet import label_payload
 from splitbrain.sim.programs.linux.tracer.bindings import duplicate_child_fd
 from tests.sim.programs.differential import traced_outcomes
 
+pytestmark = pytest.mark.moderate
+
+
 ATTEMPT = """
     import errno, socket
     def attempt(function, *args):
@@ -33,6 +36,7 @@ def test_cases_have_the_same_outcomes_as_on_real_loopback(kind, traced):
     assert simulated == real
 
 
+@pytest.mark.slow
 def test_traced_program_cannot_reach_the_listeners_of_the_real_machine(traced):
     stream, datagram = socket.SOCK_STREAM, socket.SOCK_DGRAM
     with ExitStack() as stack:
@@ -90,6 +94,7 @@ def inspecting_descriptors(families):
         yield
 
 
+@pytest.mark.slow
 def test_node_has_its_address_on_eth0_and_knows_only_the_nodes_names(traced):
     command = traced.compile(r"""
         #include <arpa/inet.h>
@@ -154,6 +159,7 @@ def test_peer_sees_a_fault_as_it_would_on_a_host(traced, fault, crash, second_re
     assert traced.output(run, node="n2") == [r"1 b'\xff'", f"1 {second_reply}"]
 
 
+@pytest.mark.slow
 def test_digest_covers_every_byte_of_a_payload(traced):
     script = """
     import socket
@@ -209,6 +215,7 @@ def test_label_is_readable_and_has_a_checksum(data, text):
     assert label_payload(data) == f"{text} #{crc32(data):08x}"
 
 
+@pytest.mark.slow
 def test_multicast_ends_the_run_with_the_reason(traced):
     script = """
     import socket
@@ -219,6 +226,7 @@ def test_multicast_ends_the_run_with_the_reason(traced):
         traced.python(script)
 
 
+@pytest.mark.slow
 def test_real_timestamps_of_a_unix_socket_are_refused(traced):
     source = "import _socket; _socket.socketpair()[0].setsockopt(_socket.SOL_SOCKET, 29, 1)"
     with pytest.raises(CannotRun, match="SO_TIMESTAMP"):

@@ -8,6 +8,8 @@ import pytest
 from splitbrain.sim.programs.linux.syscalls.table import ABSENT, KERNEL, Row, index_rows
 from splitbrain.sim.programs.linux.tracer import abi
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.parametrize(
     "rows",

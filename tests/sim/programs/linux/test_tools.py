@@ -18,6 +18,8 @@ from splitbrain.sim.programs.command.keys import remembering_trust
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.linux.tracer.executable import PROJECT
 
+pytestmark = pytest.mark.slow
+
 
 def reads_app(state):
     return all(p.app is None or p.app.term < 9 for p in state.processes)
@@ -83,7 +85,6 @@ def test_failure_that_differs_when_repeated_is_not_replayable(traced):
     assert run.replayable is False
 
 
-@pytest.mark.slow
 def test_exit_replays_as_printed_until_the_executable_changes(as_user):
     scenario = as_user.scenario("./server", duration="3s")
     as_user.write({"server": "#!/bin/sh\nsleep 2; exit 3", "a.yaml": json.dumps(scenario)})
@@ -150,7 +151,6 @@ CLIENT = """
 """
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_campaign_finds_a_lost_write_that_shrinks_and_is_fixed(as_user, monkeypatch):
     scenario = as_user.scenario(
@@ -192,7 +192,6 @@ def test_setup_runs_again_after_an_edit_of_a_file_named_inside_a_word(traced):
         assert traced.output(run) == [text]
 
 
-@pytest.mark.slow
 def test_shrinking_skips_a_candidate_that_is_refused(traced):
     traced.write({"main.sh": "sleep 2; exit 3"})
     scenario = traced.scenario("sh main.sh", {"setup": "grep -q n2 /etc/hosts"}, nodes=2)

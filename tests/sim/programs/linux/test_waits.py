@@ -6,6 +6,9 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
+
 CASES = {
     "restart_beside_a_busy_thread": ["1"],
     "main_thread_takes_the_signal": ["-1"],

@@ -10,7 +10,10 @@ from splitbrain.scenarios.runner import begin
 from tests.sim.programs.host import store
 from tests.sim.programs.host.store import CRASH, SCENARIO
 
+pytestmark = pytest.mark.moderate
 
+
+@pytest.mark.slow
 def test_recorded_operations_are_checked_and_independent_of_tracing():
     traced, untraced = sb.run(SCENARIO, 1), sb.run(SCENARIO, 1, trace=False)
     assert traced.passed and len(traced.history) > 10
@@ -18,12 +21,14 @@ def test_recorded_operations_are_checked_and_independent_of_tracing():
     assert traced.observations and not untraced.observations
 
 
+@pytest.mark.slow
 def test_crash_loses_the_data_in_module_globals():
     verdicts = (sb.run(SCENARIO, seed, faults=CRASH).verdict for seed in range(20))
     assert any(isinstance(verdict, sb.Violated) for verdict in verdicts)
     assert store.DATA == {}
 
 
+@pytest.mark.slow
 def test_invariant_reads_the_live_object():
     run = sb.run(SCENARIO, checks=[{"always": {"that": store.stays_empty}}])
     assert isinstance(run.verdict, sb.Violated)
@@ -53,6 +58,7 @@ def test_traffic_needs_a_program_that_defines_call():
         sb.load({"protocol": sb.Program, "nodes": 1, "traffic": {"clients": 1}, "duration": "1s"})
 
 
+@pytest.mark.slow
 def test_interleaved_clusters_do_not_affect_each_other():
     scenario = sb.load(SCENARIO, faults=CRASH)
     with closing(begin(scenario, 1).cluster) as a, closing(begin(scenario, 2).cluster) as b:

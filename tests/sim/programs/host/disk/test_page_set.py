@@ -1,6 +1,10 @@
 from random import Random
 
+import pytest
+
 from splitbrain.sim.programs.host.disk.page_set import PageSet
+
+pytestmark = pytest.mark.moderate
 
 
 def test_page_set_agrees_with_a_set_of_numbers():

@@ -6,6 +6,8 @@ from splitbrain.sim.programs.host.disk.inodes import Entry, File, SparseFile, Wr
 from splitbrain.sim.programs.host.disk.sparse import PAGE_BYTES, ZERO_PAGE
 from splitbrain.sim.programs.host.disk.volume import Relink, Sync, Volume
 
+pytestmark = pytest.mark.moderate
+
 
 def dense(contents):
     pages = (contents.pages.get(at, ZERO_PAGE) for at in range(0, len(contents), PAGE_BYTES))

@@ -11,6 +11,9 @@ import pytest
 import splitbrain as sb
 from tests.sim.programs.host.harness import cluster_of, simulate
 
+pytestmark = pytest.mark.moderate
+
+
 SHARED = {"localhost": "cluster"}
 
 
@@ -75,6 +78,7 @@ async def udp_greetings_from(host):
                 return sorted(replies)
 
 
+@pytest.mark.slow
 def test_listeners_on_two_interfaces_share_a_port_and_get_their_own_clients():
     async def main():
         for ip in ("127.0.0.1", "10.0.0.1"):
@@ -125,6 +129,7 @@ def test_ipv6_listener_accepts_ipv4_clients():
     assert simulate(lambda: greeting_from("n2"), n2=server) == expected
 
 
+@pytest.mark.slow
 def test_socket_in_a_garbage_cycle_closes_after_the_runs_next_collection():
     async def server():
         with socket.create_server(("", 5001)) as listener:
@@ -306,6 +311,7 @@ def test_other_value_of_localhost_means_node():
         assert printed(loopback_server, client_with_own_parameter) == ["ConnectionRefusedError"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", [lambda: "127.0.0.1", own_address])
 def test_isolated_nodes_get_a_warning_even_if_the_peer_binds_later(host):
     async def late(node):
@@ -316,6 +322,7 @@ def test_isolated_nodes_get_a_warning_even_if_the_peer_binds_later(host):
         simulate(lambda: greeting_from(host()), n2=late)
 
 
+@pytest.mark.slow
 def test_no_warning_if_the_node_serves_the_port_itself():
     async def main():
         early = await greeting_from("localhost")

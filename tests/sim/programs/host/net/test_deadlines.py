@@ -8,6 +8,8 @@ import pytest
 
 from splitbrain.sim.programs.host.net.deadlines import NEVER, Deadlines, Timers
 
+pytestmark = pytest.mark.moderate
+
 
 @pytest.mark.parametrize("seed", range(3))
 def test_timers_expire_once_and_in_order_unless_they_are_stopped(seed):

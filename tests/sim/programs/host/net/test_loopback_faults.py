@@ -6,6 +6,8 @@ import pytest
 
 import splitbrain as sb
 
+pytestmark = pytest.mark.moderate
+
 
 async def call_both(node):
     node.app = reached = set()

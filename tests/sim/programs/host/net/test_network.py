@@ -11,6 +11,8 @@ import splitbrain as sb
 from splitbrain.sim.programs.host.net.tcp import TCP_USER_TIMEOUT
 from tests.sim.programs.host.harness import cluster_of, simulate
 
+pytestmark = pytest.mark.moderate
+
 
 async def echo(reader, writer):
     with closing(writer):
@@ -106,6 +108,7 @@ def test_user_timeout_limits_the_wait_for_a_silent_peer(data):
     assert failed_at == [7 if data else 7200 + 75]  # the first probe is after two hours
 
 
+@pytest.mark.slow
 def test_stalled_reader_does_not_time_the_writer_out():
     async def main():
         await echo_server()
@@ -156,6 +159,7 @@ async def tls_client(folder: str):
     writer.close()
 
 
+@pytest.mark.slow
 def test_tls_verifies_names_replays_and_shows_request_lines(tmp_path):
     certificates = pytest.importorskip("splitbrain.grpc_demo.certificates")
     certificates.Authority(tmp_path).issue("node", "n1", hosts=["n1"])

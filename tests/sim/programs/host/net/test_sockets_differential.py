@@ -7,7 +7,10 @@ import pytest
 
 from tests.sim.programs.host.net import socket_cases
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the model is Linux")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(sys.platform != "linux", reason="the model is Linux"),
+]
 
 
 @pytest.mark.parametrize("case", socket_cases.CASES)
@@ -15,6 +18,5 @@ def test_simulated_sockets_behave_like_loopback(case):
     socket_cases.compare(case)
 
 
-@pytest.mark.slow
 def test_sockets_behave_like_loopback_on_every_python(every_interpreter):
     subprocess.run([every_interpreter, "-m", socket_cases.__name__], check=True)

@@ -11,6 +11,9 @@ from splitbrain.sim.programs.host.net.deadlines import NEVER, Deadlines
 from splitbrain.sim.programs.host.net.packets import Packet
 from splitbrain.sim.programs.host.net.tcp import BUFFER_BYTES, Connection
 
+pytestmark = pytest.mark.moderate
+
+
 IPS = "10.0.0.1", "10.0.0.2"
 
 

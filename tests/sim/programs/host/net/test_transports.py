@@ -16,9 +16,13 @@ from tests.sim.programs import differential
 from tests.sim.programs.host.harness import cluster_of, simulate
 from tests.sim.programs.host.net.transport_cases import CASES
 
+pytestmark = pytest.mark.moderate
+
+
 on_linux = pytest.mark.skipif(sys.platform != "linux", reason="the model is Linux")
 
 
+@pytest.mark.slow
 @on_linux
 @pytest.mark.parametrize("name", CASES)
 def test_transport_behaves_like_cpythons_on_loopback(name):
@@ -86,6 +90,7 @@ def events(seed, **parameters):
     return run.cluster.delivered_count, [(at, seen) for at, _, seen, _ in run.observations]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("crash", ["kill", pytest.param("power", marks=pytest.mark.slow)])
 def test_run_is_the_same_however_early_the_shortcut_ends(crash, monkeypatch):
     direct = events(1, crash=crash)

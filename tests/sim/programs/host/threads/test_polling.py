@@ -11,6 +11,9 @@ import pytest
 import splitbrain as sb
 from tests.sim.programs.host.harness import simulate
 
+pytestmark = pytest.mark.moderate
+
+
 pytest.importorskip("greenlet")
 
 

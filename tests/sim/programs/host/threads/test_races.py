@@ -13,6 +13,9 @@ from splitbrain.sim.programs.output import Output
 from tests.sim.programs.host.harness import simulate
 from tests.sim.programs.host.threads import races
 
+pytestmark = pytest.mark.moderate
+
+
 SEEDS = range(1, 11)
 
 
@@ -21,6 +24,7 @@ def line_of(comment):
     return next(f"races.py:{n}" for n, text in enumerate(lines, 1) if text.endswith(comment))
 
 
+@pytest.mark.slow
 def test_lost_update_is_found_shrunk_and_located():
     scenario = races.scenario(races.count, races.no_update_is_lost)
     run = next(run for seed in SEEDS if (run := sb.run(scenario, seed)).verdict.verdict != "ok")
@@ -31,12 +35,14 @@ def test_lost_update_is_found_shrunk_and_located():
     assert line_of("# the lost update") in possible_races
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("parameters", [{"fixed": True}, {"preemption": 0}], ids=str)
 def test_no_update_is_lost_with_a_lock_or_without_preemption(parameters):
     scenario = races.scenario(races.count, races.no_update_is_lost, **parameters)
     assert all(sb.run(scenario, seed).passed for seed in SEEDS)
 
 
+@pytest.mark.slow
 def test_lock_order_deadlock_is_found_shrunk_and_located():
     scenario = races.scenario(races.transfer, races.has_app)
     campaign = sb.campaign(scenario, seeds=SEEDS, workers=1)
@@ -47,6 +53,7 @@ def test_lock_order_deadlock_is_found_shrunk_and_located():
     assert "and 1 more waiting for a lock" in text
 
 
+@pytest.mark.slow
 def test_consistent_lock_order_passes():
     scenario = races.scenario(races.transfer, races.has_app, fixed=True)
     assert all(sb.run(scenario, seed).passed for seed in SEEDS)
@@ -103,6 +110,7 @@ def acquire_in_opposite_orders():
     work(*reversed(locks))
 
 
+@pytest.mark.slow
 def test_cycle_that_another_thread_could_end_is_inconclusive_at_first():
     for program in (forget_to_release, acquire_in_opposite_orders):
         verdict = sb.run({"protocol": program, "nodes": 1, "duration": "1s"}).verdict
@@ -157,6 +165,7 @@ MONEY = {
 }
 
 
+@pytest.mark.slow
 def test_invariant_disregards_a_half_finished_update_but_not_a_finished_one():
     assert sb.run(MONEY).passed
     assert isinstance(sb.run(MONEY, parameters__leak=1).verdict, sb.Violated)
@@ -192,6 +201,7 @@ def test_slow_threads_stall_longer_and_more_often_until_the_fault_ends():
     assert max(after) < 0.007 < 0.015 < max(during)
 
 
+@pytest.mark.slow
 def test_failure_that_a_pause_hides_is_inconclusive():
     pauses = ([{"at": f"{ms}ms", "for": "1s", "pause": "n1"}] for ms in range(30, 200))
     runs = (sb.run(MONEY, faults=pause, duration="1500ms", trace=False) for pause in pauses)
@@ -216,6 +226,7 @@ def is_sound(state):
     return all(p.app["sound"] for p in state.processes if p.app)
 
 
+@pytest.mark.slow
 def test_preemption_on_other_nodes_does_not_hide_a_short_violation():
     scenario = {**MONEY, "protocol": fail_briefly_beside_busy_nodes, "nodes": 5, "duration": "80ms"}
     runs = [sb.run({**scenario, "checks": [{"always": {"that": is_sound}}]}, s) for s in SEEDS]
@@ -266,6 +277,7 @@ def test_preemption_on_another_node_does_not_make_an_invariant_forget_silently()
     assert {run.verdict.verdict for run in runs} == {"violated", "unknown"}
 
 
+@pytest.mark.slow
 def test_run_that_ends_during_an_update_passes():
     assert all(sb.run(MONEY, duration=f"{ms}ms", trace=False).passed for ms in range(40, 60))
 
@@ -278,6 +290,7 @@ def spin(node):
     state["ended"] = time.monotonic()
 
 
+@pytest.mark.slow
 def test_busy_loop_lets_time_pass():
     run = sb.run(
         {
@@ -314,6 +327,7 @@ def poll_for_events(node, event: str):
     node.observe(Output("result", f"{iterations} {late_s}"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("event", "limit_s"), [("thread", 0.01), ("packet", 0.01), ("clock", 0.11)]
 )

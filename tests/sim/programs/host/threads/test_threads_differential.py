@@ -9,6 +9,9 @@ import pytest
 from tests.interpreters import extra_packages
 from tests.sim.programs import differential
 
+pytestmark = pytest.mark.slow
+
+
 PACKAGES = {
     "grpc": ("grpcio", "protobuf", "grpcio-health-checking", "grpcio-reflection"),
     "web": ("flask", "requests", "fastapi", "uvicorn", "httpx"),
@@ -28,7 +31,6 @@ def test_simulated_outcome_equals_the_real_one(case):
     assert simulated == real
 
 
-@pytest.mark.slow
 @pytest.mark.long
 @pytest.mark.parametrize("kind", differential.BLOCKING_KINDS)
 def test_outcomes_are_equal_on_every_python(every_interpreter, kind):

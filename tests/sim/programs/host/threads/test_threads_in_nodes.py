@@ -18,6 +18,8 @@ from splitbrain.sim.programs.lifecycle import CannotRun
 from tests.sim.programs.host import store
 from tests.sim.programs.host.harness import cluster_of, simulate
 
+pytestmark = pytest.mark.moderate
+
 
 def output_of(run):
     return [seen.text for _, _, seen, _ in run.observations]
@@ -120,6 +122,7 @@ def failing_thread(error: str):
     threading.Thread(target=work, name="worker").start()
 
 
+@pytest.mark.slow
 def test_exception_in_a_thread_fails_the_run_unless_a_fault_explains_it():
     scenario = {"protocol": failing_thread, "nodes": 1, "duration": "1s"}
     with pytest.raises(sb.RunError, match="KeyError"):
@@ -158,6 +161,7 @@ def test_a_mock_of_record_can_be_awaited():
     node.record.assert_awaited_once()
 
 
+@pytest.mark.slow
 def test_releasing_a_lock_wakes_one_waiter_and_the_seed_decides_which(monkeypatch):
     def contend():
         lock, order = threading.Lock(), []
@@ -195,6 +199,7 @@ class BlockingStore(sb.Program):
         node.app[command.key] = command.value
 
 
+@pytest.mark.slow
 def test_plain_methods_serve_traffic():
     traffic = {"clients": 2, "think": "20ms", "mix": {"get": "50%", "put": "50%"}}
     scenario = {"protocol": BlockingStore, "traffic": traffic, "checks": ["linearizable"]}
@@ -217,6 +222,7 @@ async def jobs():
         print(await asyncio.gather(*(loop.run_in_executor(pool, print, n) for n in range(5))))
 
 
+@pytest.mark.slow
 def test_without_greenlet_threads_are_refused_and_other_results_stay(monkeypatch):
     def digests():
         return store.digest(1), sb.run({"protocol": jobs, "nodes": 2, "duration": "1s"}).digest
@@ -229,6 +235,7 @@ def test_without_greenlet_threads_are_refused_and_other_results_stay(monkeypatch
             simulate(blocking, blocking=True)
 
 
+@pytest.mark.slow
 def test_watchdog_does_not_sample_a_program_that_makes_progress(monkeypatch):
     samples, ticks = [], itertools.count()
     monkeypatch.setattr(watchdog, "_stacks_of_other_threads", lambda: samples.append(1) or {})

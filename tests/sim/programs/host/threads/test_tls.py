@@ -8,6 +8,9 @@ import pytest
 
 import splitbrain as sb
 
+pytestmark = pytest.mark.slow
+
+
 pytest.importorskip("greenlet")
 
 

@@ -11,7 +11,10 @@ import pytest
 
 from tests.sim.programs.maelstrom.runtimes.harness import native_runtimes, python, session
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
+pytestmark = [
+    pytest.mark.moderate,
+    pytest.mark.skipif(sys.platform != "linux", reason="reads /proc"),
+]
 SLEEPER = python("say(os.readlink('/proc/self')); time.sleep(600)")  # ignores the end of stdin
 WRAPPED = ["sh", "-c", '"$@"; true', "sh", *SLEEPER]
 HOST = """

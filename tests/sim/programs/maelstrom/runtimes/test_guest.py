@@ -13,6 +13,9 @@ from splitbrain.sim.programs.maelstrom.runtimes import guest, realtime
 from splitbrain.sim.programs.program import LineBuffer, ProgramError
 from tests.sim.programs.maelstrom.runtimes.harness import native_runtimes, python, session
 
+pytestmark = pytest.mark.moderate
+
+
 COUNTER = python("for n, line in enumerate(sys.stdin): say(n, line.strip())")
 linux_only = pytest.mark.skipif(sys.platform != "linux", reason="measures CPU time")
 
@@ -38,6 +41,7 @@ def test_streams_work_without_selectable_pipes_as_on_windows(monkeypatch):
         assert node.ask("x" * 500_000) == "0 " + "x" * 500_000
 
 
+@pytest.mark.slow
 def test_exit_report_waits_for_output_that_a_thread_is_still_copying(monkeypatch):
     copy = children._copy_stream
     monkeypatch.setattr(children, "_SELECTABLE_PIPES", False)
@@ -46,6 +50,7 @@ def test_exit_report_waits_for_output_that_a_thread_is_still_copying(monkeypatch
     assert "stderr: gone" in str(failure("sys.exit('gone')", "real"))
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="needs fork")
 def test_exit_is_reported_although_a_descendant_keeps_the_streams_open(monkeypatch):
     monkeypatch.setattr(realtime, "_DRAIN_US", 10_000)
@@ -78,6 +83,7 @@ def test_missing_newline_is_diagnosed(runtime):
     assert "lacks a newline" in text and text.endswith("stdout: {}")
 
 
+@pytest.mark.slow
 @native_runtimes
 def test_missing_flush_is_diagnosed(runtime, monkeypatch):
     monkeypatch.setattr(realtime, "_BOOT_WALL_US", 0)
@@ -86,6 +92,7 @@ def test_missing_flush_is_diagnosed(runtime, monkeypatch):
         assert "flush stdout" in str(node.guest.make_overdue_reply_error("init_ok"))
 
 
+@pytest.mark.slow
 @linux_only
 @native_runtimes
 def test_spin_is_reported(runtime):
@@ -109,6 +116,7 @@ def test_flood_is_reported_briefly(runtime, statement, monkeypatch):
     assert error.kind == "flood" and len(str(error)) < 1000
 
 
+@pytest.mark.slow
 @linux_only
 @native_runtimes
 def test_cpu_budget_ends_a_run(runtime):
@@ -116,6 +124,7 @@ def test_cpu_budget_ends_a_run(runtime):
     assert failure(source, runtime, cpu_ms=100).kind == "budget"
 
 
+@pytest.mark.slow
 def test_simulated_time_waits_for_a_slow_starter():
     with session(python("time.sleep(0.5); say('up')"), "real") as node:
         assert node.read() == "up" and node.time_us < 300_000

@@ -18,7 +18,7 @@ from splitbrain.sim.programs.program import ProgramError
 from splitbrain.sim.trace.read import read_trace
 from tests.sim.programs.maelstrom.runtimes.harness import needs_ptrace, python, scenario, session
 
-pytestmark = needs_ptrace
+pytestmark = [pytest.mark.moderate, needs_ptrace]
 IDLE_THREAD = "import _thread; _thread.start_new_thread(time.sleep, (999,))\n"
 
 
@@ -42,6 +42,7 @@ def test_waiting_takes_virtual_time(wait):
         assert 7 * SECOND <= node.time_us <= 7 * SECOND + 11 * MS  # a poll takes at most 10 ms
 
 
+@pytest.mark.slow
 def test_seed_determines_every_source_of_randomness():
     source = """
         say(os.urandom(8).hex(), open('/dev/urandom', 'rb').read(8).hex(), hash('a'), os.getpid())
@@ -127,6 +128,7 @@ def test_fatal_signal_with_several_threads_is_an_exit(statement, signal, tmp_pat
         run_scenario(scenario(python(IDLE_THREAD + statement)), 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("statement", "reason"),
     [
@@ -157,6 +159,7 @@ def test_exit_from_another_thread_ends_the_program():
 LATE_FORK = python("for _ in range(200): time.sleep(1e-4)\nos.system('true'); say('done')")
 
 
+@pytest.mark.slow
 def test_unsupported_call_mid_run_restarts_in_real_time_and_marks_the_trace(tmp_path):
     run = run_scenario(scenario(LATE_FORK, duration="300ms"), 1)
     assert [line.text for _, _, line, _ in run.observations] == ["done"]
@@ -171,6 +174,7 @@ def test_explicit_ptrace_gives_no_verdict_for_an_unsupported_program():
         run_scenario(scenario(LATE_FORK, "ptrace"), 1, raises=False)
 
 
+@pytest.mark.slow
 def test_self_test_notices_a_real_clock(monkeypatch):
     assert self_test.why_unavailable() == ""
     monkeypatch.setattr(memory, "_vdso_offset", lambda symbol: 0)

@@ -8,6 +8,8 @@ from splitbrain.sim.programs.lifecycle import CannotRun
 from tests.sim.programs.maelstrom.runtimes.harness import needs_ptrace, python, scenario
 from tests.sim.programs.maelstrom.runtimes.test_children import state
 
+pytestmark = pytest.mark.moderate
+
 
 def failing_run(source, runtime):
     return branched_runs.FailingRun(scenario(python(source), runtime), 1, Plan(), "", 10, 10, 1)

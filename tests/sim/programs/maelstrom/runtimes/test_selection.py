@@ -12,6 +12,9 @@ from splitbrain.sim.programs.maelstrom.runtimes.selection import choose_runtime,
 from splitbrain.sim.programs.program import Program
 from tests.sim.programs.maelstrom.runtimes.harness import python, scenario, session
 
+pytestmark = pytest.mark.moderate
+
+
 posix_only = pytest.mark.skipif(os.name == "nt", reason="needs #! lines")
 
 

@@ -12,6 +12,9 @@ from splitbrain.sim.programs.maelstrom.runtimes.selection import choose_runtime
 from splitbrain.sim.programs.program import Program, ProgramError
 from tests.sim.programs.maelstrom.runtimes.harness import scenario, session
 
+pytestmark = pytest.mark.moderate
+
+
 wasmtime = pytest.importorskip("wasmtime")
 ARITIES = {
     "fd_read": 4,

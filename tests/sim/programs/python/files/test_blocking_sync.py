@@ -10,6 +10,8 @@ import pytest
 import splitbrain as sb
 from tests.sim.programs.host.harness import simulate
 
+pytestmark = pytest.mark.moderate
+
 
 def timed_fsync():
     with open("/data/log", "wb", buffering=0) as log:
@@ -62,6 +64,7 @@ def append_during_fsync(node):
         time.sleep(9)
 
 
+@pytest.mark.slow
 def test_fsync_does_not_cover_a_write_that_another_thread_makes_meanwhile():
     scenario = {
         "protocol": append_during_fsync,

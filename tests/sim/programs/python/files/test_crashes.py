@@ -11,6 +11,9 @@ from splitbrain.sim.programs.lifecycle import CannotRun
 from tests.sim.programs.host.harness import cluster_of, simulate
 from tests.sim.programs.python.files.programs import Found
 
+pytestmark = pytest.mark.moderate
+
+
 CRASH = {"at": "1500ms", "for": "10ms", "crash": "n1"}
 
 
@@ -88,6 +91,7 @@ def test_unsynced_writes_are_bounded():
     assert (len(file.unsynced_writes), file.durable) == (MAX_UNSYNCED, b"aaaaa")
 
 
+@pytest.mark.slow
 def test_triggered_crash_falls_right_after_its_operation():
     fault = {"at": "500ms", "after": {"observes": "FileTruncate"}, "crash": "trigger", "escape": 0}
     assert survivors("rewrite_in_place", "kill", [{**fault, "for": "1ms"}], 3) == {"f="}
@@ -121,6 +125,7 @@ def test_files_written_after_a_wipe_survive():
     assert survivors("append", "kill", [first, wipe, CRASH], 2) == {"f=old12"}
 
 
+@pytest.mark.slow
 def test_lying_disk_loses_synced_data():
     lie = {"at": "500ms", "disk": "n1", "fault": "lose-unsynced"}
     assert "f=old" in survivors("append_and_sync", "power", [CRASH, lie], 10)

@@ -11,6 +11,8 @@ from tests.sim.programs import differential
 from tests.sim.programs.host.harness import cluster_of
 from tests.sim.programs.python.files.cases import CASES, populate, random_operations, tree
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("name", CASES)
 def test_simulated_files_match_the_real_disk(name):
@@ -41,7 +43,6 @@ def test_random_trees_survive_unless_unsynced_at_a_power_loss(crash, sync, tmp_p
     assert (found[1:] == left[:-1]) == (crash == "kill" or sync)
 
 
-@pytest.mark.slow
 def test_files_match_on_every_python(every_interpreter):
     command = [every_interpreter, "-m", differential.__name__, "files"]
     done = subprocess.run(command, capture_output=True, text=True)

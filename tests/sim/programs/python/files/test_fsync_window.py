@@ -8,6 +8,9 @@ import splitbrain as sb
 from splitbrain.sim.programs.output import FILE_OPERATION_NAMES
 from tests.sim.programs.python.files.acknowledging import Acknowledged, Replying, Stored
 
+pytestmark = pytest.mark.moderate
+
+
 CORRECT = (
     "on_loop",
     "in_executor",

@@ -16,6 +16,9 @@ import pytest
 import splitbrain as sb
 from tests.sim.programs.host.harness import cluster_of
 
+pytestmark = pytest.mark.moderate
+
+
 ITEMS: list[int] = []
 ALIAS = {"items": ITEMS}
 IDS = itertools.count(1)
@@ -109,6 +112,7 @@ def test_classes_stay_identical_and_captured_clocks_are_virtual():
     assert int(entry.at) == int(entry.day.timestamp()) == 1_800_000_001
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("folder", "parameters", "boots"),
     [
@@ -147,6 +151,7 @@ class Lease:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("isolate", [(), ("leases",)])
 def test_clocks_that_a_library_captured_at_import_are_virtual(isolate, monkeypatch):
     library = ModuleType("leases")
@@ -161,6 +166,7 @@ def test_clocks_that_a_library_captured_at_import_are_virtual(isolate, monkeypat
     assert library.Lease.read.__defaults__ == (time.time,)
 
 
+@pytest.mark.slow
 def test_file_opened_at_import_is_refused(tmp_path, monkeypatch):
     async def main():
         print("entry", file=globals()["JOURNAL"])

@@ -16,6 +16,9 @@ from tests.sim.programs.host.harness import simulate
 from tests.sim.programs.python.globals.test_global_variables import apps_after_restart
 from tests.tiers import long_except
 
+pytestmark = pytest.mark.moderate
+
+
 LIBRARY = """
 import datetime, functools, os, threading, time, weakref
 MISSING = type("Missing", (), {"__module__": __name__})()
@@ -166,10 +169,12 @@ def connect():
 """
 
 
+@pytest.mark.slow
 def test_the_old_value_of_a_global_is_finalized_at_once_on_the_nodes_clock(load):
     assert apps_after_restart(load(REPLACED, "connect()").main) == [True, True]
 
 
+@pytest.mark.slow
 def test_a_library_object_may_have_a_subclass_of_dict_as_its_attributes(load):
     setup = "STATE = library.Meter(); STATE.__dict__ = collections.OrderedDict(samples=[])"
     module = load(setup, "STATE.samples.append(1) or len(STATE.samples)")
@@ -234,6 +239,7 @@ CASES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES)
 def test_each_incarnation_starts_with_the_state_at_import(case, load):
     assert apps_after_restart(load(*CASES[case]).main) == [1, 1]
@@ -287,12 +293,14 @@ def test_objects_of_published_libraries_are_per_incarnation(package, load):
     assert apps_after_restart(load(*PUBLISHED[package]).main) == [1, 1]
 
 
+@pytest.mark.slow
 def test_invariant_sees_the_nodes_own_copy(load):
     module = load("STORE = library.Store()", "STORE.add() and STORE")
     first, second = apps_after_restart(module.main)
     assert (first.items, second.items, module.STORE.items) == ([1], [1], [])
 
 
+@pytest.mark.slow
 def test_mocks_and_listed_objects_stay_shared(load):
     setup = "SPY = unittest.mock.Mock(); STORE = library.Store(); ALIAS = [STORE]"
     module = load(setup, "SPY(ALIAS[0].add())")
@@ -306,6 +314,7 @@ def run_program(module, **parameters):
     return sb.run({**scenario, "parameters": parameters})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("setup", "use", "verdict"),
     [
@@ -341,6 +350,7 @@ VARIABLE = "SHARED = contextvars.ContextVar('v', default=[])"
 STRING = "class Name(str): pass\nSHARED = Name('x'); SHARED.seen = []"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("setup", "use"),
     [
@@ -360,6 +370,7 @@ def test_constant_whose_contents_change_cannot_pass(setup, use, load):
     assert run_program(module, share=["stateful.SHARED"]).passed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("setup", "use"),
     [
@@ -375,12 +386,14 @@ def test_unchanged_constant_passes_without_a_warning(setup, use, load):
     assert run_program(load(setup, use)).passed
 
 
+@pytest.mark.slow
 def test_runtime_protocol_still_matches_an_unhashable_object(load):
     setup = "@typing.runtime_checkable\nclass Items(typing.Protocol):\n    def items(self): ..."
     module = load(setup, "isinstance({}, Items)")
     assert apps_after_restart(module.main) == [True, True]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("listed", "calls"), [("vendored.py", 3), ("other.py", 0)])
 def test_module_in_a_record_file_is_an_installed_package(listed, calls, load, tmp_path):
     (tmp_path / "vendored.py").write_text("CALLS = []")
@@ -394,6 +407,7 @@ def test_module_in_a_record_file_is_an_installed_package(listed, calls, load, tm
         del sys.modules["vendored"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["Peer", "FrozenPeer"])
 def test_sets_of_a_librarys_objects_iterate_in_creation_order(load, name):
     setup = f"from installed_library import {name} as Peer; PEERS = {{Peer(0)}}"
@@ -429,6 +443,7 @@ def test_httpx_client_created_at_import_ignores_the_developers_proxy(load, monke
     assert apps_after_restart(load(setup, "asyncio.run(ask())").main) == [204, 204]
 
 
+@pytest.mark.slow
 def test_file_that_a_library_reads_only_once_does_not_change_the_run(load):
     setup = "import random"
     module = load(setup, "library.read_settings() and random.random()")

@@ -21,6 +21,9 @@ from tests.sim.programs.host.threads.grpc_cases import METHOD, OPTIONS, start
 from tests.sim.programs.python.grpc import heartbeats
 from tests.sim.programs.test_library_examples import in_new_processes
 
+pytestmark = pytest.mark.moderate
+
+
 KINDS = ("unary_unary", "unary_stream", "stream_unary", "stream_stream")
 
 
@@ -78,6 +81,7 @@ def interrupt_call(kind, fault, crash="kill"):
     return client_ends, server_ends
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_call_ends_at_both_nodes_after_a_fault(kind):
     expired = [("DEADLINE_EXCEEDED", 10)]
@@ -90,6 +94,7 @@ def test_call_ends_at_both_nodes_after_a_fault(kind):
     assert interrupt_call(kind, partition) == (expired, [server_end])
 
 
+@pytest.mark.slow
 def test_crashes_leave_no_channels_or_calls_behind():
     def client():
         while True:
@@ -106,6 +111,7 @@ def test_crashes_leave_no_channels_or_calls_behind():
     assert not [o for o in gc.get_objects() if type(o) in (BlockingChannel, BlockingServerCall)]
 
 
+@pytest.mark.slow
 def test_channel_in_a_reference_cycle_is_closed_after_a_collection():
     codes = []
 
@@ -154,6 +160,7 @@ def test_handler_may_take_a_cancelled_request_stream_for_a_complete_one():
     assert outcomes == {b"aa", "error"}
 
 
+@pytest.mark.slow
 def test_health_service_notifies_its_watchers_in_a_reproducible_order():
     def order_of_notifications():
         order = queue.SimpleQueue()
@@ -228,12 +235,14 @@ def call_a_failing_handler():
     print(call(grpc.insecure_channel(server.address), "unary_unary"))
 
 
+@pytest.mark.slow
 def test_exception_of_a_handler_is_logged_and_does_not_fail_the_run():
     run = sb.run({"protocol": call_a_failing_handler, "nodes": 1, "duration": "1s"})
     log, printed = (output.text for _, _, output, _ in run.observations)
     assert "grpc._server" in log and "KeyError" in log and printed == "UNKNOWN"
 
 
+@pytest.mark.slow
 def test_trace_shows_decoded_messages():
     run = sb.run(heartbeats.scenario(heartbeats.channel_per_peer))
     trace = str(run.cluster.recorder.events())
@@ -278,6 +287,7 @@ server.wait_for_termination()
 """
 
 
+@pytest.mark.slow
 def test_command_may_create_its_channel_and_server_at_module_level(tmp_path, monkeypatch):
     monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
     (tmp_path / "server.py").write_text(SCRIPT)

@@ -14,6 +14,9 @@ from splitbrain.sim.programs.python.grpc.frames import pop_complete_frames
 from tests.sim.programs.host.harness import cluster_of, simulate
 from tests.sim.programs.python.grpc.cases import Gate, outcome, start
 
+pytestmark = pytest.mark.moderate
+
+
 EVERY_SECOND = {"keepalive_time_ms": 1000}
 UNLIMITED = EVERY_SECOND | {"http2.max_pings_without_data": 0}
 TOLERANT = {"http2.max_ping_strikes": 0}

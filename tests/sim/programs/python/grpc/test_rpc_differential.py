@@ -7,6 +7,8 @@ from tests.interpreters import extra_packages
 from tests.sim.programs import differential
 from tests.sim.programs.python.grpc.cases import CASES
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("name", CASES)
 def test_simulated_grpc_matches_grpcio(name):
@@ -14,7 +16,6 @@ def test_simulated_grpc_matches_grpcio(name):
     assert simulated == real
 
 
-@pytest.mark.slow
 @pytest.mark.long
 def test_grpc_matches_on_every_python(every_interpreter):
     packages = extra_packages(every_interpreter, "grpcio", "protobuf")

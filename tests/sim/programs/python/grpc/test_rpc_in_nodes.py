@@ -31,6 +31,9 @@ from tests.sim.programs.python.grpc.cases import (
     start,
 )
 
+pytestmark = pytest.mark.moderate
+
+
 KEEPALIVE = (("grpc.keepalive_time_ms", 3000), ("grpc.keepalive_timeout_ms", 2000))
 
 
@@ -130,6 +133,7 @@ def test_backoff_ends_with_the_last_channel_whether_closed_or_dropped(close):
     assert simulate(main) == ("UNAVAILABLE", b"a")
 
 
+@pytest.mark.slow
 def test_metadata_between_the_limits_is_rejected_more_often_as_it_grows():
     async def main():
         async with serving(echo) as method:
@@ -194,6 +198,7 @@ def test_channel_does_not_reach_a_real_port(real_address):
     assert simulate(main) == "UNAVAILABLE"
 
 
+@pytest.mark.slow
 def test_synchronous_channel_or_server_from_outside_is_refused(real_address):
     server = grpc.server(None)
     assert_refused(lambda: server.add_insecure_port("127.0.0.1:0"), "at import time")

@@ -14,6 +14,9 @@ from splitbrain.sim.programs.host import patching
 from splitbrain.sim.programs.lifecycle import CannotRun
 from tests.sim.programs.host.harness import simulate
 
+pytestmark = pytest.mark.slow
+
+
 SOURCE = """
 import csv, functools, gzip, logging, os, socket, sqlite3, tempfile, time
 from contextlib import ExitStack, closing

@@ -9,6 +9,9 @@ import pytest
 
 import splitbrain as sb
 
+pytestmark = pytest.mark.moderate
+
+
 PROGRAM = """
 import asyncio
 

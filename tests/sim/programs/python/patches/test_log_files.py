@@ -9,6 +9,9 @@ from splitbrain.scenarios.runner import begin, run_scenario
 from splitbrain.search.root_cause.branched_runs import kinds_of
 from tests.sim.programs.command.conftest import project  # noqa: F401
 
+pytestmark = pytest.mark.moderate
+
+
 START = """
 import glob, logging, logging.config, logging.handlers, os, socket, time
 from pathlib import Path

@@ -23,7 +23,10 @@ from splitbrain.protocols.api import SECOND
 from splitbrain.sim.programs.output import Output
 from tests.sim.programs.host.harness import cluster_of, simulate
 
-pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="uses POSIX calls")
+pytestmark = [
+    pytest.mark.moderate,
+    pytest.mark.skipif(sys.platform == "win32", reason="uses POSIX calls"),
+]
 
 
 def output_of(function):

@@ -19,6 +19,8 @@ from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.validation import FieldError
 from tests.sim.programs.host.harness import simulate
 
+pytestmark = pytest.mark.moderate
+
 
 def refusal_of(call):
     with pytest.raises(CannotRun) as raised:
@@ -48,6 +50,7 @@ def install(tmp_path, monkeypatch):
         del sys.modules[name]
 
 
+@pytest.mark.slow
 def test_refusal_names_the_library_its_line_and_the_users_line(install):
     install("screens/__init__.py", "import os\n\ndef clear():\n    os.system('clear')\n")
     install("menus.py", "import screens\n\ndef show():\n    screens.clear()\n")
@@ -58,12 +61,14 @@ def test_refusal_names_the_library_its_line_and_the_users_line(install):
     assert "screens/__init__.py:4, which menus uses" in str(indirect)
 
 
+@pytest.mark.slow
 def test_refusal_does_not_blame_a_library_that_calls_the_users_code(install):
     install("callers.py", "def call(function):\n    function()\n")
     error = refusal_of(lambda: import_module("callers").call(lambda: os.system("clear")))
     assert "library" not in str(error)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="needs fork and timer signals")
 @pytest.mark.parametrize(
     ("call", "what"),
@@ -139,6 +144,7 @@ def test_module_that_a_node_imports_cannot_monkey_patch(monkey_patcher):
     assert "remove the monkey-patching" in str(refusal_of(lambda: import_module(monkey_patcher)))
 
 
+@pytest.mark.slow
 def test_node_cannot_monkey_patch_but_other_code_can(install):
     install("gevent/__init__.py")
     install("gevent/monkey.py", "def patch_all():\n    return 'patched'\n")
@@ -147,6 +153,7 @@ def test_node_cannot_monkey_patch_but_other_code_can(install):
     assert import_module("gevent.monkey").patch_all() == "patched"
 
 
+@pytest.mark.slow
 def test_multiprocessing_event_blocks_only_its_thread():
     def wait():
         event, start = multiprocessing.Event(), time.monotonic()

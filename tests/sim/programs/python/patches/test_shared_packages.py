@@ -10,6 +10,9 @@ import pytest
 from splitbrain.sim.programs.lifecycle import CannotRun
 from tests.sim.programs.command.conftest import project  # noqa: F401
 
+pytestmark = pytest.mark.slow
+
+
 IN_PROCESS = {"runtime": "python"}
 POLLERS = [name for name in ("poll", "epoll") if hasattr(select, name)]
 MAPS = """

@@ -9,6 +9,9 @@ import pytest
 
 import splitbrain as sb
 
+pytestmark = pytest.mark.slow
+
+
 MODEL = """
 import enum
 from dataclasses import dataclass

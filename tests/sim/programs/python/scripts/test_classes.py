@@ -2,6 +2,9 @@
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
+
 SERVER = """
 import enum, time
 from dataclasses import dataclass, make_dataclass

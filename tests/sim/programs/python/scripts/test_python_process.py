@@ -12,6 +12,9 @@ import pytest
 
 import splitbrain as sb
 
+pytestmark = pytest.mark.moderate
+
+
 FILES = {
     "data.txt": "from the folder",
     "sub/data.txt": "from sub",
@@ -191,6 +194,7 @@ ARGUMENTS = (
 )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("arguments", ARGUMENTS)
 def test_command_behaves_like_a_real_process(project, arguments):
     project.write(FILES)
@@ -215,6 +219,7 @@ def test_command_behaves_like_a_real_process(project, arguments):
         assert project.output(run, "simulator", node)[0].endswith(f"status {real.returncode}")
 
 
+@pytest.mark.slow
 def test_modules_are_fresh_although_the_driver_has_imported_them(project):
     project.write({"counter.py": "n = 0", "server.py": "import counter as c; c.n += 1; print(c.n)"})
     counter = __import__("counter")
@@ -224,16 +229,19 @@ def test_modules_are_fresh_although_the_driver_has_imported_them(project):
     assert sys.modules["counter"] is counter and counter.n == 10
 
 
+@pytest.mark.slow
 def test_unclosed_file_is_flushed_at_exit_and_survives_a_restart(project):
     project.write({"server.py": "f = open('log', 'a+'); f.seek(0); print(f.read()); f.write('x')"})
     assert project.output(project.run(parameters={"restart": "always"})) == ["", "x", "xx"]
 
 
+@pytest.mark.slow
 def test_executable_script_and_pythonpath(project):
     project.write({"bin/serve": "#!/usr/bin/env python3\nimport a", "src/a.py": "print(__name__)"})
     assert project.output(project.run("./bin/serve", {"env": {"PYTHONPATH": "src"}})) == ["a"]
 
 
+@pytest.mark.slow
 def test_installed_program_is_imported_afresh(project):
     main = "import tool; tool.n += 1; print(tool.n)"
     project.write({"site-packages/tool/__init__.py": "n = 0", "site-packages/tool/cli.py": main})
@@ -241,6 +249,7 @@ def test_installed_program_is_imported_afresh(project):
     assert project.output(project.run("python -m tool.cli", {"restart": "always"})) == ["1"] * 3
 
 
+@pytest.mark.slow
 def test_log_records_reach_the_trace(project):
     project.write({"server.py": "import logging; logging.basicConfig(); logging.warning('hi')"})
     assert project.output(project.run(), "log") == ["WARNING root: hi"]
@@ -259,6 +268,7 @@ def test_prometheus_counter_belongs_to_the_incarnation(project):
     assert prometheus.REGISTRY.get_sample_value("boots_total") is None
 
 
+@pytest.mark.slow
 def test_generated_protobuf_module_is_imported_at_every_boot(project):
     descriptors = pytest.importorskip("google.protobuf.descriptor_pb2")
     file = descriptors.FileDescriptorProto(name="command_vote.proto", package="command_vote")
@@ -331,6 +341,7 @@ if __name__ == "__main__":
     assert str(project.folder / "app.py") not in files  # no cache keeps an endpoint
 
 
+@pytest.mark.slow
 def test_garbage_of_a_command_does_not_print_to_the_terminal(project, capsys):
     source = """
 def noisy(say=print):

@@ -9,6 +9,9 @@ import sys
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
+
 CRASH = [{"at": "1s", "until": "2s", "crash": "n1"}]
 SHARED = (builtins, sys, socketserver.TCPServer, logging.getLogger("counted"), logging.root)
 

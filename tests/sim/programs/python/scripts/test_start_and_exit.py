@@ -4,6 +4,9 @@ import pytest
 
 import splitbrain as sb
 
+pytestmark = pytest.mark.slow
+
+
 PREAMBLE = "import socket, time\nlog = []\n"
 SEND = "socket.socket(type=socket.SOCK_DGRAM).sendto(b'x', ('n1', 1))\n"
 
