@@ -23,6 +23,20 @@ from tests.interpreters import (
 )
 from tests.tiers import TESTS, TIERS, has_quick_tests, long_except, tier_of
 
+# pytest shows the values in a failed assertion of a helper module only if it is listed here.
+pytest.register_assert_rewrite(
+    "tests.browser.lab_page",
+    "tests.browser.teacher",
+    "tests.cli.smoke_commands",
+    "tests.docs.manual",
+    "tests.maelstrom.command_lines",
+    "tests.report.generated_runs",
+    "tests.scenarios.checks.recovering_store",
+    "tests.sim.cluster.step_modes",
+    "tests.sim.programs.command.watched_scripts",
+    "tests.student_protocols.textbook_examples",
+)
+
 SLOW_SECONDS = 1800  # ten times what the slowest takes on a quiet machine
 
 # "ci" repeats the same examples on every run; "fresh" is for jobs that look for new ones.

@@ -19,7 +19,7 @@ from splitbrain.scenarios.loader import from_bytes
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runner import run_scenario
 from tests.browser.conftest import IN_THE_DIAGRAM, until
-from tests.classroom.live.test_session import RAFT
+from tests.classroom.live.sessions import RAFT
 
 pytestmark = pytest.mark.slow
 PHONE, LAPTOP, PROJECTOR = (390, 844), (1366, 768), (1920, 1080)

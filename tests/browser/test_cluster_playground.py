@@ -13,7 +13,7 @@ from click.testing import CliRunner
 
 from splitbrain.cli import main
 from tests.browser.conftest import until
-from tests.browser.test_playground import Teacher
+from tests.browser.teacher import Teacher
 from tests.grpc_demo.conftest import MISSING
 from tests.grpc_runner.served_cluster import serving_cluster
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.browser.conftest import Open
-from tests.views.viewer.test_run_comparison import commit
+from tests.views.viewer.commit_runs import commit
 
 pytestmark = pytest.mark.slow
 

@@ -7,8 +7,7 @@ import pytest
 from splitbrain.scenarios.loader import from_bytes
 from splitbrain.scenarios.runner import run_scenario
 from tests.browser.conftest import accessibility_violations
-from tests.browser.test_playground import playing
-from tests.browser.test_playground_rules import skip_to
+from tests.browser.teacher import playing, skip_to
 
 pytestmark = pytest.mark.slow
 

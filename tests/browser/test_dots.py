@@ -12,7 +12,7 @@ import splitbrain as sb
 from splitbrain.views.viewer import growing_page, page_data
 from splitbrain.views.viewer.trace_window import select_window
 from tests.browser.conftest import accessibility_violations, drawn
-from tests.browser.test_playground import playing
+from tests.browser.teacher import playing
 
 pytestmark = pytest.mark.slow
 

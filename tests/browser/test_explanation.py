@@ -14,7 +14,6 @@ from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.model import Explanation, Location, Step, WitnessOperation
 from splitbrain.views.viewer.run_loading import source_of
 from tests.browser.conftest import accessibility_violations, drawn, until
-from tests.report.explanation.test_exceptions import calls_library, scenario
 
 pytestmark = pytest.mark.slow
 
@@ -251,8 +250,14 @@ def test_a_run_with_a_fault_at_time_zero_opens_with_its_nodes_up(open_page):
     assert page.evaluate("splitbrain.life('n1', splitbrain.cursor).up")
 
 
+async def parses_a_word(node):
+    print(f"{node.name} parses")
+    int("seven")
+
+
 def test_the_step_that_raised_is_shown_with_the_lines_of_the_last_output(open_page):
-    page = open_page(run(scenario(calls_library), raises=False))
+    scenario = {"protocol": parses_a_word, "nodes": 2, "duration": "1s"}
+    page = open_page(run(scenario, raises=False))
     text = page.locator(".explanation").inner_text()
     assert "raises " in text and "Last output:\n" in text
     assert "Steps outside" not in text and "is violated" not in text

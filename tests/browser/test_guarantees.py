@@ -5,8 +5,8 @@ import pytest
 import splitbrain as sb
 from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from tests.browser.conftest import accessibility_violations
-from tests.browser.test_picture import show
-from tests.browser.test_playground import playing
+from tests.browser.picture import show
+from tests.browser.teacher import playing
 
 pytestmark = pytest.mark.slow
 

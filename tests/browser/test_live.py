@@ -5,7 +5,6 @@ from __future__ import annotations
 import base64
 import json
 from collections.abc import Iterator
-from threading import Thread
 from typing import Any
 
 import pytest
@@ -22,8 +21,9 @@ from splitbrain.protocols.api import SECOND
 from splitbrain.scenarios.loader import from_bytes, from_value
 from splitbrain.scenarios.runner import run_scenario
 from tests.browser.conftest import IN_THE_DIAGRAM, Open, accessibility_violations, resize, until
-from tests.classroom.live.test_server import ask, do
-from tests.classroom.live.test_session import RAFT
+from tests.browser.live_server import serving
+from tests.classroom.live.http_client import ask, do
+from tests.classroom.live.sessions import RAFT
 
 pytestmark = pytest.mark.slow
 
@@ -35,15 +35,6 @@ WIDE = {"width": 1400, "height": 950}
 def server() -> Iterator[Server]:
     """Serve a fault-free Raft run of three seconds."""
     yield from serving(Room(Session(from_value({**RAFT, "faults": [], "nodes": 5}))))
-
-
-def serving(room: Room) -> Iterator[Server]:
-    made = Server(room)
-    Thread(target=made.serve_forever, daemon=True).start()
-    yield made
-    room.close()
-    made.shutdown()
-    made.server_close()
 
 
 def opened(browser: Any, server: Server, token: str) -> Any:

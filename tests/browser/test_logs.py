@@ -7,28 +7,15 @@ from typing import Any
 import pytest
 
 from tests.browser.conftest import Open, accessibility_violations, resize, until
+from tests.browser.log_panel import entries
 
 pytestmark = pytest.mark.slow
 
 
-ENTRIES = """() => Object.fromEntries([...document.querySelectorAll('.logs .line')].map((line) => [
-  line.dataset.node,
-  [...line.querySelectorAll('.entry-box')].map((one) => {
-    const {backgroundColor: color, borderTopStyle: edge} = getComputedStyle(one);
-    const written = ['added', 'overwritten', 'removed'].filter((name) => one.matches(`.${name}`));
-    return {term: one.querySelector('b').textContent, color, edge, written: written.join()};
-  })]))"""
 KNOWN = """() => Object.fromEntries([...document.querySelectorAll('.logs .line')].map((line) => [
   line.dataset.node,
   [...line.querySelectorAll('.slot')].filter((one) => one.querySelector('.known')).map((one) =>
     `${one.querySelector('.known').textContent} ${one.getAttribute('aria-colindex') - 1}`)]))"""
-
-
-def entries(page: Any) -> dict[str, list[dict[str, str]]]:
-    """Return the term, colour, border and change marker of each drawn log entry, by node."""
-    page.evaluate("splitbrain.drawNow()")
-    found: dict[str, list[dict[str, str]]] = page.evaluate(ENTRIES)
-    return found
 
 
 def terms(page: Any) -> dict[str, str]:

@@ -5,7 +5,7 @@ import pytest
 import splitbrain as sb
 from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.record import record_run
-from tests.report.test_narration import shown_at
+from tests.report.generated_runs import shown_at
 
 pytestmark = pytest.mark.slow
 

@@ -8,7 +8,7 @@ from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.classroom.live.session import Session
 from splitbrain.classroom.live.shared_session import Room
 from tests.browser.conftest import until
-from tests.browser.test_live import serving
+from tests.browser.live_server import serving
 
 pytestmark = pytest.mark.slow
 

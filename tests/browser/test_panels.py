@@ -8,7 +8,7 @@ import pytest
 
 from splitbrain.views.viewer.guide import Chapter, Guide, Question
 from tests.browser.conftest import Open, accessibility_violations
-from tests.views.viewer.test_run_comparison import commit
+from tests.views.viewer.commit_runs import commit
 
 pytestmark = pytest.mark.slow
 PANELS = "topology,diagram,history,charts,compare,guide"

@@ -22,8 +22,9 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.trace.read import iter_events
 from splitbrain.views.notebook import frame
 from tests.browser.conftest import accessibility_violations, drawn, resize, until
-from tests.browser.test_live import serving
-from tests.browser.test_playground import Teacher, playing
+from tests.browser.live_server import serving
+from tests.browser.picture import READ_PICTURE, deliveries, events_of, show
+from tests.browser.teacher import Teacher, playing
 from tests.compat.tools.classroom import serve
 from tests.tiers import long_except
 
@@ -59,47 +60,14 @@ parameters:
 checks: [one-leader-per-term]
 duration: 1s
 """
-READ_PICTURE = """(us) => {
-  if (us !== null) splitbrain.goTime(us);
-  splitbrain.drawNow();
-  const place = (one) => (({e, f}) => [e, f])(one.transform.baseVal.consolidate().matrix);
-  const all = (selector, read) => [...document.querySelectorAll(`.picture ${selector}`)].map(read);
-  return {
-    nodes: Object.fromEntries(all('.node', (one) => [one.dataset.key, one.ariaLabel])),
-    places: Object.fromEntries(all(':is(.node, .client)', (one) => [one.dataset.key, place(one)])),
-    messages: Object.fromEntries(all('.packet', (one) => [one.dataset.key, place(one)])),
-    links: all('.link[data-key]:not(.call)', (one) => one.dataset.key),
-    barriers: all('.barrier', (one) => one.dataset.key),
-    curves: all('.partition', () => 1).length,
-  };
-}"""
 
 
 def simulate(**changes):
     return run_scenario(from_value({**RAFT, **changes}), 1)
 
 
-def events_of(result):
-    lines = map(json.loads, result.cluster.recorder.lines())
-    return [line for line in lines if "id" in line]
-
-
-def show(open_page, source, fragment="", **data):
-    options = {"viewport": {"width": 1366, "height": 768}, "reduced_motion": "reduce"}
-    return open_page(source, fragment, data={"picture": True, **data}, **options)
-
-
 def panels(page):
     return page.evaluate("splitbrain.openPanels()")
-
-
-def deliveries(events):
-    """Return (key, send time, event) for each message that arrives at another node."""
-    return [
-        (f"{one['cause']} {one['index']}", events[one["cause"]]["t"], one)
-        for one in events
-        if one["kind"] == "message" and one["src"] != one["node"]
-    ]
 
 
 def assert_picture_shows_trace(page, events, samples=4):

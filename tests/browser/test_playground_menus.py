@@ -6,8 +6,7 @@ import re
 
 import pytest
 
-from tests.browser.test_playground import playing
-from tests.browser.test_playground_views import go
+from tests.browser.teacher import go, playing
 
 pytestmark = pytest.mark.slow
 

@@ -7,8 +7,11 @@ import pytest
 from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.classroom.live.playgrounds.rules import rules_of
 from tests.browser.conftest import accessibility_violations, until
-from tests.browser.test_playground import playing
-from tests.browser.test_site import file, page  # noqa: F401
+from tests.browser.lab_page import (
+    file,  # noqa: F401
+    page,  # noqa: F401
+)
+from tests.browser.teacher import playing, skip_to
 
 pytestmark = pytest.mark.slow
 
@@ -34,12 +37,6 @@ def next_stop(teacher):
     until(teacher.page, "!splitbrain.playing()")
     teacher.settle()
     return teacher.page.evaluate("splitbrain.now")
-
-
-def skip_to(teacher, us):
-    teacher.page.evaluate("us => splitbrain.playground.seek(us)", us)
-    until(teacher.page, f"splitbrain.now === {us}")
-    teacher.settle()
 
 
 @pytest.mark.parametrize("name", PLAYGROUNDS)

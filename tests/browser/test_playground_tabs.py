@@ -6,8 +6,8 @@ import pytest
 
 from splitbrain.classroom.live.lecture import tab_titles
 from tests.browser.conftest import accessibility_violations, until
-from tests.browser.test_playground import Teacher, playing
-from tests.classroom.live.test_lecture import lecturing
+from tests.browser.teacher import Teacher, playing
+from tests.classroom.live.rooms import lecturing
 
 pytestmark = pytest.mark.slow
 

@@ -19,8 +19,8 @@ from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.loader import from_bytes, from_value, load_scenario
 from splitbrain.scenarios.runner import run_scenario
 from tests.browser.conftest import drawn, resize
-from tests.browser.test_picture import READ_PICTURE, deliveries, events_of, show
-from tests.browser.test_playground import Teacher, playing
+from tests.browser.picture import READ_PICTURE, deliveries, events_of, show
+from tests.browser.teacher import Teacher, go, playing
 
 pytestmark = pytest.mark.slow
 
@@ -70,11 +70,6 @@ def saved(teacher):
     us = round(teacher.page.evaluate("splitbrain.now"))
     text = teacher.server.room.do({"do": "save", "us": us})["text"]
     return Reference(from_bytes(text.encode()), us)
-
-
-def go(teacher, us):
-    teacher.page.evaluate("us => splitbrain.goTime(us)", us)
-    drawn(teacher.page)
 
 
 def assert_election(teacher, reference):

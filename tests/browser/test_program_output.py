@@ -4,7 +4,7 @@ import pytest
 
 import splitbrain as sb
 from tests.browser.conftest import drawn
-from tests.report.test_program_failures import failing_run
+from tests.report.failing_program import failing_run
 
 pytestmark = pytest.mark.slow
 

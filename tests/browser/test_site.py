@@ -3,11 +3,11 @@
 The tests share one page because Pyodide takes several seconds to start.
 """
 
+# ruff: noqa: F811 (the tests' arguments name imported fixtures)
+
 from __future__ import annotations
 
 import gzip
-import os
-from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -21,8 +21,7 @@ from splitbrain.classroom.lessons.exercise import exercise_of
 from splitbrain.classroom.lessons.runner import play
 from splitbrain.classroom.live.lecture import tab_titles
 from splitbrain.classroom.site import build
-from splitbrain.classroom.site.build import items, site
-from splitbrain.classroom.site.pyodide_runtime import MissingRuntime, load_runtime
+from splitbrain.classroom.site.build import items
 from splitbrain.classroom.site.sharing import read_shared_run
 from splitbrain.cli import main
 from splitbrain.cli.site import example_item
@@ -30,58 +29,17 @@ from splitbrain.scenarios.loader import from_bytes, load
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.code_shipping import install_sources
 from tests.browser.conftest import accessibility_violations, resize
-from tests.browser.conftest import until as _until
-from tests.classroom.site.test_exercises import wrong_attempt
-from tests.classroom.site.test_pyodide_runtime import served
+from tests.browser.lab_page import SMALL, file, page, until  # noqa: F401
+from tests.classroom.site.attempts import wrong_attempt
+from tests.classroom.site.static_server import served
 
 pytestmark = pytest.mark.slow
 
 
-until = partial(_until, limit_s=120)
 READY = "lab.engine === 'ready'"
 IDLE = f"{READY} && !lab.session.state.running"
 YAML, PYTHON = "textarea[aria-label*=YAML]", "textarea[aria-label*=Python]"
 OWN = example_item()
-
-
-@pytest.fixture(scope="module")
-def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Build the lab as a single HTML file."""
-    try:
-        python = load_runtime()
-    except MissingRuntime as error:
-        if os.environ.get("SPLITBRAIN_BROWSER") == "required":
-            pytest.fail(str(error))
-        pytest.skip(str(error))
-    assert python.editor, "the editor is not cached; run splitbrain site lab.html --fetch"
-    small = {"group": "Scenarios", "name": "small", "title": "Small", "scenario": SMALL}
-    made = site(python, [*items(), small, example_item()], one_file=True)
-    assert made.compiled
-    path = tmp_path_factory.mktemp("site") / "lab.html"
-    path.write_bytes(made["index.html"])
-    return path
-
-
-@pytest.fixture(scope="module")
-def page(browser: Any, file: Path) -> Iterator[Any]:
-    """Open the lab and wait for Python. JavaScript errors and requests fail at teardown."""
-    context = browser.new_context(viewport={"width": 1366, "height": 768}, reduced_motion="reduce")
-    context.set_offline(True)
-    troubles: list[str] = []
-    opened = context.new_page()
-    opened.on("pageerror", lambda error: troubles.append(f"raised: {error}"))
-    opened.on("dialog", lambda dialog: dialog.accept())
-    opened.on("request", lambda asked: note(asked.url))
-
-    def note(url: str) -> None:
-        if not url.startswith((file.as_uri(), "blob:", "data:", "about:")):
-            troubles.append(f"asked for {url}")
-
-    opened.goto(file.as_uri())
-    until(opened, "lab.engine !== 'starting'")
-    assert opened.evaluate("[lab.engine, lab.why ?? '']") == ["ready", ""]
-    yield opened
-    assert not troubles
 
 
 def test_editor_works_without_the_python_runtime(browser: Any, tmp_path: Path) -> None:
@@ -258,18 +216,6 @@ def test_failing_run_is_explained_with_links_to_the_editor(page: Any) -> None:
     active = ".editor:not([hidden]) .ace_gutter-cell.ace_gutter-active-line.ace_error"
     until(page, f"document.querySelector('{active}')?.innerText.trim() === '{line}'")
     page.get_by_role("button", name="Reset").click()
-
-
-SMALL = """\
-name: small
-title: Three servers, nothing goes wrong by itself
-protocol: raft
-nodes: 3
-link: {latency: 1ms..5ms}
-traffic: {clients: 1, think: 50ms, from: 500ms}
-checks: [linearizable]
-duration: 3s
-"""
 
 
 @pytest.mark.long

@@ -3,7 +3,7 @@
 import pytest
 
 import splitbrain as sb
-from tests.views.agreement.test_unusual_runs import HUNG
+from tests.views.agreement.unusual_scenarios import HUNG
 
 pytestmark = pytest.mark.slow
 

@@ -11,9 +11,9 @@ from splitbrain.report.run_timeline.record import record_run
 from splitbrain.scenarios.loader import scenario_of
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.views.artifacts import write_run
-from tests.browser.test_logs import entries
-from tests.browser.test_picture import READ_PICTURE, show
-from tests.sim.programs.command.test_watch_examples import repaired_raft_log
+from tests.browser.log_panel import entries
+from tests.browser.picture import READ_PICTURE, show
+from tests.sim.programs.command.watched_scripts import repaired_raft_log
 
 pytestmark = pytest.mark.slow
 

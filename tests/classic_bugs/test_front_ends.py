@@ -10,7 +10,7 @@ import splitbrain as sb
 from examples.classic_bugs.matrix import SEEDS
 from splitbrain.testing import check, run, scenarios
 from tests.classic_bugs.cells import CLASSES, Cell, known_failure, violated_checks
-from tests.docs.test_docs import run_pytest
+from tests.docs.manual import run_pytest
 from tests.tiers import long_except
 
 pytestmark = pytest.mark.slow

@@ -8,7 +8,7 @@ import splitbrain as sb
 from examples.classic_bugs.matrix import SEEDS
 from splitbrain.scenarios.loader import read_raw
 from tests.classic_bugs.cells import BROKEN, CORRECT, cases, known_failure, violated_checks
-from tests.docs.test_docs import check_command, commands
+from tests.docs.manual import check_command, commands
 
 FOLDER = CORRECT[0].file.parent
 

@@ -14,7 +14,7 @@ from splitbrain.classroom.lessons.catalogue import NAMES
 from splitbrain.classroom.live.export import SessionStore
 from splitbrain.classroom.live.session import Session
 from splitbrain.scenarios.loader import load
-from tests.classroom.live.test_session import last_event_before
+from tests.classroom.live.sessions import last_event_before
 from tests.cli.conftest import Splitbrain
 
 pytestmark = pytest.mark.moderate

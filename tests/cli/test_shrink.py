@@ -16,7 +16,7 @@ from splitbrain.scenarios.loader import load
 from splitbrain.search.shrinking.shrink import Shrinker
 from splitbrain.sim.units import parse_duration
 from tests.cli.conftest import Splitbrain
-from tests.search.shrinking.conftest import NEVER, TIE
+from tests.search.shrinking.conftest import KEEPS_OWN_ON_TIE, NEVER_TRUSTS_AGAIN
 
 pytestmark = pytest.mark.moderate
 
@@ -102,7 +102,7 @@ def test_a_corrupt_cache_is_ignored_and_a_wrong_one_is_detected(
     splitbrain: Splitbrain, folder: Path
 ) -> None:
     file = folder / "tries.jsonl"
-    command = ("shrink", TIE, "--quiet", "--out", folder)
+    command = ("shrink", KEEPS_OWN_ON_TIE, "--quiet", "--out", folder)
     assert splitbrain(*command).exit_code == 0
     answers = file.read_bytes()
     file.write_bytes(b"\xff\xfe\n[1]\n" + answers.replace(b":null", b':"soon"'))
@@ -114,7 +114,7 @@ def test_a_corrupt_cache_is_ignored_and_a_wrong_one_is_detected(
 
 @pytest.mark.slow
 def test_shrink_writes_a_minimal_scenario_that_fails(splitbrain: Splitbrain) -> None:
-    assert splitbrain("run", NEVER, "--quiet", "--out", "run").exit_code == 1
+    assert splitbrain("run", NEVER_TRUSTS_AGAIN, "--quiet", "--out", "run").exit_code == 1
     found = json.loads(splitbrain("shrink", "run", "--json").stdout)
     assert found["schema"] == "splitbrain.shrink/1" and found["complete"]
     assert found["after"] == {"faults": 1, "calls": 0, "nodes": 2, "messages": 66}
@@ -133,7 +133,7 @@ def test_unrelated_files_are_not_overwritten(
     splitbrain: Splitbrain, folder: Path, name: str
 ) -> None:
     (folder / name).write_text("precious")
-    done = splitbrain("shrink", TIE, "--fresh", "--out", folder)
+    done = splitbrain("shrink", KEEPS_OWN_ON_TIE, "--fresh", "--out", folder)
     assert done.exit_code == 2 and name in done.stderr
     assert [path.read_text() for path in folder.iterdir()] == ["precious"]
 

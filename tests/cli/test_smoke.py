@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import shlex
 import shutil
 import signal
 from pathlib import Path
@@ -14,7 +13,8 @@ import pytest
 
 from splitbrain.classroom.site import build, pyodide_runtime
 from splitbrain.cli import run_plots
-from tests.docs.test_docs import save_files
+from tests.cli.smoke_commands import CLUSTER, MEASURING, check
+from tests.docs.manual import save_files
 from tests.installation import ROOT, all_commands
 
 pytestmark = pytest.mark.smoke
@@ -71,38 +71,6 @@ INPUTS = {
 }
 SERVE = "serve tiny.yaml"
 SITE = "site lab.html --scenario tiny.yaml --lesson two-generals"
-# tests/grpc_runner/test_smoke.py runs these in order.
-CLUSTER = {
-    "cluster up --nodes 1 --detach": "",
-    "cluster put key old": "",
-    "cluster cas key old new": "",
-    "cluster get key": "new",
-    "cluster delete key": "",
-    "cluster get key  # exit 1": "",
-    "cluster add": "n2 is a member",
-    "cluster transfer n2": "n2 leads",
-    "cluster partition n1": "partitioned: n1 | n2",
-    "cluster pause n1": "paused: n1",
-    "cluster heal": "resumed: n1",
-    "cluster crash n9  # exit 2": "there is no node 'n9'",
-    "cluster proto": "service KV",
-    "cluster remove n1": "n1 is no longer a member",
-    "cluster status": "n2",
-    "cluster rescue n2  # exit 2": "needs no rescue",
-    "cluster down": "",
-    "cluster watch  # exit 2": "no node answers",
-}
-# A measurement takes ten seconds or more, so these stop at the check of the scenario.
-MEASURING = {
-    "compare unsupported.yaml  # exit 2": "at most 25 nodes",
-    "calibrate unsupported.yaml  # exit 2": "at most 25 nodes",
-}
-
-
-def check(splitbrain, line: str, expected: str) -> None:
-    result = splitbrain(*shlex.split(line, comments=True))
-    assert result.exit_code == int(line.partition("# exit")[2] or 0), (line, result.output)
-    assert expected in result.output, line
 
 
 def test_every_command_has_a_smoke_test() -> None:

@@ -14,7 +14,7 @@ from splitbrain.scenarios.loader import ScenarioError, from_bytes
 from splitbrain.sim.recordings.recording import LOST
 from tests.cli.conftest import Splitbrain
 from tests.interpreters import ROOT
-from tests.sim.recordings.test_read_recording import render
+from tests.sim.recordings.sample_recordings import render
 
 pytestmark = pytest.mark.moderate
 

@@ -11,7 +11,7 @@ from click.testing import CliRunner
 from splitbrain._api import campaigns
 from splitbrain.cli import main
 from splitbrain.sim.campaign.pools import InlinePool
-from tests.docs.test_docs import blocks, run_pytest, save_files, shown_exit_code
+from tests.docs.manual import blocks, run_pytest, save_files, shown_exit_code
 
 pytestmark = pytest.mark.slow
 

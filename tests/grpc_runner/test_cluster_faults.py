@@ -20,7 +20,7 @@ from splitbrain.grpc_demo.protos.splitbrain.v1 import admin_pb2
 from splitbrain.grpc_demo.protos.splitbrain.v1.admin_pb2_grpc import AdminStub
 from splitbrain.protocols.machines.kv import Get, Put
 from tests.cli.conftest import environment, folder, splitbrain, start
-from tests.docs.test_docs import PAGES, save_files, shown_exit_code
+from tests.docs.manual import PAGES, save_files, shown_exit_code
 from tests.grpc_demo.protoc import protoc_folder
 
 pytestmark = pytest.mark.moderate

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.cli.conftest import TINY, Splitbrain, folder, splitbrain
-from tests.cli.test_smoke import CLUSTER, MEASURING, check
+from tests.cli.smoke_commands import CLUSTER, MEASURING, check
 
 __all__ = ["folder", "splitbrain"]  # fixtures
 pytestmark = pytest.mark.smoke

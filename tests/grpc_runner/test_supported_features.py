@@ -7,22 +7,10 @@ from typing import Any
 import pytest
 
 from splitbrain.grpc_runner.supported_features import check, remarks
-from splitbrain.scenarios.loader import from_value
 from splitbrain.sim.validation import FieldErrors
+from tests.grpc_runner.small_scenario import scenario
 
 pytestmark = pytest.mark.moderate
-
-
-def scenario(**changes: Any) -> Any:
-    raw = {
-        "name": "made",
-        "title": "Made for a test",
-        "protocol": "raft",
-        "nodes": 5,
-        "duration": "10s",
-        "link": {"latency": "1ms..5ms", "loss": "1%"},
-    }
-    return from_value({**raw, **changes})
 
 
 @pytest.mark.parametrize(

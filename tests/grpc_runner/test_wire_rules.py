@@ -10,7 +10,7 @@ from splitbrain.grpc_demo.wire.fault_rules import WireRule
 from splitbrain.grpc_runner.wire_rules import client_rule, link_rules, pairs_of, rules_of
 from splitbrain.scenarios.loader import load
 from splitbrain.sim.faults.faults import Link, Partition, Target
-from tests.grpc_runner.test_supported_features import scenario
+from tests.grpc_runner.small_scenario import scenario
 
 pytestmark = pytest.mark.moderate
 

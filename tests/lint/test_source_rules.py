@@ -114,6 +114,35 @@ def test_only_compatibility_tests_import_former_modules_and_names() -> None:
     assert found == []
 
 
+def imported_test_modules(tree: ast.AST) -> list[str]:
+    names = []
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Import):
+            names += [alias.name for alias in node.names]
+        elif isinstance(node, ast.ImportFrom):
+            names += [f"{node.module}.{alias.name}" for alias in node.names]
+    return [name for name in names if name.startswith("tests.") and ".test_" in name]
+
+
+@each_file_of("tests", "benchmarks")
+def test_no_test_module_is_imported(path: Path) -> None:
+    assert imported_test_modules(parse(path)) == [], "move what is shared to a helper module"
+
+
+@pytest.mark.parametrize(
+    ("program", "is_found"),
+    [
+        ("from tests.cli.test_run import helper", True),
+        ("from tests.cli import test_run as run", True),
+        ("def f(): import tests.cli.test_run", True),
+        ("from tests.docs.manual import blocks", False),
+        ("from splitbrain.search.mutants.shrinking import test_fails", False),
+    ],
+)
+def test_imports_of_test_modules_are_seen(program: str, is_found: bool) -> None:
+    assert bool(imported_test_modules(ast.parse(program))) == is_found
+
+
 def test_each_top_level_package_says_what_is_stable() -> None:
     package = ROOT / "src/splitbrain"
     paths = [package / "__init__.py", *package.glob("*/__init__.py")]

@@ -15,19 +15,10 @@ from splitbrain.sim.programs.program_files import (
     mark_command_trusted,
     program_digest,
 )
+from tests.maelstrom.command_lines import BROADCAST, ECHO, edit
 from tests.maelstrom.conftest import cli, maelstrom
 
 pytestmark = pytest.mark.moderate
-
-
-ECHO = "-w echo --node-count 1 --time-limit 1 --bin echo.py"
-BROADCAST = "-w broadcast --node-count 2 --time-limit 2 --bin broadcast.py"
-
-
-def edit(name: str, old: str, new: str) -> None:
-    text = Path(name).read_text(encoding="utf-8")
-    assert old in text
-    Path(name).write_text(text.replace(old, new), encoding="utf-8")
 
 
 @pytest.mark.parametrize(

@@ -23,8 +23,8 @@ from splitbrain.sim.faults.nemesis_spec import find_kinds_by_name, parse_nemesis
 from splitbrain.sim.programs.maelstrom.divergence import record_environment
 from splitbrain.sim.programs.maelstrom.messages import parse_message_line
 from splitbrain.sim.programs.maelstrom.operations import Poll, Send
+from tests.maelstrom.command_lines import BROADCAST, ECHO, edit
 from tests.maelstrom.conftest import cli, maelstrom
-from tests.maelstrom.test_command import BROADCAST, ECHO, edit
 from tests.sim.check.transactions.histories import txns
 
 pytestmark = pytest.mark.moderate

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from tests.maelstrom.command_lines import edit
 from tests.maelstrom.conftest import maelstrom
-from tests.maelstrom.test_command import edit
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("virtual_time")]
 SHORT = "--node-count 2 --time-limit 1 --rate 60"

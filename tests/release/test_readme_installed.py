@@ -11,7 +11,7 @@ import re
 import pytest
 
 from splitbrain import __version__
-from tests.docs.test_docs import FENCE, PAGES, blocks, save_files
+from tests.docs.manual import FENCE, PAGES, blocks, save_files
 from tests.installation import ROOT, built_wheel, install, must, run
 
 pytestmark = [pytest.mark.slow, pytest.mark.long]

@@ -13,7 +13,7 @@ from urllib.request import ProxyHandler, build_opener
 import click
 import pytest
 
-from tests.docs.test_docs import save_files
+from tests.docs.manual import save_files
 from tests.installation import ROOT, all_commands, core_environment, must, run, user_environment
 
 pytestmark = pytest.mark.moderate

@@ -20,12 +20,13 @@ from splitbrain.report.trace_index import LazyEvents
 from splitbrain.sim.check.detectors import check_strong_completeness
 from splitbrain.sim.check.suspicion_timeline import PairRecord
 from splitbrain.sim.units import parse_duration
+from tests.report import generated_runs as generated
 from tests.report import own_protocols as own
-from tests.report import test_narration as generated
-from tests.report.test_timeline_mechanisms import TEXTBOOK, run_of, texts
+from tests.report.generated_runs import TEXTBOOK
 from tests.report.timeline_oracle import KnownRun
 from tests.report.timeline_oracle.causes import check_cause
 from tests.report.timeline_oracle.raft import refusals
+from tests.report.timelines import run_of, texts
 
 pytestmark = pytest.mark.moderate
 

@@ -1,6 +1,5 @@
 """How reports and the pytest plugin present a failure of an asyncio program."""
 
-import asyncio
 import socket
 
 import pytest
@@ -10,24 +9,13 @@ import splitbrain as sb
 from splitbrain._runtime.error_attribution import RunError
 from splitbrain.cli import main
 from splitbrain.testing.fixtures import ScenarioRunner
+from tests.report.failing_program import failing_run
 
 pytestmark = pytest.mark.slow
 
 
-async def invented_read(node):
-    print("\x1b[1;32mINFO\x1b[0m <b>up</b>")
-    await asyncio.sleep(0.5)
-    await node.record("get", "x", call=asyncio.sleep(0, "invented"))
-
-
 async def unconnected():
     socket.socket().getpeername()
-
-
-def failing_run():
-    faults = [{"at": "100ms", "for": "10ms", "crash": "n1"}]
-    scenario = {"protocol": invented_read, "nodes": 1, "faults": faults, "duration": "1s"}
-    return sb.run(scenario, checks=["linearizable"], trace=True)
 
 
 def test_explanation_names_recorded_operations_and_drops_colours():

@@ -1,7 +1,6 @@
 """The timeline tells how a protocol did what it did, and why."""
 
 import re
-import warnings
 from dataclasses import replace
 
 import pytest
@@ -12,25 +11,10 @@ from splitbrain.report.run_timeline import fault_words
 from splitbrain.report.run_timeline.record import record_run
 from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import source_of
-from tests.report.test_narration import TEXTBOOK, assert_stored_like_live, shown_at
-
-
-def run_of(scenario, **changes):
-    with warnings.catch_warnings(action="ignore"):  # some settings are bad on purpose
-        run = sb.run(scenario, **changes)
-    if run.digest is not None:
-        assert_stored_like_live(run)
-    return run
-
-
-def texts(run, *kinds):
-    return [one.text for one in run.timeline.entries if not kinds or one.kind in kinds]
-
+from tests.report.generated_runs import TEXTBOOK, shown_at
+from tests.report.timelines import COMMIT, RAFT, WRITES, run_of, texts, transact
 
 # -- Raft -----------------------------------------------------------------------------------------
-
-RAFT = {"protocol": "raft", "nodes": 3, "checks": [], "duration": "3s"}
-WRITES = {"clients": 1, "think": "30ms", "mix": {"put": "100%"}}
 
 
 @pytest.mark.slow
@@ -245,13 +229,6 @@ def test_operation_that_never_recovers_is_one_outage_also_under_the_light_load()
 # -- two-phase commit -----------------------------------------------------------------------------
 
 
-def transact(at, **amounts):
-    added = {f"{node}/{at}": amount for node, amount in amounts.items()}
-    return {"at": at, "node": "n1", "invoke": "Transact", "with": {"add": added}}
-
-
-COMMIT = {"protocol": "2pc", "nodes": 3, "link": "20ms", "checks": [], "duration": "5s"}
-COMMIT["workload"] = [transact("1s", n2=1, n3=1)]
 BLOCKING = [{"at": "1030ms", "for": "2s", "crash": "n1"}]
 
 

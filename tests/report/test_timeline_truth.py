@@ -12,7 +12,7 @@ from splitbrain.report.run_timeline import narration, observations
 from splitbrain.report.run_timeline.record import record_run
 from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import source_of
-from tests.report.test_timeline_mechanisms import COMMIT, RAFT, WRITES, run_of, texts
+from tests.report.timelines import COMMIT, RAFT, WRITES, run_of, texts
 
 pytestmark = pytest.mark.moderate
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from tests.cli.test_explore import MODULE
+from tests.cli.explored_module import MODULE
 
 MORE = """
 

@@ -14,14 +14,8 @@ from splitbrain.scenarios.process.core_protocols import STARTER_PROTOCOLS
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.faults.plan import describe
+from tests.scenarios.breaking_scenarios import BREAKING
 
-BREAKING = [
-    name
-    for name in library()
-    if name.startswith(("mistake-", "beyond-"))
-    or name in ("gossip-ghost-member", "retry-storm", "swim-slow-observer", "three-phase-split")
-    or name in ("cockroachdb-disk-stall", "robustirc-2022-04-19")
-]
 # Faults drawn by the nemesis may miss; faults listed in a file must take effect.
 SET = re.compile(r"splitbrain run ([a-z-]+) --set (\S+)")
 

@@ -28,19 +28,7 @@ from splitbrain.scenarios.loader import (
 )
 from splitbrain.scenarios.model import Scenario
 from splitbrain.sim.faults.plan import serialize_plan
-
-SMALL = b"""\
-name: small
-title: Two nodes
-protocol: rumor
-nodes: 2
-duration: 10s
-"""
-
-
-def small(**more: Any) -> dict[str, Any]:
-    raw = {"name": "small", "title": "Two nodes", "protocol": "rumor", "nodes": 2}
-    return {**raw, "duration": "10s", **more}
+from tests.scenarios.raw_scenarios import SMALL, odd_values, places, scenario_names, small, tree
 
 
 def problems(raw: object) -> list[str]:
@@ -232,9 +220,6 @@ def answered(data: bytes) -> None:
         assert isinstance(found, Scenario)
 
 
-names = st.sampled_from(library())
-
-
 @pytest.mark.slow
 @given(st.binary(max_size=200))
 def test_loader_handles_arbitrary_bytes(data: bytes) -> None:
@@ -249,7 +234,7 @@ def test_loader_handles_arbitrary_text(text: str) -> None:
 
 @pytest.mark.slow
 @settings(max_examples=120)
-@given(names, st.data())
+@given(scenario_names, st.data())
 def test_loader_handles_deleted_duplicated_and_swapped_lines(name: str, data: Any) -> None:
     lines = content(name).splitlines(keepends=True)
     for _ in range(data.draw(st.integers(1, 4))):
@@ -269,7 +254,7 @@ def test_loader_handles_deleted_duplicated_and_swapped_lines(name: str, data: An
 
 @pytest.mark.slow
 @settings(max_examples=80)
-@given(names, st.data())
+@given(scenario_names, st.data())
 def test_loader_handles_files_with_random_bytes(name: str, data: Any) -> None:
     text = bytearray(content(name))
     for _ in range(data.draw(st.integers(1, 5))):
@@ -280,44 +265,9 @@ def test_loader_handles_files_with_random_bytes(name: str, data: Any) -> None:
     answered(bytes(text))
 
 
-odd_values = st.one_of(
-    st.none(),
-    st.booleans(),
-    st.integers(-3, 40),
-    st.sampled_from([10**17, -(10**17), 0.5, -1.5, 1e300]),
-    st.sampled_from(["", "n1", "all", "5s", "0", "-5ms", "50%", "1..3", "2s..1s", "rumor", "x:y"]),
-    st.sampled_from(["leader", "ring", "fixed", "qos", "Publish", "{i}", "converged", "ä\n"]),
-    st.recursive(
-        st.none() | st.integers(0, 5) | st.sampled_from(["n1", "5s", "a"]),
-        lambda inner: (
-            st.lists(inner, max_size=3)
-            | st.dictionaries(st.sampled_from(["n1", "at", "link", "use", "1"]), inner, max_size=3)
-        ),
-        max_leaves=6,
-    ),
-)
-
-
-def places(value: Any, path: tuple[Any, ...] = ()) -> list[tuple[Any, ...]]:
-    """The paths of all values of a tree but its root."""
-    inner = (
-        value.items()
-        if isinstance(value, dict)
-        else enumerate(value)
-        if isinstance(value, list)
-        else ()
-    )
-    return [p for key, one in inner for p in [(*path, key), *places(one, (*path, key))]]
-
-
-@cache
-def tree(name: str) -> dict[str, Any]:
-    return read_raw(name)
-
-
 @pytest.mark.slow
 @settings(max_examples=300)
-@given(names, st.data())
+@given(scenario_names, st.data())
 def test_loader_handles_values_of_the_wrong_type(name: str, data: Any) -> None:
     raw = copy.deepcopy(tree(name))
     for _ in range(data.draw(st.integers(1, 3))):

@@ -8,19 +8,12 @@ from math import inf
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from simpy.events import NORMAL, URGENT, Event
+from simpy.events import NORMAL, URGENT
 
 from splitbrain.sim.engine import Engine
+from tests.sim.engine_events import urgent
 
 SCHEDULING = ["call_later", "call_at"]
-
-
-def urgent(engine: Engine, log: list, what: object, delay: int = 0, priority: int = URGENT) -> None:
-    """A SimPy event of the given priority that logs ``what`` when it is processed."""
-    event = Event(engine)
-    event._ok, event._value = True, None
-    event.callbacks.append(lambda _: log.append(what))
-    engine.schedule(event, priority, delay)
 
 
 # -- order ------------------------------------------------------------------------------------

@@ -9,7 +9,7 @@ import simpy
 from simpy.events import NORMAL, Event
 
 from splitbrain.sim.engine import Engine
-from tests.sim.test_engine_runs import runs
+from tests.sim.engine_events import runs
 
 
 def a_small_program(engine: Engine) -> None:

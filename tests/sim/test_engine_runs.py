@@ -13,6 +13,7 @@ from simpy.core import EmptySchedule, StopSimulation
 
 from splitbrain.protocols.api import MS
 from splitbrain.sim.engine import Engine
+from tests.sim.engine_events import runs
 
 # -- bounded runs -----------------------------------------------------------------------------
 
@@ -127,14 +128,6 @@ def test_a_run_inside_a_call_never_turns_the_clock_back() -> None:
 
 
 # -- failures ---------------------------------------------------------------------------------
-
-
-def runs(engine: Engine):
-    return [
-        engine.run,
-        lambda: engine.run_until_us(99),
-        lambda: engine.run_until_us(99, max_events=9),
-    ]
 
 
 @pytest.mark.parametrize("failure", [IndexError, KeyError, RuntimeError, KeyboardInterrupt])

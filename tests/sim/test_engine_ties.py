@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from simpy.events import NORMAL
 
 from splitbrain.sim.engine import Engine
-from tests.sim.test_engine import urgent
+from tests.sim.engine_events import urgent
 
 
 class CountedRandom(random.Random):

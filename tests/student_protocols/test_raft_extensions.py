@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 import splitbrain as sb
-from tests.student_protocols.test_textbook import TEXTBOOK, edited
+from tests.student_protocols.textbook_examples import TEXTBOOK, edited
 
 pytestmark = pytest.mark.moderate
 

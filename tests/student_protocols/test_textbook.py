@@ -5,25 +5,15 @@ import shlex
 import shutil
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 
 import splitbrain as sb
+from tests.student_protocols.textbook_examples import TEXTBOOK, edited
 
-ROOT = Path(__file__).parents[2]
-TEXTBOOK = ROOT / "examples" / "textbook"
 EXAMPLES = ("phi_accrual", "gossip", "two_phase_commit", "raft")
 README = (TEXTBOOK / "README.md").read_text(encoding="utf-8")
 EDITS = re.findall(r"^\| `(\w+)\.py` \| `(.+?)` \| `(.+?)` \| `(.+?)` \|", README, re.MULTILINE)
-
-
-def edited(example, *replacements):
-    source = (TEXTBOOK / f"{example}.py").read_text(encoding="utf-8")
-    for old, new in replacements:
-        assert old in source
-        source = source.replace(old, new)
-    return source
 
 
 def splitbrain(folder, *arguments):

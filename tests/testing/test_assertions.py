@@ -2,19 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
 from splitbrain.protocols.dissemination.anti_entropy import AntiEntropy
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.testing.assertions import check
-
-PUT = {"at": "1s", "node": "n1", "invoke": "Put", "with": {"key": "k", "value": "v"}}
-RAW: dict[str, Any] = {
-    **{"name": "x", "title": "X", "protocol": "anti-entropy", "nodes": 2, "duration": "5s"},
-    **{"workload": [PUT], "checks": [{"converged": {"field": "store"}}]},
-}
+from tests.testing.sample_scenario import RAW
 
 
 def test_check_returns_a_passing_run() -> None:

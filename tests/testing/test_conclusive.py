@@ -6,7 +6,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from tests.testing.test_pytest_plugin import _pytest
+from tests.testing.pytest_process import run_pytest
 
 pytestmark = pytest.mark.slow
 
@@ -272,7 +272,7 @@ def folder(tmp_path_factory):
 
 
 def test_each_test_has_the_outcome_in_its_name(folder):
-    done = _pytest(folder, "--junitxml=report.xml", "-W", "error::UserWarning")
+    done = run_pytest(folder, "--junitxml=report.xml", "-W", "error::UserWarning")
     outcomes = {}
     for case in ElementTree.parse(folder / "report.xml").iter("testcase"):
         text = "".join(one.get("message") for one in case if one.tag != "properties")

@@ -17,8 +17,8 @@ from splitbrain.sim.check.workloads.reporting import define_anomaly
 from splitbrain.testing import ClusterMachine, check, messages, step_invariant
 from splitbrain.testing.session import SESSIONS, Session
 from splitbrain.testing.tracebacks import prepare_for_report
-from tests.testing.test_assertions import RAW
-from tests.testing.test_pytest_plugin import _pytest
+from tests.testing.pytest_process import run_pytest
+from tests.testing.sample_scenario import RAW
 
 pytestmark = pytest.mark.moderate
 
@@ -188,7 +188,7 @@ def failures_of(folder, *options):
     """Run the tests above, and return the message and text of each from the JUnit report."""
     (folder / "mine.py").write_text(PROTOCOLS)
     (folder / "test_mine.py").write_text(TESTS)
-    done = _pytest(folder, "-q", "--junitxml=report.xml", *options)
+    done = run_pytest(folder, "-q", "--junitxml=report.xml", *options)
     assert done.returncode == 1, done.stdout
     return {
         re.sub(r"test_|\[.*", "", case.attrib["name"]): (one.attrib["message"], one.text)

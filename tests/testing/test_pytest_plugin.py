@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import re
 import subprocess
 import sys
@@ -10,6 +9,8 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
+
+from tests.testing.pytest_process import run_pytest
 
 pytestmark = pytest.mark.slow
 
@@ -36,21 +37,11 @@ def test_changes(simulate):
 """
 
 
-def _pytest(folder: Path, *words: str) -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "-o", "addopts=", *words]
-    places = filter(None, [os.getcwd(), os.environ.get("PYTHONPATH")])
-    environment = {**os.environ, "PYTHONPATH": os.pathsep.join(places), "COLUMNS": "200"}
-    environment.pop("PYTEST_ADDOPTS", None)
-    return subprocess.run(
-        command, cwd=folder, capture_output=True, text=True, env=environment, check=False
-    )
-
-
 @pytest.fixture(scope="module")
 def output(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, str]:
     folder = tmp_path_factory.mktemp("user")
     (folder / "test_user.py").write_text(TEST)
-    done = _pytest(folder, "--junitxml=report.xml", "-v", "-W", "error::pytest.PytestWarning")
+    done = run_pytest(folder, "--junitxml=report.xml", "-v", "-W", "error::pytest.PytestWarning")
     return folder, done.stdout + done.stderr
 
 
@@ -94,10 +85,10 @@ def test_the_junit_report_has_seed_and_digest(output: tuple[Path, str]) -> None:
 def test_the_seeds_can_be_chosen_and_workers_do_not_matter(tmp_path: Path) -> None:
     (tmp_path / "test_user.py").write_text(TEST)
     words = ("--splitbrain-seeds=2", "--splitbrain-base-seed=7", "-k", "holds", "-v")
-    done = _pytest(tmp_path, *words)
+    done = run_pytest(tmp_path, *words)
     assert "test_holds[seed7] PASSED" in done.stdout and "test_holds[seed8]" in done.stdout
     assert "2 passed" in done.stdout
-    assert "2 passed" in _pytest(tmp_path, *words, "-n", "2").stdout
+    assert "2 passed" in run_pytest(tmp_path, *words, "-n", "2").stdout
 
 
 @pytest.mark.long
@@ -107,14 +98,14 @@ def test_invalid_marks_and_scenarios_are_explained(tmp_path: Path) -> None:
         "@pytest.mark.splitbrain(scenarios='x')\n"
         "def test_a(simulate):\n    simulate()\n"
     )
-    assert "takes scenario, seeds, mistake" in _pytest(tmp_path).stdout
+    assert "takes scenario, seeds, mistake" in run_pytest(tmp_path).stdout
     file = tmp_path / "test_user.py"
     file.write_text(file.read_text().replace("scenarios='x'", "'x', 1, None, 'extra'"))
-    assert "got 4: ('x', 1, None, 'extra')" in _pytest(tmp_path).stdout
+    assert "got 4: ('x', 1, None, 'extra')" in run_pytest(tmp_path).stdout
     (tmp_path / "test_user.py").write_text("def test_a(simulate):\n    simulate()\n")
-    assert "was given no scenario" in _pytest(tmp_path).stdout
+    assert "was given no scenario" in run_pytest(tmp_path).stdout
     (tmp_path / "test_user.py").write_text("def test_a(simulate):\n    simulate('ping-akc')\n")
-    assert "did you mean 'ping-ack'" in _pytest(tmp_path).stdout
+    assert "did you mean 'ping-ack'" in run_pytest(tmp_path).stdout
 
 
 def test_empty_or_invalid_seeds_fail_instead_of_skipping(tmp_path: Path) -> None:
@@ -123,7 +114,7 @@ def test_empty_or_invalid_seeds_fail_instead_of_skipping(tmp_path: Path) -> None
             f"import pytest\n@pytest.mark.splitbrain('ping-ack', seeds={seeds})\n"
             "def test_a(simulate):\n    simulate()\n"
         )
-        done = _pytest(tmp_path)
+        done = run_pytest(tmp_path)
         assert done.returncode != 0 and "a positive count or a list" in done.stdout + done.stderr
 
 
@@ -166,7 +157,7 @@ def test_changed(explore):
 
 def test_the_explore_fixture_fails_unless_all_properties_hold(tmp_path: Path) -> None:
     (tmp_path / "test_user.py").write_text(EXPLORING)
-    text = _pytest(tmp_path, "-v").stdout
+    text = run_pytest(tmp_path, "-v").stdout
     assert "3 failed, 4 passed" in text and "test_holds PASSED" in text
     assert (
         "earliest: no votes: the predicate is false" in text and "counterexample: no votes" in text
@@ -190,7 +181,7 @@ def test_regression_tests_with_the_same_name_each_run_their_own_scenario(tmp_pat
         (tmp_path / name).mkdir()
         source = f"SCENARIO = {found!r}\ndef test_minimal():\n    assert SCENARIO != 'gossip'\n"
         (tmp_path / name / "test_minimal.py").write_text(source)
-    printed = _pytest(tmp_path).stdout
+    printed = run_pytest(tmp_path).stdout
     assert "1 failed, 2 passed" in printed and "FAILED second-bug/test_minimal.py" in printed
 
 
@@ -215,9 +206,9 @@ hypothesis_internals.track_saved_examples = lambda: None
 def test_the_summary_says_that_another_release_saved_the_examples(tmp_path: Path) -> None:
     (tmp_path / "test_user.py").write_text(SAVES_A_FAILURE)
     (tmp_path / "conftest.py").write_text(AS_0_5)
-    assert _pytest(tmp_path).returncode == 1
+    assert run_pytest(tmp_path).returncode == 1
     (tmp_path / "conftest.py").unlink()
     (tmp_path / "fixed").touch()
-    done = _pytest(tmp_path, "-n1")
+    done = run_pytest(tmp_path, "-n1")
     assert done.returncode == 0
     assert done.stdout.count("test_user.py::test_saved replayed examples that another release") == 1

@@ -14,7 +14,7 @@ from splitbrain.scenarios.loader import find
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.sim.validation import FieldError
 from splitbrain.testing import check, fault_plans, networks, run, scenarios, workloads
-from tests.testing.test_pytest_plugin import _pytest
+from tests.testing.pytest_process import run_pytest
 
 pytestmark = pytest.mark.moderate
 
@@ -312,7 +312,7 @@ def test_outcomes_with_a_profile_under_xdist(tmp_path):
     (folder / "conftest.py").write_text(PROFILE)
     (folder / "beside.yaml").write_text(RAFT + "traffic: {clients: 2, think: 100ms}")
     (folder / "idle.yaml").write_text(RAFT)
-    output = _pytest(tmp_path, "tests", "-n1", "-rA", "--hypothesis-profile=few").stdout
+    output = run_pytest(tmp_path, "tests", "-n1", "-rA", "--hypothesis-profile=few").stdout
     assert "PASSED tests/test_user.py::test_idle_by_override" in output, output
     assert "UserWarning: no example was conclusive for linearizable (4 ran)" in output
     for name in ("idle_and_listed", "idle_anyway", "bug"):

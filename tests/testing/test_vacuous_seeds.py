@@ -5,7 +5,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from tests.testing.test_pytest_plugin import _pytest
+from tests.testing.pytest_process import run_pytest
 
 pytestmark = pytest.mark.slow
 
@@ -86,7 +86,7 @@ def test_recovery(simulate, boots):
 )
 def test_vacuous_seeds_fail_only_beyond_a_quarter(tmp_path, options):
     (tmp_path / "test_user.py").write_text(USER)
-    done = _pytest(tmp_path, "--junitxml=report.xml", *options)
+    done = run_pytest(tmp_path, "--junitxml=report.xml", *options)
     outcomes = {}
     for case in ElementTree.parse(tmp_path / "report.xml").iter("testcase"):
         test, _, ids = case.get("name").rstrip("]").partition("[")

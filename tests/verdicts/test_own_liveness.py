@@ -6,7 +6,7 @@ import splitbrain as sb
 from splitbrain.report.campaign import not_tried_lines
 from splitbrain.scenarios.auto.generator import auto_settings
 from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
-from tests.testing.test_pytest_plugin import _pytest
+from tests.testing.pytest_process import run_pytest
 
 
 def dead_nodes_are_suspected(state):
@@ -71,7 +71,7 @@ def test_examples(scenario):
 @pytest.mark.slow
 def test_pytest_and_hypothesis_name_the_setting_once_per_test(tmp_path):
     (tmp_path / "test_user.py").write_text(USER)
-    done = _pytest(tmp_path, "-W", "error")
+    done = run_pytest(tmp_path, "-W", "error")
     assert done.returncode == 0, done.stdout
     notes = [line for line in done.stdout.splitlines() if NO_PERMANENT_CRASH in line]
     assert [note.split()[1] for note in notes] == [

@@ -13,7 +13,7 @@ from splitbrain.report.run_brief import brief_report
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.testing import check_regression
-from tests.testing.test_pytest_plugin import _pytest
+from tests.testing.pytest_process import run_pytest
 
 MODULE = "tests.verdicts.degenerate"
 CRASH = [{"at": "50ms", "crash": "n3"}]
@@ -177,7 +177,7 @@ def test_passes_if_one_example_crashes(scenario):
 )
 def test_pytest_and_hypothesis_need_one_run_that_tests_the_rule(tmp_path, options):
     (tmp_path / "test_user.py").write_text(USER)
-    done = _pytest(tmp_path, "--junitxml=report.xml", *options)
+    done = run_pytest(tmp_path, "--junitxml=report.xml", *options)
     cases = ElementTree.parse(tmp_path / "report.xml").iter("testcase")
     outcomes = [(one.get("name").partition("[")[0], one.find("failure")) for one in cases]
     failed = {name: failure.text for name, failure in outcomes if failure is not None}

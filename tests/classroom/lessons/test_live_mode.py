@@ -12,7 +12,7 @@ from splitbrain.classroom.lessons.scene import Scene
 from splitbrain.classroom.live.page_data import GuideFactory
 from splitbrain.classroom.live.session import Session
 from splitbrain.views.viewer.guide import Finding, Guide
-from tests.classroom.live.test_session import last_event_before
+from tests.classroom.live.sessions import last_event_before
 
 pytestmark = pytest.mark.slow
 

@@ -20,8 +20,7 @@ from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.validation import FieldError
 from splitbrain.views.viewer.guarantees import guarantees_data
 from splitbrain.views.viewer.page_data import page_data
-from tests.classroom.live.test_page_updates import OPERATIONS, run_until
-from tests.classroom.live.test_playgrounds import act
+from tests.classroom.live.rooms import OPERATIONS, act, run_until
 
 pytestmark = pytest.mark.moderate
 

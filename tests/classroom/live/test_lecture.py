@@ -4,45 +4,23 @@ from __future__ import annotations
 
 import json
 import socket
-from contextlib import contextmanager
 from http.client import HTTPConnection
 from threading import Thread
 
 import pytest
 from click.testing import CliRunner
 
-from splitbrain.classroom.live.lecture import Lecture, tab_titles
+from splitbrain.classroom.live.lecture import tab_titles
 from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
-from splitbrain.classroom.live.server import Server
-from splitbrain.classroom.live.session import Session
-from splitbrain.classroom.live.shared_session import Room
 from splitbrain.classroom.site.browser_backend import Lab
 from splitbrain.cli import main
-from tests.classroom.live.test_server import ask, do
+from tests.classroom.live.http_client import ask, do
+from tests.classroom.live.rooms import lecturing
 
 pytestmark = pytest.mark.moderate
 
 
 CRASH = {"do": "act", "act": {"crash": "n2"}, "us": 100_000, "run": 0}
-
-
-def open_room(name):
-    return Room(Session(PLAYGROUNDS[name].scenario()), playground=PLAYGROUNDS[name])
-
-
-@contextmanager
-def lecturing(first):
-    lecture = Lecture(first, open_room)
-    server = Server(lecture.room)
-    server.lecture = lecture
-    Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-    try:
-        yield server
-    finally:
-        for room in lecture.rooms.values():
-            room.close()
-        server.shutdown()
-        server.server_close()
 
 
 def show(server, name, **more):

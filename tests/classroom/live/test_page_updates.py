@@ -21,16 +21,9 @@ from splitbrain.views.viewer.growing_page import GrowingPage
 from splitbrain.views.viewer.guarantees import guarantees_so_far
 from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import Source
-from tests.classroom.live.test_playgrounds import act, room_of
+from tests.classroom.live.rooms import OPERATIONS, act, room_of, run_until
 
 pytestmark = pytest.mark.moderate
-
-
-OPERATIONS = {
-    "raft": {"client": "c4", "put": ["x", 1]},
-    "two-phase-commit": {"node": "n1", "invoke": "Transact", "with": {"write": {"n2/x": 1}}},
-    "gossip": {"node": "n1", "invoke": "Publish", "with": {"rumor": "news"}},
-}
 
 
 class Page:
@@ -66,12 +59,6 @@ def full_load(lines, end_us, narration, guarantees=None):
     trace = b"".join((*lines, b'{"end":{"t":%d}}\n' % end_us))
     source = Source(trace, narration=narration, guarantees=guarantees)
     return Page().update(page_data(source, quick=True))
-
-
-def run_until(room, us):
-    room.do({"do": "run", "until": f"{us}us"})
-    while room.advance():
-        pass
 
 
 def random_commands(name, room, rng):

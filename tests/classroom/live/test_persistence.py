@@ -14,7 +14,7 @@ from splitbrain.classroom.live.persistence import SessionMismatchError
 from splitbrain.classroom.live.session import Session
 from splitbrain.protocols.api import SECOND
 from splitbrain.scenarios.loader import from_value
-from tests.classroom.live.test_session import RAFT
+from tests.classroom.live.sessions import RAFT
 
 pytestmark = pytest.mark.moderate
 

@@ -11,7 +11,7 @@ from splitbrain.classroom.live.session import Session
 from splitbrain.classroom.site.offline_classroom import TabRoom
 from splitbrain.scenarios.reading.overrides import parse_assignment
 from splitbrain.scenarios.runner import run_scenario
-from tests.classroom.live.test_page_updates import run_until
+from tests.classroom.live.rooms import run_until
 
 pytestmark = pytest.mark.moderate
 

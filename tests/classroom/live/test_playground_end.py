@@ -10,7 +10,7 @@ from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.classroom.live.session import Session
 from splitbrain.classroom.site.offline_classroom import TabRoom
 from splitbrain.sim.validation import FieldError
-from tests.classroom.live.test_playgrounds import act
+from tests.classroom.live.rooms import act
 
 pytestmark = pytest.mark.moderate
 

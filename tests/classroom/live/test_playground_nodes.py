@@ -11,7 +11,7 @@ from splitbrain.classroom.live.playgrounds import PLAYGROUNDS, Parameter
 from splitbrain.classroom.live.session import Session
 from splitbrain.classroom.site.offline_classroom import TabRoom
 from splitbrain.scenarios.reading.errors import ScenarioError
-from tests.classroom.live.test_playgrounds import act
+from tests.classroom.live.rooms import act
 
 pytestmark = pytest.mark.moderate
 

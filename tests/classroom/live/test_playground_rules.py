@@ -14,7 +14,7 @@ from splitbrain.cli import main
 from splitbrain.scenarios.loader import from_bytes
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.validation import FieldError
-from tests.classroom.live.test_playgrounds import act, room_of
+from tests.classroom.live.rooms import act, room_of
 
 pytestmark = pytest.mark.moderate
 

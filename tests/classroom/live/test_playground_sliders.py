@@ -9,7 +9,7 @@ import pytest
 
 from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.scenarios.runner import run_scenario
-from tests.classroom.live.test_page_updates import OPERATIONS
+from tests.classroom.live.rooms import OPERATIONS
 
 pytestmark = [
     pytest.mark.moderate,

@@ -10,20 +10,12 @@ import splitbrain as sb
 from splitbrain.classroom.live.export import SessionStore
 from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.classroom.live.session import Session
-from splitbrain.classroom.site.offline_classroom import TabRoom
 from splitbrain.cli.serve import _playground
 from splitbrain.scenarios.loader import load
 from splitbrain.scenarios.process.core_protocols import STARTER_PROTOCOLS
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.sim.validation import FieldError
-
-
-def room_of(name):
-    return TabRoom(Session(PLAYGROUNDS[name].scenario()), playground=PLAYGROUNDS[name])
-
-
-def act(room, action, us):
-    room.do({"do": "act", "act": action, "us": us, "run": room.state()["run"]})
+from tests.classroom.live.rooms import act, room_of
 
 
 @pytest.mark.moderate

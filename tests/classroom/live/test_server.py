@@ -28,7 +28,8 @@ from splitbrain.cli.serve import _lock_session, _open_in_browser
 from splitbrain.protocols.api import SECOND
 from splitbrain.scenarios.loader import from_bytes, from_value, load
 from splitbrain.scenarios.runner import run_scenario
-from tests.classroom.live.test_session import RAFT
+from tests.classroom.live.http_client import ask, do
+from tests.classroom.live.sessions import RAFT
 from tests.grpc_runner.served_cluster import OPENER, WITH_DEFAULT_ACTION
 
 pytestmark = pytest.mark.moderate
@@ -55,30 +56,6 @@ def serving(folder: Path) -> Iterator[Server]:
     room.close()
     made.shutdown()
     made.server_close()
-
-
-def ask(
-    server: Server,
-    method: str = "POST",
-    path: str = "/do",
-    body: bytes | None = None,
-    *,
-    token: str | None = None,
-    **headers: str,
-) -> tuple[int, Any]:
-    connection = HTTPConnection(*server.server_address[:2], timeout=20)
-    given = {"Authorization": f"Bearer {server.teacher if token is None else token}"}
-    given |= {"Content-Type": "application/json"} if method == "POST" else {}
-    given |= {name.replace("_", "-"): value for name, value in headers.items()}
-    connection.request(method, path, body, given)
-    answer = connection.getresponse()
-    data = answer.read()
-    connection.close()
-    return answer.status, json.loads(data) if "json" in answer.headers["Content-Type"] else data
-
-
-def do(server: Server, command: Any, **more: Any) -> tuple[int, Any]:
-    return ask(server, body=json.dumps(command).encode(), **more)
 
 
 def wait_for_end(server: Server) -> dict[str, Any]:

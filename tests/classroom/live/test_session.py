@@ -15,21 +15,11 @@ from splitbrain.scenarios.loader import from_bytes, from_value, load_scenario
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.validation import FieldError
+from tests.classroom.live.sessions import RAFT, last_event_before
 
 pytestmark = pytest.mark.moderate
 
 
-RAFT: dict[str, Any] = {
-    "name": "live",
-    "title": "Made for a test",
-    "protocol": "raft",
-    "nodes": 3,
-    "link": {"latency": "1ms..5ms", "loss": "1%"},
-    "traffic": {"clients": 2, "think": "50ms", "keys": 2, "from": "500ms"},
-    "faults": [{"at": "1s", "for": "500ms", "partition": {"isolate": "leader"}}],
-    "checks": ["linearizable"],
-    "duration": "3s",
-}
 RUMOR: dict[str, Any] = {
     **{"name": "gossip", "title": "Made for a test", "protocol": "rumor", "nodes": 4},
     "parameters": {"mode": "push", "k": 2, "period": "100ms"},
@@ -42,11 +32,6 @@ def session(raw: dict[str, Any] = RAFT, until: int = 3 * SECOND, **changes: Any)
     made = Session(from_value({**raw, **changes}))
     made.run_to(until)
     return made
-
-
-def last_event_before(live: Session, us: int) -> int:
-    times = [live.course.time_of(i) for i in range(len(live.course.lines()))]
-    return max((i for i, t in enumerate(times) if t < us), default=-1)
 
 
 def headless(live: Session) -> str | None:

@@ -3,12 +3,7 @@
 from __future__ import annotations
 
 import sys
-import threading
-from collections.abc import Iterator
-from contextlib import contextmanager
-from functools import partial
 from hashlib import sha256
-from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import pytest
@@ -21,6 +16,7 @@ from splitbrain.classroom.site.pyodide_runtime import (
     load_runtime,
 )
 from splitbrain.sim.validation import FieldError
+from tests.classroom.site.static_server import served
 
 pytestmark = pytest.mark.moderate
 
@@ -103,20 +99,6 @@ def test_runtime_is_downloaded_only_once(tmp_path: Path, monkeypatch: pytest.Mon
             load_runtime(address)
     with pytest.raises(FieldError, match="a folder or URL"):
         load_runtime(str(tmp_path / "nowhere"))
-
-
-@contextmanager
-def served(folder: Path) -> Iterator[str]:
-    """Serve ``folder`` over HTTP on localhost."""
-
-    class Quiet(SimpleHTTPRequestHandler):
-        def log_message(self, *told: object) -> None:
-            pass
-
-    with ThreadingHTTPServer(("127.0.0.1", 0), partial(Quiet, directory=folder)) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        yield f"http://127.0.0.1:{server.server_port}/"
-        server.shutdown()
 
 
 def test_missing_runtime_message_names_no_host() -> None:

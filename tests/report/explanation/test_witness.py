@@ -27,7 +27,7 @@ from splitbrain.sim.check.result import Counterexample
 from splitbrain.sim.check.workloads.final_reads import check_final_set
 from splitbrain.sim.check.workloads.offset_logs import check_offset_logs
 from splitbrain.sim.history.operations import Operation
-from tests.scenarios.checks import test_recovers
+from tests.scenarios.checks import recovering_store
 
 pytestmark = pytest.mark.moderate
 
@@ -162,7 +162,7 @@ def test_every_check_gives_a_witness(check, monkeypatch, tmp_path):
     elif check == "raft-logs":
         run = sb.run(Path(__file__).parents[3] / "examples/scripts/raft_log.yaml")
     elif check == "recovers":
-        run = sb.run(test_recovers.scenario(restart=test_recovers.FOREVER))
+        run = sb.run(recovering_store.scenario(restart=recovering_store.FOREVER))
     else:
         is_program = check == "maelstrom"
         run = sb.run(LOSSY_BROADCAST, seed=1) if is_program else recorded(*VIOLATIONS[check])

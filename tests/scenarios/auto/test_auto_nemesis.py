@@ -19,8 +19,7 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.search.campaign.tally import Tally, evidence_fields
 from splitbrain.sim.faults.faults import Crash, Hold, Link, Partition, Pause
 from splitbrain.sim.faults.plan import Plan
-
-SEEDS = range(1, 41)
+from tests.scenarios.auto.auto_scenarios import RAFT, SEEDS, drawn
 
 
 @sb.message
@@ -134,24 +133,6 @@ def raw(protocol=Pinger, **more):
         "duration": "4s",
         **more,
     }
-
-
-RAFT = {
-    "name": "store",
-    "title": "Store",
-    "protocol": "raft",
-    "nodes": 3,
-    "link": {"latency": "1ms..20ms"},
-    "traffic": {"clients": 3, "think": "100ms", "machine": "kv", "keys": 2},
-    "nemesis": "auto",
-    "checks": ["replicated-log", "linearizable", {"progress": {"bound": "2s"}}],
-    "duration": "4s",
-}
-
-
-def drawn(value, seeds=SEEDS):
-    scenario = from_value(value)
-    return [scenario.for_seed(seed) for seed in seeds]
 
 
 def faults_of(value):

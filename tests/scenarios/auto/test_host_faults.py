@@ -12,31 +12,9 @@ from splitbrain.report.campaign import not_tried_lines
 from splitbrain.scenarios.auto.departures import departures
 from splitbrain.scenarios.auto.generator import auto_settings
 from splitbrain.sim.faults.faults import CLOCK_FAULTS, ClockDrift, ClockOffset, Disk, Slow
-from tests.scenarios.auto.test_auto_nemesis import RAFT, drawn
+from tests.scenarios.auto.auto_scenarios import PROGRAM, RAFT, drawn
 
 CLOCKS = {"max_clock_skew": "50ms", "clock_steps": True, "max_drift": 100_000}
-
-
-async def rewrite(node):
-    node.app = os.path.getsize("/data/x") if os.path.exists("/data/x") else 1
-    while True:
-        with open("/data/x", "w") as file:
-            file.write("x")
-        await sleep(0.1)
-
-
-def is_not_empty(state):
-    return all(process.app != 0 for process in state.processes)
-
-
-PROGRAM = {
-    "protocol": rewrite,
-    "nodes": 1,
-    "parameters": {"crash": "kill"},
-    "nemesis": "auto",
-    "checks": [{"always": {"that": is_not_empty}}],
-    "duration": "1s",
-}
 
 
 @pytest.mark.slow

@@ -10,7 +10,7 @@ from splitbrain.scenarios.auto.departures import departures
 from splitbrain.scenarios.auto.generator import auto_settings
 from splitbrain.scenarios.releases import Release
 from splitbrain.sim.faults.faults import Crash, Disk
-from tests.scenarios.auto.test_host_faults import PROGRAM
+from tests.scenarios.auto.auto_scenarios import PROGRAM
 
 NEW_KINDS = {"power-loss", "last-restart", "disk-only"}
 

@@ -16,7 +16,7 @@ from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.explore import Model, explore
 from splitbrain.sim.history.operations import Operation
 from tests.scenarios.checks.scripted import Actor, Mixed, play, value
-from tests.sim.check.test_paxos_fields import choose
+from tests.sim.check.paxos_scripts import choose
 
 IN, OUT, CRASH, RECOVER = value("Entered"), value("Left"), NodeEvent.CRASH, NodeEvent.RECOVER
 

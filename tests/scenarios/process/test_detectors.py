@@ -11,7 +11,7 @@ from splitbrain.protocols.values import SECOND
 from splitbrain.scenarios.loader import load_scenario
 from splitbrain.scenarios.process.detectors import mute_level_samples
 from splitbrain.scenarios.runner import run_scenario
-from tests.scenarios.process.test_parameters import made, mistakes
+from tests.scenarios.process.building import made, mistakes
 
 
 def test_heartbeat_has_default_parameters() -> None:

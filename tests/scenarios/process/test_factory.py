@@ -17,7 +17,7 @@ from splitbrain.search.shrinking.cluster_reductions import fewer_nodes
 from splitbrain.sim.check.result import Ok
 from splitbrain.sim.topology.topology import Topology
 from splitbrain.sim.validation import FieldError
-from tests.scenarios.process.test_parameters import refused, scenario
+from tests.scenarios.process.building import refused, scenario
 
 NODES = ("n1", "n2", "n3")
 SLOW = {"election_timeout": "1s..2s"}

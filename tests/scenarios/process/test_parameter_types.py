@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from splitbrain.protocols.values import SECOND
-from tests.scenarios.process.test_parameters import NODES, made, mistakes
+from tests.scenarios.process.building import NODES, made, mistakes
 
 
 def test_every_supported_annotation_is_parsed(own: str) -> None:

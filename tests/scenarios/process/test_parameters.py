@@ -10,8 +10,6 @@ import splitbrain as sb
 from splitbrain.protocols.consensus.raft.entries import NOOP, Entry
 from splitbrain.protocols.machines import Bank, KeyValueStore, LockService
 from splitbrain.protocols.values import Log
-from splitbrain.scenarios.loader import ScenarioError, from_value
-from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process import registry
 from splitbrain.scenarios.process.factory import ProcessFactory
 from splitbrain.scenarios.runner import build, run_scenario
@@ -19,22 +17,7 @@ from splitbrain.sim.cluster.disk import Disk
 from splitbrain.sim.topology.parse import parse_topology
 from splitbrain.sim.topology.topology import Topology
 from splitbrain.sim.trace.read import parse_trace
-from splitbrain.sim.validation import FieldError
-
-NODES = ("n1", "n2", "n3", "n4")
-
-
-MESH = Topology.full_mesh(NODES)
-
-
-def mistakes(protocol: str, parameters: object) -> list[str]:
-    with pytest.raises(FieldError) as caught:
-        ProcessFactory(registry.resolve(protocol), parameters, NODES, MESH)
-    return [str(error) for error in caught.value.errors]
-
-
-def made(protocol: str, parameters: object, topology: Topology = MESH, me: str = "n2") -> Any:
-    return ProcessFactory(registry.resolve(protocol), parameters, NODES, topology)(me)
+from tests.scenarios.process.building import MESH, NODES, made, mistakes, refused, scenario
 
 
 def test_nodes_share_one_members_tuple() -> None:
@@ -96,17 +79,6 @@ def test_node_id_parameters_must_name_existing_nodes(own: str) -> None:
 
 
 # -- initial durable state -----------------------------------------------------------------
-
-
-def scenario(**more: Any) -> Scenario:
-    raw = {"name": "x", "title": "X", "protocol": "raft", "nodes": 3, "duration": "2s"}
-    return from_value({**raw, **more})
-
-
-def refused(**more: Any) -> str:
-    with pytest.raises(ScenarioError) as caught:
-        scenario(**more)
-    return str(caught.value)
 
 
 START = {"logs": {"n1": [1, 1, 3], "n2": []}, "terms": {"n1": 5, "n3": 2}}

@@ -15,7 +15,7 @@ from splitbrain.scenarios.process import registry
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.process.parameters import parameter_names
 from splitbrain.sim.validation import FieldError
-from tests.scenarios.process.test_parameters import made
+from tests.scenarios.process.building import made
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ import pytest
 from splitbrain.scenarios.loader import (
     from_value,
 )
-from tests.scenarios.test_loader import small
+from tests.scenarios.raw_scenarios import small
 
 
 def test_durations_are_exact() -> None:

@@ -11,7 +11,7 @@ from splitbrain.scenarios.model import CheckSpec
 from splitbrain.scenarios.traffic.spec import WorkItem
 from splitbrain.sim.faults.faults import Crash, Target
 from splitbrain.sim.links.latency import Constant, Uniform
-from tests.scenarios.test_loader import SMALL, small
+from tests.scenarios.raw_scenarios import SMALL, small
 
 
 def test_omitted_keys_take_defaults() -> None:

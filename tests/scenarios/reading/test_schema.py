@@ -16,7 +16,7 @@ from splitbrain.scenarios.reading.scenario import KEYS, REQUIRED_KEYS
 from splitbrain.scenarios.reading.schema import schema
 from splitbrain.scenarios.reading.yaml import read_yaml
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
-from tests.scenarios.test_loader import names, odd_values, places, small, tree
+from tests.scenarios.raw_scenarios import odd_values, places, scenario_names, small, tree
 
 SCHEMA = schema()
 VALIDATOR = jsonschema.Draft202012Validator(SCHEMA)
@@ -106,7 +106,7 @@ def test_every_exemption_names_an_existing_file() -> None:
 @pytest.mark.slow
 @pytest.mark.lowest
 @settings(max_examples=300)
-@given(names, st.data())
+@given(scenario_names, st.data())
 def test_schema_accepts_whatever_the_loader_accepts(name: str, data: Any) -> None:
     raw = copy.deepcopy(tree(name))
     *way, last = data.draw(st.sampled_from(places(raw)))

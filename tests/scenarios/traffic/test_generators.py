@@ -14,7 +14,7 @@ from splitbrain.protocols.machines.kv import Append, Cas, Delete, Get, Put
 from splitbrain.protocols.machines.lock import Acquire, Holder, Release
 from splitbrain.scenarios.traffic.generators import UniformKeys, Zipf
 from splitbrain.scenarios.traffic.spec import Traffic
-from tests.scenarios.traffic.test_schedule import calls, run
+from tests.scenarios.traffic.sample_traffic import calls, run
 
 
 def caller(machine: str, **more: Any) -> Any:

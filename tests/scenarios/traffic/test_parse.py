@@ -18,6 +18,7 @@ from splitbrain.scenarios.traffic.parse import TRAFFIC_KEYS, parse_calls, parse_
 from splitbrain.scenarios.traffic.spec import COMMANDS, Traffic, call_value
 from splitbrain.sim.links.latency import Uniform
 from splitbrain.sim.validation import FieldErrors
+from tests.scenarios.traffic.sample_traffic import CALLS, traffic_scenario
 
 
 def test_all_traffic_options_are_parsed() -> None:
@@ -148,26 +149,6 @@ def test_all_keys_are_known() -> None:
 # -- scripted calls --------------------------------------------------------------------------------
 
 
-CALLS = [
-    {"at": "1.5s", "client": "c1", "put": ["k1", "v1"]},
-    {"at": "1.7s", "client": "c2", "get": "k1"},
-    {"at": "1.8s", "client": "c2", "cas": ["k1", None, "x"]},
-]
-
-
-def _scenario(calls: list[dict[str, Any]], **traffic: Any) -> dict[str, Any]:
-    return {
-        "name": "written-out",
-        "title": "Calls written out",
-        "protocol": "raft",
-        "nodes": 3,
-        "link": {"latency": "2ms"},
-        "traffic": {"clients": 2, "machine": "kv", "calls": calls, **traffic},
-        "checks": ["linearizable"],
-        "duration": "3s",
-    }
-
-
 def test_scripted_calls_round_trip() -> None:
     calls = parse_calls(CALLS)
     assert [call_value(call) for call in calls] == CALLS
@@ -201,5 +182,5 @@ def test_every_command_has_a_unique_name() -> None:
 )
 def test_invalid_scripted_calls_are_explained(calls: Any, expected: str) -> None:
     with pytest.raises(ScenarioError) as caught:
-        from_value(_scenario(calls))
+        from_value(traffic_scenario(calls))
     assert expected in str(caught.value)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import Counter as Tally
 from random import Random
-from typing import Any
 
 import pytest
 
@@ -12,7 +11,6 @@ from splitbrain.protocols.api import MS, SECOND
 from splitbrain.protocols.machines import KeyValueStore
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.runner import run_scenario
-from splitbrain.scenarios.traffic.parse import parse_traffic
 from splitbrain.scenarios.traffic.schedule import MIN_THINK_US, schedule
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.cluster import Cluster
@@ -20,33 +18,7 @@ from splitbrain.sim.links.latency import Constant, Uniform
 from splitbrain.sim.links.links import LinkSpec
 from splitbrain.sim.topology.topology import Topology
 from tests.protocols.clients.toy_servers import SingleCopy
-from tests.scenarios.traffic.test_parse import CALLS, _scenario
-
-
-def run(
-    traffic: dict[str, Any],
-    *,
-    seed: int = 1,
-    for_us: int = 10 * SECOND,
-    link: LinkSpec | None = None,
-    crash: tuple[int, int] | None = None,
-) -> Cluster:
-    """Run traffic against one server, n1; ``crash`` is the interval in which c1 is down."""
-    parsed = parse_traffic(traffic)
-    link = LinkSpec(Constant(5 * MS)) if link is None else link
-    cluster = Cluster(seed=seed, topology=Topology.full_mesh(("n1", "c1", "c2", "c3"), link))
-    cluster.add("n1", SingleCopy(me="n1", initial=parsed.initial_machine()))
-    schedule(cluster, parsed, cluster.streams["traffic"])
-    cluster.start()
-    if crash is not None:
-        cluster.engine.call_at(crash[0], cluster.crash, "c1")
-        cluster.engine.call_at(crash[1], cluster.recover, "c1")
-    cluster.run_until(for_us)
-    return cluster
-
-
-def calls(cluster: Cluster, *classes: type) -> list[Any]:
-    return [r.call for r in cluster.history if not classes or isinstance(r.call, classes)]
+from tests.scenarios.traffic.sample_traffic import CALLS, run, traffic_scenario
 
 
 def times(cluster: Cluster, client: str = "c1") -> list[int]:
@@ -155,7 +127,7 @@ def test_clients_know_the_existing_servers() -> None:
 
 
 def test_scripted_calls_are_made_at_their_times() -> None:
-    run = run_scenario(from_value(_scenario(CALLS)), 1, trace=False)
+    run = run_scenario(from_value(traffic_scenario(CALLS)), 1, trace=False)
     made = [(r.node, r.invoked_us) for r in run.history]
     assert made == [("c1", 1_500_000), ("c2", 1_700_000), ("c2", 1_800_000)]
     values = [r.outcome.value for r in run.history if r.outcome is not None]
@@ -165,7 +137,7 @@ def test_scripted_calls_are_made_at_their_times() -> None:
 
 def test_calls_may_be_made_beside_a_loop() -> None:
     loop = {"think": "100ms", "from": "1s", "keys": 1, "mix": {"get": "100%"}}
-    raw = _scenario([], **loop)
+    raw = traffic_scenario([], **loop)
     del raw["traffic"]["calls"]
     plain = run_scenario(from_value(raw), 1, trace=False)
     raw["traffic"]["also"] = CALLS
@@ -181,7 +153,7 @@ def test_calls_may_be_made_beside_a_loop() -> None:
 def test_a_client_may_be_cut_off_from_the_beginning() -> None:
     cut = {"at": "0s", "until": "2s", "partition": [["c1"], ["n1", "n2", "n3", "c2"]]}
     traffic = {"clients": 2, "think": "50ms", "from": "500ms"}
-    run = run_scenario(from_value({**_scenario([]), "traffic": traffic, "faults": [cut]}), 1)
+    run = run_scenario(from_value({**traffic_scenario([]), "traffic": traffic, "faults": [cut]}), 1)
     first = {client: times_answered(run.cluster, client)[0] for client in ("c1", "c2")}
     assert first["c1"] > 2 * SECOND > first["c2"]
 
@@ -197,5 +169,7 @@ def test_clients_with_a_short_deadline_leave_a_dead_leader() -> None:
     policy = {"deadline": "300ms", "timeout": "500ms"}
     traffic = {"clients": 2, "think": "50ms", "from": "500ms", "client": policy}
     crash = {"at": "1s", "crash": "leader"}
-    run = run_scenario(from_value({**_scenario([]), "traffic": traffic, "faults": [crash]}), 1)
+    run = run_scenario(
+        from_value({**traffic_scenario([]), "traffic": traffic, "faults": [crash]}), 1
+    )
     assert all(times_answered(run.cluster, client)[-1] > 2_500 * MS for client in ("c1", "c2"))

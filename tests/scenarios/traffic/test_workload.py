@@ -8,7 +8,7 @@ import pytest
 
 from splitbrain.protocols.consensus.raft.configuration import AddVoter, Remove
 from splitbrain.scenarios.runner import run_scenario
-from tests.scenarios.process.test_parameters import refused, scenario
+from tests.scenarios.process.building import refused, scenario
 
 
 def line(**more: Any) -> list[dict[str, Any]]:

@@ -12,7 +12,7 @@ from splitbrain.search.model_checking.replay import Search, replay_from_header, 
 from splitbrain.sim.explore.explorer import explore
 from splitbrain.sim.explore.result import Path
 from splitbrain.sim.trace.read import parse_trace
-from tests.search.model_checking.test_checks import COMMIT, registers
+from tests.search.model_checking.small_scenarios import COMMIT, registers
 
 pytestmark = pytest.mark.moderate
 

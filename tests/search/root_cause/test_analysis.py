@@ -4,36 +4,22 @@ from __future__ import annotations
 
 from itertools import count
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 from splitbrain.protocols.values import SECOND
-from splitbrain.scenarios.loader import from_value
 from splitbrain.search.root_cause.analysis import MAX_CONTINUATIONS, decide
 from splitbrain.search.root_cause.branched_runs import (
-    FailingRun,
     NotReproducibleError,
-    failures_of,
-    reproduce_failure,
     with_other_faults,
 )
 from splitbrain.search.root_cause.report import root_cause_lines
 from tests.search.root_cause import tossing
+from tests.search.root_cause.failing_runs import HERE, TOSSED, failure
 
 pytestmark = pytest.mark.moderate
 
 
-HERE = "tests.search.root_cause.tossing"
-TOSSED = {
-    "name": "tossed",
-    "title": "One in twelve has bad luck",
-    "protocol": f"{HERE}:Tosser",
-    "nodes": 3,
-    "link": "1ms..5ms",
-    "checks": [{"always": {"that": f"{HERE}:lucky"}}],
-    "duration": "3s",
-}
 CRASHED = {
     **TOSSED,
     "checks": [{"always": {"that": f"{HERE}:boots_once"}}],
@@ -47,16 +33,6 @@ QUIET = [
     {"at": "300ms", "for": "1s", "hold": {"from": "n2", "to": "n3"}},
 ]
 """Faults that do no harm."""
-
-
-def failure(raw: dict[str, Any]) -> FailingRun:
-    """Return the run of the first failing seed."""
-    scenario = from_value(raw)
-    for number in range(1, 99):
-        times, plan = failures_of(scenario, number, None)
-        for kind, time_us in times.items():
-            return reproduce_failure(scenario, number, plan, kind, time_us)
-    raise AssertionError("no seed fails")
 
 
 @pytest.mark.slow

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from splitbrain._api import decided, run
-from tests.search.root_cause.test_analysis import TOSSED, failure
-from tests.testing.test_pytest_plugin import _pytest
+from tests.search.root_cause.failing_runs import TOSSED, failure
+from tests.testing.pytest_process import run_pytest
 
 pytestmark = pytest.mark.slow
 
@@ -23,9 +23,9 @@ def test_lucky(simulate):
 def test_pytest_reports_the_root_cause_on_request(tmp_path: Path) -> None:
     seed = failure(TOSSED).seed
     (tmp_path / "test_user.py").write_text(TEST.replace("SEED", str(seed)))
-    done = _pytest(tmp_path, "--splitbrain-decided")
+    done = run_pytest(tmp_path, "--splitbrain-decided")
     assert "DECIDED at 1.000s" in done.stdout
-    assert "DECIDED" not in _pytest(tmp_path).stdout
+    assert "DECIDED" not in run_pytest(tmp_path).stdout
 
 
 def test_a_notebook_displays_the_root_cause() -> None:

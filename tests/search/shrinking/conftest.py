@@ -7,19 +7,19 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.search.shrinking.candidates import Case
 from splitbrain.search.shrinking.failing_cases import cases
 
-NEVER = "mistake-never-trusts-again"
-TIE = "mistake-keeps-own-on-tie"
+NEVER_TRUSTS_AGAIN = "mistake-never-trusts-again"
+KEEPS_OWN_ON_TIE = "mistake-keeps-own-on-tie"
 
 
-def failing(scenario: Scenario, seed: int = 1) -> tuple[Case, str]:
+def first_failure(scenario: Scenario, seed: int = 1) -> tuple[Case, str]:
     """Return a run's earliest failure as a case, and its kind."""
     kind, case = next(iter(cases(scenario, seed).items()))
     return case, kind
 
 
-def noisy() -> Scenario:
+def pause_amid_irrelevant_faults() -> Scenario:
     """Build a scenario in which a pause leaves n2 suspected forever, amid irrelevant faults."""
-    raw = dict(load(NEVER).raw)
+    raw = dict(load(NEVER_TRUSTS_AGAIN).raw)
     raw["faults"] = [
         {"at": "3s", "for": "2s", "link": "n1", "delay": "20ms"},
         {"at": "8s", "for": "2s", "slow": "n3", "factor": 2},

@@ -9,14 +9,18 @@ import pytest
 from splitbrain.scenarios.loader import load
 from splitbrain.search.shrinking.candidates import CandidateRunner
 from splitbrain.search.shrinking.shrink import Shrinker
-from tests.search.shrinking.conftest import TIE, failing, noisy
+from tests.search.shrinking.conftest import (
+    KEEPS_OWN_ON_TIE,
+    first_failure,
+    pause_amid_irrelevant_faults,
+)
 
 pytestmark = pytest.mark.moderate
 
 
 @pytest.mark.slow
 def test_shrinking_resumes_from_its_cache(tmp_path: Path) -> None:
-    case, kind = failing(noisy())
+    case, kind = first_failure(pause_amid_irrelevant_faults())
     whole = CandidateRunner(kind)
     expected = Shrinker(case, whole).run()
     file = tmp_path / "tries.jsonl"
@@ -37,7 +41,7 @@ def test_shrinking_resumes_from_its_cache(tmp_path: Path) -> None:
 def test_cached_outcomes_of_different_code_are_ignored(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    case, kind = failing(load(TIE))
+    case, kind = first_failure(load(KEEPS_OWN_ON_TIE))
     file = tmp_path / "tries.jsonl"
     assert CandidateRunner(kind, file=file).attempt(case.raw, case.seed) is not None
     again = CandidateRunner(kind, file=file)
@@ -55,7 +59,7 @@ def test_the_time_limit_interrupts_a_long_candidate_run(monkeypatch: pytest.Monk
         while True:
             pass
 
-    case, kind = failing(load(TIE))
+    case, kind = first_failure(load(KEEPS_OWN_ON_TIE))
     monkeypatch.setattr("splitbrain.search.shrinking.candidates.kinds_of", for_ever)
     shrinker = Shrinker(case, CandidateRunner(kind, seconds=0.2))
     assert shrinker.run() == case

@@ -11,7 +11,7 @@ from splitbrain.protocols.values import SECOND
 from splitbrain.scenarios.loader import from_value
 from splitbrain.search.shrinking.candidates import CandidateRunner
 from splitbrain.search.shrinking.shrink import Shrinker
-from tests.search.shrinking.conftest import failing
+from tests.search.shrinking.conftest import first_failure
 
 pytestmark = pytest.mark.moderate
 
@@ -41,7 +41,7 @@ def n1_boots_once(state: sb.State) -> bool:
 def shrinker_of(faults: list[dict[str, Any]]) -> Shrinker:
     checks = [{"always": {"that": n1_boots_once}}]
     raw = {"protocol": Booting, "nodes": 5, "faults": faults, "checks": checks, "duration": "100s"}
-    case, kind = failing(sb.load(raw))
+    case, kind = first_failure(sb.load(raw))
     return Shrinker(case, CandidateRunner(kind))
 
 

@@ -14,14 +14,14 @@ from splitbrain.scenarios.loader import load
 from splitbrain.search.shrinking.candidates import CandidateRunner
 from splitbrain.search.shrinking.output import write_minimal
 from splitbrain.search.shrinking.shrink import Shrinker
-from tests.search.shrinking.conftest import NEVER, failing
+from tests.search.shrinking.conftest import NEVER_TRUSTS_AGAIN, first_failure
 
 pytestmark = pytest.mark.moderate
 
 
 @pytest.mark.slow
 def test_the_generated_test_fails_until_the_bug_is_fixed(tmp_path: Path) -> None:
-    case, kind = failing(load(NEVER))
+    case, kind = first_failure(load(NEVER_TRUSTS_AGAIN))
     best = Shrinker(case, CandidateRunner(kind)).run()
     write_minimal(best, kind, tmp_path)
     file = tmp_path / "test_minimal.py"

@@ -13,13 +13,17 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.search.shrinking.candidates import CandidateRunner
 from splitbrain.search.shrinking.failing_cases import size_of
 from splitbrain.search.shrinking.shrink import Shrinker, last_event_us
-from tests.search.shrinking.conftest import TIE, failing, noisy
+from tests.search.shrinking.conftest import (
+    KEEPS_OWN_ON_TIE,
+    first_failure,
+    pause_amid_irrelevant_faults,
+)
 
 pytestmark = pytest.mark.slow
 
 
 def test_irrelevant_faults_are_removed() -> None:
-    case, kind = failing(noisy())
+    case, kind = first_failure(pause_amid_irrelevant_faults())
     before = size_of(case)
     best = Shrinker(case, CandidateRunner(kind)).run()
     after = size_of(best)
@@ -45,14 +49,14 @@ def test_passes_repeat_until_no_progress() -> None:
             faults = self.faults
             any(self.try_faults(f for f in faults if f is not one) for one in faults)
 
-    case, kind = failing(noisy())
+    case, kind = first_failure(pause_amid_irrelevant_faults())
     slowly = OneByOne(case, CandidateRunner(kind))
     assert size_of(slowly.run()).faults == 1
     assert slowly.rounds == size_of(case).faults  # the last one finds nothing
 
 
 def test_shrinking_is_deterministic() -> None:
-    case, kind = failing(load(TIE))
+    case, kind = first_failure(load(KEEPS_OWN_ON_TIE))
     assert (
         Shrinker(case, CandidateRunner(kind)).run() == Shrinker(case, CandidateRunner(kind)).run()
     )
@@ -60,7 +64,7 @@ def test_shrinking_is_deterministic() -> None:
 
 def test_end_of_run_checks_keep_their_settling_time() -> None:
     """In too short a run, even a correct protocol would fail to converge."""
-    case, kind = failing(load(TIE))
+    case, kind = first_failure(load(KEEPS_OWN_ON_TIE))
     best = Shrinker(case, CandidateRunner(kind)).run()
     rest = from_value(best.raw).duration_us - last_event_us(best.raw)
     assert rest >= 25 * SECOND  # 40 s and the last fault ended at 15 s
@@ -69,9 +73,9 @@ def test_end_of_run_checks_keep_their_settling_time() -> None:
 
 def test_repetitions_of_a_workload_entry_are_removed_individually() -> None:
     """The workload causes five ties, one per second, and one is enough to fail."""
-    raw = dict(load(TIE).raw)
+    raw = dict(load(KEEPS_OWN_ON_TIE).raw)
     raw["workload"] = [{**line, "every": "1s", "times": 5} for line in raw["workload"]]
-    case, kind = failing(from_value(raw))
+    case, kind = first_failure(from_value(raw))
     best = Shrinker(case, CandidateRunner(kind)).run()
     assert size_of(best).calls == len(best.raw["workload"]) == 2
     assert not any("times" in line for line in best.raw["workload"])

@@ -7,7 +7,8 @@ from typing import Any
 import pytest
 
 import splitbrain as sb
-from tests.scenarios.checks.scripted import Actor, Mixed, Raft, Script, play, value
+from tests.scenarios.checks.scripted import Actor, Mixed, Raft, play, value
+from tests.sim.check.paxos_scripts import WAIT_FOR_FSYNC, choose
 
 
 @sb.process
@@ -62,15 +63,6 @@ class ProposingAcceptor(Proposer):
 @sb.process
 class BareLearner(Actor):
     chosen: sb.Log = sb.durable(sb.Log())
-
-
-WAIT_FOR_FSYNC = [("n3", {})] * 10
-
-
-def choose(field: str, *acceptors: str) -> Script:
-    votes = [(node, {field: 1, "accepted": (1, "v")}) for node in acceptors]
-    learn = [*WAIT_FOR_FSYNC, ("n1", value("Chosen", value="v"))]
-    return [("n1", value("Proposed", value="v")), *votes, *learn]
 
 
 @pytest.mark.parametrize("disk", [{}, {"disk": {"sync": "50ms"}}])

@@ -13,13 +13,7 @@ from hypothesis import strategies as st
 from splitbrain.sim.check.detector_episodes import extract_qos_samples
 from splitbrain.sim.check.qos import summarise_pair_qos, summarise_pooled_qos
 from splitbrain.sim.check.suspicion_timeline import PairRecord
-
-S, T = True, False  # an S-transition turns to suspected, a T-transition to trusted
-
-
-def pair(*transitions, end=100, **more):
-    return PairRecord("n1", "n2", more.pop("start", 0), end, transitions, **more)
-
+from tests.sim.check.monitored_pairs import S, T, pair
 
 # --- one pair, by hand ----------------------------------------------------------------------------
 

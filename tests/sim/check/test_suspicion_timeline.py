@@ -4,7 +4,7 @@ import pytest
 
 from splitbrain.sim.check.detector_episodes import extract_qos_samples
 from splitbrain.sim.check.qos import summarise_pooled_qos
-from tests.sim.check.test_qos import S, T, pair
+from tests.sim.check.monitored_pairs import S, T, pair
 
 
 @pytest.mark.parametrize(

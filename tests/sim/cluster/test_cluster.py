@@ -8,7 +8,7 @@ from splitbrain.protocols.api import (
     MS,
 )
 from splitbrain.sim.cluster import Cluster
-from tests.sim.cluster.test_node import Alarms
+from tests.sim.cluster.alarms import Alarms
 from tests.sim.talkers import Due, Say, mesh, talkers
 
 

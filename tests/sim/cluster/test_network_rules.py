@@ -13,7 +13,7 @@ from splitbrain.sim.cluster.network_rules import (
     Stage,
     Verdict,
 )
-from tests.sim.cluster.test_network import Item, got, pair, send
+from tests.sim.cluster.sinks import Item, got, pair, send
 
 
 def test_rules_accumulate_and_apply_at_send_and_delivery() -> None:

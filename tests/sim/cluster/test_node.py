@@ -11,15 +11,12 @@ from splitbrain.protocols.api import (
     SECOND,
     Context,
     NodeId,
-    message,
-    on,
     on_timer,
     process,
-    timer,
-    volatile,
 )
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.node import RunError
+from tests.sim.cluster.alarms import Alarms, Poke
 from tests.sim.talkers import Due, Ping, mesh, nodes, talkers
 
 
@@ -36,43 +33,6 @@ def test_a_message_arrives_after_the_latency_and_is_answered() -> None:
     pongs = sum(node.process.pongs for node in cluster.nodes.values())
     late = sum(1 for t, _, _ in heard if t + 5 * MS > SECOND)
     assert pongs == pings - late
-
-
-@timer
-class Alarm:
-    name: str
-
-
-@message
-class Poke:
-    pass
-
-
-@process
-class Alarms:
-    me: NodeId
-    rung: tuple[str, ...] = volatile(())
-
-    def on_start(self, ctx: Context) -> None:
-        ctx.set_timer(Alarm("a"), after=10 * MS)
-        ctx.set_timer(Alarm("b"), after=10 * MS)
-        ctx.set_timer(Alarm("c"), after=20 * MS)
-        ctx.set_timer(Alarm("a"), after=10 * MS)  # replaces: now behind b
-        ctx.set_timer(Alarm("late"), after=50 * MS)
-        ctx.set_timer(Alarm("late"), after=5 * MS)  # earlier than before
-        ctx.set_timer(Alarm("gone"), after=1 * MS)
-        ctx.cancel_timer(Alarm("gone"))
-        ctx.cancel_timer(Alarm("never set"))
-
-    @on_timer(Alarm)
-    def ring(self, ctx: Context, t: Alarm) -> None:
-        self.rung = (*self.rung, t.name)
-        if t.name == "b":
-            ctx.set_timer(Alarm("c"), after=100 * MS)  # moves c from 20 to 110 ms
-
-    @on(Poke)
-    def receive_poke(self, ctx: Context, src: NodeId, m: Poke) -> None:
-        self.rung = (*self.rung, "poke")
 
 
 def one(process_: Any) -> Cluster:

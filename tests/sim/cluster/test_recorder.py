@@ -10,7 +10,7 @@ from pathlib import Path
 from splitbrain.protocols.api import SECOND, Map
 from splitbrain.sim.cluster.recorder import Recorder, SendEffect, Step
 from splitbrain.sim.cluster.trace_encoding import VALUE_CONVERTERS
-from tests.sim.cluster.test_state_diff import Point
+from tests.sim.cluster.state_values import Point
 from tests.sim.talkers import talkers
 
 

@@ -15,7 +15,7 @@ from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.canonical import to_json_data
 from splitbrain.sim.cluster.state_diff import compute_delta
 from splitbrain.sim.cluster.trace_encoding import MESSAGE_CONVERTERS, VALUE_CONVERTERS
-from tests.sim.cluster.test_state_diff import VALUES, Point
+from tests.sim.cluster.state_values import VALUES, Point
 
 TEXTS = st.text(st.characters(exclude_categories=["Cs"]))  # a lone surrogate has no UTF-8 form
 ODD = st.one_of(VALUES, TEXTS, st.integers(), st.integers(-(2**200), 2**200), st.binary())

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from splitbrain.protocols.api import SECOND
 from splitbrain.sim.cluster.trace_prefix import PrefixMismatchError, PrefixRecorder
 from splitbrain.sim.faults import faults as f
-from tests.sim.cluster.test_instrumented_step import END_US, FAULTS, begun, lines, outcome, run
+from tests.sim.cluster.step_modes import END_US, FAULTS, begun, lines, outcome, run
 
 pytestmark = pytest.mark.moderate
 

@@ -10,9 +10,10 @@ from splitbrain.sim.explore.explorer import explore
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.properties import always, each, sometimes, witness
 from splitbrain.sim.validation import FieldError
-from tests.sim.explore.models.small import notes
+from tests.sim.explore.models.small import Keeper, notes
 from tests.sim.explore.models.two_phase import two_phase
-from tests.sim.explore.test_model import NODES
+
+NODES = {"n1": Keeper(me="n1"), "n2": Keeper(me="n2")}
 
 
 @pytest.mark.parametrize(

@@ -21,7 +21,8 @@ from splitbrain.sim.explore.log_invariants import (
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.steps import Step
 from tests.sim.explore.models.raft_election import PLAIN, election
-from tests.sim.explore.test_raft import SMALL
+
+SMALL = {"limits": {"current_term": 1}, "timeouts": {"n1": 1, "n2": 1}}
 
 
 @pytest.mark.slow

@@ -12,7 +12,7 @@ from splitbrain.sim.faults.describe import describe, describe_for_trace
 from splitbrain.sim.faults.plan import Plan, parse_plan, serialize_plan
 from splitbrain.sim.faults.recorded import describe_recorded, recorded_fault
 from splitbrain.sim.faults.usage import postponed
-from tests.sim.faults.test_plan import FORMS, NODES, plans
+from tests.sim.faults.sample_plans import FORMS, NODES, plans
 
 
 @pytest.mark.slow

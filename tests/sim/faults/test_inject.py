@@ -15,12 +15,8 @@ from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.inject import Injector
 from splitbrain.sim.links.latency import Constant, Uniform
 from splitbrain.sim.topology.topology import Topology
+from tests.sim.faults.named_targets import at
 from tests.sim.talkers import Say, mesh, nodes, talkers
-
-
-def at(*names: str) -> f.Targets:
-    return tuple(f.Target("node", name) for name in names)
-
 
 ALL = (f.Target("all"),)
 

@@ -9,7 +9,7 @@ from hypothesis import given
 
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec, parse_nemesis
 from splitbrain.sim.validation import FieldErrors
-from tests.sim.faults.test_nemesis import S, both_modes
+from tests.sim.faults.nemesis_specs import S, both_modes
 
 
 def test_a_specification_is_read_with_its_defaults() -> None:

@@ -33,8 +33,8 @@ from splitbrain.sim.faults.inject import Injector
 from splitbrain.sim.links.latency import Constant
 from splitbrain.sim.links.links import LinkSpec
 from splitbrain.sim.topology.topology import Topology
-from tests.sim.cluster.test_network import Item, got, sinks
-from tests.sim.faults.test_inject import at
+from tests.sim.cluster.sinks import Item, got, sinks
+from tests.sim.faults.named_targets import at
 from tests.sim.talkers import Ping, mesh, nodes, talkers
 
 

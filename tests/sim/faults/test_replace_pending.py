@@ -12,8 +12,8 @@ from splitbrain.sim.faults.inject import Injector
 from splitbrain.sim.faults.nemesis import draw_future_faults, draw_plan
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.faults.plan import Plan
-from tests.sim.faults.test_inject import at
-from tests.sim.faults.test_nemesis import NODES, most_down
+from tests.sim.faults.named_targets import at
+from tests.sim.faults.nemesis_specs import NODES, most_down
 from tests.sim.talkers import mesh, talkers
 
 

@@ -9,7 +9,7 @@ from hypothesis import given
 
 from splitbrain.sim.faults.faults import FAULTS
 from splitbrain.sim.faults.plan import Plan, plan_entry_schema, serialize_plan
-from tests.sim.faults.test_plan import FORMS, load, mistakes, plans
+from tests.sim.faults.sample_plans import FORMS, load, mistakes, plans
 
 
 @pytest.fixture(scope="module")

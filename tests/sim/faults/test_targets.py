@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from splitbrain.sim.faults.faults import Crash, OneMessage, Partition, Target
-from tests.sim.faults.test_plan import N1, S, mistakes, read
+from tests.sim.faults.sample_plans import N1, S, mistakes, read
 
 
 @pytest.mark.parametrize(

@@ -19,7 +19,7 @@ from splitbrain.sim.links.latency import (
 )
 from splitbrain.sim.links.latency_syntax import parse_latency
 from splitbrain.sim.validation import FieldError
-from tests.sim.links.test_latency import LAWS, draws
+from tests.sim.links.latency_samples import LAWS, draws
 
 
 @pytest.mark.parametrize("law", LAWS, ids=repr)

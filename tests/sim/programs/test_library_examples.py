@@ -5,11 +5,9 @@ import os
 import shutil
 import subprocess
 import sys
-from concurrent.futures import ProcessPoolExecutor
 from contextlib import closing
 from functools import partial
 from importlib.util import find_spec
-from multiprocessing import get_context
 from pathlib import Path
 
 import pytest
@@ -17,6 +15,7 @@ import pytest
 import splitbrain as sb
 from splitbrain._runtime import hash_seed
 from splitbrain.scenarios.runner import begin
+from tests.sim.programs.new_processes import in_new_processes
 
 EXAMPLES = Path(__file__).parents[3] / "examples/programs"
 ELECTION = EXAMPLES / "aioraft_election/election.yaml"
@@ -44,11 +43,6 @@ def splitbrain(*words, **variables):
     return subprocess.run(
         command, env=os.environ | variables, stdout=subprocess.PIPE, encoding="utf-8", check=False
     ).stdout
-
-
-def in_new_processes(function, values, workers=1):
-    with ProcessPoolExecutor(workers, get_context("spawn")) as pool:
-        return list(pool.map(function, values))
 
 
 def test_two_leaders_are_reported_with_rpcs_and_log_lines():

@@ -9,7 +9,8 @@ from splitbrain.protocols.values import SECOND
 from splitbrain.sim.faults.faults import Crash, Partition
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.testing import FAULT_WORDS, fault_plans
-from tests.sim.testing.test_strategies import NODES
+
+NODES = ("n1", "n2", "n3", "n4")
 
 FEW = settings(max_examples=300, deadline=None)
 FIRST = settings(FEW, phases=[Phase.generate])  # whichever comes first, however long

@@ -8,10 +8,13 @@ from typing import Any
 import networkx as nx
 import pytest
 
+from splitbrain.sim.links.latency import Constant
+from splitbrain.sim.links.links import LinkSpec
 from splitbrain.sim.topology.parse import parse_topology
 from splitbrain.sim.topology.topology import GraphTopology, Topology
 from tests.sim.talkers import nodes
-from tests.sim.topology.test_topology import LINK
+
+LINK = LinkSpec(Constant(7))
 
 
 def in_order(graph: nx.Graph[Any], path: list[object]) -> list[int]:

@@ -7,11 +7,14 @@ from typing import Any
 import networkx as nx
 import pytest
 
+from splitbrain.sim.links.latency import Constant
+from splitbrain.sim.links.links import LinkSpec
 from splitbrain.sim.topology.parse import parse_topology
 from splitbrain.sim.topology.topology import Topology
 from splitbrain.sim.validation import FieldError
 from tests.sim.talkers import nodes
-from tests.sim.topology.test_topology import LINK
+
+LINK = LinkSpec(Constant(7))
 
 
 def edges_of(topology: Topology) -> list[tuple[str, str]]:

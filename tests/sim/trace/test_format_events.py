@@ -12,7 +12,7 @@ from splitbrain.sim.trace.query import causal_chain
 from splitbrain.sim.trace.read import Trace
 from splitbrain.sim.trace.validate import KINDS
 from tests.sim.synthetic_traces import traces
-from tests.sim.trace.test_query import small
+from tests.sim.trace.small_trace import small
 
 PING = {"$": "Ping", "number": 1}
 

@@ -15,6 +15,7 @@ from splitbrain.sim.trace.query import Filter, FilterError, causal_chain
 from splitbrain.sim.trace.read import Trace
 from splitbrain.sim.validation import FieldError
 from tests.sim.synthetic_traces import Settings, make_trace, traces
+from tests.sim.trace.small_trace import small
 
 TRACE = make_trace(
     Settings(
@@ -34,15 +35,6 @@ def ids(test: Any) -> list[int]:
 
 
 # -- causes -----------------------------------------------------------------------------------
-
-
-def small() -> Trace:
-    causes = [None, 0, 0, 1, None, 4, 3]
-    events = [
-        {"id": i, "t": 1_000 * i, "node": "n1", "kind": "timer", "cause": c, "value": {"$": "Tick"}}
-        for i, c in enumerate(causes)
-    ]
-    return Trace({}, events, "")
 
 
 def test_why_goes_from_the_event_to_the_root() -> None:

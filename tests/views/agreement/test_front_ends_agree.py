@@ -15,10 +15,10 @@ from splitbrain.sim.check.commit import Transaction
 from splitbrain.views.plots.in_doubt import doubt_intervals, transaction_outcomes
 from splitbrain.views.plots.rumor_spread import _spreads
 from splitbrain.views.plots.suspicion_data import suspicion_intervals
-from tests.oracles import test_commit as commit
-from tests.oracles import test_detectors as detectors
-from tests.oracles import test_gossip as gossip
-from tests.oracles import test_raft as raft
+from tests.oracles import commit_runs as commit
+from tests.oracles import detector_runs as detectors
+from tests.oracles import gossip_runs as gossip
+from tests.oracles import raft_runs as raft
 from tests.oracles.comparison import assert_none
 from tests.oracles.experiments import MS, SECOND
 from tests.oracles.runs import NEVER

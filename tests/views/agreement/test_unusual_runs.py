@@ -16,6 +16,7 @@ from splitbrain.views.plots.rumor_spread import _spreads
 from splitbrain.views.plots.story import Story
 from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import source_of
+from tests.views.agreement.unusual_scenarios import HUNG
 
 pytestmark = pytest.mark.moderate
 
@@ -154,20 +155,6 @@ def test_story_names_the_transactions(in_doubt):
 
 
 # -- a leader whose disk hangs, and which then crashes --------------------------------------------
-
-HUNG = {
-    "protocol": "raft",
-    "nodes": 3,
-    "link": "5ms",
-    "disk": {"sync": "10ms"},
-    "duration": "2s",
-    "traffic": {"clients": 1, "think": "20ms", "mix": {"put": "100%"}},
-    "faults": [
-        {"at": "600ms", "disk": "n3", "fault": "slow", "delay": "1h"},
-        {"at": "1500ms", "crash": "n3"},
-    ],
-    "checks": [],
-}
 
 
 @pytest.fixture(scope="module")

@@ -20,8 +20,8 @@ def run() -> RunResult:
 
 
 @pytest.fixture(scope="package")
-def led() -> RunResult:
-    """Run Raft with client traffic."""
+def raft_run() -> RunResult:
+    """Run Raft with client traffic, through a cut, a crash and a pause."""
     return ran(RAFT)
 
 
@@ -35,7 +35,7 @@ def folder(run: RunResult, tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.fixture
-def written(tmp_path: Path) -> Callable[..., str]:
+def plot_text(tmp_path: Path) -> Callable[..., str]:
     """Return a function that draws a plot and returns the text in it."""
 
     def draw(run: Any, kind: str, *choice: Any) -> str:

@@ -20,13 +20,13 @@ pytestmark = pytest.mark.moderate
 
 pytest.importorskip("matplotlib")
 
-Written = Callable[..., str]
+PlotText = Callable[..., str]
 
 
 @pytest.mark.slow
-def test_operations_plot_works_without_a_leader(led: RunResult, written: Written) -> None:
-    run = replace(view(led), observations=())
-    shown = written(run, "operations")
+def test_operations_plot_works_without_a_leader(raft_run: RunResult, plot_text: PlotText) -> None:
+    run = replace(view(raft_run), observations=())
+    shown = plot_text(run, "operations")
     for text in ("latency, ms", "operations/s", "unavailable", "fault C"):
         assert text in shown, text
 

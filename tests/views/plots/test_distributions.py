@@ -19,7 +19,7 @@ pytestmark = pytest.mark.moderate
 
 pytest.importorskip("matplotlib")
 
-Written = Callable[..., str]
+PlotText = Callable[..., str]
 
 
 def test_cdf_treats_missing_values_as_infinite() -> None:
@@ -41,8 +41,8 @@ def test_cdf_has_a_curve_per_detector_and_setting() -> None:
 
 
 @pytest.mark.slow
-def test_latency_plot_shows_tail_percentiles(led: RunResult, written: Written) -> None:
-    shown = written(led, "latency").splitlines()
+def test_latency_plot_shows_tail_percentiles(raft_run: RunResult, plot_text: PlotText) -> None:
+    shown = plot_text(raft_run, "latency").splitlines()
     assert {"50", "90", "latency, ms"} <= set(shown)
     assert "99.99" not in shown  # some hundred operations don't tell
 

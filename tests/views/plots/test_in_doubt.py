@@ -23,7 +23,7 @@ pytest.importorskip("matplotlib")
 
 
 @pytest.mark.slow
-def test_bars_match_the_in_doubt_metric(written: Callable[..., str], tmp_path: Path) -> None:
+def test_bars_match_the_in_doubt_metric(plot_text: Callable[..., str], tmp_path: Path) -> None:
     run = sb.run("two-phase-coordinator-crash")
     assert run.cluster.recorder is not None
     run.cluster.recorder.write(tmp_path / "trace.jsonl.gz", run.end_us)
@@ -31,7 +31,7 @@ def test_bars_match_the_in_doubt_metric(written: Callable[..., str], tmp_path: P
     expected = {node: [one[2:] for one in periods if one[1] == node] for node in ("n2", "n3", "n4")}
     assert doubt_intervals(view(run)) == doubt_intervals(view(tmp_path)) == expected
     assert default_plot_kind(view(run), WHOLE_RUN) == "in-doubt"
-    assert "in doubt" in written(run, "in-doubt")
+    assert "in doubt" in plot_text(run, "in-doubt")
 
 
 def test_doubts_overlap_and_return_after_a_lost_decision(run: RunResult) -> None:
@@ -52,9 +52,9 @@ def test_doubts_overlap_and_return_after_a_lost_decision(run: RunResult) -> None
     }
 
 
-def test_run_without_votes_is_rejected(run: RunResult, written: Callable[..., str]) -> None:
+def test_run_without_votes_is_rejected(run: RunResult, plot_text: Callable[..., str]) -> None:
     with pytest.raises(PlotError, match="no participant voted"):
-        written(run, "in-doubt")
+        plot_text(run, "in-doubt")
 
 
 def test_plot_shows_the_coordinator_and_each_outcome(run: RunResult) -> None:

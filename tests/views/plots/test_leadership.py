@@ -20,13 +20,15 @@ pytestmark = pytest.mark.moderate
 
 pytest.importorskip("matplotlib")
 
-Written = Callable[..., str]
+PlotText = Callable[..., str]
 
 
 @pytest.mark.slow
-def test_roles_plot_labels_terms_outcomes_and_faults(led: RunResult, written: Written) -> None:
-    shown = written(led, "roles")
-    ok = sum(o.outcome is not None and o.outcome.kind == "ok" for o in led.history)
+def test_roles_plot_labels_terms_outcomes_and_faults(
+    raft_run: RunResult, plot_text: PlotText
+) -> None:
+    shown = plot_text(raft_run, "roles")
+    ok = sum(o.outcome is not None and o.outcome.kind == "ok" for o in raft_run.history)
     for text in (
         "\nleader\n",
         "term 1",
@@ -44,19 +46,19 @@ def test_roles_plot_labels_terms_outcomes_and_faults(led: RunResult, written: Wr
 
 
 @pytest.mark.slow
-def test_roles_plot_from_trace_equals_plot_from_result(led: RunResult, tmp_path: Path) -> None:
-    assert led.cluster.recorder is not None
-    led.cluster.recorder.write(tmp_path / "trace.jsonl.gz", led.end_us)
-    assert view(tmp_path).operations == view(led).operations
+def test_roles_plot_from_trace_equals_plot_from_result(raft_run: RunResult, tmp_path: Path) -> None:
+    assert raft_run.cluster.recorder is not None
+    raft_run.cluster.recorder.write(tmp_path / "trace.jsonl.gz", raft_run.end_us)
+    assert view(tmp_path).operations == view(raft_run).operations
     assert view(tmp_path).nodes == ("n1", "n2", "n3")
-    first = plot_run(led, "roles", tmp_path / "a.svg").read_bytes()
+    first = plot_run(raft_run, "roles", tmp_path / "a.svg").read_bytes()
     assert plot_run(tmp_path, "roles", tmp_path / "b.svg").read_bytes() == first
 
 
 @pytest.mark.slow
-def test_roles_plot_omits_client_panels_without_clients(written: Written) -> None:
+def test_roles_plot_omits_client_panels_without_clients(plot_text: PlotText) -> None:
     raw = {name: value for name, value in RAFT.items() if name != "traffic"}
-    shown = written(ran(raw), "roles")
+    shown = plot_text(ran(raw), "roles")
     assert "term 1" in shown
     assert "latency, ms" not in shown and "unavailable" not in shown
 
@@ -67,12 +69,12 @@ def test_roles_plot_rejects_a_run_without_leaders(run: RunResult, tmp_path: Path
 
 
 @pytest.mark.slow
-def test_roles_plot_of_bully_has_no_terms(written: Written, tmp_path: Path) -> None:
+def test_roles_plot_of_bully_has_no_terms(plot_text: PlotText, tmp_path: Path) -> None:
     run = ran(
         {"name": "three", "title": "Bully", "protocol": "bully", "nodes": 3, "duration": "3s"}
     )
     assert run.cluster.recorder is not None
     run.cluster.recorder.write(tmp_path / "trace.jsonl.gz", run.end_us)
     assert view(tmp_path).protocols == ("bully",)
-    shown = written(run, "roles")
+    shown = plot_text(run, "roles")
     assert "leader" in shown and "term" not in shown

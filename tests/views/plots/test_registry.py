@@ -24,7 +24,7 @@ pytestmark = pytest.mark.moderate
 
 pytest.importorskip("matplotlib")
 
-Written = Callable[..., str]
+PlotText = Callable[..., str]
 
 
 def test_default_plot_kind_follows_the_observations() -> None:
@@ -60,9 +60,11 @@ def test_plots_ignore_user_matplotlib_settings(ending: str, run: RunResult, tmp_
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", ["roles", "operations", "latency", "timeline"])
-def test_windowed_plot_keeps_earlier_state(led: RunResult, kind: str, written: Written) -> None:
-    shown = written(led, kind, Choice((1_500_000, 1_900_000)))
-    assert str(led.digest) in shown
+def test_windowed_plot_keeps_earlier_state(
+    raft_run: RunResult, kind: str, plot_text: PlotText
+) -> None:
+    shown = plot_text(raft_run, kind, Choice((1_500_000, 1_900_000)))
+    assert str(raft_run.digest) in shown
     if kind != "latency":  # whose axis is no time of the run
         assert {"1.50", "1.60", "1.90"} <= set(shown.splitlines())
         assert not {"1.40", "2.00"} & set(shown.splitlines())
@@ -77,7 +79,7 @@ OF_LEADERS = ("roles", "operations", "latency", "spacetime", "timeline")
 @pytest.mark.long
 @pytest.mark.parametrize(
     ("name", "kinds"),
-    [pytest.param("led", OF_LEADERS, marks=pytest.mark.long), ("run", ("suspicion",))],
+    [pytest.param("raft_run", OF_LEADERS, marks=pytest.mark.long), ("run", ("suspicion",))],
 )
 def test_plots_are_identical_across_processes(
     name: str, kinds: Sequence[str], request: pytest.FixtureRequest, tmp_path: Path

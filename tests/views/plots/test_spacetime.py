@@ -24,22 +24,24 @@ pytestmark = pytest.mark.moderate
 
 pytest.importorskip("matplotlib")
 
-Written = Callable[..., str]
+PlotText = Callable[..., str]
 
 
 def test_default_window_is_short_and_starts_before_the_first_fault(
-    led: RunResult,
+    raft_run: RunResult,
 ) -> None:
-    run = view(led)
+    run = view(raft_run)
     begin, end = _default_window(run, message_arrows(run.recorded(), run.span))
     assert begin < 1 * SECOND < end  # the leader crashes at 1 s
     assert end - begin < SECOND // 4  # latencies are 1 to 5 ms
 
 
 @pytest.mark.slow
-def test_the_diagram_names_nodes_types_losses_and_faults(led: RunResult, written: Written) -> None:
+def test_the_diagram_names_nodes_types_losses_and_faults(
+    raft_run: RunResult, plot_text: PlotText
+) -> None:
     window = (990_000, 1_010_000)
-    shown = written(led, "spacetime", Choice(window))
+    shown = plot_text(raft_run, "spacetime", Choice(window))
     for text in (
         "n3",
         "c1",
@@ -53,16 +55,16 @@ def test_the_diagram_names_nodes_types_losses_and_faults(led: RunResult, written
 
 
 @pytest.mark.slow
-def test_only_the_chosen_messages_are_drawn(led: RunResult, written: Written) -> None:
+def test_only_the_chosen_messages_are_drawn(raft_run: RunResult, plot_text: PlotText) -> None:
     choice = Choice((0, SECOND), only=Filter.parse("type=RequestVote,Vote"))
-    shown = written(led, "spacetime", choice)
+    shown = plot_text(raft_run, "spacetime", choice)
     assert "RequestVote" in shown and "BecameLeader" in shown
     assert "AppendEntries" not in shown
 
 
-def test_too_many_messages_are_rejected_with_a_hint(led: RunResult, tmp_path: Path) -> None:
+def test_too_many_messages_are_rejected_with_a_hint(raft_run: RunResult, tmp_path: Path) -> None:
     with pytest.raises(PlotError, match=r"too many messages to plot: .* limit 400; use a shorter"):
-        plot_run(led, "spacetime", tmp_path / "f.svg", Choice((0, 5 * SECOND)))
+        plot_run(raft_run, "spacetime", tmp_path / "f.svg", Choice((0, 5 * SECOND)))
 
 
 def test_a_run_without_a_trace_has_no_messages(tmp_path: Path) -> None:

@@ -21,13 +21,13 @@ pytestmark = pytest.mark.moderate
 
 pytest.importorskip("matplotlib")
 
-Written = Callable[..., str]
+PlotText = Callable[..., str]
 
 
 @pytest.mark.slow
-def test_suspicion_plot_is_fully_labelled(run: RunResult, written: Written) -> None:
+def test_suspicion_plot_is_fully_labelled(run: RunResult, plot_text: PlotText) -> None:
     pairs = [("n1", "n4"), ("n1", "n2")]
-    shown = written(run, "suspicion", Choice(pairs=pairs))
+    shown = plot_text(run, "suspicion", Choice(pairs=pairs))
     for text in (
         DETECTORS["title"],
         "scenario drawn · seed 1",
@@ -47,24 +47,24 @@ def test_suspicion_plot_is_fully_labelled(run: RunResult, written: Written) -> N
 
 
 @pytest.mark.slow
-def test_chosen_pairs_are_the_ones_shown(run: RunResult, written: Written) -> None:
-    shown = written(run, "suspicion", Choice(pairs=[("n3", "n2")]))
+def test_chosen_pairs_are_the_ones_shown(run: RunResult, plot_text: PlotText) -> None:
+    shown = plot_text(run, "suspicion", Choice(pairs=[("n3", "n2")]))
     assert "phi: n3 suspects n2" in shown
     assert "n1 →" not in shown and "n1 suspects" not in shown
 
 
 @pytest.mark.slow
-def test_suspicion_plot_without_samples_has_lanes_and_a_note(written: Written) -> None:
+def test_suspicion_plot_without_samples_has_lanes_and_a_note(plot_text: PlotText) -> None:
     parameters = {"detectors": {"timeout": {"use": "fixed", "timeout": "3s"}}}
-    shown = written(ran({**DETECTORS, "parameters": parameters}), "suspicion")
+    shown = plot_text(ran({**DETECTORS, "parameters": parameters}), "suspicion")
     assert "no levels: the detector has none, or sample_every is not set" in shown
     assert "timeout: n1 suspects n4" in shown
 
 
 @pytest.mark.slow
-def test_phi_is_drawn_without_samples_and_the_selection_is_named(written: Written) -> None:
+def test_phi_is_drawn_without_samples_and_the_selection_is_named(plot_text: PlotText) -> None:
     raw = {**DETECTORS, "parameters": {**DETECTORS["parameters"], "sample_every": "0s"}}
-    shown = written(ran(raw), "suspicion")
+    shown = plot_text(ran(raw), "suspicion")
     assert "suspicion level" in shown and "no levels" not in shown
     assert "3 of 12 pairs" in shown
 
@@ -75,10 +75,10 @@ def test_a_run_without_detectors_has_no_suspicions_to_draw(tmp_path: Path) -> No
 
 
 @pytest.mark.slow
-def test_the_ghost_members_plot_shows_the_violated_pair(written: Written) -> None:
+def test_the_ghost_members_plot_shows_the_violated_pair(plot_text: PlotText) -> None:
     run = sb.run("gossip-ghost-member", trace=False, duration="46s")
     monitor, target = run.checks[0][1].counterexample.nodes
-    shown = written(run, "suspicion")
+    shown = plot_text(run, "suspicion")
     assert f"{monitor} → {target}" in shown and shown.count(f" → {target}") == 2
     assert "no levels" not in shown
 

@@ -1,20 +1,11 @@
 """Tests for the viewer's comparison of two runs."""
 
-from typing import Any
-
 import pytest
 
-from splitbrain.scenarios.loader import from_value, read_raw
-from splitbrain.scenarios.runner import run_scenario
-from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.views.viewer.run_comparison import comparison_data
+from tests.views.viewer.commit_runs import commit
 
 pytestmark = pytest.mark.moderate
-
-
-def commit(**changes: Any) -> RunResult:
-    raw = read_raw("two-phase-partition")
-    return run_scenario(from_value({**raw, **changes}), 1)
 
 
 def test_runs_diverge_at_the_missing_fault():

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from splitbrain.protocols.api import MS
 from splitbrain.protocols.client import fail, info, ok
 from splitbrain.protocols.consensus.raft.configuration import (
@@ -13,7 +11,6 @@ from splitbrain.protocols.consensus.raft.configuration import (
     Remove,
 )
 from splitbrain.protocols.consensus.raft.entries import Entry
-from splitbrain.protocols.consensus.raft.membership import ChangeMembership
 from splitbrain.protocols.consensus.raft.messages import (
     AppendEntries,
     AppendReply,
@@ -24,7 +21,8 @@ from splitbrain.protocols.consensus.raft.observations import ConfigurationChange
 from splitbrain.protocols.consensus.raft.server import Role
 from splitbrain.protocols.consensus.raft.state import ElectionTimeout, QuorumDue
 from splitbrain.protocols.seeded_bugs.raft.membership import NoTimeForNewVoters
-from splitbrain.protocols.step import Invoke, Observe, Reply, Send, SetTimer, step
+from splitbrain.protocols.step import Observe, Reply, Send, SetTimer
+from tests.protocols.consensus.raft.membership_changes import change, leader, voters
 from tests.protocols.consensus.raft.single_server import (
     WAIT,
     accept,
@@ -36,23 +34,6 @@ from tests.protocols.consensus.raft.single_server import (
     sent,
     server,
 )
-
-
-def leader(n: int = 3, **options: Any) -> Any:
-    """A leader whose no-op, entry 1, is committed."""
-    s = elected(server(n=n, **{"catch_up_rounds": 0, **options}))
-    for peer in s.others:
-        accept(s, peer, 1)
-    return s
-
-
-def change(s: Any, *changes: Any, number: int = 7, now_us: int = 0, **more: Any) -> Any:
-    return step(s, Invoke(number, ChangeMembership(changes, **more)), now_us=now_us)
-
-
-def voters(*nodes: str) -> Configuration:
-    return Configuration(frozenset(nodes))
-
 
 # -- one server at a time, §4.1 ---------------------------------------------------------------
 

@@ -17,8 +17,8 @@ from splitbrain.protocols.consensus.raft.server import Role
 from splitbrain.protocols.consensus.raft.state import ElectionTimeout, HeartbeatDue
 from splitbrain.protocols.seeded_bugs.raft.membership import StrangersDepose
 from splitbrain.protocols.step import Reply, Send
+from tests.protocols.consensus.raft.membership_changes import change, leader, voters
 from tests.protocols.consensus.raft.single_server import accept, fire, hear, put, sent
-from tests.protocols.consensus.raft.test_membership import change, leader, voters
 
 
 def beats(s: Any, count: int) -> None:

@@ -6,7 +6,7 @@ import warnings
 import pytest
 
 from splitbrain.sim.programs.python.scripts.suggestions import VariableHistory
-from tests.sim.programs.command.test_watch import SAFETY, assert_unknown, run
+from tests.sim.programs.command.watched_scripts import SAFETY, assert_unknown, run
 
 pytestmark = pytest.mark.moderate
 

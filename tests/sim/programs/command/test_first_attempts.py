@@ -8,7 +8,7 @@ from splitbrain.report.run_brief import _not_tested
 from splitbrain.report.run_summary import _skipped
 from splitbrain.scenarios.checks.recovers import healed_at
 from splitbrain.sim.programs.lifecycle import CannotRun
-from tests.sim.programs.command.test_watch import (
+from tests.sim.programs.command.watched_scripts import (
     ELECTION,
     PERFECT,
     SAFETY,

@@ -1,7 +1,6 @@
 """The key `watch`, and what checks say to a command that lacks it."""
 
 import json
-from textwrap import dedent
 
 import pytest
 from click.testing import CliRunner
@@ -10,36 +9,20 @@ import splitbrain as sb
 from splitbrain.cli import main
 from splitbrain.protocols.contract import kind_of
 from splitbrain.scenarios.loader import trust_commands
-from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.programs.command import keys
 from splitbrain.sim.programs.lifecycle import why_no_tracer
+from tests.sim.programs.command.watched_scripts import (
+    ELECTION,
+    IDLE,
+    PERFECT,
+    PRELUDE,
+    SAFETY,
+    assert_unknown,
+    run,
+    scenario,
+)
 
 pytestmark = pytest.mark.moderate
-
-
-PRELUDE = """
-import asyncio, enum, os, socket, sys, threading, time
-me = int(sys.argv[1])
-sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-sock.bind(("", 7000 + me))
-def send():
-    sock.sendto(b"x", (f"n{(me + 1) % 3 + 1}", 7000 + (me + 1) % 3))
-"""
-IDLE = "\nwhile True:\n    time.sleep(1)\n"
-ELECTION = {"role": "role", "term": "term"}
-SAFETY = ["one-leader-per-term"]
-PERFECT = [{"eventually-perfect": {"bound": "1s"}}]
-
-
-def scenario(project, script, watch, checks=(), parameters=(), **fields):
-    project.write({"server.py": PRELUDE + dedent(script) + IDLE})
-    parameters = {**({"watch": watch} if watch else {}), **dict(parameters)}
-    fields = {"nodes": 3, "checks": list(checks), **fields}
-    return project.scenario("python server.py {index}", parameters, **fields)
-
-
-def run(*arguments, trace=False, **fields):
-    return run_scenario(sb.load(scenario(*arguments, **fields)), 1, trace=trace)
 
 
 def emitted(result, kind):
@@ -48,12 +31,6 @@ def emitted(result, kind):
 
 def leaders(result):
     return sorted((node, seen.term) for node, seen in emitted(result, "BecameLeader"))
-
-
-def assert_unknown(result, *words):
-    assert [found.verdict for _, found in result.checks] == ["unknown"] * len(result.checks)
-    assert result.verdict.verdict == "unknown"
-    assert [word for word in words if word not in result.verdict.why] == [], result.verdict.why
 
 
 # -- elections ------------------------------------------------------------------------------------

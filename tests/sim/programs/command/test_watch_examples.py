@@ -2,7 +2,6 @@
 
 import re
 from collections import defaultdict
-from pathlib import Path
 
 import pytest
 
@@ -11,12 +10,11 @@ from splitbrain.protocols.contract import kind_of
 from splitbrain.scenarios.loader import scenario_of
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.programs.output import Output
+from tests.sim.programs.command.watched_scripts import EXAMPLES, ROOT, repaired_raft_log
 
 pytestmark = pytest.mark.moderate
 
 
-ROOT = Path(__file__).parents[4]
-EXAMPLES = ROOT / "examples" / "scripts"
 SEEDS = [
     pytest.param(range(1, 7), marks=pytest.mark.slow, id="few"),
     pytest.param(range(30, 50), marks=[pytest.mark.slow, pytest.mark.long], id="many"),
@@ -108,13 +106,6 @@ def test_decisions_are_those_of_the_log(seeds):
         assert is_violated == has_conflict((tx, commit) for _, tx, commit in expected), run.seed
         verdicts.add(run.checks[0][1].verdict)
     assert verdicts >= {"ok", "violated"}
-
-
-def repaired_raft_log(folder):
-    """Return the guide's scenario for logs, with the consistency check that its script lacks."""
-    script = (EXAMPLES / "raft_log.py").read_text()
-    (folder / "raft_log.py").write_text(script.replace(":  # or self", " or self"))
-    return scenario_of(EXAMPLES / "raft_log.yaml", {"parameters.directory": str(folder)})
 
 
 @pytest.mark.slow

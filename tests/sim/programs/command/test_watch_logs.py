@@ -18,7 +18,7 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.search.shrinking.failing_cases import explicit_scenario
 from splitbrain.sim.programs.output import Output
 from splitbrain.views.plots.story import read_story
-from tests.sim.programs.command import test_watch
+from tests.sim.programs.command import watched_scripts
 
 pytestmark = pytest.mark.moderate
 
@@ -144,7 +144,7 @@ def test_follower_that_truncates_on_a_late_message_is_violated_where_the_timelin
 @pytest.mark.slow
 def test_compacted_list_without_indexes_is_followed_only_as_the_message_advises(project):
     run = run_scenario(shaped_raft(project, {"SNAPSHOTS": 1}), 1, trace=False)
-    test_watch.assert_unknown(run, "lost its first entries", "dict(enumerate(LOG, FIRST))")
+    watched_scripts.assert_unknown(run, "lost its first entries", "dict(enumerate(LOG, FIRST))")
     watch = WATCH | {"log": "dict(enumerate(Server.log, Server.dropped + 1))"}
     run = run_scenario(shaped_raft(project, {"SNAPSHOTS": 1}, {"watch": watch}), 1)
     assert run.passed
@@ -174,7 +174,7 @@ def scripted(project, *steps, start=START, parameters=(), watch=VARIABLES, **fie
     """Run a script that takes a step every 100 ms."""
     script = start + "\ntime.sleep(0.1)\n".join(steps)
     fields = {"duration": "2s", "checks": ["raft-logs"], **fields}
-    return test_watch.run(project, script, watch, parameters=parameters, **fields)
+    return watched_scripts.run(project, script, watch, parameters=parameters, **fields)
 
 
 @pytest.mark.parametrize(
@@ -229,7 +229,7 @@ def test_emptied_dict_was_truncated_if_it_begins_at_the_first_entry_again(projec
 def test_dict_that_stays_empty_may_have_been_truncated_or_replaced_by_a_snapshot(project):
     steps = "log[1] = (1, 'cmd1x')\ncommit = 0 if me else 1", "if me == 2: log.clear()"
     run = scripted(project, *steps, start=START.replace("[]", "{}"))
-    test_watch.assert_unknown(run, "n3 removed the entry", "installed a snapshot", "truncated")
+    watched_scripts.assert_unknown(run, "n3 removed the entry", "installed a snapshot", "truncated")
 
 
 def test_follower_must_keep_a_committed_entry_once_it_has_heard_of_the_term(project):
@@ -260,14 +260,14 @@ def test_entry_that_the_leader_commits_and_compacts_in_one_step_must_stay(projec
 def test_truncation_in_the_step_of_a_compaction_is_inconclusive(project):
     steps = FOUR_ENTRIES, "commit = 4", "if me == 1: del log[1], log[4]"
     run = scripted(project, *steps, start=DICT_START)
-    test_watch.assert_unknown(run, "n2 removed the entry at index 4", "then began at index 2")
+    watched_scripts.assert_unknown(run, "n2 removed the entry at index 4", "then began at index 2")
 
 
 def test_truncation_back_to_a_stand_in_is_not_covered_by_the_commit_index(project):
     compact = "commit = 4\ndel log[1]\nlog[2] = (1, None)"
     steps = FOUR_ENTRIES, compact, "if me == 1: del log[3], log[4]", "log = {4: (1, None)}"
     run = scripted(project, *steps, start=DICT_START)
-    test_watch.assert_unknown(run, "n2 removed the entry at index 3", "installed a snapshot")
+    watched_scripts.assert_unknown(run, "n2 removed the entry at index 3", "installed a snapshot")
 
 
 @pytest.mark.parametrize("stores_term_first", [True, False])
@@ -292,11 +292,11 @@ def test_check_and_timeline_agree_on_a_removal_between_fsyncs(project, stores_te
 def test_advice_for_an_emptied_list_says_when_it_helps(project):
     append = "log += [(1, 'cmd1x'), (1, 'cmd2x')]\ncommit = 1 if me else 2"
     steps, refill = [append, "if me == 1: log.clear()"], "if me == 1: log.append((1, 'cmd1x'))"
-    test_watch.assert_unknown(scripted(project, *steps), "once the log has an entry again")
+    watched_scripts.assert_unknown(scripted(project, *steps), "once the log has an entry again")
     advised = VARIABLES | {"log": "dict(enumerate(log, 1))"}
     assert scripted(project, *steps, refill, watch=advised).verdict == "violated"
     still_empty = scripted(project, *steps, watch=advised)
-    test_watch.assert_unknown(still_empty, "if the program takes no snapshots, it is the bug")
+    watched_scripts.assert_unknown(still_empty, "if the program takes no snapshots, it is the bug")
 
 
 def test_timeline_shows_a_leader_that_cuts_its_own_committed_entries(project):
@@ -324,7 +324,7 @@ def test_list_that_was_compacted_unread_before_a_restart_is_not_misplaced(projec
     fields = {"faults": faults, "parameters": {"crash": "kill"}, "release": "0.7"}
     old_run = scripted(project, *steps, start=start, **fields)
     assert old_run.cluster.nodes["n3"].process.raft_log.first == 1
-    test_watch.assert_unknown(old_run, "n3 restarted with a list that lacks its first entries")
+    watched_scripts.assert_unknown(old_run, "n3 restarted with a list that lacks its first entries")
 
 
 def test_list_of_no_ops_that_was_compacted_unread_before_a_restart_is_not_misplaced(project):
@@ -351,7 +351,9 @@ def test_kinds_that_share_no_command_may_be_separate_groups(project):
     own = "log.append((1, f'cmd{KIND}x'))\ncommit = 1"
     parameters = {"east": {"env": {"KIND": 1}}, "west": {"env": {"KIND": 2}}}
     fields = {"start": START + "KIND = os.environ['KIND']\n", "parameters": parameters, **kinds}
-    test_watch.assert_unknown(scripted(project, own, **fields), "no command reached both east and")
+    watched_scripts.assert_unknown(
+        scripted(project, own, **fields), "no command reached both east and"
+    )
     shared = "log.append((1, 'cmd9x'))"
     assert scripted(project, shared, own, **fields).verdict.rule == "log-matching"
     fields["parameters"] = {**parameters, "east": {**parameters["east"], "watch": VARIABLES}}
@@ -441,18 +443,18 @@ def test_follower_may_remove_an_uncommitted_first_entry(project):
     ],
 )
 def test_unclear_log_is_inconclusive(project, steps, words):
-    test_watch.assert_unknown(scripted(project, *steps), *words)
+    watched_scripts.assert_unknown(scripted(project, *steps), *words)
 
 
 def test_log_from_an_earlier_run_is_inconclusive(project):
     run = scripted(project, start=START.replace("[]", "[(1, 'a'), (1, 'b')]"))
-    test_watch.assert_unknown(run, "not empty at the first boot")
+    watched_scripts.assert_unknown(run, "not empty at the first boot")
 
 
 def test_node_that_never_rests_is_inconclusive(project):
     sync = "f = open('f', 'w')\nwhile me == 1: f.write('x'); f.flush(); os.fsync(f.fileno())"
     run = scripted(project, "log.append((1, 'cmd1x'))\ncommit = 1", sync, disk={"sync": "50ms"})
-    test_watch.assert_unknown(run, "the log of n2 could not be read from")
+    watched_scripts.assert_unknown(run, "the log of n2 could not be read from")
 
 
 @pytest.mark.parametrize(
@@ -470,7 +472,7 @@ def test_node_that_never_rests_is_inconclusive(project):
 def test_run_without_a_shared_command_says_why(project, submit, step, words):
     start = START.splitlines()[0] + "\n"
     run = scripted(project, step, start=start, parameters={"submit": submit})
-    test_watch.assert_unknown(run, "no command reached two logs", *words)
+    watched_scripts.assert_unknown(run, "no command reached two logs", *words)
 
 
 def test_submit_can_run_a_callback_on_the_program_s_loop(project):
@@ -478,7 +480,7 @@ def test_submit_can_run_a_callback_on_the_program_s_loop(project):
         "def put(value): log.append((term, value, asyncio.Future()))\nasyncio.run(asyncio.sleep(9))"
     )
     submit = {"submit": "loop.call_soon_threadsafe(put, value)"}
-    test_watch.assert_unknown(scripted(project, script, parameters=submit), "n1 appended one")
+    watched_scripts.assert_unknown(scripted(project, script, parameters=submit), "n1 appended one")
 
 
 def test_a_first_reading_that_busy_threads_delay_is_not_taken_for_an_old_log(project):
@@ -509,15 +511,15 @@ def test_rate_follows_the_time_scale_which_shrinking_keeps(project):
 
 
 def test_check_without_a_log_suggests_variables(project):
-    run = scripted(project, watch=test_watch.ELECTION)
-    test_watch.assert_unknown(run, "watch: {role: role, term: term, log: log, commit: commit}")
+    run = scripted(project, watch=watched_scripts.ELECTION)
+    watched_scripts.assert_unknown(run, "watch: {role: role, term: term, log: log, commit: commit}")
 
 
 @pytest.mark.parametrize(
     ("parameters", "words"),
     [
         ({"watch": {"log": "log"}}, "`role` and `term` too"),
-        ({"watch": test_watch.ELECTION, "submit": "put(value)"}, "`log` too"),
+        ({"watch": watched_scripts.ELECTION, "submit": "put(value)"}, "`log` too"),
         ({"watch": VARIABLES, "submit": "put(value"}, "a Python expression"),
         ({"watch": VARIABLES, "submit": "put('x')"}, "uses `value`"),
         ({"watch": VARIABLES | {"submit": "put(value)"}}, "a parameter beside `watch`"),
@@ -525,7 +527,7 @@ def test_check_without_a_log_suggests_variables(project):
 )
 def test_invalid_parameters_are_rejected(project, parameters, words):
     with pytest.raises(sb.ScenarioError, match=words):
-        sb.load(test_watch.scenario(project, "", None, parameters=parameters))
+        sb.load(watched_scripts.scenario(project, "", None, parameters=parameters))
 
 
 def test_common_submit_leaves_out_clients(project):
@@ -539,7 +541,7 @@ def test_common_submit_leaves_out_clients(project):
 def test_trust_covers_submit(project, monkeypatch):
     monkeypatch.delenv("SPLITBRAIN_TRUST")
     trusted, other = (
-        test_watch.scenario(project, "", VARIABLES, parameters={"submit": submit})
+        watched_scripts.scenario(project, "", VARIABLES, parameters={"submit": submit})
         for submit in ("put(value)", "delete(value)")
     )
     (path := project.folder / "test.json").write_text(json.dumps(trusted))
@@ -551,9 +553,11 @@ def test_trust_covers_submit(project, monkeypatch):
 
 def test_pass_says_that_no_log_was_checked(project):
     steps = "log.append((1, 'cmd1x'))", "commit = 1"
-    (note,) = scripted(project, *steps, watch=test_watch.ELECTION, checks=test_watch.SAFETY).notes
+    (note,) = scripted(
+        project, *steps, watch=watched_scripts.ELECTION, checks=watched_scripts.SAFETY
+    ).notes
     assert note.startswith("no log was checked; that takes `log` and `commit` in `watch`, `submit`")
-    (note,) = scripted(project, *steps, checks=test_watch.SAFETY).notes
+    (note,) = scripted(project, *steps, checks=watched_scripts.SAFETY).notes
     assert note.startswith("no log was checked; that takes the check `raft-logs`")
     assert scripted(project, *steps).notes == []
 
@@ -561,7 +565,9 @@ def test_pass_says_that_no_log_was_checked(project):
 @pytest.mark.slow
 @pytest.mark.parametrize("command", [["run"], ["fuzz", "--workers", "1"]])
 def test_several_passing_seeds_say_that_no_log_was_checked(project, command):
-    data = test_watch.scenario(project, START, test_watch.ELECTION, test_watch.SAFETY)
+    data = watched_scripts.scenario(
+        project, START, watched_scripts.ELECTION, watched_scripts.SAFETY
+    )
     (path := project.folder / "test.json").write_text(json.dumps(data))
     arguments = [*command, str(path), "--seeds", "1..2", "--out", str(project.folder / "out")]
     assert CliRunner().invoke(main, arguments).output.count("no log was checked") == 1

@@ -7,7 +7,7 @@ from textwrap import dedent
 import pytest
 
 import splitbrain as sb
-from tests.report.test_narration import assert_stored_like_live
+from tests.report.generated_runs import assert_stored_like_live
 from tests.sim.programs.linux import full_disk_calls
 
 pytestmark = pytest.mark.moderate

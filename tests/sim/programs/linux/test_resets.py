@@ -9,7 +9,7 @@ import splitbrain as sb
 from splitbrain.cli import main
 from splitbrain.scenarios.auto.generator import auto_settings
 from splitbrain.sim.faults.faults import Reset
-from tests.report.test_narration import assert_stored_like_live
+from tests.report.generated_runs import assert_stored_like_live
 
 pytestmark = pytest.mark.moderate
 

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.sim.programs.maelstrom.runtimes.harness import native_runtimes, python, session
+from tests.sim.programs.maelstrom.runtimes.process_state import state
 
 pytestmark = [
     pytest.mark.moderate,
@@ -29,13 +30,6 @@ with session(sys.argv[2:], sys.argv[1]) as node:
     while True:
         node.cluster.run_until(node.cluster.now + 1000)
 """
-
-
-def state(pid):
-    try:
-        return Path(f"/proc/{pid}/stat").read_text("utf-8").rpartition(") ")[2][0]
-    except OSError:
-        return "X"
 
 
 def assert_dies(pid):

@@ -6,7 +6,7 @@ from splitbrain.search.root_cause import branched_runs
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.programs.lifecycle import CannotRun
 from tests.sim.programs.maelstrom.runtimes.harness import needs_ptrace, python, scenario
-from tests.sim.programs.maelstrom.runtimes.test_children import state
+from tests.sim.programs.maelstrom.runtimes.process_state import state
 
 pytestmark = pytest.mark.moderate
 

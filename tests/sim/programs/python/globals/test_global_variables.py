@@ -14,7 +14,7 @@ from typing import ClassVar
 import pytest
 
 import splitbrain as sb
-from tests.sim.programs.host.harness import cluster_of
+from tests.sim.programs.python.globals.restarts import apps_after_restart
 
 pytestmark = pytest.mark.moderate
 
@@ -82,15 +82,6 @@ async def touch_everything(node):
     await asyncio.sleep(0.1)
     sizes = map(len, (*lists, ITEMS, Proxy().items, os.environ["VISITS"]))
     node.app = [total, SETTINGS.count, Registry.count, next(IDS), *sizes]
-
-
-def apps_after_restart(main, **parameters):
-    with cluster_of(n1=main, n2=main, **parameters) as cluster:
-        cluster.run_until(sb.SECOND)
-        cluster.crash("n1")
-        cluster.recover("n1")
-        cluster.run_until(2 * sb.SECOND)
-        return [node.process.app for node in cluster.nodes.values()]
 
 
 def test_nodes_and_incarnations_share_no_module_state():

@@ -13,7 +13,7 @@ import pytest
 
 import splitbrain as sb
 from tests.sim.programs.host.harness import simulate
-from tests.sim.programs.python.globals.test_global_variables import apps_after_restart
+from tests.sim.programs.python.globals.restarts import apps_after_restart
 from tests.tiers import long_except
 
 pytestmark = pytest.mark.moderate

@@ -18,8 +18,8 @@ from splitbrain.sim.programs.python.grpc.blocking_client import BlockingChannel
 from splitbrain.sim.programs.python.grpc.blocking_server import BlockingServerCall
 from tests.sim.programs.host.harness import cluster_of, simulate
 from tests.sim.programs.host.threads.grpc_cases import METHOD, OPTIONS, start
+from tests.sim.programs.new_processes import in_new_processes
 from tests.sim.programs.python.grpc import heartbeats
-from tests.sim.programs.test_library_examples import in_new_processes
 
 pytestmark = pytest.mark.moderate
 
