@@ -18,6 +18,8 @@ from tests.cli.conftest import TINY, Splitbrain
 pytestmark = pytest.mark.moderate
 
 
+# The source of came.py, a protocol module that came with someone else's run. Each import appends an
+# "x" to the file came.ran beside it, which shows whether its code was executed.
 MODULE = """
 from pathlib import Path
 from splitbrain.protocols.dissemination.anti_entropy import AntiEntropy as Came
@@ -27,7 +29,7 @@ with Path(__file__).with_suffix(".ran").open("a") as file:
 """
 
 
-def anew() -> None:
+def unload_user_modules() -> None:
     """Unload the test's protocol module, as in a fresh process."""
     for name in [name for name in sys.modules if name.partition(".")[0] in ("came", "report")]:
         del sys.modules[name]
@@ -39,14 +41,15 @@ def anew() -> None:
 def report(splitbrain: Splitbrain, folder: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     """Create a run folder that contains its protocol module, as in a third party's bug report."""
     monkeypatch.setattr(sys, "path", [*sys.path])
-    own = TINY.replace("protocol: anti-entropy", "protocol: came:Came")
-    (folder / "own.yaml").write_text(own)
+    scenario = TINY.replace("protocol: anti-entropy", "protocol: came:Came")
+    (folder / "own.yaml").write_text(scenario)
     (folder / "came.py").write_text(MODULE)
-    run = Path(json.loads(splitbrain("run", "own.yaml", "--json").stdout)["artifacts"]["folder"])
+    result = json.loads(splitbrain("run", "own.yaml", "--json").stdout)
+    run = Path(result["artifacts"]["folder"])
     (folder / "came.py").rename(run / "came.py")
-    anew()
+    unload_user_modules()
     yield run.rename(folder / "report")
-    anew()
+    unload_user_modules()
 
 
 @pytest.mark.parametrize("command", ["view", "trace", "diff report"])
@@ -56,7 +59,7 @@ def test_inspecting_a_run_executes_no_user_code(
     page = (report / "view.html").read_bytes()
     assert splitbrain(*command.split(), report).exit_code == 0
     assert not (report / "came.ran").exists()
-    assert (report / "view.html").read_bytes() == page  # it knows how the nodes began
+    assert (report / "view.html").read_bytes() == page  # the stored page is not replaced
 
 
 @pytest.mark.parametrize("place", ["outside", "inside", "a package"])
@@ -64,21 +67,26 @@ def test_inspecting_a_run_executes_no_user_code(
 def test_code_in_the_run_folder_runs_only_with_trust(
     splitbrain: Splitbrain, report: Path, monkeypatch: pytest.MonkeyPatch, command: str, place: str
 ) -> None:
-    ran = report.resolve() / "came.ran"
+    import_marker = report.resolve() / "came.ran"
+    run_folder = report
     if place == "inside":
         monkeypatch.chdir(report)
-    if place == "a package":  # the current folder makes a package of the run's
+        run_folder = Path()
+    if place == "a package":  # the run's folder is importable from the current one, as `report`
         (report / "__init__.py").write_text("")
         (report / "result.json").unlink()
-    given = Path() if place == "inside" else report
-    done = splitbrain(command, given)
-    assert done.exit_code == 2 and "came.py came with the run" in done.stderr
-    assert not ran.exists()
-    anew()
-    done = splitbrain(command, given, "--trust")
-    assert f"running {report.resolve() / 'came.py'}" in done.stderr
-    assert ran.read_text() == "x"
-    assert command == "shrink" or done.exit_code == 0
+
+    refused = splitbrain(command, run_folder)
+    assert refused.exit_code == 2
+    assert "came.py came with the run" in refused.stderr
+    assert not import_marker.exists()
+
+    unload_user_modules()
+    trusted = splitbrain(command, run_folder, "--trust")
+    assert f"running {report.resolve() / 'came.py'}" in trusted.stderr
+    assert import_marker.read_text() == "x"  # imported exactly once
+    if command == "replay":
+        assert trusted.exit_code == 0
 
 
 def test_the_recorded_source_folder_is_ignored_for_a_moved_run(
@@ -90,11 +98,18 @@ def test_the_recorded_source_folder_is_ignored_for_a_moved_run(
     (report / "came.py").rename(beside / "came.py")
     result = json.loads((report / "result.json").read_text())
     result["artifacts"]["source"] = str(beside / "own.yaml")
-    for written, runs in ((result["artifacts"]["folder"], False), (str(report.resolve()), True)):
-        result["artifacts"]["location"] = written
-        (report / "result.json").write_text(json.dumps(result))
-        assert (splitbrain("replay", report).exit_code == 0) is runs
-        assert (beside / "came.ran").exists() is runs
+
+    # The run claims to have been written elsewhere, so it has been moved.
+    result["artifacts"]["location"] = result["artifacts"]["folder"]
+    (report / "result.json").write_text(json.dumps(result))
+    assert splitbrain("replay", report).exit_code != 0
+    assert not (beside / "came.ran").exists()
+
+    # The run is still where it was written.
+    result["artifacts"]["location"] = str(report.resolve())
+    (report / "result.json").write_text(json.dumps(result))
+    assert splitbrain("replay", report).exit_code == 0
+    assert (beside / "came.ran").exists()
 
 
 def test_a_local_module_has_precedence_over_one_in_the_run_folder(

@@ -33,23 +33,25 @@ PROGRESS = {"progress": {"bound": "3s", "from": "2s"}}
 pytestmark = pytest.mark.parametrize("service", SERVICES)
 
 
-def history(service: str, traffic: dict[str, Any], **settings: Any) -> list[OperationRecord]:
+def run_and_check(service: str, traffic: dict[str, Any], **settings: Any) -> list[OperationRecord]:
     """Run a workload with default parameters, assert that the checks hold, return the history."""
     base = {"name": service, "title": service, "link": "1ms..5ms", "duration": "7s"}
     raw = {**base, **SERVICES[service], "checks": ["linearizable", PROGRESS], "traffic": traffic}
-    run = run_scenario(from_value(raw | settings), 1, trace=False)
+    run = run_scenario(from_value(raw | settings), seed=1, trace=False)
     assert run.verdict.verdict == "ok", run.verdict
     return list(run.cluster.history)
 
 
-def loop(machine: str, clients: int, **more: Any) -> dict[str, Any]:
+def client_traffic(machine: str, clients: int, **more: Any) -> dict[str, Any]:
+    """Return traffic in which the clients call a state machine from 2 s to 4 s."""
     keys = {} if machine == "counter" else {"keys": max(clients, 3)}
     return {"machine": machine, "clients": clients, "from": "2s", "until": "4s", **keys, **more}
 
 
 @cache
 def sequential_results(service: str, machine: str) -> list[tuple[object, object]]:
-    return [(one.call, one.outcome) for one in history(service, loop(machine, 1, operations=20))]
+    history = run_and_check(service, client_traffic(machine, clients=1, operations=20))
+    return [(record.call, record.outcome) for record in history]
 
 
 @pytest.mark.moderate
@@ -57,52 +59,63 @@ def sequential_results(service: str, machine: str) -> list[tuple[object, object]
 def test_single_client_gets_the_same_results_everywhere(service: str, machine: str) -> None:
     results = sequential_results(service, machine)
     assert len(results) == 20
-    assert results == sequential_results("multi-paxos" if service == "raft" else "raft", machine)
+    reference = "multi-paxos" if service == "raft" else "raft"
+    assert results == sequential_results(reference, machine)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("machine", MACHINES)
 def test_retries_take_effect_once_across_a_crash(service: str, machine: str) -> None:
-    history(
+    run_and_check(
         service,
-        loop(machine, 3, think="80ms", client={"timeout": "100ms"}),
+        client_traffic(machine, clients=3, think="80ms", client={"timeout": "100ms"}),
         link={"latency": "1ms..10ms", "loss": "3%", "duplicate": "10%"},
-        faults=[crash(service, "2500ms")],
+        faults=[crash_of_primary(service, at="2500ms")],
     )
 
 
-def crash(service: str, at: str) -> dict[str, str]:
+def crash_of_primary(service: str, at: str) -> dict[str, str]:
     """Return a permanent crash of the server that orders the writes."""
     return {"at": at, "crash": "n1" if service in ("chain", "primary-backup") else "leader"}
 
 
 @pytest.mark.slow
 def test_many_clients_are_served_evenly(service: str) -> None:
-    served = Counter(one.node for one in history(service, loop("kv", 48, until="3s"), link="20ms"))
+    history = run_and_check(service, client_traffic("kv", clients=48, until="3s"), link="20ms")
+    served = Counter(record.node for record in history)
     assert len(served) == 48
     assert max(served.values()) <= 2 * min(served.values())
 
 
 def test_slow_links_allow_progress(service: str) -> None:
-    assert len(history(service, loop("kv", 2), link="70ms")) >= 6
+    history = run_and_check(service, client_traffic("kv", clients=2), link="70ms")
+    assert len(history) >= 6
 
 
 @pytest.mark.parametrize("failover", [False, True])
 def test_lock_lease_expires_unless_renewed(service: str, failover: bool) -> None:
     # c1 renews at 3 s and holds the lock until 6.9 s. Raft's log time, which no clock jump affects,
     # stands still between the old leader's last entry and the election, so the lease ends later.
-    free = 8 if failover and service == "raft" else 7
-    attempts = {2: "c1", 3: "c1", 6: "c2", free: "c2", 9: "c1"}
+    after_expiry = "8s" if failover and service == "raft" else "7s"
+    lease_us = round(3.9 * SECOND)
+
+    def acquire(at: str, client: str) -> dict[str, Any]:
+        return {"at": at, "client": client, "acquire": ["door", client, lease_us]}
+
     calls = [
-        {"at": f"{at}s", "client": client, "acquire": ["door", client, 39 * SECOND // 10]}
-        for at, client in attempts.items()
+        acquire("2s", "c1"),  # gets the fencing token 1
+        acquire("3s", "c1"),  # renews, and keeps the token
+        acquire("6s", "c2"),  # is refused
+        acquire(after_expiry, "c2"),  # gets the token 2
+        acquire("9s", "c1"),  # is refused
     ]
-    records = history(
+    history = run_and_check(
         service,
         {"machine": "lock", "clients": 2, "calls": calls, "client": {"timeout": "100ms"}},
-        faults=[crash(service, "3500ms")] * failover,
+        faults=[crash_of_primary(service, at="3500ms")] if failover else [],
         checks=[PROGRESS],  # the linearizability checker does not model leases
         link="2ms",
         duration="11s",
     )
-    assert [one.outcome and one.outcome.value for one in records] == [1, 1, None, 2, None]
+    tokens = [record.outcome.value if record.outcome else None for record in history]
+    assert tokens == [1, 1, None, 2, None]

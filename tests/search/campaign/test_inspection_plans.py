@@ -17,6 +17,7 @@ pytestmark = pytest.mark.moderate
 
 @pytest.fixture
 def simulations(monkeypatch: pytest.MonkeyPatch) -> list[int]:
+    """Record the seed of every simulation that starts during the test."""
     seeds: list[int] = []
     start = Cluster.start
 
@@ -35,12 +36,17 @@ async def counter(node: Any) -> None:
         node.app["count"] = count
 
 
-async def unsteady(node: Any) -> None:
+async def nondeterministic_counter(node: Any) -> None:
+    """Count after a delay that differs between runs of one seed.
+
+    The test puts the delays in ``sys.ticks``, outside the state that is reset for each run.
+    """
     await asyncio.sleep(0.01 * next(sys.ticks))  # type: ignore[attr-defined]
     await counter(node)
 
 
-async def shy(node: Any) -> None:
+async def fails_unless_traced(node: Any) -> None:
+    """Violate ``below_two``, except in the rerun that traces source lines."""
     await asyncio.sleep(0)
     node.app = {"count": 0}
     await asyncio.sleep(0.1)
@@ -60,23 +66,26 @@ def scenario(program: Any) -> dict[str, Any]:
 def test_the_first_failing_seed_runs_three_times_and_others_twice(simulations: list[int]) -> None:
     result = sb.campaign(scenario(counter), seeds=2)
     assert sorted(simulations) == [1, 1, 1, 2, 2]
-    [found] = result.explanations.values()
-    assert found == explain(result.run(1))
-    assert found.steps[-1].location is not None and "count" in str(found)
+    [explanation] = result.explanations.values()
+    assert explanation == explain(result.run(1))
+    assert explanation.steps[-1].location is not None
+    assert "count" in str(explanation)
     assert "inspection_plan" not in result.rows[0]
 
 
 def test_each_seed_that_does_not_repeat_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
-    # Seed 1 alternates, so its third run equals its first.
-    monkeypatch.setattr(sys, "ticks", iter([1, 2, 1, 2, 3, 4, 5, 6, 7, 8, 9]), raising=False)
+    # Each run takes the next delay. Seed 1 alternates, so its third run equals its first.
+    delays = [1, 2, 1, 2, 3, 4, 5, 6, 7, 8, 9]
+    monkeypatch.setattr(sys, "ticks", iter(delays), raising=False)
     with pytest.warns(Warning):
-        result = sb.campaign(scenario(unsteady), seeds=2)
+        result = sb.campaign(scenario(nondeterministic_counter), seeds=2)
     for row in result.rows:
-        assert any("ran differently" in one["message"] for one in row["warnings"]), row["warnings"]
+        messages = [warning["message"] for warning in row["warnings"]]
+        assert any("ran differently" in message for message in messages), messages
 
 
 @pytest.mark.slow
 def test_a_failure_that_tracing_hides_is_still_explained() -> None:
-    result = sb.campaign(scenario(shy), seeds=1)
+    result = sb.campaign(scenario(fails_unless_traced), seeds=1)
     [failure] = result.summary["failures"]
     assert "explanation" in failure and "repeats" not in failure

@@ -16,6 +16,8 @@ from splitbrain.scenarios.runs.user_files import FileWatcher
 pytestmark = pytest.mark.moderate
 
 
+# A user's module that reads level.txt and gauge_offset.py when it is imported. Its check fails if
+# their sum is 5 or more.
 GAUGE = """
 import importlib
 import splitbrain as sb
@@ -81,32 +83,41 @@ def test_a_file_is_an_input_if_its_earlier_content_can_be_read(code, is_input):
 def test_reads_at_import_count_if_the_caller_imported_the_module(workers):
     scenario = import_module("gauge").SCENARIO
     options = {"out": "out", "workers": workers}
-    assert sb.sweep(scenario, {}, 2, **options).passed
+    assert sb.sweep(scenario, vary={}, seeds=2, **options).passed
     for file in map(Path, ("level.txt", "gauge_offset.py")):
-        assert sb.sweep(scenario, {}, 2, resume=True, **options).passed
+        assert sb.sweep(scenario, vary={}, seeds=2, resume=True, **options).passed
         before = file.read_text()
-        file.write_text(before + "0")
+        file.write_text(before + "0")  # any change will do
         with pytest.raises(sb.CampaignError, match=file.name):
-            sb.sweep(scenario, {}, 2, resume=True, **options)
+            sb.sweep(scenario, vary={}, seeds=2, resume=True, **options)
         file.write_text(before)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("tool", TOOLS)
 def test_results_of_code_in_the_main_script_are_reused_only_by_their_process(tool):
-    ending = f"""
-for _ in range(2):
-    options = dict(out="out", resume=__import__("os").path.exists("out"))
-    print({tool}.verdict.verdict)
-"""
-    Path("gauge.py").write_text(GAUGE + ending)
+    run_tool_twice = f"""
+import os
 
-    def run():
+for _ in range(2):
+    options = dict(out="out", resume=os.path.exists("out"))
+    result = {tool}
+    print(result.verdict.verdict)
+"""
+    Path("gauge.py").write_text(GAUGE + run_tool_twice)
+    recomputation_warning = "computed again, because"
+
+    def run_script():
         environment = {**os.environ, "PYTHONWARNINGS": "always::UserWarning"}
         command = [sys.executable, "gauge.py"]
-        done = subprocess.run(command, capture_output=True, text=True, check=True, env=environment)
-        return done.stdout.split(), done.stderr.count("computed again, because")
+        return subprocess.run(command, capture_output=True, text=True, check=True, env=environment)
 
-    assert run() == (["ok", "ok"], 0)
+    first_process = run_script()
+    assert first_process.stdout.split() == ["ok", "ok"]
+    assert recomputation_warning not in first_process.stderr
+
+    # The next process discards the stored results once, and then reuses its own.
     Path("level.txt").write_text("9")
-    assert run() == (["violated", "violated"], 1)
+    second_process = run_script()
+    assert second_process.stdout.split() == ["violated", "violated"]
+    assert second_process.stderr.count(recomputation_warning) == 1

@@ -28,7 +28,7 @@ SMALL = {"limits": {"current_term": 1}, "timeouts": {"n1": 1, "n2": 1}}
 @pytest.mark.slow
 def test_correct_server_satisfies_the_log_invariants() -> None:
     options = dict(crashes=1, crashable=("n2",), timeouts=2, record=None, properties=())
-    model = with_log_invariants(election(2, **options))
+    model = with_log_invariants(election(nodes=2, **options))
     found = explore(model)
     assert found.exhausted
     assert found.verdict.verdict == "ok"
@@ -37,28 +37,30 @@ def test_correct_server_satisfies_the_log_invariants() -> None:
 
 @pytest.mark.moderate
 def test_two_leaders_in_a_term_are_reported() -> None:
+    # SMALL limits the search to term 1, in which n1 and n2 may each time out once.
     options = dict(crashes=0, record=None, properties=(), **SMALL)
-    found = explore(with_log_invariants(election(3, wrong.VotesTwice, **options)))
+    model = election(nodes=3, server=wrong.VotesTwice, **options)
+    found = explore(with_log_invariants(model))
     why = found.results["one leader a term, one entry an index"].why
     assert "election safety (§5.2): n1 and n2 led term 1" in why
 
 
 def test_conflicting_commits_are_reported() -> None:
-    """State machine safety, by hand: n1 and n2 commit different entries at 1."""
+    """n1 and n2 commit different entries at index 1, which violates state machine safety."""
 
-    def committed(me: str, command: object) -> RaftServer:
+    def step_that_commits(me: str, command: object) -> Step:
         server = RaftServer(me=me, members=("n1", "n2"), options=PLAIN)
-        server.log, server.commit_index = Log([Entry(1, command, 0)]), 1
+        server.log = Log([Entry(term=1, command=command)])
+        server.commit_index = 1
         server.current_term = 1
         assert server.role is Role.FOLLOWER
-        return server
+        return Step("deliver", me, None, after=server)
 
-    history = _update_log_history(
-        LogHistory(), Step("deliver", "n1", None, after=committed("n1", "a"))
-    )
+    history = _update_log_history(LogHistory(), step_that_commits("n1", "a"))
+    # By index: the entry's term, its command, and the term in which it was committed.
     assert dict(history.committed.items()) == {1: (1, "a", 1)}
     assert not history.problem
-    history = _update_log_history(history, Step("deliver", "n2", None, after=committed("n2", "b")))
+    history = _update_log_history(history, step_that_commits("n2", "b"))
     assert "state machine safety" in history.problem
 
 
@@ -73,7 +75,10 @@ def test_logs_that_match_at_an_index_match_before() -> None:
 
 @process
 class Chooses:
-    """Treats a client's value as chosen, unless it has already learned another."""
+    """n1 chooses its client's value, and n2 adopts it.
+
+    Without ``listens``, n2 also chooses the value of its own client, which is the bug.
+    """
 
     me: NodeId
     peer: NodeId
@@ -93,10 +98,15 @@ class Chooses:
 
 
 def test_two_values_in_one_slot_are_reported() -> None:
-    for listens, verdict in ((True, "ok"), (False, "violated")):
-        pair = (Chooses(me=a, peer=b, listens=listens) for a, b in (("n1", "n2"), ("n2", "n1")))
-        nodes = {one.me: one for one in pair}
+    def explore_two_nodes(listens: bool):
+        nodes = {
+            "n1": Chooses(me="n1", peer="n2", listens=listens),
+            "n2": Chooses(me="n2", peer="n1", listens=listens),
+        }
         model = Model(nodes=nodes, operations={"n1": (Add(1),), "n2": (Add(2),)})
-        found = explore(with_log_invariants(model))
-        assert found.verdict.verdict == verdict
-    assert "were chosen for slot 1" in found.results["one value a place"].why
+        return explore(with_log_invariants(model))
+
+    assert explore_two_nodes(listens=True).verdict.verdict == "ok"
+    both_choose = explore_two_nodes(listens=False)
+    assert both_choose.verdict.verdict == "violated"
+    assert "were chosen for slot 1" in both_choose.results["one value a place"].why
