@@ -55,6 +55,7 @@ def advice_for(run: RunResult) -> list[str]:
         start_us = SECOND if core.activity else 0  # the suggested operations have begun by then
         due_us = start_us + bound_us if stable_from(run) < start_us else 0
         for path, value in settings_to_reach(run, due_us, bound_us).items():
+            # A dotted path cannot be pasted as a line of YAML, so it becomes a comment.
             lines.append(f"# also set `{path}: {value}`" if "." in path else f"{path}: {value}")
     return lines
 

@@ -29,7 +29,8 @@ def departures(scenario: Scenario) -> frozenset[str]:
     ]
     delays = [fault for fault in scenario.faults if isinstance(fault, Link)]
     down = max((_nodes_hit(_active(crashes, crash.at_us)) for crash in crashes), default=0)
-    gone = {target.name for crash in crashes if crash.until_us is None for target in crash.targets}
+    permanent_crashes = [crash for crash in crashes if crash.until_us is None]
+    gone = {target.name for crash in permanent_crashes for target in crash.targets}
     has_majorities = all(2 * len(gone.intersection(nodes)) < len(nodes) for nodes in model.groups)
     has_overlapping_delays = any(len(_active(delays, delay.at_us)) > 1 for delay in delays)
     assumptions = model.assumptions

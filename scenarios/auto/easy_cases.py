@@ -18,9 +18,10 @@ from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.units import format_duration
 
+# A seed has a case if `seed % PERIOD == SEED`.
 _FAULT_FREE_PERIOD, _FAULT_FREE_SEED = 20, 3
 _QUIET_PERIOD, _QUIET_SEED = 12, 6  # even, and so never a seed without faults
-_IDLE_SCALES = 4  # beyond the checks' deadline
+_IDLE_SCALES = 4  # for how many time scales the clients stay idle after the checks' deadline
 
 
 def is_fault_free(seed: int) -> bool:
@@ -60,7 +61,8 @@ def _with_idle_clients(line: Timeline, load: Load, scale_us: int, draw: Sampler)
     until_us = heal_us + load.needs.bound_us + _IDLE_SCALES * scale_us
     last_us = load.last_us
     if last_us is None and isinstance(traffic, NodeTraffic):  # by default, a share of the duration
-        last_us = max(heal_us, traffic.phases(Plan(), line.duration_us)[0])
+        default_until_us, _ = traffic.phases(Plan(), line.duration_us)
+        last_us = max(heal_us, default_until_us)
     if from_us >= min(until_us, last_us or line.duration_us):
         return line
     idle = {"from": format_duration(from_us), "until": format_duration(until_us)}

@@ -101,7 +101,7 @@ def fault_model(scenario: Scenario, client_kinds: frozenset[str] = frozenset()) 
     The nodes of ``client_kinds`` belong to the test rather than to the system, so they crash only
     if the scenario names their kind under ``crashes``. A one-shot command never restarts.
     """
-    make = scenario.maker()
+    make_process = scenario.maker()
     overrides = dict(scenario.assumptions)
     crashes = overrides.pop("crashes", {})
     if not scenario.release.draws_disk_faults:
@@ -111,7 +111,7 @@ def fault_model(scenario: Scenario, client_kinds: frozenset[str] = frozenset()) 
     for kind in scenario.kinds:
         if not kind.nodes:
             continue
-        declared = common_assumptions(map(make, kind.nodes))
+        declared = common_assumptions(map(make_process, kind.nodes))
         if kind.name in client_kinds:
             declared = replace(declared, crashes="none")
         elif isinstance(crashes, str):
@@ -121,7 +121,7 @@ def fault_model(scenario: Scenario, client_kinds: frozenset[str] = frozenset()) 
         if declared.crashes == "recover" and one_shot.issuperset(kind.nodes):
             declared = replace(declared, crashes="none")
         by_kind[kind.name] = replace(declared, **overrides)
-    common = reduce(and_, by_kind.values())
+    common = reduce(and_, by_kind.values())  # `a & b` allows only the faults that both allow
     if scenario.traffic is not None and not scenario.traffic.options.network_duplicates:
         common = replace(common, duplicates=False)
     models = {name: assumptions.crashes for name, assumptions in by_kind.items()}

@@ -48,10 +48,12 @@ class Needs:
         # `recovers` extends a run by itself, so its bound does not change the faults.
         checks = [(CHECKS.find(spec.id), spec) for spec in specs if spec.id != recovers.NAME]
         given = [{**check.parameters, **spec.parameters} for check, spec in checks]
-        obligations = [one for check, _ in checks for one in check.obligations]
+        obligations = [rule for check, _ in checks for rule in check.obligations]
+        # An opaque check is the user's code, so we cannot know what it looks at.
         opaque = any(not check.obligations or check.id == "finally" for check, _ in checks)
+        # An unbounded check has a liveness rule, but no time bound for it.
         unbounded = any(
-            any(one.liveness for one in check.obligations) and not _bounds(parameters)
+            any(rule.liveness for rule in check.obligations) and not _bounds(parameters)
             for (check, _), parameters in zip(checks, given, strict=True)
         )
         return cls(

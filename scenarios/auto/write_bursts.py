@@ -15,8 +15,10 @@ from splitbrain.scenarios.auto.timeline import Timeline, load_after_faults_us, q
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.sim.units import format_duration
 
-_PERIOD, _SEED = 20, 8  # a multiple of four, and so never one of the easy cases
-_OPERATIONS = 400, 600  # by default, at least half of them write
+# Seeds 8, 28, 48 and so on have a burst. They are multiples of four, and no easy case is.
+_PERIOD, _SEED = 20, 8
+_OPERATIONS = 400, 600  # the range of a burst's size; by default, at least half of them write
+# A pace (`Timeline.pace_us`) is the unit of time in which faults are planned.
 _MAX_PACES = 40  # as in other seeds, so that a long burst gets no more faults
 _PACING_KEYS = ("think", "rate", "operations", "until", "idle")
 

@@ -70,13 +70,14 @@ def reads_across_crash(run: RunResult) -> bool:
     """
     outages = _outages(run)
     first_us = min((end_us for _, end_us in _successes(run)), default=run.end_us)
-    written_us: dict[tuple[Any, Any], int] = {}
-    first_results: dict[str, Any] = {}
+    written_us: dict[tuple[Any, Any], int] = {}  # by key and value
+    first_results: dict[str, Any] = {}  # by the name of an update
     for record in run.history:
         result = record.outcome.value if record.outcome and has_succeeded(record) else None
         try:
             name, key, value = call_to_op_key_value(record.call)
             written_us[key, value] = record.invoked_us
+            # When the data in the result was written. A falsy result that nobody wrote shows none.
             since_us = written_us.get((key, result), first_us if result else run.end_us)
         except (HistoryError, TypeError):  # the values cannot be traced, so assume such a read
             return True

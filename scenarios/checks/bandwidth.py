@@ -22,7 +22,9 @@ class BandwidthMeter:
     def __init__(self, cluster: Cluster) -> None:
         self.messages: Counter[NodeId] = Counter()
         self.bytes: Counter[NodeId] = Counter()
-        self._last: object = self  # so that a broadcast is encoded only once
+        # The last message and its size, so that a broadcast is encoded only once. It starts as
+        # `self`, which is no message.
+        self._last: object = self
         self._last_size = 0
         cluster.network.observe_sends(self._count)
 
@@ -52,7 +54,8 @@ def bandwidth(run: RunResult) -> dict[str, Any]:
     meter, nodes = run.attached.get(BANDWIDTH), run.scenario.nodes
     if meter is None or not run.end_us:
         return {}
-    seconds, sent = run.end_us / SECOND, [meter.bytes[node] for node in nodes]
+    seconds = run.end_us / SECOND
+    sent = [meter.bytes[node] for node in nodes]
     return {
         "bytes_per_node_s": sum(sent) / len(nodes) / seconds,
         "messages_per_node_s": sum(meter.messages[node] for node in nodes) / len(nodes) / seconds,

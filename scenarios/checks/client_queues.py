@@ -24,6 +24,7 @@ def sending_times(run: RunResult) -> dict[int, int | None]:
     is_serial = bool(kinds.callers) or issubclass(kinds.client, SessionClient)
     if traffic is None or traffic.loop != "open" or not is_serial:
         return {}
+    # When each client will have finished the calls seen so far.
     free_us: dict[str, float] = dict.fromkeys(kinds.callers or traffic.names, 0)
     crashed_us = _last_crashes(run)
     sent_us: dict[int, int | None] = {}
@@ -31,7 +32,7 @@ def sending_times(run: RunResult) -> dict[int, int | None]:
         if call.node not in free_us:
             continue
         if call.outcome is None and call.invoked_us <= crashed_us.get(call.node, -1):
-            continue
+            continue  # lost in a crash of its client, so it holds up no later call
         end_us = math.inf if call.completed_us is None else call.completed_us
         ahead_us = free_us[call.node]  # when the calls ahead of this one have all ended
         if ahead_us > call.invoked_us:
@@ -67,7 +68,7 @@ def warn_of_client_queues(run: RunResult) -> None:
     if traffic is None or traffic.loop != "open" or traffic.rate is None or traffic.calls:
         return
     options = traffic.options
-    free_us = dict.fromkeys(traffic.names, 0)
+    free_us = dict.fromkeys(traffic.names, 0)  # as in `sending_times`
     longest_wait_us = 0
     in_flight_us = []
     for call in run.history:

@@ -18,7 +18,7 @@ from splitbrain.sim.units import format_duration
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
-_QUIET = ("converged", "eventual")
+_QUIET = ("converged", "eventual")  # the checks that need the traffic to stop before the end
 
 
 def with_deadline_advice(
@@ -90,7 +90,7 @@ def settings_to_reach(run: RunResult, due_us: int, bound_us: int | None) -> dict
         unending = endless_faults(run)
         ends = [record.over_us for record in awaited_faults(run) if record.over_us is not None]
         for record in unending:
-            if record.index < len(scenario.faults.faults):
+            if record.index < len(scenario.faults.faults):  # listed, and not drawn by the nemesis
                 for_us = round_up((run.end_us - record.began_us) // 4, digits=1)
                 settings[f"faults.{record.index}.for"] = format_duration(for_us)
                 ends.append(record.began_us + for_us + record.fault.longest_delay_us)

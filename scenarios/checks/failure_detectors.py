@@ -86,7 +86,7 @@ def _with_scope(result: Ok | Unknown, run: RunResult, records: Sequence[PairReco
         for pair in records
         if pair.monitor in nodes and pair.target in nodes
     ]
-    if len(pairs) == len(nodes) * (len(nodes) - 1):
+    if len(pairs) == len(nodes) * (len(nodes) - 1):  # every node monitors every other
         return result
     targets = {record.target for record in records}
     unmonitored = [node for node in nodes if node not in targets]

@@ -43,6 +43,8 @@ def value_problems(
 
     if not all(isinstance(record.call, _KNOWN_OPERATIONS) for record in history):
         return None
+    # Each of `_counter`, `_set` and so on yields the problems of one data type. They treat a call
+    # that is `required` as one that must have taken effect; any other may or may not have.
     match process, field:
         case AntiEntropy(store=store), "store":
             return (problem for _, problem in _store(store, calls(Put, Delete)))

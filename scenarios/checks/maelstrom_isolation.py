@@ -70,8 +70,10 @@ def check_isolation(
     # which the read alone orders the two transactions.
     checker = IsolationChecker(history, TXN, budget, writes_follow_reads=True)
     for level in _ALLOW_DIRTY_READS:
-        if level in results and (found := checker.verdict(level)).verdict == "violated":
-            results[level] = found
+        if level in results:
+            result = checker.verdict(level)
+            if result.verdict == "violated":
+                results[level] = result
     return {
         name: _verdict_from_bounds(name, results) if name in _BOUNDS else results[name]
         for name in models

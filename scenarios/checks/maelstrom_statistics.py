@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
 QUANTILES = {"min": 0, "p50": 0.5, "p95": 0.95, "p99": 0.99, "max": 1}
-_LISTED = 3
+_LISTED = 3  # how many errors, or stale reads, are shown
 _MIN_REQUESTED = 20  # with fewer, chance alone can halve the number of operations
 _UNWRITTEN_READ = "unwritten-read"
 _NEED_NO_VERSION_ORDER = ("G1a", "G1b", "internal", "lost-update")
@@ -117,8 +117,9 @@ def _throughput_warnings(run: RunResult, history: Sequence[Operation]) -> Iterat
 
 
 def _reads_zero(violation: Violated) -> bool:
-    operations = violation.counterexample.operations
-    return any(f == "r" and value == 0 for o in operations for f, _, value in o.result)
+    transactions = violation.counterexample.operations
+    steps = (step for transaction in transactions for step in transaction.result)
+    return any(action == "r" and value == 0 for action, _, value in steps)
 
 
 def count_outcomes(history: Sequence[Operation]) -> dict[str, int]:
@@ -167,15 +168,17 @@ def _difference(statistics: dict[str, Any], history: Sequence[Operation], rule: 
 
 def _stale_reads(run: RunResult, violation: Violated) -> Iterator[str]:
     """Describe the stale answers that seq-kv gave to a node during the offending operation."""
-    for o in violation.counterexample.operations[-1:]:
-        (server,) = run.cluster.nodes[o.client].process.servers
-        for at_us, _, read, _ in run.observations:
-            if (
-                isinstance(read, StaleRead)
-                and read.node == server
-                and o.start <= at_us <= end_time_or_start(o)
-            ):
-                yield (
-                    f"at {format_duration(at_us)} seq-kv gave {server} a stale state of key "
-                    f"{read.key[:60]}: {read.value[:60]} instead of {read.latest[:60]}"
-                )
+    if not violation.counterexample.operations:
+        return
+    operation = violation.counterexample.operations[-1]
+    (server,) = run.cluster.nodes[operation.client].process.servers
+    for at_us, _, read, _ in run.observations:
+        if (
+            isinstance(read, StaleRead)
+            and read.node == server
+            and operation.start <= at_us <= end_time_or_start(operation)
+        ):
+            yield (
+                f"at {format_duration(at_us)} seq-kv gave {server} a stale state of key "
+                f"{read.key[:60]}: {read.value[:60]} instead of {read.latest[:60]}"
+            )

@@ -43,6 +43,7 @@ def _parse_check(value: object) -> CheckSpec:
 
 
 def _parse_check_parameters(check: Check, given: object) -> CheckSpec:
+    # The parameters' names by their keys in a scenario, which writes `bound_us` as `bound`.
     known = {name.removesuffix("_us"): name for name in check.parameters}
     if not known and given != {}:
         raise FieldError(given, f"no value, because the check {check.id} has no parameters")

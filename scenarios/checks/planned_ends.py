@@ -53,8 +53,10 @@ def _planned_end_us(run: RunResult, record: FaultRecord, plan: Sequence[FaultRec
         return fault.at_us + fault.longest_delay_us
     if fault.stops and record.acted and record.ended_us is None:
         return None
-    endings = (one for one in plan if f.NAMES.get(type(one.fault), "") == fault.ended_by)
-    return min((one.began_us for one in endings if one.began_us >= fault.at_us), default=None)
+    # The fault lasts until the next entry of the kind that ends it, as a heal ends a partition.
+    endings = (other for other in plan if f.NAMES.get(type(other.fault), "") == fault.ended_by)
+    ends_us = (ending.began_us for ending in endings if ending.began_us >= fault.at_us)
+    return min(ends_us, default=None)
 
 
 def _link_delay_us(fault: f.Link) -> int:

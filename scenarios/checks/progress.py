@@ -27,10 +27,11 @@ def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
     records = discount_client_pauses(operations_of(run), run.cluster.lifecycle, run.scenario.nodes)
     # A workload also calls nodes that have crashed for good, and no protocol can answer there.
     downs = down_times(run).items()
+    # When each such node went down:
     gone = {node: start for node, spans in downs for start, end in spans if end > run.end_us}
     records = [r for r in records if r.node not in gone or r.invoked_us < gone[r.node]]
     earlier: list[OperationRecord] = []
-    if p["from_us"] != "":
+    if p["from_us"] != "":  # the default, "", means that the scenario gives no `from`
         stable_us = run.startup_us + p["from_us"]
     elif stable_us := stable_from(run):
         # At the very instant of the last recovery the node may not be back yet.
@@ -46,7 +47,10 @@ def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
     )
     if not isinstance(found, Unknown):
         return found
-    due_us, traffic, why = stable_us + p["bound_us"], run.scenario.traffic, found.why
+    due_us = stable_us + p["bound_us"]
+    traffic = run.scenario.traffic
+    why = found.why
+    # If the traffic stops before the deadline, name the setting that would keep it going.
     if type(traffic) is Traffic and traffic.until_us and run.startup_us + traffic.until_us < due_us:
         why += f" (`traffic.until: {format_duration(due_us - run.startup_us)}`)"
     return replace(found, why=why, due_us=due_us)

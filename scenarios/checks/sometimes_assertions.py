@@ -114,9 +114,10 @@ def activate_coverage_conditions(
                 "an operation of these nodes",
                 (KEY, name, "operation"),
             )
-    for name, situation in watched.items():
+    for name, monitor in watched.items():
         try:
-            holds_initially = situation.is_next_predicate_true() and situation.steps == 1
+            # A sequence of several predicates may begin with one that holds initially.
+            holds_initially = monitor.is_next_predicate_true() and monitor.steps == 1
         except Exception as error:  # user code may raise anything
             allowed = "predicates that do not raise in the initial state"
             raised = f"{type(error).__name__}: {error}, at {error_location(error)}"
@@ -125,7 +126,7 @@ def activate_coverage_conditions(
             allowed = "a coverage condition that is false in the initial state"
             hint = "it would count in every run; make it more specific"
             raise FieldError(name, allowed, path=(KEY, name), hint=hint)
-        situation.waits = True
+        monitor.waits = True
 
 
 def coverage_results(run: RunResult) -> dict[str, list[int | None]]:

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.cluster.node import Node
 
 _ROUNDS, _MIN_ROUNDS = 10, 5
-_MAX_ROUTES = 32
+_MAX_ROUTES = 32  # the latency is estimated among this many nodes at most
 _SAMPLE_EVERY = 7  # steps; a prime, so that it does not follow a protocol's own cycle
 
 

@@ -31,16 +31,18 @@ def check_all_reduce(run: RunResult, p: Mapping[str, Any]) -> Result:
 
 def check_training_goodput(run: RunResult, p: Mapping[str, Any]) -> Result:
     """Check a job's goodput against a goal, and name the largest loss if it falls short."""
-    evidence, found, goal = Evidence(GOODPUT), training(run), p["at_least"]
+    evidence = Evidence(GOODPUT)
+    breakdown = training(run)
+    goal = p["at_least"]
     if not 0 < goal <= 1:
         why = f"expected at_least as a fraction above 0 and up to 1, got {goal}"
         return evidence.undecided(GOODPUT, why)
-    if not found:
+    if not breakdown:
         return evidence.verdict()
     evidence.count(GOODPUT)
-    why = f"goodput is {found['goodput']:.1%}"
-    if found["goodput"] < goal:
-        largest = max(found["lost"], key=found["lost"].get)
+    why = f"goodput is {breakdown['goodput']:.1%}"
+    if breakdown["goodput"] < goal:
+        largest = max(breakdown["lost"], key=breakdown["lost"].get)
         why = f"{why}, below {goal:.1%}; the largest loss is {largest}"
         reporters = {node: None for _, node, seen, _ in run.settled if kind_of(seen) == "JobPhase"}
         return evidence.violate(GOODPUT, why, reporters, run.end_us)

@@ -50,6 +50,7 @@ class TransactionNames:
         other_ids = [record.id for record in history if type(record.call) not in transaction_types]
 
         def numbered(call: OperationRecord) -> str:
+            # A call's id is its position in the history. Subtract the other calls before it.
             return f"T{call.id - bisect_left(other_ids, call.id) + 1}"
 
         are_all_invoked = len(self.invocations) == len(found)
@@ -101,6 +102,7 @@ class TransactionNames:
         return matched
 
     def _was_refused(self, call: OperationRecord) -> bool:
+        """Return whether a call ended at once because its node was down."""
         if call.completed_us != call.invoked_us:
             return False
         outages = self._outages.get(call.node, [])
@@ -111,5 +113,6 @@ class TransactionNames:
         return until_us is None or call.invoked_us < until_us
 
     def _waited(self, call: OperationRecord, until_us: int) -> bool:
+        """Return whether a call was still pending at ``until_us``, with no crash of its node."""
         is_pending = call.completed_us is None or call.completed_us >= until_us
         return is_pending and not self.has_crashed(call.node, call.invoked_us, until_us)

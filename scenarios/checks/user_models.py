@@ -28,7 +28,7 @@ def load_model(name: str, path: str) -> Model:
     def step(state: Any, call: Call, result: Any) -> tuple[bool, Any]:
         try:
             legal, after = model.step(state, call, result)
-            hash(after)
+            hash(after)  # the search needs hashable states, so fail here, where the model is named
         except ModelError:
             raise
         except Exception as error:  # a user's code may fail in any way
@@ -41,7 +41,8 @@ def load_model(name: str, path: str) -> Model:
 
 
 def _machine_model(name: str, machine: Machine) -> Model:
-    classes, now_us = by_name(machine.commands), cast(int, _UnknownTime())
+    classes = by_name(machine.commands)
+    now_us = cast(int, _UnknownTime())
     return Model.machine(
         name,
         machine,
@@ -53,14 +54,15 @@ def _machine_model(name: str, machine: Machine) -> Model:
 
 def _command(cls: type, call: Call) -> object:
     """Rebuild the command that a history has split into a key and a value."""
-    _, key, rest = traced_call_to_op_key_value(
-        {"$": "", **{field.name: field.name for field in fields(cls)}}
-    )
-    arguments = {} if key is None else {key: call.key}
-    if isinstance(rest, tuple):
-        arguments.update(zip(rest, call.value, strict=True))
-    elif rest is not None:
-        arguments[rest] = call.value
+    # Split a dummy command in which each field holds its own name. That shows which field became
+    # the key, and which became the value. In a trace, "$" holds the name of the class.
+    dummy = {"$": "", **{field.name: field.name for field in fields(cls)}}
+    _, key_field, value_fields = traced_call_to_op_key_value(dummy)
+    arguments = {} if key_field is None else {key_field: call.key}
+    if isinstance(value_fields, tuple):
+        arguments.update(zip(value_fields, call.value, strict=True))
+    elif value_fields is not None:
+        arguments[value_fields] = call.value
     return cls(**arguments)
 
 

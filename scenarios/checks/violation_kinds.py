@@ -96,6 +96,7 @@ def error_as_violation(error: RunError, at_us: int) -> tuple[str, Violated]:
 
 def failures(run: RunResult) -> list[tuple[str, Violated]]:
     """Return a run's violations as (failure kind, result) pairs, earliest first."""
+    # If an error ended the run, the result is already named by its kind (`error_as_violation`).
     violated = [
         (name if run.error is not None else failure_kind(name, result), result)
         for name, result in run.checks

@@ -104,6 +104,7 @@ def _why_misplaced(readings: list[Reading]) -> str:
 
 
 def _why_unshared(run: RunResult, record: LogRecord) -> str:
+    """Explain why no submitted command was seen in the logs of several nodes."""
     if not any(getattr(node.process, "command_submit", "") for node in run.cluster.nodes.values()):
         return f"give the parameter `submit`, which hands a command to a leader ({GUIDE})"
     if not record.first_election_us:

@@ -38,8 +38,10 @@ def admin_processes(
             continue
         own_keys = {key.removeprefix("command_") for key in node_parameters.get(node, ())}
         for at_us, command in owner._admin_commands():
-            is_own = ("bootstrap" if at_us is None else "run_at") in own_keys
-            if (key := (node if is_own else owner.members, at_us, command)) not in seen:
+            parameter = "bootstrap" if at_us is None else "run_at"
+            declared_by = node if parameter in own_keys else owner.members
+            key = (declared_by, at_us, command)
+            if key not in seen:
                 seen.add(key)
                 yield at_us, owner._admin_process(next(names), command)
 
@@ -58,7 +60,8 @@ def schedule_admin_commands(
 
 
 def _schedule(cluster: Cluster, process: AdminCommand, at_us: int, offset_us: int) -> None:
-    rule, due_us = f"{process.me}-unfinished", offset_us + at_us
+    rule = f"{process.me}-unfinished"
+    due_us = offset_us + at_us
     why = f"the command `{process.text}` was due at {format_duration(due_us)}; raise `duration`"
     cluster.inconclusive[rule] = why
     cluster.engine.call_at(due_us, partial(_join, cluster), process)

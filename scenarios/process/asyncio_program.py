@@ -37,6 +37,7 @@ class ProgramClient(SessionClient):
 
 
 def _latest_requests(machine: Machine) -> dict[NodeId, tuple[int, int]]:
+    """Create a machine's table of the latest (session, sequence number) of each client."""
     return {}
 
 

@@ -113,8 +113,8 @@ def _trusted_module(module: str) -> ModuleType:
     """
     if module in sys.modules:
         return sys.modules[module]
-    top, _, last = module.partition(".")
-    if top not in ("splitbrain", *TOP_LEVEL_PACKAGES) or last.endswith("__main__"):
+    top, _, submodule = module.partition(".")
+    if top not in ("splitbrain", *TOP_LEVEL_PACKAGES) or submodule.endswith("__main__"):
         raise FieldError(
             module, "a module of splitbrain", hint="viewing a run never imports user code"
         )

@@ -80,8 +80,11 @@ def with_directories(raw: Raw, convert: Callable[[str], str]) -> Raw:
                 converted[key] = convert(child)
             else:
                 converted[key] = visit(child)
-        return converted | {key: value[key] for key in value if key in opaque}
+        untouched = {key: value[key] for key in value if key in opaque}
+        return converted | untouched
 
+    # If another kind has a parameter of that name, or the defaults differ, a `directory` for all
+    # kinds would be wrong. Each kind of command then gets its own.
     if is_ambiguous or len({*defaults.values()}) > 1:
         parameters = dict(parameters)
         for name, default in defaults.items():
@@ -114,9 +117,12 @@ def _moved(directory: str, default: Path | None = None) -> str:
     path = Path(directory)
     if not path.is_absolute() or os.path.isdir(path):
         return directory
-    ends = (path.parts[start:] for start in range(1, len(path.parts)))
-    options = (root.joinpath(*end) for end in ends for root in (Path.cwd(), Path.cwd().parent))
-    return str(next(filter(os.path.isdir, options), default or path))
+    for start in range(1, len(path.parts)):  # the longest end first
+        for root in (Path.cwd(), Path.cwd().parent):
+            candidate = root.joinpath(*path.parts[start:])
+            if os.path.isdir(candidate):
+                return str(candidate)
+    return str(default or path)
 
 
 def command_digests(raw: Raw) -> Iterator[str]:

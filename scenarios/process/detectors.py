@@ -67,7 +67,7 @@ def _parse_one(name: str, options: object) -> Estimator:
     if not isinstance(kind, str) or kind not in KINDS:
         path = ("use",) if "use" in options else ()
         raise unknown_name_error(kind, KINDS, "a kind of detector (set with the key 'use')", path)
-    defaults = KINDS[kind][1]
+    _, defaults = KINDS[kind]
     given = read_named(
         options,
         {"use": kind, **defaults},
@@ -96,7 +96,8 @@ def _build_estimator(kind: str, given: dict[str, Any], options: Mapping[str, obj
 def misplaced_parameter_hint(key: str, value: object) -> str:
     """Say where to write a detector's parameter that was given to the protocol, or return ""."""
     for kind in ("fixed", "phi"):
-        if key in map(written_name, KINDS[kind][1]):
+        _, defaults = KINDS[kind]
+        if key in map(written_name, defaults):
             return f"it belongs to a detector: write detectors: {{{kind}: {{{key}: {value}}}}}"
     return ""
 

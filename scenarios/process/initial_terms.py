@@ -68,9 +68,10 @@ class InitialTerms(NamedTuple):
             # Raise only the majority with the most up-to-date logs. It includes all who can win the
             # next election, and the others cannot use up that term with a hopeless candidacy.
             able = [node for node in self.voters if self.explicit.get(node, last) >= last]
-            ranks = sorted(map(self.log_rank, able), reverse=True)[: len(self.voters) // 2 + 1]
+            majority = len(self.voters) // 2 + 1
+            best_ranks = sorted(map(self.log_rank, able), reverse=True)[:majority]
             for node in able:
-                if node not in self.explicit and self.log_rank(node) >= ranks[-1]:
+                if node not in self.explicit and self.log_rank(node) >= best_ranks[-1]:
                     terms[node] = last
                     fields[node]["current_term"] = last
         # A server with a lower term can still become a candidate in the last term. Voters with an

@@ -62,10 +62,12 @@ def read_named(
     """
     values: dict[str, Any] = {}
     errors: list[FieldError] = []
+    # A parameter has up to three spellings: its field's name, its standard name, and the key in
+    # the scenario. `standard` maps the first to the second, and `accepted` maps both to the first.
     standard = {name: name for name in known}
     standard |= {name: standard_name for standard_name, name in (aliases or {}).items()}
     accepted = {spelling: name for name in known for spelling in (name, standard[name])}
-    keys: dict[str, str] = {}
+    keys: dict[str, str] = {}  # the key under which each field was first given
     for key, value in raw.items():
         spelled = field_name(str(key), accepted)
         if spelled is None:

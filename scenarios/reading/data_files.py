@@ -38,6 +38,7 @@ def inline_data_files(raw: dict[str, Any], source: Path | None) -> dict[str, Any
 
 def _as_keys(message: str) -> str:
     """Spell the options of ``tune`` in a reader's error as the keys of a scenario."""
+    # `--column rtt=ms` becomes `columns: {rtt: 'ms'}`, and `--rtt-unit` becomes `rtt_unit`.
     message = re.sub(r"--column (\w+)=(\w*)", lambda m: f"columns: {{{m[1]}: '{m[2]}'}}", message)
     names = "host|column|interval|date-order|rtt-unit|(?:reply|loss|ignore)-text"
     return re.sub(f"(?<= )--({names})", lambda m: m[1].replace("-", "_"), message)
@@ -46,12 +47,13 @@ def _as_keys(message: str) -> str:
 class _RecordingInliner:
     def __init__(self, folder: Path) -> None:
         self._folder = folder
-        self._packed = 0
+        self._packed = 0  # the compressed size of the recordings read so far
 
     def visit(self, value: Any) -> Any:
         if isinstance(value, list):
             return list(parse_each(value, self.visit))
         if isinstance(value, dict):
+            # `parse_each_value` passes on only the value, so pair it with its key again.
             items_by_key = ((key, (key, child)) for key, child in value.items())
             return parse_each_value(items_by_key, self._entry)
         return value

@@ -22,7 +22,7 @@ Settings = Mapping[str, Any]
 """Values by dotted path, as for ``--set``."""
 
 _MIN_STEPS = 10
-_PER_PERCENT = 10**6
+_PER_PERCENT = 10**6  # a percentage is stored as an integer, in millionths of a percent
 _FORMS = "a list of choices such as [3, 5], a range such as 10ms..50ms, or {one_of: [...]}"
 _RANGES = "a range of integers (3..7), durations (10ms..1s) or percentages (0%..5%)"
 

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from splitbrain._runtime.manual import note_manual_paths
 from splitbrain.sim.validation import FieldError, format_field_path, format_value_for_error
 
+# Any whitespace but a space, a tab or a line end.
 UNUSUAL_SPACE = re.compile(r"[^\S \t\r\n]")
 UNUSUAL_SPACE_HINT = "the line contains unusual whitespace, such as a no-break space; retype it"
 

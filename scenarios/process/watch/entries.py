@@ -12,10 +12,13 @@ from typing import Any, NamedTuple
 
 from splitbrain.scenarios.process.watch.feeds import UnusableValue, describe_value
 
+# The mark of command 12 is the text "cmd12x" or the number 770000012.
 _NUMBERS = range(770_000_000, 770_100_000)  # unlike a term, an index or a time; fits an int32
 _MARK = re.compile(r"cmd(\d+)x|(?<![\d.])7700(\d{5})(?!\d)", re.IGNORECASE)
+# The names of fields that hold a term or an index, such as `_current_term`, `epochid` or `log_idx`.
 _TERM = re.compile("_*(log|entry|cur|current|leader)?_?(term|epoch)(_?(number|num|no|id))?")
 _INDEX = re.compile("_*(log|entry)?_?(index|idx)")
+# Objects of these packages, such as futures and locks, are no part of an entry's data.
 _RUNTIME = ("asyncio", "_asyncio", "concurrent", "queue", "threading", "socket", "splitbrain")
 _MAX_DEPTH = 5
 PAIRS = "give pairs of a term and a command, as in [(entry[1], entry[2]) for entry in LOG]"
@@ -53,6 +56,7 @@ def fields_of(value: Any) -> list[tuple[object, object]]:
 
 def parse_entry(entry: object) -> Parsed:
     """Extract an entry's term, its index, and the numbers of the submitted commands in it."""
+    # The fields that could be a term or an index, by name or position.
     numbers = {
         name: int(part)
         for name, part in fields_of(entry)
@@ -65,10 +69,12 @@ def parse_entry(entry: object) -> Parsed:
 
     terms, indexes = named(_TERM), named(_INDEX)
     if not terms and isinstance(entry, tuple | list):
-        is_pair = len(entry) == 2 and 0 in numbers
+        is_pair = len(entry) == 2 and 0 in numbers  # (term, command): position 0 holds a number
         terms = [numbers[0]] if is_pair else list(numbers.values())
     marks = tuple(sorted(set(_find_marks(entry, _MAX_DEPTH))))
-    return Parsed(terms[0] if len(terms) == 1 else None, indexes[0] if indexes else None, marks)
+    term = terms[0] if len(terms) == 1 else None
+    own_index = indexes[0] if indexes else None
+    return Parsed(term, own_index, marks)
 
 
 def _find_marks(value: object, depth: int) -> Iterator[int]:

@@ -25,7 +25,8 @@ class Peers:
 
     def __init__(self, cluster: Cluster) -> None:
         self._nodes = nodes = cluster.nodes
-        self._world: World = next(one.guest.world for one in nodes.values() if one.guest)  # type: ignore[attr-defined]
+        # All programs of a run share one world, so any node's will do.
+        self._world: World = next(node.guest.world for node in nodes.values() if node.guest)  # type: ignore[attr-defined]
         self.watchers = [n for n in nodes if "alive" in getattr(nodes[n].process, "_watched", ())]
         self.unknown: dict[str, str] = {}
         self.listed: dict[str, set[str]] = {}
@@ -37,6 +38,7 @@ class Peers:
         """Return the node with this id, or else with a host name, address or port in ``entry``."""
         if node := self._ids.get(entry) or self._find_host(entry):
             return node
+        # A port identifies a node only if no other node has used it.
         ports = (int(part) for part in _ADDRESS_PART.findall(entry) if part.isdecimal())
         servers = map(self._world.port_history.nodes_at_port, ports)
         return next((nodes.pop() for nodes in servers if len(nodes) == 1), None)

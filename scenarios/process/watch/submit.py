@@ -22,16 +22,19 @@ from splitbrain.sim.programs.python.scripts.interpreter import Interpreter
 _COMMANDS_PER_TIME_SCALE = 3
 _MIN_INTERVAL_US = 20 * MS
 _MAX_ESTIMATE_US = 1500 * MS  # a later first election is often due to a sleep at the start
-_MAX_COMMANDS_PER_AGE = 100  # so that a wrong estimate cannot flood a long run
+# The mean interval is at least the run's age divided by this, so that a wrong estimate of the time
+# scale cannot flood a long run.
+_MAX_COMMANDS_PER_AGE = 100
 _MAX_PENDING = 3  # calls that wait for a commit must not use up the server's workers
-_MAX_RESULT = 80
+_MAX_RESULT = 80  # characters
 
 
 class Submitter:
     """Submits commands to one incarnation. It has a timer only while the node leads."""
 
     def __init__(self, host: Host, interpreter: Interpreter) -> None:
-        self._host, self._record = host, host.cluster.get_or_create_shared_state(LogRecord)
+        self._host = host
+        self._record = host.cluster.get_or_create_shared_state(LogRecord)
         self._expression = Expression(interpreter, host.process.command_submit)
         self._pending: dict[int, int] = {}  # the term of each call that has not returned
         self._is_scheduled = False
@@ -53,17 +56,19 @@ class Submitter:
         host.loop.call_later(delay_us / SECOND, self._start_thread, context=Context())
 
     def _start_thread(self) -> None:
-        self._is_scheduled, process = False, self._host.process
-        if (
-            process.role == "leader"
-            and [*self._pending.values()].count(process.term) < _MAX_PENDING
-        ):
+        self._is_scheduled = False
+        process = self._host.process
+        if process.role != "leader":
+            return
+        pending_in_term = list(self._pending.values()).count(process.term)
+        if pending_in_term < _MAX_PENDING:
             self._record.submitted += 1
             self._pending[self._record.submitted] = process.term
             self._host.threads.run_in_thread("submit", self._submit, self._record.submitted)
 
     def _submit(self, number: int) -> None:
-        host, names = self._host, marks_of_command(number)
+        host = self._host
+        names = marks_of_command(number)  # the variables that the expression can use
         loop = next((one for one in host.threads.event_loops if one.is_running()), None)
         if loop is not None:
             names["loop"] = loop
