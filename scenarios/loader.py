@@ -124,7 +124,8 @@ def _not_found_error(text: str, bundled: Iterable[str]) -> ScenarioError:
         )
     if text in PROTOCOLS:
         hint = f"{text} is a protocol; `splitbrain list {text}` shows its scenarios"
-    return ScenarioError([Problem(text, 0, 0, "", text, allowed, hint)])
+    problem = Problem(file=text, line=0, column=0, field="", given=text, allowed=allowed, hint=hint)
+    return ScenarioError([problem])
 
 
 def load(name_or_path: str | Path) -> Scenario:
@@ -189,6 +190,7 @@ def scenario_of(wanted: ScenarioLike, changes: Mapping[str, Any] | None = None) 
         return wanted if isinstance(wanted, Scenario) else load(wanted)
     if isinstance(wanted, Scenario):
         return from_value(with_overrides(wanted.raw, changes), wanted.source)
+    # An override of a graph's options must apply before the graph's file is replaced by its data.
     rereads_graph = not changes.keys().isdisjoint(GRAPH_OPTIONS)
     raw = read_raw(wanted, inline=not rereads_graph)
     topology = raw.get("topology")

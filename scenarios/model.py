@@ -108,7 +108,7 @@ class Scenario:
 
     name: str
     title: str
-    right: Kinds
+    right: Kinds  # "right" as in correct: without the seeded bug
     nodes: tuple[NodeId, ...]
     topology: Topology
     duration_us: int
@@ -167,7 +167,8 @@ class Scenario:
         if loss is not None:
             raw |= {"link": link, "faults": self.serialize_faults()}
         # The key stays if it ends more than that fault, or must be reported as ending nothing.
-        if self.loss_until_us is None or (loss is not None and not self.has_lossy_links):
+        is_replaced_by_fault = loss is not None and not self.has_lossy_links
+        if self.loss_until_us is None or is_replaced_by_fault:
             del raw[LOSS_UNTIL]
         return replace(self, raw=raw)
 

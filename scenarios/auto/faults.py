@@ -33,7 +33,8 @@ from splitbrain.sim.faults.faults import (
 from splitbrain.sim.faults.nemesis_kinds import AUTO_KINDS, Condition
 from splitbrain.sim.faults.targets import ALL
 
-_SHARE_NOISY = 0.3
+# The shares of the seeds that have each variation.
+_SHARE_NOISY = 0.3  # all links are degraded throughout the faults
 _SHARE_LATE_DUPLICATES = 0.25
 _SHARE_SUCCESSIONS = 0.25
 _SHARE_PAUSED = 0.4  # of the seeds with successions
@@ -87,16 +88,18 @@ class FaultPlanner:
     listed: Sequence[Fault] = ()
     mid_step: bool = True
     _faults: list[Fault] = field(default_factory=list)
-    _leader_share: float = 0
+    _leader_share: float = 0  # the probability that a fault is aimed at the leader
 
     def plan(self, *, permanent_crash: bool = False) -> list[Fault]:
         """Draw the faults. With ``permanent_crash``, a node stays down even if it could recover."""
         kinds = possible_kinds(self.model, bool(self.clients))
         if self.pilot.leader_role:
             self._leader_share = self.draw.choice((0, 0.3, 0.7, 1))
+        # Each kind appears as often as its weight.
         timed = [kind for kind in kinds for _ in range(AUTO_KINDS[kind].weight)]
         if permanent_crash:
-            self._crash_for_good("stop", "recover", at_least=int(len(self._nodes) > 1))
+            at_least = 1 if len(self._nodes) > 1 else 0
+            self._crash_for_good("stop", "recover", at_least=at_least)
         elif "crash-stop" in kinds and (not timed or self.draw.chance(0.7)):
             self._crash_for_good("stop")
         if timed:
@@ -114,11 +117,14 @@ class FaultPlanner:
         if not (can_depose_successors(self.model, self.pilot) and draw.chance(_SHARE_SUCCESSIONS)):
             return []
         permanent = [fault for fault in self._faults if fault.until_us is None]
-        own = replace(self, draw=draw, _faults=list(permanent), _leader_share=1)
-        own._faults += own._paused_leaders() if draw.chance(_SHARE_PAUSED) else own._cut_leaders()
-        if own._faults == permanent:  # the period is too short for an election
+        planner = replace(self, draw=draw, _faults=list(permanent), _leader_share=1)
+        if draw.chance(_SHARE_PAUSED):
+            planner._faults += planner._paused_leaders()
+        else:
+            planner._faults += planner._cut_leaders()
+        if planner._faults == permanent:  # the period is too short for an election
             return []
-        self._faults = own._faults
+        self._faults = planner._faults
         return self._planned()
 
     def _cut_leaders(self) -> Iterator[Fault]:
@@ -186,6 +192,7 @@ class FaultPlanner:
         return list(self.model.crashes)
 
     def _scaled(self, low: float, high: float) -> int:
+        """Draw a time between ``low`` and ``high`` times the timeline's pace."""
         return self.draw.time(self.line.pace_us * self.draw.log_uniform(low, high))
 
     # -- times ----------------------------------------------------------------------------
@@ -298,6 +305,7 @@ class FaultPlanner:
         else:
             targets = node_targets(draw.subset(candidates, max(0, size)))
         is_mid_step = self.mid_step and until_us - at_us >= self.line.pace_us and draw.chance(0.2)
+        # `escape` is the number of messages that the interrupted step still sends.
         escape = draw.choice(range(min(3, len(self._nodes)))) if is_mid_step else None
         if targets:
             yield Crash(at_us=at_us, until_us=until_us, targets=targets, escape=escape)

@@ -58,7 +58,9 @@ class AutoSettings:
 
         ``seed`` selects the `easy_cases` and the `write_bursts`; without it there are none.
         """
-        scenario, pilot, model, scale_us = self.scenario, self.pilot, self.model, self.time_scale_us
+        scenario, pilot, model = self.scenario, self.pilot, self.model
+        scale_us = self.time_scale_us
+        # Drawn times are multiples of a grain that is small against the time scale and the latency.
         finest_us = max(1, min(scale_us // 100, (pilot.latency_us or scale_us) // 10))
         grain_us = 10 ** (len(str(finest_us)) - 1)  # rounded down to a power of ten
         draw = Sampler(rng, grain_us)
@@ -95,7 +97,7 @@ class AutoSettings:
             faults = with_interleaving(scenario, successions) or faults
         if scenario.release.draws_late_duplicates:
             faults += planner.plan_late_duplicates(draw.fork("late duplicates"))
-        short_load = draw.fork("short load")
+        short_load_draw = draw.fork("short load")
         host = HostFaults(scenario, model, pilot)
         clocks, faults = host.plan(line, draw, faults)
         if seed is not None and is_fault_free(seed):
@@ -103,7 +105,7 @@ class AutoSettings:
         elif is_burst:
             faults = host.plan_rewrite_crashes(line, draw, faults)
         elif vary_load and may_shorten_load(load):
-            shorten_load(load, line, pilot, scale_us, short_load)
+            shorten_load(load, line, pilot, scale_us, short_load_draw)
         raw = {key: value for key, value in scenario.raw.items() if key not in ("nemesis", "draw")}
         if model.assumptions.fifo:
             link = link_mapping(raw.get("link"))
@@ -220,6 +222,7 @@ def lacks_permanent_crash(scenario: Scenario, model: FaultModel | None = None) -
 
 
 def _roughly(us: int) -> str:
+    """Format a duration, rounded to two significant digits."""
     return format_duration(int(float(f"{us:.2g}")))
 
 
@@ -228,7 +231,7 @@ class AutoNemesis:
 
     def __init__(self, base: Scenario) -> None:
         self._base = base
-        self._pilot: tuple[Kinds, Pilot] | None = None
+        self._pilot: tuple[Kinds, Pilot] | None = None  # with the kinds for which it ran
 
     def pilot(self, scenario: Scenario) -> Pilot:
         """Return the pilot of ``scenario``: the base scenario, perhaps with other classes."""

@@ -35,8 +35,11 @@ from splitbrain.sim.programs.output import (
 )
 from splitbrain.sim.units import format_duration
 
-_SHARE_CLOCKS, _SHARE_SLOW_THREADS, _SHARE_RESETS = 0.6, 0.5, 0.6
-_DISK_SHARES = 0.4, 0.5  # of the seeds with a slow disk, and with aimed crashes
+# A share is the probability that a seed has a fault, unless a comment says what it is a share of.
+_SHARE_CLOCKS = 0.6
+_SHARE_SLOW_THREADS = 0.5
+_SHARE_RESETS = 0.6
+_DISK_SHARES = 0.4, 0.5  # for a slow disk, and for aimed crashes
 _LONE_WRITER_SHARES = 0.7, 0.9  # without replicas, network faults can lose no data
 # Of the aimed crashes. The others stay kills, which leave unsynced data for a later power loss.
 _SHARE_POWER_LOSS = 0.8
@@ -47,7 +50,8 @@ _SHARE_TORN = 0.5  # of the power losses
 _SHARE_LAST_RESTART = 0.5
 _SHARE_DISK_ONLY = 0.5  # of the seeds with a last restart, if there is only one writer
 _SHARE_DISTURBED_BURSTS = 0.5
-# The last is for a rotation that only creates and removes files. Lock files trigger it too.
+# How many crashes a write burst aims at each file operation. The last is for a log rotation that
+# only creates and removes files; lock files trigger it too.
 _REWRITE_CRASHES = {FileTruncate: 4, FileRename: 4, DirectoryChange: 2}
 
 
@@ -100,7 +104,7 @@ class HostFaults:
         """Map each kind that could affect the system to the assumptions that switch it on."""
         scenario, model = self.scenario, self.model
         # More errors on top of the scenario's own could exceed the bounds.
-        is_set = scenario.clocks or any(
+        has_own_clocks = scenario.clocks or any(
             isinstance(fault, f.CLOCK_FAULTS) for fault in scenario.faults
         )
         may_slow_down = (
@@ -109,8 +113,9 @@ class HostFaults:
             or self._has_declared_fsync
         )
         holds: dict[Condition, object] = {
-            "clocks": not is_set,
-            "wall clock": not is_set and any(spec_of(cls).clock for cls in scenario.kinds.classes),
+            "clocks": not has_own_clocks,
+            "wall clock": not has_own_clocks
+            and any(spec_of(cls).clock for cls in scenario.kinds.classes),
             "disks": may_slow_down and model.is_asynchronous and self._writers(files=False),
             "files": model.assumptions.max_failures != 0 and self._crash_targets,
             "threads": scenario.release.slows_threads and model.is_asynchronous and self._threaded,
@@ -344,6 +349,7 @@ class HostFaults:
         limit, writers = self.model.assumptions.max_failures, self._crash_targets
         planned = (*self.scenario.faults, *others)
         restart = f.Crash(at_us=line.heal_us - draw.grain_us, until_us=line.heal_us, targets=())
+        # Add the writers in turn, from a random one on, for as long as the limit allows.
         first = draw.choice(range(len(writers))) if limit else 0
         for node in writers[first:] + writers[:first]:
             wider = replace(restart, targets=restart.targets + f.node_targets([node]))

@@ -82,8 +82,9 @@ class Load:
     def _entry(self, written: dict[str, Any], item: WorkItem) -> dict[str, Any]:
         entry = dict(written)
         if self.workload != self.scenario.workload:
-            repeats = {"every": format_duration(item.every_us), "times": item.times}
-            entry |= {"at": format_duration(item.at_us), **(repeats if "every" in entry else {})}
+            entry["at"] = format_duration(item.at_us)
+            if "every" in entry:
+                entry |= {"every": format_duration(item.every_us), "times": item.times}
         if is_administrative_entry(self.scenario, item):  # the faults may make every call fail
             entry["optional"] = True
         return entry
@@ -129,6 +130,7 @@ class Load:
             if traffic.until_us is not None:
                 self.traffic_changes["until"] = format_duration(end_us)
         if self.workload:
+            # Scale all times so that the last call falls between `end_us / 4` and `end_us`.
             factor = self.draw.log_uniform(0.25, 1) * end_us / max(1, self.calls_us()[-1])
             # Only some seeds spread the calls; the others keep simultaneous calls simultaneous.
             if not self.draw.chance():
@@ -223,9 +225,11 @@ class Load:
         if scenario.service is None:
             # Faults and links may name clients, and a single client may be an assumption.
             is_named = bool(scenario.faults) or "topology" in scenario.raw
+            # A node of the scenario may already have the name that a new client would get.
             is_taken = any(f"c{number + 1}" in scenario.nodes for number in range(_MAX_CLIENTS))
             if clients > 1 and not is_named and not is_taken:
-                clients = varied["clients"] = draw.choice(range(2, max(_MAX_CLIENTS, clients) + 1))
+                clients = draw.choice(range(2, max(_MAX_CLIENTS, clients) + 1))
+                varied["clients"] = clients
             think_us = draw.time(clients * pace_us * draw.log_uniform(0.05, 0.8))
             varied["think"] = f"1us..{format_duration(think_us)}"
         timeout_us = draw.time(max(3 * operation_us, pace_us * draw.log_uniform(0.3, 2)))

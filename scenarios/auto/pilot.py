@@ -48,7 +48,7 @@ _MAX_SOLE_ROLES = 4  # each costs a run, and more of them are rather the nodes' 
 _ROUND_TRIPS = 5  # the least time scale: a fault must outlast a short exchange of messages
 _SERVER_TIMEOUT_US = 1 * SECOND  # etcd's election timeout, and typical of other servers
 _WARM_UP_US = 3 * SECOND
-_STEPS = (10, 15, 20, 30, 50, 70, 100)
+_STEPS = (10, 15, 20, 30, 50, 70, 100)  # the leading digits of a rounded time
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,11 +124,12 @@ def run_pilot(scenario: Scenario) -> Pilot:
     if not (is_traced or scenario.time_scale_us):
         recovery_us = _recovery(bare, end_us, events, servers)
     is_assumed = is_traced and not recovery_us
-    timeout_us = _SERVER_TIMEOUT_US if is_assumed else timer_us or min(timeouts, default=0)
+    measured_timeout_us = timer_us or min(timeouts, default=0)
+    timeout_us = _SERVER_TIMEOUT_US if is_assumed else measured_timeout_us
     waits_us = min(limit_us, max(timeout_us, recovery_us))
-    invocations_us = [
-        max(0, operation.invoked_us - startup_us) for operation in cluster.history
-    ] or [0]
+    invocations_us = [max(0, operation.invoked_us - startup_us) for operation in cluster.history]
+    if not invocations_us:
+        invocations_us = [0]
     durations_us = sorted(
         op.completed_us - op.invoked_us for op in cluster.history if op.completed_us
     )
@@ -156,6 +157,7 @@ def run_pilot(scenario: Scenario) -> Pilot:
 
 
 def _rounded(us: int) -> int:
+    """Round a time to the nearest of `_STEPS` times a power of ten: 1,700 becomes 1,500."""
     if us < _STEPS[0]:
         return us
     unit: int = 10 ** (len(str(us)) - 2)
@@ -169,12 +171,12 @@ class _EnoughEvents(Exception):
 def _record(
     scenario: Scenario, faults: Sequence[Fault], is_done: Callable[[Cluster], bool] | None = None
 ) -> tuple[Cluster, list[Event]]:
-    """Run until the end, an exception, and ``is_done`` or else `_MAX_EVENTS`.
+    """Run until the end or an exception, or until ``is_done`` (by default, `_MAX_EVENTS`).
 
     The seeds will report any problem. The events' times are those of the scenario, so they are
     negative during start-up.
     """
-    clusters: list[Cluster] = []
+    clusters: list[Cluster] = []  # `prepare` keeps the cluster, because the run may not return
     startup_events = 0
 
     def stop_if_enough(cluster: Cluster) -> None:
@@ -356,7 +358,7 @@ def _successor(
     fault = _failure(scenario, holder, at_us)
     if fault is None:
         return None
-    before: list[NodeId] = []
+    before: list[NodeId] = []  # the holders of the role just before the fault
     successors: list[NodeId] = []
 
     def is_done(cluster: Cluster) -> bool:

@@ -22,10 +22,11 @@ from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.sim.faults.plan import Plan
 
-_SHARE_UNCHANGED = 0.2
-_SHARE_FAST = 0.25
-_SHARE_SLOW = 0.1
-_SHARE_SHORT_LOAD = 0.7
+# The shares of the seeds that:
+_SHARE_UNCHANGED = 0.2  # keep the load as the scenario gives it
+_SHARE_FAST = 0.25  # have a pace shorter than the time scale
+_SHARE_SLOW = 0.1  # have a longer pace (a share of the remaining seeds)
+_SHARE_SHORT_LOAD = 0.7  # end the load soon after the faults
 _OPERATIONS_AFTER_FAULTS = 10
 _FINAL_READ_TIMEOUTS = 6  # a client must first give up the connections that the faults broke
 
@@ -75,11 +76,12 @@ def draw_timeline(load: Load, pilot: Pilot, scale_us: int, *, vary_load: bool) -
     if needs.final_state:  # exponential backoff waits for about as long as the faults lasted
         quiet_us = max(quiet_us, heal_us - start_us)
     end_us = max(heal_us, scenario.last_planned_end_us) + max(quiet_us, needs.bound_us + tail_us)
-    end_us = max(end_us, (load.last_us or 0) + quiet_us, min_duration_us, *load.calls_us()[-1:])
+    last_call_us = load.calls_us()[-1:]  # empty if the load has no calls at fixed times
+    end_us = max(end_us, (load.last_us or 0) + quiet_us, min_duration_us, *last_call_us)
     if vary_load and must_stop_traffic(scenario):
         # The user's own check may count on every operation that fits into the scenario's duration.
         until_us = end_us if needs.same_times else end_us - quiet_us
-        busy_us = max(heal_us, scenario.last_planned_end_us, load.first_us, *load.calls_us()[-1:])
+        busy_us = max(heal_us, scenario.last_planned_end_us, load.first_us, *last_call_us)
         until_us = max(until_us, busy_us + needs.bound_us + tail_us)
         load.stop_traffic(until_us)
         end_us = until_us + quiet_us

@@ -107,6 +107,9 @@ MAELSTROM_PARAMETERS: Parameters = {
     "steps": 20_000_000,
 }
 _BOUND: Mapping[str, int | str | None] = {"bound_us": None, "detector": ""}
+# The arguments of `Check` are its id, its text, its parameters with their defaults (None if one is
+# required), the function that evaluates a run with parameters `p`, and perhaps one that installs a
+# monitor. For a failure detector, `r` holds the records of its pairs of nodes.
 BUNDLED_CHECKS: dict[str, Check] = {
     check.id: check
     for check in (
@@ -431,4 +434,4 @@ BUNDLED_CHECKS: dict[str, Check] = {
         ),
     )
 }
-CHECK_CONTRACTS = {name: one.contract for name, one in BUNDLED_CHECKS.items() if one.contract}
+CHECK_CONTRACTS = {name: check.contract for name, check in BUNDLED_CHECKS.items() if check.contract}

@@ -79,7 +79,7 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     is_disturbed = any(record.disturbed for record in run.fault_records)
     failure_free = not is_disturbed and not run.cluster.network.drop_counts_by_reason()
     evidence = Evidence(*OBLIGATIONS)
-    untested = None
+    untested = None  # the rule that the run gave no chance to test, and the reason
     if is_watched:
         failure_free = False
         untested = _record_watched_gaps(transactions, evidence, has_bound=bool(bound_us))
@@ -181,7 +181,7 @@ def _limit_to_watched(
     """Record in ``evidence`` the rules that ``watch: {decisions: …}`` shows too little to check.
 
     Return ``may_block``, or ``any-crash`` if the decisions alone cannot test it. For
-    ``coordinator-down``, also set the coordinator of each transaction in ``found``.
+    ``coordinator-down``, also set the coordinator of each of the ``transactions``.
     """
     for rule in (AC3, AC4):
         evidence.skip(rule, "each transaction's participants, which `watch` does not show")
@@ -314,6 +314,7 @@ def in_doubt(run: RunResult) -> dict[str, Any]:
 
 
 def _records(run: RunResult, kind: str) -> dict[str, int]:
+    """Count the observations of one kind of log write, by the record that was written."""
     observed = [seen for _, _, seen, _ in facts_of(run).durable if kind_of(seen) == kind]
     counts = Counter(str(seen.record) for seen in observed if hasattr(seen, "record"))
     return dict(sorted(counts.items()))

@@ -76,6 +76,7 @@ def _has_other_fields(observation: Any) -> bool:
     return any(name not in known for name in getattr(observation, "__match_args__", ()))
 
 
+# The types of fields. Each lambda takes the value `v` and the run's node ids.
 _ANY = _Field("any value", lambda v, _: True)
 _TEXT = _Field("a string", lambda v, _: isinstance(v, str))
 _AMOUNT = _Field("a number", lambda v, _: is_numeric_amount(v))
@@ -87,6 +88,7 @@ _NODES = _Field(
 _ANSWER = _Field(
     "a bool, or yes, no, commit or abort", lambda v, _: parse_vote_or_decision(v) is not None
 )
+# A transaction's id may be omitted, unless another field could be that id under another name.
 _TX = _ANY._replace(required=_has_other_fields)
 _STAMP = {
     "event": _ANY,
@@ -214,8 +216,8 @@ BROADCAST = Contract(
         "Sent": {"number": _ANY, "content": _ANY},
         "Delivered": {"sender": _NODE, "number": _ANY, "content": _ANY},
     },
-    ("Sent", "Delivered"),
-    {"no-creation": "Sent", "all-deliver": "Delivered"},
+    required=("Sent", "Delivered"),
+    absences={"no-creation": "Sent", "all-deliver": "Delivered"},
 )
 """The sender emits ``Sent``. After that every node, the sender included, emits ``Delivered`` on
 delivery, with the same number and content. A sender that reuses a number makes every broadcast
@@ -234,9 +236,9 @@ COMMIT = Contract(
         "InDoubt": {"tx": _TX},
         "Decided": {"tx": _TX, "commit": _ANSWER},
     },
-    ("Began", "Voted", "Decided"),
-    {"AC3": "Voted", "AC5": "Decided"},
-    ("decisions",),
+    required=("Began", "Voted", "Decided"),
+    absences={"AC3": "Voted", "AC5": "Decided"},
+    watched=("decisions",),
 )
 """The coordinator emits ``Began`` when it asks for votes, and ``Counted`` for each vote that it
 receives. A participant emits ``Voted`` when it votes; if it aborts before it has voted, that counts
@@ -281,7 +283,9 @@ With several servers, a pass needs two values to compare: those of two learners,
 learner and the acceptors. If a node crashes before a step's changes have reached its disk, the
 check treats that step as never having happened.
 """
-MUTEX = Contract({"Entered": {}, "Left": {}}, ("Entered",), {"mutual-exclusion": "Left"})
+MUTEX = Contract(
+    {"Entered": {}, "Left": {}}, required=("Entered",), absences={"mutual-exclusion": "Left"}
+)
 """A node emits ``Entered`` and ``Left`` around its critical section, and the pairs may be nested.
 If the process has a bool field ``inside``, the check reads that too. The model checker reads only
 ``inside``.
@@ -309,8 +313,8 @@ ALL_REDUCE = Contract(
         "Contributed": {"collective": _ANY, "ranks": _NODES, "values": _VALUES},
         "Reduced": {"collective": _ANY, "values": _VALUES},
     },
-    ("Contributed", "Reduced"),
-    {"contributions": "Contributed", "deadline": "Reduced"},
+    required=("Contributed", "Reduced"),
+    absences={"contributions": "Contributed", "deadline": "Reduced"},
 )
 """A rank emits ``Contributed`` when it enters a collective, and ``Reduced`` when it leaves with the
 element-wise sum. ``collective`` is any id that is unique in the run. The sum must be exact for
@@ -413,6 +417,7 @@ def _qualify(run: RunResult, check: str, contract: Contract, result: Result) -> 
 
 
 def _lacking(check: str, why: str, needs: str, withdrawn: Result | None = None) -> Result:
+    """Return Unknown for lack of observations, keeping the counts of a ``withdrawn`` result."""
     evidence = Evidence()
     whole = Obligation(check, "runs with the expected observations")
     rule = whole
@@ -429,9 +434,8 @@ def _lacking(check: str, why: str, needs: str, withdrawn: Result | None = None) 
 
 def _is_instrumented(run: RunResult, kind: str) -> bool:
     """Return whether an observation was emitted or declared, so that its absence is behaviour."""
-    return any(kind in declaration_of(cls).emits for cls in run.scenario.kinds.classes) or any(
-        kind_of(seen) == kind for _, _, seen, _ in run.observations
-    )
+    is_declared = any(kind in declaration_of(cls).emits for cls in run.scenario.kinds.classes)
+    return is_declared or any(kind_of(seen) == kind for _, _, seen, _ in run.observations)
 
 
 def _acted_after_entering(run: RunResult, holder: str) -> bool:

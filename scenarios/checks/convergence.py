@@ -121,6 +121,7 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
         return evidence.lacks(EQUAL_REPLICAS, f"nothing to compare: {why} ({', '.join(up)})")
     stable_us = stable_from(run)
     spreading = time_to_spread(run) if divergence is not None or run.end_us < stable_us else None
+    # If updates may still be spreading: since when, and by when they will have spread.
     since_us, due_us = spreading or (0, 0)
     if divergence is not None and run.end_us <= stable_us:
         why = "the run ended before the last fault did, so convergence cannot be checked"
@@ -137,7 +138,8 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
                 why = f"{how}, but operations went on until then, so updates may be in flight"
                 return evidence.undecided(EQUAL_REPLICAS, f"{why}; {cure}")
         if spreading and release.allows_for_spreading:
-            what = "the last fault ended" if since_us == stable_us > 0 else "the last update was"
+            is_since_fault = stable_us > 0 and since_us == stable_us
+            what = "the last fault ended" if is_since_fault else "the last update was"
             why = f"{how}, but {what} at {format_duration(since_us)}, so updates may be in flight"
             return evidence.undecided(EQUAL_REPLICAS, why, due_us=due_us)
         evidence.count(EQUAL_REPLICAS, len(up))
@@ -181,6 +183,7 @@ def _advice_on_endless_traffic(run: RunResult, needed_us: int) -> str:
 def _describe_inactivity(
     run: RunResult, values: Mapping[NodeId, object], field: str, *, differ: bool
 ) -> str:
+    """Say why there is nothing to compare, or return "" if there is something."""
     if not any(value or isinstance(value, int) for value in values.values()):  # 0 is a value
         return f"the field {field} is empty on all live nodes"
     if field in run.cluster.get_or_create_shared_state(_ChangedFields):
@@ -244,9 +247,11 @@ def _without_tombstones(value: object) -> object:
 
 def _is_tombstone(entry: object) -> bool:
     """Return whether ``death`` is set, and the entry either has no value or declares that role."""
-    return field_of(entry, "death") is not None and (
-        field_of(entry, "value", entry) is None or "death" in declaration_of(type(entry)).fields
-    )
+    if field_of(entry, "death") is None:
+        return False
+    # With `entry` as the default, an entry that lacks the field `value` does not count as None.
+    value = field_of(entry, "value", entry)
+    return value is None or "death" in declaration_of(type(entry)).fields
 
 
 def _first_difference(node: str, value: object, other_node: str, other_value: object) -> str:

@@ -82,6 +82,8 @@ def consistency_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], R
             if isinstance(result, Unknown) and result.due_us:
                 return _with_time_for_reads(run, result, within or 0)
             listed = {spec.id for spec in run.scenario.checks}
+            # If the history gave this check too little to test, a stronger model that holds can
+            # still imply it.
             if lacks_premise(result) and (stronger := listed.intersection(stronger_models(name))):
                 return check(history, model, [*sorted(stronger), name])[name]
             return result
@@ -134,7 +136,8 @@ def _history(run: RunResult, model: str) -> tuple[History, Model]:
         records = operations_of(run)
         names = tuple(dict.fromkeys(call_to_op_key_value(record.call)[0] for record in records))
         chosen = model_of(run.scenario.traffic, model, names)
-        run.known["history", model] = history_from_records(records, model=chosen.name), chosen
+        history = history_from_records(records, model=chosen.name)
+        run.known["history", model] = (history, chosen)
     cached: tuple[History, Model] = run.known["history", model]
     return cached
 

@@ -48,7 +48,7 @@ ONE_LEADER = Obligation(
 )
 OBLIGATIONS = (ONE_LEADER,)
 ELECTION_SAFETY = Obligation("one-leader-per-term", "terms with a leader", "no node ever led")
-_DOWN = object()
+_DOWN = object()  # stands for the role of a node that is down
 _DOCUMENTED_ROLES = {"leader", "candidate", "follower"}
 _LEADER_ROLE = 'the role "leader" for the node that leads, or an enum with the member LEADER'
 
@@ -56,8 +56,8 @@ _LEADER_ROLE = 'the role "leader" for the node that leads, or an enum with the m
 class _LeaderMonitor(EventuallyAlways):
     def __init__(self, cluster: Cluster) -> None:
         super().__init__(cluster, _exactly_one_leader)
-        # If the leader may be Byzantine, only a surplus of correct leaders is a violation.
-        # If roles come from log lines, a surplus is none.
+        # `surplus` watches only for several leaders at once. If the leader may be Byzantine, that
+        # is the only violation. If roles come from log lines, it makes the check inconclusive.
         is_logged = any(
             getattr(node.process, "role_patterns", ()) for node in cluster.nodes.values()
         )
@@ -80,7 +80,7 @@ class _LeaderMonitor(EventuallyAlways):
         self._roles = roles if any(node.up for node in self._watched) else []
 
     def _read_roles(self) -> list[object]:
-        """Return each node's role, or [] if only the predicate's precautions make that safe."""
+        """Return each node's role, or [] if they cannot be read safely outside the predicate."""
         if self._apps.booted or self._apps.commands:
             return []
         try:
@@ -235,6 +235,7 @@ def check_one_leader_per_term(run: RunResult, parameters: Mapping[str, Any]) -> 
         for process in processes
         if has_role(process, "role") and _term_of(process) is not None
     ]
+    # Either some leader's term is unknown, or there is no leader and no node with a role and term.
     if None in first_by_term or not (first_by_term or electors):
         needs = command_needs(run, ("role", "term"))
         needs = needs or "the fields `role` and `term`, or ctx.observe(BecameLeader(term))"
@@ -303,7 +304,7 @@ def _at_most_one_leader(state: ClusterState) -> str | None:
 
 
 def _can_lead(process: object) -> bool:
-    role = field_of(process, "role", 0)
+    role = field_of(process, "role", 0)  # 0 if there is no such field; None may become a role
     if isinstance(role, Enum):
         return any(name.lower() == "leader" for name in type(role).__members__)
     return role is None or isinstance(role, str)

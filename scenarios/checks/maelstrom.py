@@ -62,6 +62,7 @@ def workload_of(run: RunResult) -> str:
 
 def history_of(run: RunResult) -> Sequence[Operation]:
     """Return the operations of a Maelstrom run, named by their request types."""
+    # A history names an operation by its class in lowercase; Maelstrom has a request type for it.
     names = {cls.__name__.lower(): rpc.name for cls, rpc in WORKLOADS[workload_of(run)].items()}
     return [
         o if o.op == names[o.op] else replace(o, op=names[o.op])
@@ -129,22 +130,23 @@ def _check_workload(
 
 def _check_echoes(run: RunResult, history: Sequence[Operation]) -> Result:
     evidence = Evidence(_ECHOES)
-    for o in history:
-        if o.end is None:
+    for echo in history:
+        if echo.end is None:
             evidence.undecided(_ECHOES, _ECHOES.if_none)
             continue
         evidence.count(_ECHOES)
-        if o.kind != "ok":
-            return build_finding(_NO_ECHO, failure_reason(run, o), o).record(evidence)
-        got = to_json_text(o.result)
-        sent = to_json_text(o.value)
+        if echo.kind != "ok":
+            return build_finding(_NO_ECHO, failure_reason(run, echo), echo).record(evidence)
+        got = to_json_text(echo.result)
+        sent = to_json_text(echo.value)
         if got != sent:
-            return build_finding(_WRONG_ECHO, f"expected {sent}, got {got}", o).record(evidence)
+            return build_finding(_WRONG_ECHO, f"expected {sent}, got {got}", echo).record(evidence)
     return evidence.verdict(f"all {len(history):,} payloads came back")
 
 
 def _check_ids(history: Sequence[Operation]) -> Result:
-    ids = [replace(o, result="null") if o.result is None else o for o in history if o.kind == "ok"]
+    succeeded = [o for o in history if o.kind == "ok"]
+    ids = [replace(o, result="null") if o.result is None else o for o in succeeded]
     evidence = Evidence()
     evidence.count(_IDS, len(ids))
     outcome = check_unique_ids(ids, None) if ids else None
@@ -160,9 +162,9 @@ def _check_replies(run: RunResult, history: Sequence[Operation]) -> Result:
 
     Faults can explain a lack of successes, so that alone is unknown.
     """
-    registers = workload_of(run) == "lin-kv"
+    is_lin_kv = workload_of(run) == "lin-kv"
     answered = [o for o in history if o.kind == "ok"]
-    succeeded = frozenset(o.op for o in answered if not (registers and is_register_error(o)))
+    succeeded = frozenset(o.op for o in answered if not (is_lin_kv and is_register_error(o)))
     failed = [(o, failure_reason(run, o)) for o in history if o.kind != "ok"]
     never_succeeded = [(o, reason) for o, reason in failed if o.op not in succeeded]
     evidence = Evidence()
@@ -206,6 +208,7 @@ def _check_availability(run: RunResult, history: Sequence[Operation], required: 
     text = f"{succeeded:,} of {total:,} operations succeeded"
     evidence = Evidence()
     evidence.count(_AVAILABILITY, total)
+    # Operations that are still pending count as successes for a violation, but not for a pass.
     if failed and (total - len(failed)) / total < required:
         why = f"{text}; expected {required * 100:g}%. The first that did not: "
         why += failure_reason(run, failed[0])

@@ -192,7 +192,8 @@ def _gossip(run: RunResult) -> dict[str, Any]:
     for rumor, informed in rumor_arrivals(run, facts_of(run).rumors).items():
         reached = {node for _, node in informed}
         messages = None if counter is None else counter.messages[rumor]
-        if not messages and len(reached) > 1:  # it travelled in some encoding
+        # The rumor spread, but in an encoding that the counter cannot see, so the count is unknown.
+        if not messages and len(reached) > 1:
             messages = None
         by_rumor[rumor] = {
             **measure_spread(informed, len(nodes), messages=messages).to_json(),
@@ -264,7 +265,7 @@ def _elections(run: RunResult) -> dict[str, Any]:
 
 def _decisions(run: RunResult) -> dict[str, Any]:
     """Measure how many servers learned the consensus decision, when (µs) and in which round."""
-    first: dict[str, tuple[int, Any]] = {}
+    first: dict[str, tuple[int, Any]] = {}  # by node: the time and observation of its decision
     for at, node, seen, _ in run.honest(run.settled):
         if kind_of(seen) in LEARNED:
             first.setdefault(node, (at, seen))

@@ -54,8 +54,9 @@ OFF = -1
 
 _MIN_DEFAULT_BOUND_US = 60_000_000
 MIN_FAILURES = 3  # a call or two may still meet a connection that a fault broke
-_RECENT_CALLS = 8
-_MAX_CHANCE = 1e-6
+# See `Recovery.fails_as_badly`.
+_RECENT_CALLS = 8  # how many of the control run's calls count as its latest
+_MAX_CHANCE = 1e-6  # failures that are more probable than this may be due to chance
 _SWITCH_OFF = "`recovers: {bound: off}`"
 
 
@@ -118,12 +119,13 @@ class Recovery:
     def final_failures(self, run: RunResult) -> dict[type, list[OperationRecord]]:
         """Return each type's calls that failed after both the faults and its last success."""
         failures: dict[type, list[OperationRecord]] = {}
-        ended: set[type] = set()
+        succeeded: set[type] = set()  # going backwards, the types whose last success has been met
         for call in reversed(answerable_calls(run, self.healed_us)):
+            kind = type(call.call)
             if has_succeeded(call):
-                ended.add(type(call.call))
-            elif call.outcome and self._is_sent_after_faults(call) and type(call.call) not in ended:
-                failures.setdefault(type(call.call), []).append(call)
+                succeeded.add(kind)
+            elif call.outcome and self._is_sent_after_faults(call) and kind not in succeeded:
+                failures.setdefault(kind, []).append(call)
         return {kind: calls[::-1] for kind, calls in failures.items()}
 
     def relapse(self, run: RunResult) -> tuple[Relapse, list[type]] | None:
@@ -134,7 +136,12 @@ class Recovery:
         served = self._served_types(run)
         kinds = [kind for kind in generated if kind in failing and kind in served]
         bound_us = max(self.bound_us, default_bound_us(run.scenario))
-        period = Relapse(run.end_us, bound_us, _backlog(run, run.end_us), self.healed_us)
+        period = Relapse(
+            healed_us=run.end_us,
+            bound_us=bound_us,
+            backlog=_backlog(run, run.end_us),
+            recovered_us=self.healed_us,
+        )
         return (period, kinds) if kinds else None
 
     def is_stalled(self, run: RunResult, *, with_pending: bool) -> bool:
@@ -173,6 +180,7 @@ class Recovery:
         failed = self._late_calls(run, kind)
         successes = [call for call in control_calls if self.is_shown_by(call)]
         slowest_us = max((_elapsed_us(call, control) for call in successes), default=-1)
+        # A call that has been pending for longer than any success took counts as failed.
         ended = [
             call
             for call in control_calls
@@ -188,7 +196,8 @@ class Recovery:
             alike |= distinct
         is_alike = [not has_succeeded(call) and _reason(call) in alike for call in ended]
         rate = max(fmean(is_alike), fmean(is_alike[-_RECENT_CALLS:]))
-        return bool(rate ** len(failed) > _MAX_CHANCE or (rate and not successes))
+        chance_that_all_fail = rate ** len(failed)
+        return bool(chance_that_all_fail > _MAX_CHANCE or (rate and not successes))
 
     def verdict(self, run: RunResult, failing: Sequence[type], excused: Collection[type]) -> Result:
         """Return the result, given the failing types and those that fail without faults too."""
@@ -357,6 +366,7 @@ def _backlog(run: RunResult, at_us: int) -> frozenset[int]:
     if not run.scenario.release.judges_end_of_recovery:
         return frozenset()
     queued = ((run.history[number], sent_us) for number, sent_us in sending_times(run).items())
+    # A call waits until it is sent, or else until it ends. If neither happens, it still waits.
     return frozenset(
         call.id
         for call, sent_us in queued

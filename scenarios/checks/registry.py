@@ -93,6 +93,7 @@ def check_under_contract(
 
 
 def _why_untested(run: RunResult) -> tuple[Obligation, str] | None:
+    """Return the rule and the reason for which no check of this run can have a verdict, if any."""
     if not run.cluster.startup.is_complete:  # nothing was tested, and no deadline has begun
         return _STARTUP, "start-up did not finish"
     if ADMIN_FAILED in run.cluster.inconclusive:  # a violation may be a consequence of that
@@ -103,7 +104,8 @@ def _why_untested(run: RunResult) -> tuple[Obligation, str] | None:
 def _why_unreadable(run: RunResult) -> str:
     """Return why a probe or ``watch`` may have missed some state of the run's commands, or ""."""
     readers = run.cluster.get_or_create_shared_state(AppUsage).readers
-    return next(filter(None, [report() for report in readers]), "")
+    reasons = [report() for report in readers]  # call them all: one may also mark the run
+    return next(filter(None, reasons), "")
 
 
 def _withdraw_if_unread(check: Check, result: Result, why: str) -> Result:
@@ -169,6 +171,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
         named = [(name, _withdraw_if_ambiguous(run, check, result)) for name, result in named]
         results += [(name, _withdraw_if_unread(check, result, unread)) for name, result in named]
         bounds_us += [_parameters(spec).get("bound_us") or 0] * len(named)
+    # Unless the scenario lists `recovers`, that check has a result only if the system stalled.
     stall = None if _why_untested(run) else recovers.implicit_result(run)
     run.stall = "" if stall is None else stall.why
     run.known.clear()  # drop the cache: the run may continue and be checked again

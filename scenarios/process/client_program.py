@@ -35,8 +35,9 @@ if TYPE_CHECKING:
     from splitbrain.sim.programs.host.machine import Machine
     from splitbrain.sim.programs.linux.tracer.executable import Executable
 
-_ADDRESS = re.compile(r"0x[0-9a-f]{6,}")
+_ADDRESS = re.compile(r"0x[0-9a-f]{6,}")  # an object's address, which differs between runs
 _STRINGS = "a list or set of strings or bytes"
+# By command: the allowed types and their description, or None if the result is ignored.
 _RESULTS: Mapping[type, tuple[tuple[type, ...], str] | None] = {
     kv.Get: ((str, NoneType), "a string, bytes, or None if the key has no value"),
     kv.Put: None,
@@ -85,7 +86,8 @@ class _Calls:
 
     def start(self, number: int, command: Any) -> None:
         """Send an operation to the script."""
-        process, cluster = self._host.process, self._host.machine.node.cluster
+        process = self._host.process
+        cluster = self._host.machine.node.cluster
         settings = cluster.get_or_create_shared_state(ClientSettings)
         # Derive the server from the client and the time, and not from a random stream, so that an
         # operation keeps its server when shrinking removes other operations.
@@ -109,6 +111,7 @@ class _Calls:
         self._console.type_line(json.dumps(request))
 
     def _take_reply(self, line: str) -> str | None:
+        """Complete an operation if a line of output has a reply; return the rest of the line."""
         output, marker, reply = line.partition(client_script.MARKER)
         if not marker:
             return line
@@ -138,6 +141,7 @@ def _describe_wrong_result(command: object, value: Any) -> str:
     items = value if type(value) is list else ()
     if type(value) in types and all(type(item) is str for item in items):
         return ""
+    # The script sends a value that JSON cannot hold as a mapping with the name of its type.
     given = f"a {value['type']}" if type(value) is dict else truncate(repr(value), 80)
     return f"`{type(command).__name__.lower()}` returned {given}; expected {expected}"
 

@@ -127,6 +127,7 @@ def _traced_launches(raw: Raw) -> Iterator[Launch]:
 
 
 def _with_admin_commands(sets: Iterator[dict[str, Any]]) -> Iterator[dict[str, Any]]:
+    """Yield each set of keys, and then a copy for each of its ``bootstrap`` and ``run_at``."""
     for keys in sets:
         yield keys
         timed = keys["run_at"] if isinstance(keys.get("run_at"), Mapping) else {}
@@ -137,7 +138,9 @@ def _with_admin_commands(sets: Iterator[dict[str, Any]]) -> Iterator[dict[str, A
 
 def _words(command: object) -> Sequence[str]:
     if isinstance(command, str):  # a placeholder may contain spaces and quotes
-        return ["".join(parts) for parts in re.findall(r"'([^']*)'|\"([^\"]*)\"|(\S+)", command)]
+        # A word is in single quotes, in double quotes, or bare. The two other groups stay empty.
+        matches = re.findall(r"'([^']*)'|\"([^\"]*)\"|(\S+)", command)
+        return ["".join(groups) for groups in matches]
     return [str(word) for word in command] if isinstance(command, list | tuple) else []
 
 
@@ -150,6 +153,7 @@ def _executable_names(word: str, directory: str) -> list[str]:
 
 def _matching_files(word: str, directory: str) -> list[str]:
     """Return the files that a word with placeholders may name."""
+    # Everything from the first placeholder to the last becomes one wildcard.
     pattern = re.sub(r"\{.*\}", "*", glob.escape(word))
     paths = [] if pattern == "*" else glob.glob(os.path.join(glob.escape(directory), pattern))
     return sorted(filter(os.path.isfile, paths))
@@ -183,6 +187,7 @@ def _parameter_sets(raw: Raw) -> Iterator[dict[str, Any]]:
 
 
 def _keys_in(parameters: Mapping[str, Any]) -> dict[str, Any]:
+    """Return those of `_KEYS` that are set, with or without the prefix ``command_``."""
     named = {name.removeprefix("command_"): value for name, value in parameters.items() if value}
     return {key: named[key] for key in _KEYS if key in named and named[key] != "auto"}
 

@@ -73,6 +73,7 @@ class _NoApp:
 
 
 def _traced_main(host: Host) -> list[Callable[[], Awaitable[None]]]:
+    """Create the slot in which `_attach_new_host` leaves a traced command for `main` to run."""
     return []
 
 
@@ -217,8 +218,8 @@ class Command(CommandKeys, Program):
                     machine.app_usage.opaque.add(self.me)
             else:
                 machine.initial_folders = launch.folders
-                Interpreter(host, launch, self._find_entry(launch))
-                machine.app_usage.commands[machine.node.id] = False
+                Interpreter(host, launch, self._find_entry(launch))  # attaches itself to the host
+                machine.app_usage.commands[machine.node.id] = False  # until `main` starts it
         except FieldError as error:
             raise machine.node.build_run_error(CannotRun, str(error), None, "") from None
         return host
@@ -239,7 +240,8 @@ class Command(CommandKeys, Program):
         if interpreter is None:
             if self._host.app is None:  # an override may have assigned its own
                 self._host.app = _NoApp(machine)
-            await self._host.get_or_create_component(_traced_main)[0]()
+            run_traced_command = self._host.get_or_create_component(_traced_main)[0]
+            await run_traced_command()
             return
         interpreter.stay_down_until_start()
         node.app = interpreter.app

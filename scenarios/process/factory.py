@@ -74,7 +74,7 @@ class ProcessFactory:
     ) -> None:
         self._protocol = protocol
         self._cls = protocol.cls
-        self._raw = parameters
+        self._raw = parameters  # as the scenario writes them; `_given` has them parsed
         self._machine = machine
         self._kinds = kinds or {}
         self._nodes = tuple(node for kind in self._kinds.values() for node in kind) or nodes
@@ -88,7 +88,7 @@ class ProcessFactory:
         self._senders = _senders_to_monitor(self._cls, nodes, topology, release)
         start = _read_start_parameters(self._cls, parameters)
         self._start = _initial_durable_fields(self._cls, parameters, nodes, start)
-        self._own: dict[NodeId, _NodeParameters] = {}
+        self._own: dict[NodeId, _NodeParameters] = {}  # for the nodes that have overrides
         check_nodes(self._cls, self._given, self._nodes)
         first = self._create_checked(nodes[0], self._given, parameters, first=True)
         self.initial_terms = InitialTerms.of(first, start)
@@ -344,26 +344,26 @@ def _automatic_parameters(
     If the topology routes messages over several hops, ``peers`` holds all other nodes, not only the
     direct neighbours.
     """
-    partial_links = isinstance(topology, GraphTopology)
-    routed = partial_links and getattr(topology, "mode", "") == "hops"
+    is_graph = isinstance(topology, GraphTopology)  # and not a full mesh
+    is_routed = is_graph and getattr(topology, "mode", "") == "hops"
 
     def others(me: NodeId) -> tuple[NodeId, ...]:
         at = nodes.index(me) if len(nodes) < 64 else positions[me]
         return nodes[:at] + nodes[at + 1 :]
 
-    def near_ones(me: NodeId) -> tuple[NodeId, ...]:
+    def graph_neighbours(me: NodeId) -> tuple[NodeId, ...]:
         return tuple(node for node in topology.neighbours(me) if node in positions)
 
     positions = {node: at for at, node in enumerate(nodes)}
-    near = near_ones if partial_links else others
+    neighbours = graph_neighbours if is_graph else others
     providers: dict[str, Callable[[NodeId], Any]] = {
         "me": lambda me: me,
-        "peers": others if routed else near,
+        "peers": others if is_routed else neighbours,
         "members": lambda me: nodes,
         "nodes": lambda me: nodes,
-        "neighbours": near,
+        "neighbours": neighbours,
     }
-    if not partial_links and spec.params.get("neighbours", _MISSING) is not _MISSING:
+    if not is_graph and spec.params.get("neighbours", _MISSING) is not _MISSING:
         # In a full mesh, keep the default (all nodes), which avoids a large tuple per node.
         del providers["neighbours"]
     return {name: provide for name, provide in providers.items() if name in spec.params}

@@ -103,11 +103,10 @@ class Kinds:
     @property
     def roles(self) -> tuple[str, ...]:
         """The names of the roles, such as "leader", by which a fault can select its target node."""
-        words = (role for cls in self.classes for role in _string_roles(cls))
-        kinds = {kind.name for kind in self}
-        return tuple(
-            dict.fromkeys((*self.enum_roles, *(word for word in words if word not in kinds)))
-        )
+        string_roles = (role for cls in self.classes for role in _string_roles(cls))
+        kind_names = {kind.name for kind in self}
+        unambiguous = (role for role in string_roles if role not in kind_names)
+        return tuple(dict.fromkeys((*self.enum_roles, *unambiguous)))
 
     @property
     def has_open_roles(self) -> bool:
@@ -187,7 +186,9 @@ def _may_serve_traffic(cls: type) -> bool:
 def _string_roles(cls: type) -> tuple[str, ...]:
     """Return the roles of a class whose ``role`` is not annotated with an enum."""
     declared = _declared_string_roles(cls)
-    return () if declared is None else declared or _USUAL_ROLES
+    if declared is None:
+        return ()
+    return declared or _USUAL_ROLES
 
 
 def _declared_string_roles(cls: type) -> tuple[str, ...] | None:
@@ -199,11 +200,13 @@ def _declared_string_roles(cls: type) -> tuple[str, ...] | None:
     default = spec.defaults.get("role")
     if isinstance(default, Enum):
         return tuple(member.name.lower() for member in type(default))
+    # The annotation may be `Literal["a", "b"]`, or a union that has such a member.
     literals = (word for option in (hint, *get_args(hint)) for word in get_args(option))
     return tuple(word.lower() for word in literals if isinstance(word, str))
 
 
 def _roles(cls: type) -> tuple[str, ...]:
+    """Return the roles of a class whose ``role`` is annotated with an enum, or else ()."""
     if "role" not in spec_of(cls).fields:
         return ()
     hint = hints_of(cls).get("role")
@@ -268,6 +271,7 @@ def with_command_fields(kinds: Kinds, parameters: object, node_parameters: objec
         return section if isinstance(section, Mapping) else {}
 
     def keys_of(kind: Kind, alias: str, field: str) -> tuple[str, ...]:
+        """Collect the keys of the parameter ``field``, or ``alias``, wherever a kind gets it."""
         spec = spec_of(kind.protocol.cls)
         layers = [mapping_at(parameters, kind.name)]
         layers += (mapping_at(node_parameters, node) for node in kind.nodes)

@@ -105,6 +105,7 @@ class NondeterminismMonitor:
         self, processes: Iterable[object], predicates: Iterable[Callable[..., object]] = ()
     ) -> None:
         samples = {type(process): process for process in processes}
+        # Scan each process class together with the classes of its parameters' values.
         self._scans = [
             _scan(cls, *(type(getattr(process, name)) for name in spec_of(cls).params))
             for cls, process in samples.items()
@@ -166,8 +167,9 @@ class _Scan:
             return False
         package = name.partition(".")[0]
         file = getattr(sys.modules.get(name), "__file__", None) or ""
-        library = package in sys.stdlib_module_names or "-packages" in file
-        return package == self._package or not library
+        is_installed = "-packages" in file  # site-packages or dist-packages
+        is_library = package in sys.stdlib_module_names or is_installed
+        return package == self._package or not is_library
 
     def _follow(self, reference: Reference) -> None:
         """Queue what an object leads to, and register the object as shared if it is mutable."""
@@ -297,6 +299,7 @@ def _hashable(predicate: Any) -> object:
     return predicate if is_function else predicate.__call__
 
 
+# Scans are cached, so they outlive a run: that is how one knows what an earlier run left behind.
 _scan: Callable[..., _Scan] = lru_cache(maxsize=128)(_Scan)
 _scan_predicate: Callable[[object], _PredicateScan] = lru_cache(maxsize=128)(_PredicateScan)
 

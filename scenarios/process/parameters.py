@@ -142,13 +142,15 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
         for key in _YIELDING_KEYS
         if any(key in keys_of[kind.name] and not _is_key_of_command(kind, key) for kind in kinds)
     ]
-    made: list[T] = []
+    results: list[T] = []
     for kind in kinds:
         own = {} if raw.get(kind.name) is None else raw[kind.name]
         if not isinstance(own, Mapping):
             errors.append(FieldError(own, "a mapping of its parameters", path=(kind.name,)))
             continue
         shared = {key: common[key] for key in common if key in keys_of[kind.name]}
+        # A top-level `watch` may not be meant for this kind. Nor is `submit` then, unless the kind
+        # has a `watch` of its own.
         if "watch" in spec_of(kind.protocol.cls).aliases and not kinds.shares_watch_with(kind):
             shared.pop("watch", None)
             if _is_key_of_command(kind, "submit") and "watch" not in own:
@@ -157,7 +159,7 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
             if _is_key_of_command(kind, key):
                 shared.pop(key, None)
         try:
-            made.append(read(kind, override_parameters(kind.protocol.cls, shared, own)))
+            results.append(read(kind, override_parameters(kind.protocol.cls, shared, own)))
         except FieldError as error:
             top_level_keys = shared.keys() - own.keys()
             for problem in error.errors:
@@ -165,7 +167,7 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
                 errors.append(problem if is_top_level else problem.with_path_prefix(kind.name))
     if errors:
         raise FieldErrors(errors)
-    return made
+    return results
 
 
 def with_required_from_nodes(kinds: Kinds, raw: Any, node_parameters: object) -> Any:
@@ -341,4 +343,5 @@ def parameter_error(
     key = written_name(named[0])
     if cls is not None:
         key = next((spelling for spelling in spellings(cls, key) if spelling in raw), key)
-    return FieldError(raw.get(key), why.partition(": ")[2] or why, path=(key,))
+    _, _, expected = why.partition(": ")  # the message has the form "name=value: expected"
+    return FieldError(raw.get(key), expected or why, path=(key,))

@@ -329,6 +329,7 @@ def _closest(given: str, names: list[str]) -> list[str]:
     text = "-".join(re.findall("[a-z0-9]+", given.lower()))
     if text in names:
         return [text]
+    # With hyphens at both ends, only whole words match.
     related = [name for name in names if f"-{text}-" in f"-{name}-" or f"-{name}-" in f"-{text}-"]
     return related[:3] or get_close_matches(text, names, n=3, cutoff=0.7)
 

@@ -348,6 +348,7 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
 
 
 def _seeded_bug(protocol: str, module: str, cls: str, where: tuple[str, ...] | str) -> SeededBug:
+    # VoteNotDurable becomes vote-not-durable.
     name = re.sub(r"(?<=[a-z])(?=[A-Z])", "-", cls).replace("_", "-").lower()
     path = f"splitbrain.protocols.seeded_bugs.{module}:{cls}"
     if isinstance(where, str):

@@ -95,8 +95,9 @@ def read_with_draw(raw: Mapping[str, Any], source: Path | None) -> Scenario:
         del dimensions[_KEEP_ALIVE]
     if not dimensions:
         return base
-    repeats = prod(map(len, dimensions.values())) <= _MAX_KNOWN
-    space = _ConfigurationSpace(base, dimensions, {} if repeats and _REUSES.get() else None)
+    configuration_count = prod(map(len, dimensions.values()))
+    use_cache = configuration_count <= _MAX_KNOWN and _REUSES.get()
+    space = _ConfigurationSpace(base, dimensions, known={} if use_cache else None)
     errors = list(space.path_errors())
     if not errors and _TRIES_VALUES.get():
         errors = list(space.value_errors())
@@ -135,7 +136,8 @@ def keep_replaced(loaded: Scenario, scenario: Scenario, concrete: Scenario) -> S
 class _ConfigurationSpace:
     base: Scenario
     dimensions: Mapping[str, Dimension]
-    known: dict[tuple[int, ...], Scenario] | None  # by the index of each dimension's value
+    # A cache of concrete scenarios, by the index of each dimension's value. None disables it.
+    known: dict[tuple[int, ...], Scenario] | None
 
     def draw(self, scenario: Scenario, seed: int) -> Scenario:
         """Choose the randomized settings for ``seed``, and return a scenario with those values.
@@ -230,7 +232,7 @@ class _ConfigurationSpace:
             # Attribute each error to the first entry without which it disappears.
             for error in errors:
                 causes = (n for n in first if str(error) not in self._messages({**first, n: {}}))
-                name = next(causes, next(iter(first)))
+                name = next(causes, next(iter(first)))  # if there is none, blame the first entry
                 first_position = next(iter(self.dimensions[name].samples()))
                 yield self._locate(error, name, first_position, first)
             return
@@ -260,6 +262,7 @@ class _ConfigurationSpace:
         """
         path = (name,) if isinstance(self.dimensions[name], Range) else (name, *at)
         field = format_field_path(error.path)
+        # If the error does not occur with this entry alone, it is due to a combination.
         if str(error) not in self._messages({name: chosen[name]}):
             hint = f"in {field} with {format_settings(_merge(chosen.values()))}; {_CORRELATE}"
         else:

@@ -27,11 +27,14 @@ Evaluate = Callable[[str], Any]
 
 _DETECTOR = "alive"
 _ROLES = ("leader", "candidate", "follower")
+# The words, after `_normalize`, by which programs mark a member as failed, or as up.
 _FAILED = re.compile(
     "(is)?(crashed|dead|down|fail(ed)?|faulty|inactive|left|offline|suspect(ed)?|suspicious"
     "|unhealthy|unreachable)"
 )
 _UP = re.compile("(is)?(active|alive|healthy|live|online|reachable|up)")
+# A transaction's standard state, by each word that a program may use for it. "yes" and "no" are
+# votes, "open" precedes a vote, and "over" is finished without showing the outcome.
 _STATES = {
     word: state
     for state, words in {
@@ -150,7 +153,7 @@ class Election(Feed):
         # A deposed leader may await the write of its successor's term before it steps down.
         may_be_saving = self._sent_in != term and self._host.threads.is_busy
         if role != "leader":
-            if self._claim is not None:
+            if self._claim is not None:  # it led briefly, and that has not been reported yet
                 self._lead(self._claim)
             self._lead(None)
         elif self._leads is None and checkpoint is Checkpoint.MIDWAY:
@@ -166,6 +169,7 @@ class Election(Feed):
             process.term = term
 
     def _lead(self, term: int | None) -> None:
+        """Report that the node now leads ``term`` or, for None, that it does not lead."""
         before = self._leads
         self._leads = term
         self._claim = None
@@ -247,7 +251,8 @@ class Membership(Feed):
             elif node != host.name:
                 listed.add(node)
         if changed := listed ^ self._trusted:
-            for node in filter(changed.__contains__, host.cluster.nodes):
+            in_node_order = (node for node in host.cluster.nodes if node in changed)
+            for node in in_node_order:
                 host.observe(Trust(_DETECTOR, node) if node in listed else Suspect(_DETECTOR, node))
             self._trusted = listed
             self._ever_listed |= listed
@@ -265,9 +270,10 @@ class Commitment(Feed):
     def __init__(self, host: Host) -> None:
         super().__init__(host)
         self._is_coordinator = host.name in host.process._kinds.get("coordinator", ())
+        # The transactions that this or an earlier incarnation has reported.
         self._of_any_boot = host.machine.get_or_create_component(_new_transaction_set)
-        self._reported: dict[str, str] = {}
-        self._previous: dict[str, str] = {}
+        self._reported: dict[str, str] = {}  # each transaction's last reported state
+        self._previous: dict[str, str] = {}  # the last state that was read
         self._settled: dict[str, str] = {}  # the last state that was reported in full
 
     def read(self, evaluate: Evaluate) -> dict[str, str] | None:

@@ -30,7 +30,7 @@ from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.lifecycle import Checkpoint, HostModel
 from splitbrain.sim.units import format_seconds
 
-_AUDITED_ENTRIES = 8
+_AUDITED_ENTRIES = 8  # how many of a log's old entries each reading examines, in turn
 _LOST_FRONT = (
     "lost its first entries, either to a snapshot or to a bug that removes committed entries. "
     "Write dict(enumerate(LOG, FIRST)), where FIRST is the index of LOG[0], such as "
@@ -72,7 +72,7 @@ class _Numbering:
         self.is_lost = False  # whether the logs can no longer be interpreted
         self.has_led = False  # whether some node has been the leader
         self.before_election: _State | None = None  # stands in for a first reading that is late
-        self.latest: dict[str, Reading] = {}
+        self.latest: dict[str, Reading] = {}  # by node, across its restarts
         self.seen: set[tuple[int, LogEntry]] = set()  # each (index, entry) that some log has held
         self.commands: dict[tuple[int, int], tuple[int, ...]] = {}  # by term and mark
 
@@ -93,12 +93,14 @@ class RaftLog(Feed):
         self._parsed: list[Parsed] = []
         self._settled = 0  # the entries before this position are examined only in turn
         self._next_audit = 0  # the first of those whose turn is next
+        # The last entries that were standardized, and the log that they gave.
         self._standardized: tuple[tuple[Parsed, ...], Log[LogEntry]] | None = None
         self._last: object = None  # the state at the last full reading, and the term if leading
-        self._peeked: _State | None = None
+        self._peeked: _State | None = None  # read by `postpone`, before anyone has led
         self._before: Reading | None = None  # the previous reading of this incarnation
         self._before_state: _State | None = None
-        self._peeked_term = self._intact_in_term = 0
+        self._peeked_term = 0  # the last term in which `_note_new_term` looked at the log
+        self._intact_in_term = 0  # that term, if the log still had the previous reading's entries
 
     def show_previous_log(self) -> None:
         """Show the log from before a crash until it is read again, so that a loss stands out."""
@@ -118,7 +120,8 @@ class RaftLog(Feed):
         if numbering.placeholders is not None or numbering.has_led:
             return
         if self._host.process.role == "leader":
-            numbering.has_led, numbering.before_election = True, self._peeked
+            numbering.has_led = True
+            numbering.before_election = self._peeked
         elif isinstance(state := peek(), _State):
             self._peeked = state
 
@@ -196,7 +199,8 @@ class RaftLog(Feed):
         if numbering.is_lost:
             return
         at_us, event = host.cluster.now, host.node.step_cause
-        current = state, process.term if leads else None
+        led_term = process.term if leads else None
+        current = (state, led_term)
         before = self._before
         if before and current == self._last:
             if process.term != before.term:  # nothing else is new, so the log is not read anew

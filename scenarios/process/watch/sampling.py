@@ -46,7 +46,7 @@ class _Source:
     node: str
     since_us: int
     last: Any = None
-    has_yielded: bool = False
+    has_yielded: bool = False  # whether its expression has given a value since the boot
     writers: set[object] = field(default_factory=set)
 
 
@@ -55,7 +55,7 @@ class _Gaps:
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self.starting: dict[_Source, _Failure] = {}
+        self.starting: dict[_Source, _Failure] = {}  # the sources that have given no value yet
         self.longest_start_us: dict[str, int] = {}  # by the key of a feed that has yielded
         self.problem = ""
         cluster.get_or_create_shared_state(AppUsage).readers.append(self._report)
@@ -71,6 +71,7 @@ class _Gaps:
         return why
 
     def _endless_start(self) -> str:
+        """Describe an expression that gave no value for too long after a boot, or return ""."""
         cluster = self._cluster
         for source, failure in self.starting.items():
             node, since_us = source.node, source.since_us
@@ -156,11 +157,13 @@ class Watcher:
             if state != source.last:
                 if self._read(source.feed) != state:
                     what = "changes its own value; it must only read the program's state"
-                    self._record_problem(source, _Failure(self._key, what, False))
+                    self._record_problem(source, _Failure(self._key, what, may_be_starting=False))
                 source.last = state
                 source.writers.add(thread)
             if checkpoint >= Checkpoint.WAITING:
                 source.writers.discard(thread)
+            # While a writer has not waited, its update may be unfinished. The feed must then not
+            # be given a checkpoint at which the state is expected to be complete.
             if not source.writers or checkpoint < Checkpoint.WAITING:
                 self._deliver(source, state, checkpoint)
             elif checkpoint is Checkpoint.STEP_END:  # a crash may follow, so treat it like a send
@@ -190,14 +193,15 @@ class Watcher:
         try:
             state = host.observe_app(lambda _: feed.read(self._evaluate))
         except feeds.UnusableValue as error:
-            return _Failure(self._key, ADDRESS.sub("", str(error)), False)
+            return _Failure(self._key, ADDRESS.sub("", str(error)), may_be_starting=False)
         except (Exception, SystemExit) as error:
             if is_external_stop(error):
                 raise
-            return _Failure(self._key, f"raised {ADDRESS.sub('', describe_error(error))}", True)
+            what = f"raised {ADDRESS.sub('', describe_error(error))}"
+            return _Failure(self._key, what, may_be_starting=True)
         finally:
             host.ctx, threads.current, threads.budget = before
-        return _Failure(self._key, "was None", True) if state is None else state
+        return _Failure(self._key, "was None", may_be_starting=True) if state is None else state
 
     def _evaluate(self, key: str) -> Any:
         self._key = key
@@ -221,7 +225,7 @@ class Watcher:
         try:
             source.feed.update(state, checkpoint)
         except feeds.UnusableValue as error:
-            self._record_problem(source, _Failure(key, str(error), False))
+            self._record_problem(source, _Failure(key, str(error), may_be_starting=False))
         if checkpoint is Checkpoint.STEP_END and (name := self._expressions[key].crowded_class):
             text = f"a node has several instances of {name}, and `watch` reads only the newest"
             if text not in (warnings := self._host.cluster.warnings):
