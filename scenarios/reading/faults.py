@@ -135,6 +135,7 @@ class FaultContext:
         return isinstance(self.traffic, MaelstromTraffic)
 
     def _check_trigger(self, trigger: Trigger, path: tuple[str | int, ...]) -> None:
+        """Raise FieldError if a trigger waits for a message or observation that is unknown."""
         if self.kinds is None or (trigger.event != "observes" and self._any_message_type):
             return
         classes = self.kinds.classes
@@ -180,14 +181,15 @@ class FaultContext:
         if isinstance(fault, OneMessage) and self._any_message_type:
             return
         if isinstance(fault, OneMessage | Fire) and fault.type and self.kinds is not None:
-            known, what = self._known(self.kinds, isinstance(fault, OneMessage))
+            known, what = self._known(self.kinds, messages=isinstance(fault, OneMessage))
             if fault.type not in known:
                 whose = f"{what} of {' or '.join(cls.__name__ for cls in self.kinds.classes)}"
                 raise unknown_name_error(fault.type, known, whose, ("type",))
 
     def _lacks_commands(self) -> bool:
-        classes = (CommandKeys,) if self.kinds is None else self.kinds.classes
-        return not any(issubclass(cls, CommandKeys) for cls in classes)
+        if self.kinds is None:
+            return False
+        return not any(issubclass(cls, CommandKeys) for cls in self.kinds.classes)
 
     def _known(self, kinds: Kinds, messages: bool) -> tuple[list[str], str]:
         """Return the class names of the protocol's messages, or timers if ``messages`` is false.
@@ -195,6 +197,7 @@ class FaultContext:
         The second return value is "a message" or "a timer", for use in validation errors.
         """
         specs = [*map(spec_of, kinds.classes)]
+        # `Inner` is the envelope for the messages and timers of a nested process.
         classes: list[type] = [Inner] if any(spec.inner for spec in specs) else []
         for spec in specs:
             if messages and any(hints_of(spec.cls)[part] is ServiceClient for part in spec.inner):

@@ -30,10 +30,13 @@ from splitbrain.sim.validation import FieldError
 # Below the limits of a scenario file, so that a stored scenario still loads.
 _MAX_VALUES = MAX_VALUES * 9 // 10
 _MAX_BYTES = MAX_BYTES // 2
+# An edge takes at least three values: a list and its two ends.
 _MAX_EDGES = _MAX_VALUES // 3
+# The key under which a graph is held as plain data: {"directed": bool, "nodes": [[label,
+# attributes], ...], "edges": [[source index, target index, attributes], ...]}.
 _DATA = "node_link"
 _UNITS_US = {"us": 1, "ms": 1_000, "s": 1_000_000}
-_DOMAINS = {"zone": "zones", "rack": "racks"}
+_DOMAINS = {"zone": "zones", "rack": "racks"}  # node attribute -> key of the topology
 GRAPH_OPTIONS = ("topology.graph", "topology.latency_unit", "topology.directed")
 """The settings that say how to read a graph, which `inline_graph` consumes."""
 
@@ -49,7 +52,8 @@ def as_plain_data(value: Any) -> Any:
 
 def _node_link_data(graph: Any) -> dict[str, Any]:
     position = {node: at for at, node in enumerate(graph)}
-    too_many = islice(graph.edges(data=True), _MAX_EDGES + 1)  # enough to be refused
+    # One edge more than the limit is enough for `_read_graph` to refuse the graph.
+    edges = islice(graph.edges(data=True), _MAX_EDGES + 1)
     return {
         _DATA: {
             "directed": graph.is_directed(),
@@ -57,7 +61,7 @@ def _node_link_data(graph: Any) -> dict[str, Any]:
                 [str(_stable_label(node, position[node])), _attributes(data)]
                 for node, data in graph.nodes(data=True)
             ],
-            "edges": [[position[a], position[b], _attributes(data)] for a, b, data in too_many],
+            "edges": [[position[a], position[b], _attributes(data)] for a, b, data in edges],
         }
     }
 
@@ -122,10 +126,10 @@ def inline_graph(raw: dict[str, Any], folder: Path) -> dict[str, Any]:
         return raw
     topology = dict(given) if isinstance(given, Mapping) and "graph" in given else {"graph": given}
     try:
-        ids, topology = _explicit_topology(topology, folder)
+        labels, topology = _explicit_topology(topology, folder)
     except FieldError as error:
         raise error.with_path_prefix("topology") from None
-    return {**raw, "nodes": _nodes_value(raw.get("nodes"), ids), "topology": topology}
+    return {**raw, "nodes": _nodes_value(raw.get("nodes"), labels), "topology": topology}
 
 
 def _explicit_topology(
@@ -177,8 +181,12 @@ def _explicit_edges(data: Mapping[str, Any], ids: Sequence[str], unit: str | Non
 
 
 def _count_values(value: object) -> int:
-    parts = [*value, *value.values()] if isinstance(value, dict) else value
-    return 1 + (sum(map(_count_values, parts)) if isinstance(parts, list) else 0)
+    """Count a value and all keys and values inside it, as the YAML reader does."""
+    if isinstance(value, dict):
+        return 1 + sum(map(_count_values, [*value, *value.values()]))
+    if isinstance(value, list):
+        return 1 + sum(map(_count_values, value))
+    return 1
 
 
 def _too_large_error() -> FieldError:
@@ -216,6 +224,7 @@ def _labels_by_id(labels: Iterable[str]) -> dict[str, str]:
     suffixes: dict[str, int] = {}
     for stem, label in wanted:
         node = stem
+        # Number the duplicates. A label that is already a valid id has first claim to that id.
         while node in by_id or (node in unchanged and node != label):
             suffixes[stem] = suffixes.get(stem, 1) + 1
             node = f"{stem[:56]}-{suffixes[stem]}"
@@ -224,11 +233,15 @@ def _labels_by_id(labels: Iterable[str]) -> dict[str, str]:
 
 
 def _node_id(label: str) -> str:
+    # Remove accents: NFKD splits them off as combining characters.
     letters = "".join(
         c for c in unicodedata.normalize("NFKD", label) if not unicodedata.combining(c)
     )
-    node = re.sub(r"[^A-Za-z0-9_-]+", "-", re.sub(r"^\W+|\W+$", "", letters, flags=re.ASCII))
-    return (node if node[:1].isalpha() and node != "all" else f"n{node}")[:64]
+    trimmed = re.sub(r"^\W+|\W+$", "", letters, flags=re.ASCII)
+    node = re.sub(r"[^A-Za-z0-9_-]+", "-", trimmed)
+    if not node[:1].isalpha() or node == "all":
+        node = f"n{node}"
+    return node[:64]  # the longest valid id
 
 
 def _link_value(attributes: Mapping[str, Any], unit: str | None) -> dict[str, Any]:
@@ -248,7 +261,8 @@ def _link_value(attributes: Mapping[str, Any], unit: str | None) -> dict[str, An
 def _number_or_text(value: object) -> object:
     if not isinstance(value, str):
         return value
-    # A comma before exactly three digits may separate thousands, so it is refused later.
+    # Accept a decimal comma. One before exactly three digits may separate thousands instead, so it
+    # stays, and the value is refused later.
     text = re.sub(r",(?!\d{3}(?!\d))", ".", value)
     with suppress(ValueError):
         return float(text)
@@ -268,14 +282,20 @@ def _nodes_value(given: object, labels: Mapping[str, str]) -> object:
         given = {kind: expand(nodes) for kind, nodes in given.items()}
     else:
         given = expand(given)
+    # Below, nodes that are not grouped by kind form one group with the name "".
     if isinstance(given, list):
         return _ids_of_listed_nodes({"": given}, labels)[""]
     if isinstance(given, dict) and all(isinstance(listed, list) for listed in given.values()):
         return _ids_of_listed_nodes(given, labels)
     counts: dict[str, Any]
-    counts = given if isinstance(given, dict) else {"": len(ids) if given is None else given}
+    if isinstance(given, dict):
+        counts = given
+    elif given is None:
+        counts = {"": len(ids)}
+    else:
+        counts = {"": given}
     if not all(type(count) is int and count > 0 for count in counts.values()):
-        return given
+        return given  # the loader validates it
     if sum(counts.values()) != len(ids):
         allowed = f"as many nodes as the graph has, {len(ids)}"
         raise FieldError(

@@ -10,7 +10,7 @@ from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.traffic.workload import call_of, operation_class
 
-_NUMBERED = re.compile(r"(.*?)[-_ ]?([0-9]+)")
+_NUMBERED = re.compile(r"(.*?)[-_ ]?([0-9]+)")  # "shard-2" has the stem "shard" and the number 2
 _NODE_WORDS = ("node", "shard", "server")
 _CHECKED_CALLS = 100  # of each workload entry
 
@@ -39,7 +39,9 @@ def misplaced_keys(scenario: Scenario) -> Iterator[str]:
             continue
         process = scenario.maker()(item.node or scenario.nodes[0])
         shards = getattr(process, "shards", ()) or getattr(process, "members", ())
-        for number in range(min(item.times, _CHECKED_CALLS) if shards else 0):
+        if not shards:
+            continue
+        for number in range(min(item.times, _CHECKED_CALLS)):
             call = call_of(item, Transact, number + 1)
             assert isinstance(call, Transact)
             for key in (*call.read, *call.write, *call.add):
@@ -57,7 +59,8 @@ def misplaced_keys(scenario: Scenario) -> Iterator[str]:
 
 def _resembles_node(prefix: str, nodes: Sequence[NodeId]) -> bool:
     """Return whether a prefix is a node's id but for its case, its number or a word for "node"."""
-    given, ids = prefix.strip().lower(), [node.lower() for node in nodes]
+    given = prefix.strip().lower()
+    ids = [node.lower() for node in nodes]
     stems = {found[1] for node in ids if (found := _NUMBERED.fullmatch(node))}
     numbered = _NUMBERED.fullmatch(given)
     return given in ids or (numbered is not None and numbered[1] in (*stems, *_NODE_WORDS))

@@ -36,8 +36,8 @@ def parse_assignment(text: str) -> tuple[str, Any]:
     except UnreadableError as stop:
         error = FieldError(value, stop.error.allowed, path=(path,), hint=stop.error.hint)
         raise _override_error(error) from None
-    for flaw in document.flaws:
-        error = flaw.error
+    if document.flaws:
+        error = document.flaws[0].error
         raise _override_error(FieldError(error.given, error.allowed, path=(path,), hint=error.hint))
     return path, document.value
 
@@ -68,7 +68,7 @@ def with_overrides(raw: Mapping[str, Any], changes: Mapping[str, Any]) -> Raw:
     if names_graph(changes.get("topology")) and not isinstance(changed.get("nodes"), int):
         changed = without_node_ids(changed)
     errors: list[FieldError] = []
-    spelled: dict[str, str] = {}
+    spelled: dict[str, str] = {}  # canonical path -> how the user first wrote it
     draw_first = sorted(changes.items(), key=lambda change: change[0] != "draw")
     for path, value in draw_first:
         try:
@@ -102,9 +102,10 @@ def _pin(raw: Raw, path: str, value: Any) -> Raw:
 
 
 def _pin_entry(raw: Raw, name: str, dimension: Dimension, path: str, value: Any) -> Raw:
+    """Adapt the entry ``draw[name]`` so that no seed undoes the override ``path=value``."""
     target = resolve_path(raw, path)
-    replaced: list[str] = []
-    enclosing: list[str] = []
+    replaced: list[str] = []  # drawn paths that are the overridden setting, or lie inside it
+    enclosing: list[str] = []  # drawn paths that contain the overridden setting
     for drawn in dimension.paths:
         with suppress(FieldError):  # the loader reports it
             resolved = resolve_path(raw, drawn)

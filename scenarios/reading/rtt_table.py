@@ -66,7 +66,7 @@ def parse_rtt_table(data: bytes) -> dict[str, Any]:
     body = rows[1:]
     columns = _trimmed(header[1:])
     labels = [cells[0] for _, cells in body]
-    names: dict[str, str] = {}
+    names: dict[str, str] = {}  # each region's first spelling, by its case-folded name
     for name in (*columns, *labels):
         names.setdefault(name.casefold(), name)
     if all(len(cells) > 2 and _is_region_name(cells[1]) for _, cells in body):
@@ -77,7 +77,8 @@ def parse_rtt_table(data: bytes) -> dict[str, Any]:
     if has_duplicates or "" in names or len(names) ** 2 > MAX_BYTES:
         allowed = f"at most one row for each column of the table: {', '.join(columns[:20])}"
         raise FieldError(labels, allowed)
-    # Rows that all end at the diagonal are a lower triangle.
+    # A table is a lower triangle if each row is named like the column of its last cell. Pad such
+    # rows, which would otherwise be refused as too short.
     if all(cells[0] in columns[len(cells) - 2 :][:1] for _, cells in body):
         body = [(line, cells + [""] * len(columns)) for line, cells in body]
     times = {cells[0].casefold(): _durations(line, cells[1:], columns) for line, cells in body}
@@ -121,7 +122,7 @@ def _durations(line: int, cells: list[str], names: list[str]) -> dict[str, str]:
     for name, cell in zip(names, cells, strict=False):
         if cell.casefold() in NOT_MEASURED:
             continue
-        # A comma before exactly three digits may separate thousands, so it is refused.
+        # Accept a decimal comma, but not before exactly three digits: it may separate thousands.
         text = re.sub(r",(?!\d{3}(?!\d))", ".", cell).replace(" ", "")
         if text[-1:].isdigit():
             text += "ms"

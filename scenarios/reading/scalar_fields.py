@@ -87,6 +87,7 @@ def parse_seeds(value: object) -> tuple[int, ...]:
 def _parse_unique(
     values: Iterable[object], parse: Callable[[object], T], what: str, before: Iterable[T] = ()
 ) -> tuple[T, ...]:
+    """Parse each value, and reject one that occurred earlier or is in ``before``."""
     seen = set(before)
 
     def parse_new(value: object) -> T:
@@ -102,6 +103,7 @@ def _parse_unique(
 def _parse_seed_range(value: str) -> tuple[int, ...]:
     match = _SEEDS.fullmatch(value)
     if match is None:
+        # Recognize "1-20" and "1 to 20", to suggest the right syntax.
         ends = re.fullmatch(r"\s*([0-9]{1,18})\s*(?:-|–|to)\s*([0-9]{1,18})\s*", value)
         hint = f"write {ends[1]}..{ends[2]}" if ends is not None else ""
         raise FieldError(value, 'seeds such as [1, 2, 3] or "1..20"', hint=hint)
@@ -210,6 +212,7 @@ def _parse_node(value: object) -> NodeId:
     hint = ""
     if tried not in ("", "all"):
         hint = f"try {tried}" if tried[0].isalpha() else f"try n{tried}"
+    # A name with dots is probably a host name or an IP address.
     if isinstance(value, str) and re.fullmatch(r"[\w-]+(\.[\w-]+)+", value):
         hint = "use no dots; give a command such an address with the parameter `ip` or `hostnames`"
     raise FieldError(value, allowed, hint=hint)
@@ -252,7 +255,7 @@ def parse_simpy_processes(value: object) -> tuple[str, ...]:
     def parse(path: object) -> str:
         if isinstance(path, str) and isgeneratorfunction(function := import_object(path)):
             with suppress(TypeError):
-                signature(function).bind("env", "cluster")
+                signature(function).bind("env", "cluster")  # does it take two arguments?
                 return path
         raise FieldError(path, "module:function for a function of (env, cluster) that yields")
 

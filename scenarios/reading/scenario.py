@@ -209,7 +209,13 @@ def _read_context(fields: Fields) -> _ParseContext:
     if traffic is not None and kinds is not None:
         fields.errors += _traffic_errors(kinds, traffic, duration_us or 0)
     context = _ParseContext(
-        nodes, duration_us, kinds, _roles(kinds), topology=None, traffic=traffic, right=kinds
+        nodes=nodes,
+        duration_us=duration_us,
+        kinds=kinds,
+        roles=_roles(kinds),
+        topology=None,
+        traffic=traffic,
+        right=kinds,
     )
     if kinds is not None and fields.value.get("mistake") is not None:
         buggy: Kinds | None = fields.read_or_record_error(

@@ -58,6 +58,7 @@ def schema() -> Schema:
         "type": "object",
         "properties": keys,
         "required": [key for key in REQUIRED_KEYS if key != "nodes"],
+        # `nodes` is required unless the topology is a graph, which supplies the nodes.
         "if": {"required": ["topology"], "properties": {"topology": _any(_GRAPH_FILE, _HAS_GRAPH)}},
         "else": {"required": ["nodes"]},
         "additionalProperties": False,
@@ -70,6 +71,7 @@ def schema() -> Schema:
 
 _NUMBER = r"[0-9]{1,18}(\.[0-9]{1,18})?"
 _STRING: Schema = {"type": "string"}
+# JSON Schema patterns have no flag to ignore case, so ".gml" becomes "[gG][mM][lL]".
 _ANY_CASE = ("".join(f"[{c}{c.upper()}]" for c in suffix[1:]) for suffix in SUFFIXES)
 _GRAPH_FILE: Schema = {**_STRING, "pattern": rf"\.({'|'.join(_ANY_CASE)})$"}
 _HAS_GRAPH: Schema = {"type": "object", "required": ["graph"]}
@@ -121,6 +123,7 @@ def _keys() -> dict[str, Schema]:
     }
     keys: dict[str, Schema] = {
         "name": {**_STRING, "pattern": f"^{NAME}$", "maxLength": 80},
+        # One line that is not blank, with any whitespace around it.
         "title": {**_STRING, "pattern": r"^\s*\S([^\n]*\S)?\s*$"},
         "text": _STRING,
         "protocol": _any(protocol, _per_kind(protocol)),
@@ -163,6 +166,7 @@ def _keys() -> dict[str, Schema]:
 
 
 def _draw() -> Schema:
+    # A range such as "3..7" or "10ms..50ms".
     span = {**_STRING, "pattern": r"[0-9][\s\S]*\.\.[\s\S]*[0-9]"}
     group = _mapping({"one_of": _list({"type": "object"}, minItems=1)})
     return {"type": "object", "additionalProperties": _any(_list(minItems=1), span, group, _NULL)}
@@ -198,6 +202,7 @@ def _inbox() -> Schema:
 
 def _nodes() -> Schema:
     node = {**_STRING, "pattern": f"^{NODE_ID}$", "not": {"const": "all"}}
+    # Several ids in one string: "a, b", "a and b", "n1..n5" or "n1-n5".
     several = {**_STRING, "pattern": r"^\s*[A-Za-z].*(,| and |[0-9]\s*(\.\.|–|-))\s*[A-Za-z]"}
     listed = _list(_any(node, several), minItems=1, uniqueItems=True)
     return _any(_integer(1, maximum=MAX_NODES), listed, several)
@@ -226,6 +231,7 @@ def _check() -> Schema:
 
     A check without required parameters may also be written as its id alone.
     """
+    # A parameter whose default is None is required.
     bare = [check.id for check in CHECKS.values() if None not in check.parameters.values()]
     forms = [
         {"title": check.id, "description": check.text, **_mapping({check.id: _parameters(check)})}

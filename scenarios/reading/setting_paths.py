@@ -77,7 +77,7 @@ def _aliases(raw: Mapping[str, Any], path: Path) -> dict[str, str]:
     """Return the `key_aliases` that apply to the keys of the mapping at ``path``."""
     match path:
         case ("parameters",) | ("node_parameters", _) | ("faults", _, "parameters"):
-            only = None
+            only = None  # the parameters of any node kind may appear here
         case ("parameters", kind_name):
             only = kind_name
         case _:
@@ -107,8 +107,9 @@ def _locate(raw: Raw, dotted: str) -> tuple[Any, Path]:
     container: Any = raw
     path: Path = ()
     # The keys of draw are themselves paths.
-    *others, last = dotted.split(".", 1 if dotted.startswith("draw.") else -1)
-    for step in others:
+    max_splits = 1 if dotted.startswith("draw.") else -1
+    *parents, last = dotted.split(".", max_splits)
+    for step in parents:
         if path[:-1] == ("checks",) and step == check_id(raw["checks"][path[-1]]):
             continue  # a check's id after its index is redundant
         key = _resolve_segment(raw, container, path, step)
@@ -126,9 +127,10 @@ def _resolve_segment(raw: Raw, container: Any, path: Path, step: str) -> str | i
     if path == ("draw",):
         wanted = without_alias(raw, step)
         return next((key for key in container if without_alias(raw, str(key)) == wanted), step)
-    for names_of_one in _aliases(raw, path).items():
-        if step in names_of_one:
-            return next((key for key in names_of_one if key in container), step)
+    # If a parameter has two names, use the one that the scenario already has.
+    for both_names in _aliases(raw, path).items():
+        if step in both_names:
+            return next((key for key in both_names if key in container), step)
     known = _valid_keys(raw, path)
     if known is None or step in known:
         return step

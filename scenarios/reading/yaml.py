@@ -94,8 +94,8 @@ class _Builder:
         self.root: Any = None
         self.positions = Positions()
         self.flaws: list[Flaw] = []
-        self.open: list[_OpenCollection] = []
-        self.count = 0
+        self.open: list[_OpenCollection] = []  # outermost first
+        self.count = 0  # keys and values so far
         self.documents = 0
 
     def take(self, event: Any) -> None:
@@ -187,6 +187,7 @@ class _Builder:
         return path
 
     def step(self, parent: _OpenCollection, value: Any) -> str | int:
+        """Insert a value into its collection, and return its key or index there."""
         if isinstance(parent.values, list):
             parent.values.append(value)
             return len(parent.values) - 1
@@ -269,6 +270,7 @@ def _is_unicode(text: str) -> bool:
 
 # -- writing ---------------------------------------------------------------------------------------
 
+# A string that is safe without quotes: words separated by single spaces.
 _PLAIN = re.compile(r"[A-Za-z0-9]([\w./%+-]|[ ](?! |$))*", re.ASCII)
 
 

@@ -45,6 +45,7 @@ def text_of(data: bytes) -> str:
 
 
 def _end(text: str) -> SourcePosition:
+    """Return the position just after the last character of ``text``."""
     return text.count("\n") + 1, len(text) - text.rfind("\n")
 
 
@@ -104,7 +105,10 @@ class _Scanner(Scanner):
 def _syntax(error: MarkedYAMLError, text: str) -> UnreadableError:
     """Convert a YAML syntax error to one that quotes the offending text and suggests a fix."""
     unfinished = "expected ':'" in str(error.problem)  # the parser finds out a line later
-    mark = (error.context_mark if unfinished else None) or error.problem_mark or error.context_mark
+    if unfinished and error.context_mark:
+        mark = error.context_mark
+    else:
+        mark = error.problem_mark or error.context_mark
     line, column = (mark.line, mark.column) if mark is not None else (0, 0)
     lines = [*text.splitlines(), ""]
     line, column = _unusual_space_before(lines, line) or (line, column)
