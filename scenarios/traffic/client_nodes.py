@@ -17,9 +17,9 @@ from splitbrain.sim.validation import FieldError
 
 UNREAD = "final-reads"
 """The rule that makes a run inconclusive if some final read never succeeded."""
-_LOAD_SHARE = 0.75
-_ROUNDS = 8
-_NEXT_KEY_US = 100
+_LOAD_SHARE = 0.75  # by default, the load lasts for at least this share of the run
+_ROUNDS = 8  # about how often each client repeats the final reads
+_NEXT_KEY_US = 100  # the pause between two reads of one round
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -61,7 +61,7 @@ class FinalReads:
         self._cluster = cluster
         self.operations: set[int] = set()
         self._reads: Sequence[Any] | None = None
-        self._positions: dict[NodeId, int] = {}
+        self._positions: dict[NodeId, int] = {}  # each client's next read, as an index of `_reads`
 
     def schedule(self, traffic: NodeTraffic, start_us: int, end_us: int) -> None:
         """Let each client read from ``start_us`` on. Without a success, the run is inconclusive."""
@@ -91,7 +91,7 @@ class FinalReads:
     def _continue(self, record: OperationRecord) -> None:
         if record.id not in self.operations or not self._reads:
             return
-        pause_us = self._pause_us // _ROUNDS
+        pause_us = self._pause_us // _ROUNDS  # before a failed read is retried
         if _is_ok(record):
             position = (self._positions[record.node] + 1) % len(self._reads)
             self._positions[record.node] = position
@@ -102,7 +102,10 @@ class FinalReads:
 
     def has_unread(self) -> bool:
         """Return whether the reads have begun, and one of them has yet to succeed."""
-        return bool(self._reads and self._unread()[0])
+        if not self._reads:
+            return False
+        unread, _attempts = self._unread()
+        return bool(unread)
 
     def _unread(self) -> tuple[list[Any], list[OperationRecord]]:
         """Return the reads that have not succeeded, and all attempts that count."""

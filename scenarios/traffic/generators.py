@@ -30,7 +30,7 @@ from splitbrain.sim.validation import FieldError
 
 VALUES = 5
 """Number of distinct values when writes need not be unique; small, so ``cas`` can succeed."""
-_SCALE = 1 << 40
+_SCALE = 1 << 40  # turns Zipf weights into integers
 
 
 class KeyDistribution(ABC):
@@ -246,7 +246,7 @@ class KvGenerator(CommandGenerator):
     def __init__(self, client: NodeId, wanted: Commands, rng: Random) -> None:
         super().__init__(client, wanted, rng)
         self._count = 0
-        self._known: dict[str, Any] = {}
+        self._known: dict[str, Any] = {}  # the last value that this client saw, by key
 
     def value(self) -> str:
         """Return a value to write: unique if so configured, otherwise drawn from a small set."""
@@ -316,6 +316,7 @@ class BankGenerator(CommandGenerator):
         """Return a bank in which every account holds the configured initial balance."""
         accounts = (f"{cls.prefix}{number}" for number in range(1, wanted.keys + 1))
         bank = super().initial(wanted)
+        # Fill only a bank that is still empty.
         if isinstance(bank, Bank) and Bank.parts(bank, 1) == Bank().parts(1):
             return bank.with_equal_balances(accounts, wanted.balance)
         return bank
@@ -335,9 +336,9 @@ class LockGenerator(CommandGenerator):
 
     def __init__(self, client: NodeId, wanted: Commands, rng: Random) -> None:
         super().__init__(client, wanted, rng)
-        self._held: tuple[str, int] | None = None
-        self._unsure: str | None = None
-        self._past: tuple[str, int] | None = None
+        self._held: tuple[str, int] | None = None  # the name and token of the lock that it holds
+        self._unsure: str | None = None  # a lock that it may hold, after an unknown outcome
+        self._past: tuple[str, int] | None = None  # the name and token of its last release
 
     def acquire(self) -> Acquire | Release:
         """Generate the client's next lock command: release if it holds a lock, else acquire."""
@@ -366,7 +367,7 @@ class LockGenerator(CommandGenerator):
             return
         if isinstance(command, Release):
             token = (command.name, command.token)
-            if token == self._past:
+            if token == self._past:  # a release from `stale`
                 return
             if outcome.kind == "ok":
                 self._past = token

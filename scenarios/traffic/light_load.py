@@ -12,7 +12,7 @@ from splitbrain.scenarios.traffic.schedule import MIN_THINK_US, ClientLoop, Clie
 from splitbrain.sim.cluster import Cluster, OperationRecord
 
 _MIN_CALLERS = 5
-_STEADY_TICKS = 400
+_STEADY_TICKS = 400  # a steady load pauses for at most 1/400 of its duration
 
 
 class LightLoad:
@@ -34,14 +34,17 @@ class LightLoad:
         self._calls = 0
         self._exhausted: set[ClientLoop] = set()
         traffic = cluster.get_or_create_shared_state(ClientLoops)
-        latest, loops = traffic.latest_by_type(), traffic.loops.values()
+        latest = traffic.latest_by_type()
+        loops = traffic.loops.values()
+        # The types of read that have yet to succeed under this load.
         self._unread = {kind for kind, command in latest.items() if is_read_only(command)}
         cluster.on_complete.append(self._note_read)
         for loop in loops:
             loop.remaining = 0
         self._turns = dict.fromkeys(loops, 0)
         self._clients = cycle(loops)
-        for _ in range(min(len(loops), max(_MIN_CALLERS, len(loops) // 5))):
+        callers = min(len(loops), max(_MIN_CALLERS, len(loops) // 5))
+        for _ in range(callers):
             cluster.engine.call_later(1, self._tick, None)
 
     def _tick(self, _: None) -> None:
@@ -78,12 +81,17 @@ class LightLoad:
 
     def _reads_first(self) -> bool:
         """Return whether writes still wait for reads, because they could hide a lost write."""
+        # They wait for the first three quarters of the load.
         return self._cluster.now < self._until_us - (self._until_us - self._from_us) // 4
 
     def _pause_us(self) -> int:
         """Slow down, so that a dead system costs few calls, and speed up again near the end."""
-        now, hundredth_us = self._cluster.now, max(1, (self._until_us - self._from_us) // 100)
+        now = self._cluster.now
+        duration_us = self._until_us - self._from_us
+        hundredth_us = max(1, duration_us // 100)
+        shortest_us = min(MIN_THINK_US, hundredth_us)
         longest_us = max(hundredth_us, (self._until_us - now) // 2)
         if self._is_steady:
-            longest_us = max(1, (self._until_us - self._from_us) // _STEADY_TICKS)
-        return min(longest_us, max(min(MIN_THINK_US, hundredth_us), (now - self._from_us) // 6))
+            longest_us = max(1, duration_us // _STEADY_TICKS)
+        growing_us = (now - self._from_us) // 6
+        return min(longest_us, max(shortest_us, growing_us))

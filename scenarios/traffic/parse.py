@@ -46,6 +46,7 @@ from splitbrain.sim.validation import (
 
 # -- single values --------------------------------------------------------------------------------
 
+# The factor that converts a rate per unit to a rate per second.
 _PER: Mapping[str, Fraction] = {
     "ms": Fraction(1_000),
     "s": Fraction(1),
@@ -289,12 +290,14 @@ MAELSTROM_KEYS: Keys = {
 TRAFFIC_KEYS = tuple(_KEYS)
 """The valid keys of a scenario's ``traffic`` section."""
 _COMMAND_SOURCE = ("machine", "workload")
+# key -> (another key, the value that it must have for the first key to apply)
 _ONLY_WITH = {
     **dict.fromkeys(("rate", "arrivals"), ("loop", "open")),
     "think": ("loop", "closed"),
     "unique": ("machine", "kv"),
     **dict.fromkeys(("balance", "amount"), ("machine", "bank")),
 }
+# Each of those other keys -> (its default, its known values)
 _CHOICES: Mapping[str, tuple[str, tuple[str, ...]]] = {
     "loop": ("closed", ("closed", "open")),
     "machine": ("kv", tuple(COMMAND_GENERATORS)),

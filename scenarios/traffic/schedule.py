@@ -222,7 +222,7 @@ class ClientLoop(ABC):
     ) -> None:
         self.cluster, self.traffic, self.caller, self.rng = cluster, traffic, caller, rng
         self.name = caller.client
-        self.pending: dict[int, Any] = {}
+        self.pending: dict[int, Any] = {}  # commands by their index in the history
         self.latest_by_type: dict[type, Any] = {}
         self.remaining = traffic.operations
         self.think = traffic.think.make_sampler(rng)
@@ -288,7 +288,7 @@ class ClientLoop(ABC):
 class _OpenLoop(ClientLoop):
     """Invokes operations at a given rate, skipping arrivals while the client is down."""
 
-    numbers = 0
+    numbers = 0  # the evenly spaced arrivals so far
 
     @cached_property
     def interval_us(self) -> Fraction:
@@ -302,6 +302,7 @@ class _OpenLoop(ClientLoop):
             return round(self.rng.expovariate(1 / float(self.interval_us)))
         number = self.numbers
         self.numbers += 1
+        # Round the arrival times and not the interval, so that errors do not add up.
         return round((number + 1) * self.interval_us) - round(number * self.interval_us)
 
     def first_us(self, index: int) -> int:

@@ -65,9 +65,9 @@ def call_value(call: ScriptedCall) -> dict[str, Any]:
     """Serialize a scripted call to its form in a scenario file."""
     arguments = [_plain(getattr(call.command, field.name)) for field in fields(call.command)]
     word = type(call.command).__name__.lower()
-    value = (
-        arguments[0] if len(arguments) == 1 and not isinstance(arguments[0], list) else arguments
-    )
+    # A single argument is written bare, unless it would then look like a list of arguments.
+    is_bare = len(arguments) == 1 and not isinstance(arguments[0], list)
+    value = arguments[0] if is_bare else arguments
     return {"at": format_duration(call.at_us), "client": call.client, word: value}
 
 
@@ -178,7 +178,7 @@ class Traffic(Commands):
                 word = type(call.command).__name__.lower()
                 allowed = f"a command of {self.workload or self.machine}: {words}"
                 yield FieldError(word, allowed, path=(key, index))
-            if int(call.client[1:]) > self.clients:
+            if int(call.client[1:]) > self.clients:  # client 3 is named "c3"
                 allowed = f"one of the {self.clients} clients; or increase `clients`"
                 yield FieldError(call.client, allowed, path=(key, index, "client"))
 

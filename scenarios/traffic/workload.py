@@ -25,6 +25,7 @@ from splitbrain.sim.validation import (
     unknown_name_error,
 )
 
+# (node, role), of which at most one is set. With neither, a random node is the target.
 WorkloadTarget = tuple[NodeId | None, str | None]
 MAX_CALLS = 1_000_000
 _KEYS = ("at", "every", "times", "node", "invoke", "with", "optional")
@@ -45,8 +46,8 @@ def operation_class(kinds: Kinds, name: object, node: NodeId | None = None) -> t
     if not isinstance(name, str) or name not in known:
         whose = " or ".join(dict.fromkeys(cls.__name__ for cls in classes))
         error = unknown_name_error(name, known, f"an operation of {whose}")
-        called = str(name).lower() in COMMANDS and not error.hint
-        hint = "this is a client command; put it under traffic" if called else error.hint
+        is_command = str(name).lower() in COMMANDS and not error.hint
+        hint = "this is a client command; put it under traffic" if is_command else error.hint
         raise FieldError(name, error.allowed, hint=hint)
     return known[name]
 
@@ -114,7 +115,16 @@ def _parse_item(
     _check_times(fields, at_us, every_us, times, duration_us)
     fields.raise_errors()
     name = invoke.__name__ if isinstance(invoke, type) else invoke
-    return WorkItem(at_us, name, arguments, node, every_us, times, role, optional)
+    return WorkItem(
+        at_us=at_us,
+        invoke=name,
+        arguments=arguments,
+        node=node,
+        every_us=every_us,
+        times=times,
+        role=role,
+        optional=optional,
+    )
 
 
 def _parse_node(

@@ -14,7 +14,10 @@ from splitbrain.protocols.values import Map
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.sim.programs.maelstrom import operations as ops
 
-_REGISTER_BUDGET, _INDETERMINATE_COST = 200, 20
+# A key is replaced before its history gets too costly to check. An operation costs 1, or more if
+# its outcome is unknown.
+_REGISTER_BUDGET = 200
+_INDETERMINATE_COST = 20
 _FINAL_POLL_KEYS = 8
 
 
@@ -59,7 +62,9 @@ class _Set(Generator):
 
 class _Counter(Generator):
     def next_call(self, client: int) -> object:
-        delta = self.rng.randrange(0 if self.traffic.maelstrom == "g-counter" else -5, 15)
+        lowest = 0 if self.traffic.maelstrom == "g-counter" else -5
+        # One draw chooses both the operation and its argument: 5 to 14 stand for a read.
+        delta = self.rng.randrange(lowest, 15)
         return ops.Add(delta) if delta < 5 else ops.Read()
 
     def final_call(self, client: int) -> object:
@@ -71,7 +76,7 @@ class _Registers(Generator):
 
     def __init__(self, traffic: MaelstromTraffic, nodes: int, rng: Random) -> None:
         super().__init__(traffic, nodes, rng)
-        self._keys: dict[int, int] = {}
+        self._keys: dict[int, int] = {}  # the current key of each group of clients
         self._cost: Counter[int] = Counter()  # of checking each key's history
 
     def next_call(self, client: int) -> object:
@@ -96,7 +101,8 @@ class _RotatingKeys(Generator):
 
     def __init__(self, traffic: MaelstromTraffic, nodes: int, rng: Random) -> None:
         super().__init__(traffic, nodes, rng)
-        self._replaced: dict[int, int] = {}
+        # Each of the `traffic.keys` slots starts with the key of its own number.
+        self._replaced: dict[int, int] = {}  # slot -> its current key, once that has changed
         self._writes: Counter[int] = Counter()
 
     def _slot(self) -> int:
@@ -110,6 +116,7 @@ class _RotatingKeys(Generator):
         return self._replaced.get(slot, slot)
 
     def write(self) -> tuple[int, int]:
+        """Return a key, and the next unique value to write to it."""
         slot = self._slot()
         key = self._replaced.get(slot, slot)
         if self._writes[key] >= self.traffic.max_writes_per_key:
@@ -136,8 +143,8 @@ class _Logs(_RotatingKeys):
 
     def __init__(self, traffic: MaelstromTraffic, nodes: int, rng: Random) -> None:
         super().__init__(traffic, nodes, rng)
-        self._positions: dict[int, dict[str, int]] = {}
-        self._last_offsets: dict[str, int] = {}
+        self._positions: dict[int, dict[str, int]] = {}  # client -> key -> next offset to poll
+        self._last_offsets: dict[str, int] = {}  # the highest acknowledged offset, by key
         self._unread: dict[int, deque[tuple[str, int]]] = {}  # by node, in the final phase
 
     def next_call(self, client: int) -> object:
@@ -170,9 +177,10 @@ class _Logs(_RotatingKeys):
         if not isinstance(call, ops.Poll):
             return None
         polled = outcome.value if outcome.kind == "ok" else {}
+        # A poll returns (offset, message) pairs by key. Take the last offset of each key.
         last = {key: polled[key][-1][0] for key in call.offsets if polled.get(key)}
         positions = {key: max(at, last.get(key, -1) + 1) for key, at in call.offsets.items()}
-        if not self._unread:
+        if not self._unread:  # the final phase has not begun
             self._positions[client] = positions
             return ops.CommitOffsets(Map(last)) if last else None
         self._unread[client % self.nodes] += (

@@ -57,12 +57,12 @@ class _Driver:
         self, cluster: Cluster, traffic: MaelstromTraffic, rng: Random, servers: Sequence[NodeId]
     ) -> None:
         self.cluster, self.engine, self.traffic, self.rng = cluster, cluster.engine, traffic, rng
-        self.starting = list(servers)
+        self.starting = list(servers)  # the servers that may not be ready yet
         self.names = traffic.names
         self.generator = GENERATORS[traffic.maelstrom](traffic, len(servers), rng)
         self.idle = list(range(traffic.clients))
         self.pending: dict[int, int] = {}  # the client of each operation
-        self.stalled = False
+        self.stalled = False  # whether the last tick found no idle client, and so stopped ticking
 
     def start(self) -> None:
         traffic = self.traffic
@@ -79,9 +79,10 @@ class _Driver:
     def await_setup(self, _: None) -> None:
         nodes = (self.cluster.nodes[name] for name in self.starting)
         self.starting = [n.id for n in nodes if n.up and n.process.phase != "ready"]
-        self.engine.call_later(
-            _POLL_INTERVAL_US, self.await_setup if self.starting else self.tick, None
-        )
+        if self.starting:
+            self.engine.call_later(_POLL_INTERVAL_US, self.await_setup, None)
+        else:
+            self.engine.call_later(_POLL_INTERVAL_US, self.tick, None)
 
     def tick(self, _: None) -> None:
         rate, until_us = self.traffic.rate, self.traffic.until_us
