@@ -35,6 +35,7 @@ def with_checksum(data: bytes, ending: str) -> bytes:
     digest = _digest(data)
     if ending == ".png" and data.endswith(_PNG_END):
         text = b"tEXtsplitbrain\0" + digest
+        # A PNG chunk is its length (without the 4-byte type), its type and data, and their CRC.
         chunk = (len(text) - 4).to_bytes(4, "big") + text + crc32(text).to_bytes(4, "big")
         return data[: -len(_PNG_END)] + chunk + _PNG_END
     if ending in _COMMENTS:
@@ -55,10 +56,10 @@ def has_valid_checksum(data: bytes, ending: str) -> bool:
     if ending not in _COMMENTS:
         return ending == ".md" and b"\n| figure | published | ours |" in data[:200]
     begin, end = _COMMENTS[ending]
-    start = len(data) - len(begin + _MARKER + end) - 32
-    return (start > 0 and with_checksum(data[:start], ending) == data) or _is_legacy_output(
-        data, ending
-    )
+    start = len(data) - len(begin + _MARKER + end) - 32  # the digest has 32 hexadecimal digits
+    if start > 0 and with_checksum(data[:start], ending) == data:
+        return True
+    return _is_legacy_output(data, ending)
 
 
 def _digest(data: bytes) -> bytes:

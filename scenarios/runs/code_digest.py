@@ -59,13 +59,17 @@ def modules_named(raw: Mapping[str, Any]) -> tuple[str, ...]:
     These are its protocol names, its extensions, and the ``module:function`` paths in its checks
     and coverage conditions.
     """
-    given = [
+    check_parameters = [
         parameters
         for check in raw.get("checks") or ()
         if isinstance(check, Mapping)
         for parameters in check.values()
     ]
-    functions = [str(p["that"]) for p in given if isinstance(p, Mapping) and "that" in p]
+    functions = [
+        str(parameters["that"])
+        for parameters in check_parameters
+        if isinstance(parameters, Mapping) and "that" in parameters
+    ]
     for wanted in (raw.get("sometimes") or {}).values():
         steps = wanted if isinstance(wanted, (list, tuple)) else (wanted,)
         functions += [step for step in steps if isinstance(step, str)]
@@ -127,6 +131,7 @@ def _collect(name: str, file: Path, sources: dict[str, bytes]) -> None:
     while waiting:
         module = waiting.pop()
         top = module.partition(".")[0]
+        # In site-packages, the neighbouring packages are libraries and not the user's code.
         if top != own_package and (is_site_packages or is_ours(top)):
             continue
         for package, path in _files(root, module):

@@ -17,7 +17,7 @@ _SETTINGS = re.compile(
     r"|(?P<machines>(traffic|parameters|node_parameters)(\.[^.]+)?\.machine)"
 )
 """The paths of the settings that name an extension, by entry point group."""
-_INDEX = re.compile(r"\.\d+\b|\[\d+]")
+_INDEX = re.compile(r"\.\d+\b|\[\d+]")  # a list index in a path: ".0" or "[0]"
 _SECTIONS = (
     *("protocol", "mistake", "checks", "metrics", "traffic", "parameters", "node_parameters"),
     "simpy",
@@ -55,11 +55,12 @@ def _names(value: object, setting: str) -> Iterator[tuple[str, str]]:
         if match := _SETTINGS.fullmatch(setting):
             yield str(match.lastgroup), value
     elif isinstance(value, list | tuple):
-        for one in value:
-            yield from _names(one, setting)
+        for item in value:
+            yield from _names(item, setting)
     elif isinstance(value, Mapping):
-        for key, one in value.items():
+        for key, item in value.items():
             if setting == "checks":
                 yield "checks", key
             nested = _INDEX.sub("", f"{setting}.{key}").lstrip(".")
-            yield from _names(one, "" if key == "one_of" else nested)
+            # The keys of an alternative under `one_of` are full paths again.
+            yield from _names(item, "" if key == "one_of" else nested)

@@ -21,6 +21,7 @@ if TYPE_CHECKING:
 
     Observation = tuple[int, NodeId, object, int]
 
+# An operation is administrative if its class is defined in this package.
 ADMINISTRATIVE = "splitbrain.protocols.consensus.raft."
 
 
@@ -103,8 +104,8 @@ def optional_successes(
         return counts
     for record in filter(is_administrative, history):
         name = kind_of(record.call)
-        if name in counts:
-            counts[name] += _succeeded(record, observations)
+        if name in counts and _succeeded(record, observations):
+            counts[name] += 1
     return counts
 
 

@@ -160,7 +160,8 @@ def write_files(folder: Path, contents: Mapping[str, bytes], known: FileManifest
 def check_destination(folder: Path, name: str, known: FileManifest) -> None:
     """Raise FieldError if writing ``name`` in ``folder`` would replace a user's file or symlink."""
     path = folder / name
-    for outer in (*path.parents[: name.count("/")], path):
+    subfolders = path.parents[: name.count("/")]  # those between `folder` and the file
+    for outer in (*subfolders, path):
         if outer.is_symlink() or (outer != path and outer.exists() and not outer.is_dir()):
             raise _overwrite_error(outer)
     listed = {path.name: known.get(name, ())}

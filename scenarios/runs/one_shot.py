@@ -64,6 +64,7 @@ def without_one_shot_restarts(
     for fault in faults:
         if isinstance(fault, f.Crash | f.CrashLoop | f.Restart | f.Recover | f.Twin):
             after = fault.after
+            # The fault strikes whichever node triggers it, so narrow the triggering nodes.
             if after is not None and any(target.kind == "trigger" for target in fault.targets):
                 after = replace(after, nodes=narrow(after.nodes or (f.Target("all"),)))
                 if not after.nodes:

@@ -310,7 +310,8 @@ class RunResult:
         result = evidence.verdict()
         if result.verdict == "unknown" and self.cluster.inconclusive:
             return result
-        return checks if result.verdict == checks.verdict else result  # with the checks' own counts
+        # If the verdict is unchanged, prefer `checks`, which has the checks' own counts.
+        return checks if result.verdict == checks.verdict else result
 
     @property
     def passed(self) -> bool:

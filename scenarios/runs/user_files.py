@@ -58,11 +58,11 @@ class FileWatcher:
             module, colon, _ = reference.partition(":")
             if colon and not is_ours(module):
                 self._named.append(module)
-        self._roots = dict.fromkeys(self._named)
+        self._roots = dict.fromkeys(self._named)  # an ordered set: where `_add_modules` starts
         self._packages = {name.partition(".")[0] for name in self._roots}
         self._written: set[str] = set()
         self._observed = {""}  # the modules whose reads at import are known
-        self._module_count = 0
+        self._module_count = 0  # the size of sys.modules at the last `_add_modules`
         self.files: dict[str, str] = {}
 
     def call(self, function: Callable[[], T], *, data: bool) -> T:
@@ -91,7 +91,8 @@ class FileWatcher:
             if len(sys.modules) != self._module_count or not self.files:
                 new = list(sys.modules)[count:]  # they are in the order of import
                 self._add_modules(new)
-                self._observed.update(new if data else ())
+                if data:
+                    self._observed.update(new)
             for path, replaced, callers in opened:
                 if any(self._is_users_file(name, file) for name, file in callers):
                     self._add_data(os.path.abspath(path), replaced)
@@ -126,7 +127,7 @@ class FileWatcher:
             name = waiting.pop()
             if name and name not in seen:
                 seen.add(name)
-                waiting.append(name.rpartition(".")[0])
+                waiting.append(name.rpartition(".")[0])  # its package
                 if self._is_users(name):
                     module = sys.modules[name]
                     self.files[os.path.abspath(str(module.__file__))] = name
