@@ -48,7 +48,7 @@ def recovery_notes(run: RunResult) -> tuple[str, ...]:
     recovery = recovers.recovery_of(run)
     late = [call for call in calls if call.outcome is None or (call.completed_us or 0) > since_us]
     if not any(map(has_succeeded, late)):
-        return () if run.is_recovery_probed else (*_untested(run, calls, since_us),)
+        return () if run.is_recovery_probed else tuple(_untested(run, calls, since_us))
     if recovery is None:
         return ()
     notes = list(_final_failures(run, recovery))
@@ -126,7 +126,7 @@ def _stranded(run: RunResult, recovery: recovers.Recovery) -> Iterator[str]:
     if not failing:
         return
     scenario, plan = without_faults(run)
-    control: dict[_Subject, Calls] = {}
+    control: dict[_Subject, Calls] = {}  # the calls of the same seed without faults
     with silence(), suppress(CannotRun):
         again = run_scenario(scenario, run.seed, trace=False, plan=plan, raises=False)
         control = _calls_by_subject(again, healed_us)
@@ -152,6 +152,7 @@ def _stranded(run: RunResult, recovery: recovers.Recovery) -> Iterator[str]:
 def _is_persistent(calls: Calls, healed_us: int, end_us: int) -> bool:
     """Return whether calls failed too often, or hung too long, to blame a broken connection."""
     waits_us = ((call.completed_us or end_us) - max(healed_us, call.invoked_us) for call in calls)
+    # A wait is too long if it covers more than half of the time after the faults.
     return len(calls) >= recovers.MIN_FAILURES or 2 * max(waits_us) > end_us - healed_us
 
 
@@ -171,4 +172,5 @@ def _calls_by_subject(run: RunResult, since_us: int) -> dict[_Subject, Calls]:
             if key is not None:
                 groups[_Subject("key", f"the key {key!r}")].append(call)
                 groups[_Subject("type", f"{name} of the key {key!r}")].append(call)
-    return dict(sorted(groups.items(), key=lambda group: group[0].kind != "server"))
+    servers_first = sorted(groups.items(), key=lambda group: group[0].kind != "server")
+    return dict(servers_first)

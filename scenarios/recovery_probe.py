@@ -3,7 +3,8 @@
 Most runs show their recovery by themselves. For the others, a *probe* continues the run under a
 light load, until each type of operation has succeeded or the bound has passed. If a type still
 fails, a *control* repeats the probe without faults. Types that had succeeded again but were failing
-when the run ended get a probe of their own, whose bound starts at that end.
+when the run ended get a probe of their own, whose bound starts at that end. That case is a
+*relapse*. A type is *owed* if it has yet to show the success that a probe waits for.
 
 A caller may examine a run's history and final state, so the probe works on a copy: the same seed,
 simulated again. The caller gets the extended run only if the probe changes the verdict. A campaign
@@ -332,6 +333,7 @@ class RecoveryProbe:
         successes = 0
         failures_by_type = Counter[type]()
 
+        # Whether a history check is inconclusive, and so could use more successful operations.
         is_idle = any(
             OBSERVED.id in check.counts and check.verdict == "unknown" for _, check in self._checks
         )
@@ -348,6 +350,7 @@ class RecoveryProbe:
                 wanted[:] = [kind for kind in wanted if kind not in (recovers.ANY, type(call.call))]
 
         def is_settled() -> bool:
+            # If a wanted type has neither failed nor succeeded, nobody has invoked it.
             is_unasked = not any(failures_by_type[kind] for kind in wanted)
             has_answers = not wanted or (is_unasked and successes > _MAX_OTHER_SUCCESSES)
             if successes < min_successes:
@@ -359,6 +362,8 @@ class RecoveryProbe:
         LightLoad(cluster, wanted, deadline_us, is_steady=self._is_for_relapse)
         try:
             while cluster.now < deadline_us and not (stops_early and is_settled()):
+                # Steps grow with the time spent, so a long probe tests `is_settled` only a few
+                # times.
                 step_us = max(_MIN_STEP_US, (cluster.now - self._start_us) // 4)
                 cluster.run_until(min(deadline_us, cluster.now + step_us))
         except RunError as error:

@@ -20,7 +20,7 @@ from splitbrain._version import __version__
 from splitbrain.sim.validation import FieldError
 
 KEY = "release"
-_VERSION = re.compile(r"(\d{1,4})\.(\d{1,4})(\.\w+)*")
+_VERSION = re.compile(r"(\d{1,4})\.(\d{1,4})(\.\w+)*")  # "0.7", "0.7.1" or "0.8.0.dev1"
 
 
 class Release(NamedTuple):

@@ -22,6 +22,13 @@ if TYPE_CHECKING:
     from splitbrain.sim.programs.host.inspection.thread_reports import ThreadReports
 
 
+# Repetitions are cached in `run.known`, mostly with the function that reads an entry as its key:
+#   record_app_snapshots    the values of ``node.app``
+#   rerun_program           the line that acted in each step; {} if no steps were asked for
+#   thread_reports          what was recorded about threads
+#   (ActingLines, *steps)   a cluster that has already recorded the lines of these steps
+# Under the first two keys, None means that the repetition differed from the run.
+
 NamesIn = Callable[[type], Collection[str]]
 """Returns the names that the failed invariants use, given the class of an object."""
 
@@ -120,18 +127,21 @@ def thread_reports(run: RunResult) -> ThreadReports | None:
 
 
 def _rerun(run: RunResult, prepare: Callable[[Cluster], None]) -> Cluster | None:
+    """Repeat a run, and return the new cluster only if the repetition was identical."""
     again = _repeat(run, prepare, trace=run.digest is not None)
     return again.cluster if again is not None and fingerprint(again) == fingerprint(run) else None
 
 
 def _repeat(run: RunResult, prepare: Callable[[Cluster], None], *, trace: bool) -> RunResult | None:
-    if not isinstance(run.error, RunHung):
-        with (
-            warnings.catch_warnings(action="ignore"),
-            suppress(CannotRun),
-            slow_run_notice.rerunning(),
-        ):
-            return repeat_run(run, trace=trace, prepare=prepare)
+    """Repeat a run silently. Return None if it hung, or if the repetition is refused."""
+    if isinstance(run.error, RunHung):
+        return None
+    with (
+        warnings.catch_warnings(action="ignore"),
+        suppress(CannotRun),
+        slow_run_notice.rerunning(),
+    ):
+        return repeat_run(run, trace=trace, prepare=prepare)
     return None
 
 

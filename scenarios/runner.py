@@ -70,7 +70,7 @@ from splitbrain.sim.programs.lifecycle import (
 from splitbrain.sim.programs.output import TRACE_ONLY, UntracedDetails
 from splitbrain.sim.units import format_duration
 
-SLICES = 200
+SLICES = 200  # how often a run reports its progress
 _STARTUP_SLICE_US = 100_000
 
 Progress = Callable[[int, int], None]
@@ -160,8 +160,8 @@ class ActiveRun:
     cluster: Cluster
     injector: Injector
     observations: list[Observation]
-    unstored: set[int]
-    attached: dict[str, Any]
+    unstored: set[int]  # indexes of the observations whose step is not durable yet
+    attached: dict[str, Any]  # monitors by check name; under KEY, those of coverage conditions
 
     @property
     def end_us(self) -> int:
@@ -186,6 +186,7 @@ class ActiveRun:
             return
         listed = self.scenario.faults.faults
         ending_types = tuple(ENDINGS.values())
+        # Keep the listed faults, and those that end another fault.
         kept = [
             fault
             for fault in injector.upcoming_faults()
@@ -220,13 +221,13 @@ class ActiveRun:
         usages = self.injector.collect_fault_usage()
         plan = Plan(tuple(usage.fault for usage in usages))
         return RunResult(
-            self.scenario,
-            self.seed,
-            plan,
-            self.cluster,
-            self.observations,
-            usages,
-            self.cluster.now,
+            scenario=self.scenario,
+            seed=self.seed,
+            plan=plan,
+            cluster=self.cluster,
+            observations=self.observations,
+            usage=usages,
+            end_us=self.cluster.now,
             unstored=frozenset(self.unstored),
             attached=self.attached,
             error=error,

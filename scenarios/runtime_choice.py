@@ -69,6 +69,10 @@ def choose_runtimes(scenario: Scenario, limit_s: float = 0) -> dict[str, str]:
 
 
 def _choose(scenario: Scenario, first: _Refusal | None, limit_s: float = 0) -> dict[str, str]:
+    """Run trials, changing one runtime after each, until no command is refused.
+
+    ``first`` is a refusal that is already known, and takes the place of the first trial.
+    """
     chosen: dict[str, str] = {}
     written = scenario
     reasons: list[str] = []
@@ -197,13 +201,15 @@ def _trial(scenario: Scenario, limit_s: float) -> _Refusal | None:
         return None
     reader, writer = os.pipe()
     with warnings.catch_warnings(action="ignore"):  # the child needs none of our other threads
-        if not (child := os.fork()):
+        child = os.fork()
+        if child == 0:
             _report_trial(scenario, writer)
     try:
         os.close(writer)
         poll = select.poll()
         poll.register(reader)
-        data = os.read(reader, 1 << 16) if poll.poll(1000 * min(limit_s, _TRIAL_S)) else b""
+        timeout_ms = 1000 * min(limit_s, _TRIAL_S)
+        data = os.read(reader, 1 << 16) if poll.poll(timeout_ms) else b""
     finally:
         os.close(reader)
         os.kill(child, signal.SIGKILL)

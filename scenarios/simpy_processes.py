@@ -51,7 +51,7 @@ class ClusterHandle:
         self._injector, self._cluster = injector, injector.cluster
         self._roles = scenario.kinds.roles
         self._faults = FaultContext.of(scenario, duration_us=None)
-        self._replies: dict[int, Event] = {}
+        self._replies: dict[int, Event] = {}  # by operation id, which is its index in the history
         self._has_acted = False
         self._cluster.on_complete.append(self._on_complete)
 

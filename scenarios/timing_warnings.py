@@ -39,7 +39,7 @@ _MAX_NODES = 32  # comparing every pair of a larger cluster could take longer th
 _SAMPLES = 200
 _FIELDS = "__dataclass_fields__"
 _TYPICAL, _SLOW = 0.5, 0.95  # quantiles of a delay
-_RARE = 1e-4
+_RARE = 1e-4  # the probability of the unusually long wait in `_gossip_time_us`
 _MAX_GOSSIP_INTERVALS = 1000  # a heartbeat never reaches all members of a disconnected graph
 
 
@@ -107,6 +107,7 @@ def _round_trip_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Ite
             warned.add(name)
             key = written_name(spec_of(type(process)).documented_parameter_name(name))
             wait = "a round trip takes" if needs.number == 1 else f"{needs.number} round trips take"
+            # Scale the setting so that it allows three times what is needed.
             cure_us = _two_digits(3 * needed_us * value_us // allowed_us)
             given = key if allowed_us == value_us else f"{key} ({format_duration(value_us)})"
             yield (
@@ -260,6 +261,7 @@ def _total_delay_us(latencies: tuple[Latency, ...], quantile: float) -> int:
 
 
 def _two_digits(time_us: int) -> int:
+    """Round to two significant digits."""
     return round(time_us, 2 - len(str(time_us)))
 
 
@@ -344,7 +346,8 @@ def _gossip_time_us(members: Mapping[NodeId, GossipHeartbeat], topology: Topolog
     This is the typical time to spread, plus an unusually long wait (of probability `_RARE`) at the
     member that receives gossip least often.
     """
-    rates = dict.fromkeys(members, 0.0)  # a member gets no table for t µs with probability e^(-rt)
+    # With the rate r, a member receives no gossip for t µs with probability e^(-rt).
+    rates = dict.fromkeys(members, 0.0)
     for node, member in members.items():
         for peer in member.peers:
             if peer not in members:
