@@ -54,7 +54,7 @@ class DaskPool:
                 + how_to_install("dask")
             ) from None
         _silence_loggers()
-        self._others = multiprocessing.active_children()
+        self._others = multiprocessing.active_children()  # not ours, so `close` spares them
         self._cluster = None if address is not None else _start_local_cluster(workers)
         try:
             self.client: Any = distributed.Client(

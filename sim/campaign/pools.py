@@ -130,7 +130,7 @@ class ProcessPool:
             workers = min(workers, 61)  # the limit of ProcessPoolExecutor
         self.slots = 2 * workers  # one running and one queued per worker
         self._workers = workers
-        self._others = multiprocessing.active_children()
+        self._others = multiprocessing.active_children()  # not ours, so `close` spares them
         self._executor: ProcessPoolExecutor | None = None
 
     def submit(self, job: Job, keys: Sequence[int]) -> ChunkFuture:

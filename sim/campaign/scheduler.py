@@ -25,7 +25,7 @@ CHUNK_S = 0.5
 """Target seconds per chunk: enough to amortize dispatch overhead while staying responsive."""
 TICK_S = 0.5
 MAX_WORKER_DEATHS = 3
-_WEIGHT = 0.3
+_WEIGHT = 0.3  # of the latest chunk, in the moving average of the time per key
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,10 +69,10 @@ class ChunkScheduler:
             raise ValueError(f"chunk size must be at least 1, got {chunk}")
         self._job, self._keys, self._pool = job, keys, pool
         self._chunk, self._stop, self._tick, self._ended = chunk, stop, tick, ended
-        self._next = 0
+        self._next = 0  # the index of the next key to submit
         self._key_s: float | None = None  # how long a key takes
-        self._suspects: deque[int] = deque()
-        self._deaths: dict[int, int] = {}
+        self._suspects: deque[int] = deque()  # keys that were in flight when a worker died
+        self._deaths: dict[int, int] = {}  # how often each suspect has killed a worker on its own
         self._in_flight: dict[Any, Sequence[int]] = {}
         self._ready: SimpleQueue[Any] = SimpleQueue()
 
@@ -136,7 +136,8 @@ class ChunkScheduler:
         size = self._chunk
         if size is None:
             wanted = 1 if self._key_s is None else int(CHUNK_S / max(self._key_s, 1e-6))
-            size = min(wanted, -(-left // (2 * self._pool.slots)))
+            fair_share = -(-left // (2 * self._pool.slots))  # rounded up
+            size = min(wanted, fair_share)
         pool: Any = self._pool  # a pool written for release 0.3 calls its limit `most`
         limit: int = pool.max_chunk_size if hasattr(pool, "max_chunk_size") else pool.most
         return max(1, min(size, limit, left))
@@ -155,6 +156,7 @@ class ChunkScheduler:
             if (value := self._ended(key)) is not None:
                 yield Outcome(key, value)
                 continue
+            # The first loss only makes a key a suspect: another key may have caused it.
             if len(keys) == 1 and key in self._deaths:
                 self._deaths[key] += 1
             if self._deaths.setdefault(key, 0) < MAX_WORKER_DEATHS:
