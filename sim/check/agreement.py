@@ -278,6 +278,7 @@ class AcceptorMonitor:
 def is_acceptor(process: Any) -> bool:
     """Return whether a new process is an acceptor. A multi-slot one starts with an ``accepted``."""
     promises = has_role(process, "promised") or has_role(process, "ballot")
+    # The default `process` is never None, so the field must exist and be None.
     return promises and field_of(process, "accepted", process) is None
 
 

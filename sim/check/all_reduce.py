@@ -15,7 +15,7 @@ from splitbrain.sim.units import format_duration
 
 Record = tuple[int, str, Any, int]
 """An emitted observation: ``(time in µs, node, observation, trace event id or -1)``."""
-_FLOAT_ERROR = 1e-9
+_FLOAT_ERROR = 1e-9  # the tolerance of a sum, relative to the magnitudes of its terms
 
 CONTRIBUTIONS = Obligation(
     "contributions", "results", text="no rank leaves a collective before all have contributed"

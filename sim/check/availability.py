@@ -187,7 +187,9 @@ def _to_client_operation(record: _Record, crashes: Sequence[int]) -> ClientOpera
     outcome, invoked = record.outcome, record.invoked_us
     if outcome is None:
         crash = next((at for at in crashes if at >= invoked), None)
-        return ClientOperation(record.node, name, invoked, None, "open", "", crash)
+        return ClientOperation(
+            record.node, name, invoked, completed_us=None, kind="open", crash_us=crash
+        )
     reason = "" if outcome.kind == "ok" else str(outcome.value)
     return ClientOperation(record.node, name, invoked, record.completed_us, outcome.kind, reason)
 

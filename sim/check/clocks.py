@@ -52,8 +52,8 @@ class CausalEvent:
 
     at_us: int
     node: str
-    seen: Any
-    id: int
+    seen: Any  # the Stamped observation
+    id: int  # in the trace, or -1
     past: Mapping[str, int]
     latest_us: int
 
@@ -84,7 +84,7 @@ def events_with_predecessors(
         past[node] = past.get(node, 0) + 1
         physical_us = field_of(stamp, "physical_us", 0)
         latest_us = max(0, physical_us, *(cause.latest_us for cause in predecessors))
-        event = CausalEvent(at_us, node, stamp, trace_id, past, latest_us)
+        event = CausalEvent(at_us, node, seen=stamp, id=trace_id, past=past, latest_us=latest_us)
         yield event, predecessors
         by_node_and_number[node, stamp.event] = event
         last_of_node[node] = event

@@ -122,7 +122,7 @@ class Transaction:
     began_us: int
     yes: dict[str, int] = field(default_factory=dict)  # participant → when it first voted yes
     no: dict[str, int] = field(default_factory=dict)
-    counted: dict[str, int] = field(default_factory=dict)
+    counted: dict[str, int] = field(default_factory=dict)  # → when its vote was first counted
     decided: list[Decision] = field(default_factory=list)
     # participant → length of ``decided`` when it last recovered in doubt
     recovered: dict[str, int] = field(default_factory=dict)
@@ -217,7 +217,9 @@ def collect_transactions(
         kind = kind_of(observation)
         tx = field_of(observation, "tx")
         if not needs_began and tx not in transactions and kind in ("Voted", "InDoubt", "Decided"):
-            transactions[tx] = Transaction(tx, "", (), at_us, began_event=event)
+            transactions[tx] = Transaction(
+                tx, coordinator="", participants=(), began_us=at_us, began_event=event
+            )
         if kind == "Began":
             begun = Transaction(tx, node, _participants_of(observation), at_us, began_event=event)
             transactions.setdefault(tx, begun)

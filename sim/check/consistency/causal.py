@@ -61,6 +61,7 @@ def _find_causal_order_violation(registers: Registers, order: Order) -> Finding 
     for read in order.read_indexes():
         newer = order.find_newer_write(read)
         if newer is not None:
+            # An initial value has no task. Every read has a source, since none is from thin air.
             initial = registers.tasks[registers.source[read] or 0] is None
             name = "WriteCOInitRead" if initial else "WriteCORead"
             return order.build_stale_read_violation(

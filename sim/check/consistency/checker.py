@@ -63,9 +63,8 @@ def check_consistency(
     analysis = ConsistencyAnalysis(history, chosen, limit, within, within_us)
     if linearizable is not None:
         analysis.record_verdict("linearizable", linearizable)
-    verdicts = _infer_non_linearizability(
-        {name: analysis.check_model_or_stronger(name) for name in names}
-    )
+    verdicts = {name: analysis.check_model_or_stronger(name) for name in names}
+    verdicts = _infer_non_linearizability(verdicts)
     verdicts |= _pass_untested_models(verdicts)
 
     def downgrade_verdict_if_ambiguous(name: str, verdict: Result) -> Result:

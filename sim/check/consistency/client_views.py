@@ -25,8 +25,11 @@ class ClientView:
     """
 
     def __init__(self, given: Order, own: list[int]) -> None:
-        self._given, self._clocks, self._own = given, given.clocks, own
-        self._lane = self._clocks.shift[own[0]]
+        # Clocks are packed into integers; `vector_clocks` explains `shift`, `place` and `mask`.
+        self._given = given
+        self._clocks = given.clocks
+        self._own = own
+        self._lane = self._clocks.shift[own[0]]  # the bit offset of this client's field
         self._until = [0] * (len(own) + 1)  # the clock at each position of the client's program
         source = given.registers.source
         read: set[int] = set()  # the writes that the client read, except initial values
@@ -35,7 +38,10 @@ class ClientView:
             if seen is not None and seen != number and self._clocks.place[seen]:
                 read.add(seen)
         # Predecessors of each write that the client read, given or inferred.
-        self._before = {w: given.past[w] - (1 << self._clocks.shift[w]) for w in sorted(read)}
+        # The subtraction removes the write itself from its causal past.
+        self._before = {
+            write: given.past[write] - (1 << self._clocks.shift[write]) for write in sorted(read)
+        }
         lanes: dict[int, Writes] = {}  # those writes, grouped by writer
         for write in self._before:
             shift = self._clocks.shift[write]
@@ -48,6 +54,7 @@ class ClientView:
 
     def is_serializable(self, meter: BudgetMeter, progress: str) -> bool:
         """Return whether the client's reads can be serialized; may raise `BudgetExhausted`."""
+        # `_new` stays at `beyond` if a round infers nothing, which is the fixpoint.
         while self._new != self._clocks.beyond:
             meter.spend(1 + len(self._own) // _OPERATIONS_PER_STEP, progress)
             self._last, self._new = self._new, self._clocks.beyond
@@ -65,7 +72,7 @@ class ClientView:
         for place, number in enumerate(self._own, 1):
             write = source[number]
             past = self._before.get(number, 0)
-            if write != number:
+            if write != number:  # a read
                 required = self._clock_required_before_write(
                     write, place, clock, self._given.registers.objects[number]
                 )
@@ -73,7 +80,7 @@ class ClientView:
                     return False
                 past = required
             clock = clocks.merge_pair(clock, past)
-            clock += 1 << self._lane
+            clock += 1 << self._lane  # count this operation
             self._until[place] = clock
         return True
 
@@ -92,23 +99,28 @@ class ClientView:
         if not clocks.place[write]:  # the initial value
             return None if any(clocks.latest_write_per_client(clock, which)) else 0
         past = known = self._before[write]
-        if clocks.is_any_component_at_least(past, self._last) or clocks.is_any_component_at_least(
-            past, self._new
-        ):
+        # Extend the past only if it reaches a write that has recently gained predecessors.
+        reaches = clocks.is_any_component_at_least
+        if reaches(past, self._last) or reaches(past, self._new):
             past = self._extend_clock_transitively(past)
         whole = clocks.merge_pair(past, clocks.program_order_clock(write))
+        # The other writes to the object that precede the read, but not yet `write`.
         others = [*clocks.latest_write_per_client(clocks.merge_pair(clock, whole), which, whole)]
         if others:
             past = self._extend_clock_transitively(
                 clocks.merge_all([past, *(self._given.past[n] for n in others)])
             )
-        if clocks.is_in_causal_past(past, write) or past >> self._lane & clocks.mask >= at:
+        # It is a cycle if the write follows itself, or follows the read, which is at place `at`.
+        latest_own_place = (past >> self._lane) & clocks.mask
+        if clocks.is_in_causal_past(past, write) or latest_own_place >= at:
             return None
         if past != known:
             self._before[write] = past
             shift = clocks.shift[write]
             place = clocks.place[write]
-            self._new -= max(0, (self._new >> shift & clocks.mask) - place) << shift
+            # Lower the writer's field of `_new` to this write's place, unless it is lower already.
+            first_changed = (self._new >> shift) & clocks.mask
+            self._new -= max(0, first_changed - place) << shift
         return clocks.merge_pair(past, clocks.program_order_clock(write))
 
     def _extend_clock_transitively(self, clock: int) -> int:
@@ -118,9 +130,10 @@ class ClientView:
         operations inferred to precede that write.
         """
         mask, before = self._clocks.mask, self._before
-        parts = [clock, self._until[clock >> self._lane & mask]]
+        latest_own_place = (clock >> self._lane) & mask
+        parts = [clock, self._until[latest_own_place]]
         for shift, places, writes in self._read:
-            last = bisect_right(places, clock >> shift & mask)
+            last = bisect_right(places, (clock >> shift) & mask)
             if last:
                 parts.append(before[writes[last - 1]])
         return self._clocks.merge_all(parts)

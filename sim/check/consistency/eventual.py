@@ -70,6 +70,7 @@ def check_reads_converge(
     def convergence_deadline(last_update: int) -> int:
         if not event_times_ns:
             return last_update + within
+        # The number of the last event that is at most `within` µs after the update.
         return bisect_right(event_times_ns, event_times_ns[last_update] + 1000 * within) - 1
 
     for key, own in objects.items():
@@ -109,21 +110,22 @@ class _ObjectHistory:
     def check_convergence(self, evidence: Evidence) -> Finding | None:
         """Check that all reads of this object after the convergence deadline agree."""
         evidence.count(_RULE, len(self._reads))
-        seen: dict[Any, Task] = {}
+        seen: dict[Any, Task] = {}  # the first read for each (call, result)
         is_set = builtin_model_name(self._model) == "set"
         for task in self._reads:
             result = task.result
-            if is_set and task.call.op == "read":
+            if is_set and task.call.op == "read":  # ignore the order, but not duplicates
                 result = frozenset(result or ()), len(result or ())
             seen.setdefault((task.call, result), task)
         distinct = list(seen.values())
+        # Whether the same call has had two different results.
         differ = len(seen) > len({call for call, _ in seen})
         wrong = find_wrong_final_value(self._model, self._updates, distinct)
         if wrong is not None:
             title = f"the last reads{self._of_key} {'differ' if differ else 'are wrong'}"
             # A failure kind must not contain a key.
             return wrong.under(title).under("") if self._of_key else wrong.under(title, title)
-        lost = next((task for task in self._updates if task.end is None), None)
+        indeterminate = next((task for task in self._updates if task.end is None), None)
         if len(self._reads) < 2:
             too_few_reads = "only one read" if self._reads else "no read"
             evidence.undecided(
@@ -132,10 +134,10 @@ class _ObjectHistory:
                 f"{self._long_after} the last update",
                 due_us=self._due,
             )
-        elif differ and lost is not None:
+        elif differ and indeterminate is not None:
             evidence.undecided(
                 _RULE,
-                f"the last reads{self._of_key} differ, but {lost.operation} may have "
+                f"the last reads{self._of_key} differ, but {indeterminate.operation} may have "
                 "taken effect between them (its outcome is unknown), so convergence "
                 "cannot be decided",
             )
@@ -160,6 +162,7 @@ class _ObjectHistory:
         if any(task.call.op != write for task in self._updates) and self._model.succeeds is None:
             return None  # a user's model may define these differently
         applied = [t for t in self._updates if t.call.op == write or t.result is not False]
+        # Collect the values that a read may return. A cas has the argument (expected, new).
         values = [task.call.value for task in applied if task.call.op == write]
         values += [task.call.value[1] for task in applied if task.call.op == "cas"]
         suffixes = tuple(task.call.value for task in applied if task.call.op == "append")

@@ -28,9 +28,9 @@ def find_wrong_final_value(
         operations = sorted((t.operation for t in (*updates, *reads)), key=lambda o: o.start)
         result = check_counter(operations, model.initial)
         return result if isinstance(result, Finding) else None
-    return (
-        _find_lost_or_extra_elements(model, updates, reads) if name in ("set", "append") else None
-    )
+    if name in ("set", "append"):
+        return _find_lost_or_extra_elements(model, updates, reads)
+    return None
 
 
 def _find_lost_or_extra_elements(

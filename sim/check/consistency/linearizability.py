@@ -30,6 +30,7 @@ _BRIEF_STEPS = 5_000
 """The budget of the search for per-object details, once the verdict is known."""
 _MAX_SEARCH_BITS = 4 * 10**9
 """Each search step stores a bit per indeterminate update of its object."""
+# The workload invariant that applies to each data type.
 _WORKLOADS = {"set": "set", "counter": "counter", "queue": "total-queue"}
 
 
@@ -46,6 +47,7 @@ def analyse_linearizability(
         limited = _limit_budget_to_memory(history, model, budget)
         return analyse_history(history, model, limited, orders=orders)
     analysis = Analysis(result, model.name, ())
+    # The verdict is known, but only a search has per-object details. Use them if it agrees.
     if len(history) <= _BRIEF_STEPS:
         brief = replace(budget, steps=min(budget.steps, _BRIEF_STEPS), defer_after=None)
         searched = analyse_history(replace(history, unclear=()), model, brief, orders=orders)
@@ -75,6 +77,7 @@ def _limit_budget_to_memory(history: History, model: Model, budget: Budget) -> B
 
 
 def _decide_without_search(history: History, model: Model, budget: Budget) -> Result | None:
+    """Return the verdict of a specialized checker, or None if a search is needed."""
     name = builtin_model_name(model)
     title = f"linearizable by model {name!r}"
     facts = {"model": name, "operations": len(history)}

@@ -35,14 +35,13 @@ def _find_violation(registers: Registers, meter: BudgetMeter) -> Finding | None:
     if strange is not None:
         return strange
     clients = operations_by_client(registers)
-    programs = Order(registers, Clocks(registers), meter, readers=())
+    programs = Order(registers, Clocks(registers), meter, readers=())  # program order alone
     for number, own in enumerate(clients.values()):
         progress = f"{number} of {len(clients)} clients checked"
         if not ClientView(programs, own).is_serializable(meter, progress):
             reads = [n for n in own if not registers.is_write(n)]
-            return _explain_violation(
-                Order(registers, programs.clocks, meter, frozenset(reads)), reads
-            )
+            seen = Order(registers, programs.clocks, meter, readers=frozenset(reads))
+            return _explain_violation(seen, reads)
     return None
 
 
@@ -52,9 +51,10 @@ def _explain_violation(seen: Order, reads: list[int]) -> Finding:
     The explanation names a stale read if there is one, and otherwise a cycle of ordering
     constraints.
     """
-    for read in reads if not seen.cycle else ():
-        newer = seen.find_newer_write(read)
-        if newer is not None:
-            return seen.build_stale_read_violation(_RULE, _WHY, read, newer)
+    if not seen.cycle:
+        for read in reads:
+            newer = seen.find_newer_write(read)
+            if newer is not None:
+                return seen.build_stale_read_violation(_RULE, _WHY, read, newer)
     seen.add_read_constraints(reads, total=False, progress="no counterexample found yet")
     return seen.build_cycle_violation(_RULE, _WHY)

@@ -160,6 +160,7 @@ class Search:
             return False  # a write would overwrite a value that has yet to be read
         if not all(self._placed[predecessor] for predecessor in self._hints.before[number]):
             return False
+        # The next state is negative if the operation is not possible in this state.
         return self._transitions[number][self._object_states[target]] >= 0
 
     def _push_operation(self, number: int) -> bool:

@@ -122,12 +122,14 @@ def _run_search_within_budget(search: Search, meter: BudgetMeter, steps: int) ->
 
 
 def _format_progress(search: Search, programs: Programs, of: str = "") -> str:
-    return f"{search.best[0]:,} of the {programs.completed_count:,} completed operations{of}"
+    placed_count, _ = search.best
+    return f"{placed_count:,} of the {programs.completed_count:,} completed operations{of}"
 
 
 def _describe_dead_end(search: Search, programs: Programs, of: str = "") -> Finding:
     placed = _format_progress(search, programs, of)
-    tasks = [programs.tasks[number] for number in search.best[1]]
+    _, candidates = search.best
+    tasks = [programs.tasks[number] for number in candidates]
     named = [format_operation_briefly(task) for task in tasks[:_MAX_LISTED]]
     if len(tasks) > _MAX_LISTED:
         named.append(f"{len(tasks) - _MAX_LISTED} more")

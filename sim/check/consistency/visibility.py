@@ -26,7 +26,7 @@ VisibilityRule: TypeAlias = Callable[[Registers, list[int]], Iterable[RequiredWr
 
 
 def _required_own_writes(registers: Registers, own: list[int]) -> Iterator[RequiredWrite]:
-    last: dict[int, int] = {}
+    last: dict[int, int] = {}  # the client's last completed write, by object
     for number in own:
         which = registers.objects[number]
         if registers.is_write(number):
@@ -37,7 +37,7 @@ def _required_own_writes(registers: Registers, own: list[int]) -> Iterator[Requi
 
 
 def _previously_read_writes(registers: Registers, own: list[int]) -> Iterator[RequiredWrite]:
-    last: dict[int, int] = {}
+    last: dict[int, int] = {}  # the client's last read, by object
     for number in own:
         which = registers.objects[number]
         source = registers.source[number]
@@ -57,18 +57,20 @@ def _dependencies_of_observed_writes(
     If ``reads`` is true, a write depends on the writes that its author had read. Otherwise it
     depends on its author's earlier writes.
     """
-    passed = bytearray(len(registers.tasks))
-    known: dict[int, dict[str, RequiredWrite]] = {}
+    passed = bytearray(len(registers.tasks))  # flags the operations that a walk has visited
+    known: dict[int, dict[str, RequiredWrite]] = {}  # object → writer → its latest required write
     for number in own:
         seen = registers.source[number]
         if seen is None or seen == number:
             continue
+        # Walk back through the program of the client whose write was read.
         earlier = registers.previous[seen]
         while earlier >= 0 and not passed[earlier]:
             passed[earlier] = True
             write = registers.source[earlier]
             task = None if write is None else registers.tasks[write]
-            if write is not None and task is not None and (write != earlier) is reads:
+            is_read = write != earlier  # a write is its own source
+            if write is not None and task is not None and is_read == reads:
                 last = known.setdefault(registers.objects[write], {})
                 client = task.operation.client
                 if client not in last or last[client].write < write:
