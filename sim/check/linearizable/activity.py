@@ -42,7 +42,8 @@ def measure_activity(
     if not (observed or has_changed) and all(
         o.kind == "ok" or o.op in model.reads for o in history
     ):
-        # No update was even attempted, so only the initial state can be tested.
+        # No update was even attempted, so only the initial state can be tested. An operation
+        # counts if the model rejects None as its result, which shows that the result matters.
         observed = sum(_step(model, model.initial, t.call, None)[0] is False for t in completed)
     evidence = Evidence()
     evidence.count(unit, len(completed))
@@ -73,10 +74,13 @@ def lacks_premise(result: Result) -> bool:
 
 def _count_observations(completed: Sequence[Task], model: Model) -> tuple[int, bool]:
     """Count the results that some state rules out, and say whether any state changed."""
-    initial, observed = model.initial, 0
+    initial = model.initial
+    observed = 0
     reached: dict[Any, list[Any]] = {}  # each object's latest states, except the initial one
-    updates: list[tuple[Call, Any, list[Any]]] = []  # that returned something
+    # The updates that returned something: (call, result, its object's list in `reached`).
+    updates: list[tuple[Call, Any, list[Any]]] = []
     for _, call, result, *_ in completed:
+        # Test the result in the initial state, then in its object's latest state, then in `others`.
         legal, after = _step(model, initial, call, result)
         states = reached.setdefault(model.object_accessed_by(call), []) if legal else []
         if states:
@@ -92,7 +96,8 @@ def _count_observations(completed: Sequence[Task], model: Model) -> tuple[int, b
                 updates.append((call, result, states))
         else:  # an update may have restored this result, which is worth a search until one counts
             others = [] if observed else states[:-1]
-        observed += any(not _step(model, state, call, result)[0] for state in others)
+        if any(not _step(model, state, call, result)[0] for state in others):
+            observed += 1
     # An update's result may be ruled out only by later updates, as a fencing token is.
     if not observed:
         for call, result, states in updates:

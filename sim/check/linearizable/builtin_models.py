@@ -147,6 +147,7 @@ def guess_model(
     if names := " or ".join(model.name for model in fitting):
         where = f"in a scenario, as in `linearizable: {{model: {fitting[0].name}}}`"
         raise ModelError(f"{problem} {names}; specify one of: {', '.join(MODELS)} ({where})")
+    # Suggest the model that has most of the operations.
     near = max(MODELS.values(), key=lambda model: sum(op.lower() in model.ops for op in ops))
     raise UnknownOperationsError(
         f"{problem} no built-in model; rename them to those of a model, such as {near.name} "

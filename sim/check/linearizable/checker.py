@@ -27,7 +27,7 @@ from splitbrain.sim.history.operations import History, Operation
 _FIRST_TURN = 256  # steps of the first turn of each object; every later turn is twice as long
 _LONGEST_TURN = 1 << 14
 _TIMED_TURN = 1 << 11  # the longest turn when there is a time limit
-_EXPLAIN_AT_LEAST = 20_000
+_EXPLAIN_AT_LEAST = 20_000  # the lowest default step limit of a search that explains a violation
 
 LINEARIZABLE = Obligation("linearizable")
 REAL_TIME = Obligation("real-time-order")
@@ -175,7 +175,10 @@ class _ObjectCheck:
     """The resumable linearizability check of one object."""
 
     def __init__(self, key: Any, tasks: Sequence[Task], model: Model, keep: bool) -> None:
-        self.key, self.tasks, self._model, self._keep = key, tasks, model, keep
+        self.key = key
+        self.tasks = tasks
+        self._model = model
+        self._keep = keep  # whether to store the linearization
         self._order: tuple[Operation, ...] | None = None
         self.returned = sum(task.end is not None for task in tasks)
         self.verdict: bool | None = None
@@ -243,7 +246,7 @@ class _Checker:
         operations = sorted(history.operations, key=lambda o: o.start)
         self._tasks = operations_to_linearize(operations, model)
         self._objects = _partition_by_object(self._tasks, model, orders)
-        self._left = budget.steps
+        self._left = budget.steps  # the steps not yet spent
         self._until = None if budget.seconds is None else monotonic() + budget.seconds
 
     def analyse_objects(self) -> Analysis:

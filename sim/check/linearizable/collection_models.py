@@ -40,8 +40,8 @@ def _set_model_step(state: Table, call: Call, result: Any) -> tuple[bool, Any]:
         after, answer = state.delete(call.value), held
     else:
         after, answer = state, held
-    silent = result is PENDING or (result is None and call.op != "contains")
-    return silent or bool(result == answer), after
+    has_no_result = result is PENDING or (result is None and call.op != "contains")
+    return has_no_result or bool(result == answer), after
 
 
 def _read_has_each_member_once(state: Table, result: Any) -> bool:
@@ -58,7 +58,8 @@ def _read_has_each_member_once(state: Table, result: Any) -> bool:
 def _set_model_expected_result(state: Table, call: Call) -> Any:
     if call.op == "read":
         return tuple(sorted(state, key=repr))
-    return (call.value in state) != (call.op == "add")
+    is_member = call.value in state
+    return not is_member if call.op == "add" else is_member
 
 
 def _validate_set_call(call: Call, result: Any) -> None:
@@ -75,8 +76,8 @@ def _apply_counter_call(state: int, call: Call) -> tuple[int, Any]:
 
 def _counter_step(state: int, call: Call, result: Any) -> tuple[bool, Any]:
     after, answer = _apply_counter_call(state, call)
-    silent = result is PENDING or (result is None and call.op == "add")
-    return silent or bool(result == answer), after
+    has_no_result = result is PENDING or (result is None and call.op == "add")
+    return has_no_result or bool(result == answer), after
 
 
 def _counter_expected_result(state: int, call: Call) -> Any:

@@ -182,7 +182,8 @@ class _HistoryPrefixes:
 
         Operations that are still pending at that point may have any result.
         """
-        return self._build_prefix(at, frozenset(self.returns[:at]))[0]
+        tasks, _ = self._build_prefix(at, done=frozenset(self.returns[:at]))
+        return tasks
 
     def prefix_through_completion(self, at: int) -> tuple[list[Task], int]:
         """Return the history up to and including the completion event numbered ``at``.
@@ -193,6 +194,7 @@ class _HistoryPrefixes:
         return known, numbers.index(self.returns[at])
 
     def _build_prefix(self, at: int, done: frozenset[int]) -> tuple[list[Task], list[int]]:
+        """Return a prefix in which only ``done`` have completed, and its tasks' indexes."""
         tasks, reads = self._tasks, self._model.reads
         numbers = [
             n
@@ -263,10 +265,13 @@ def _legal_results(
     """
     if model.answer is None:
         return (), False
-    tasks, at = question.tasks, question.place
-    call, states = tasks[at].call, question.problem.space.states
-    tried = question.problem.rows[at]
-    answers = [model.answer(states[state], call) for state in tried]
+    tasks = question.tasks
+    at = question.place
+    call = tasks[at].call
+    states = question.problem.space.states
+    tried_state_ids = question.problem.rows[at]  # where the search tried the operation
+    answers = [model.answer(states[state_id], call) for state_id in tried_state_ids]
+    # Remove duplicates, but keep True apart from 1.
     candidates = list({(type(answer), answer): answer for answer in answers}.values())
 
     def is_legal(answer: Any) -> bool | None:

@@ -60,8 +60,10 @@ def downgrade_if_ambiguous(
     """
 
     def check_numbers(numbers: History) -> Result:
-        is_same = numbers.initial == history.initial
-        return checker(numbers, model if is_same else with_initial_value(model, numbers.initial[1]))
+        if numbers.initial == history.initial:
+            return checker(numbers, model)
+        _, initial_value = numbers.initial
+        return checker(numbers, with_initial_value(model, initial_value))
 
     if not isinstance(result, Violated):
         return downgrade_if_padding_matters(result, history, check_numbers)
@@ -133,8 +135,11 @@ def _alternative_interpretations(
 ) -> Iterator[tuple[list[_Ambiguity], History, Model]]:
     """Yield alternative interpretations of the history, simplest first."""
     changes = list(_applicable_history_rewrites(history))
-    several = [changes] if len(changes) > 1 else []
-    for chosen in ([], *([change] for change in changes), *several):
+    # Try no rewrite, then each one alone, then all of them together.
+    combinations = [[], *([change] for change in changes)]
+    if len(changes) > 1:
+        combinations.append(changes)
+    for chosen in combinations:
         reinterpreted = history
         for _, change in chosen:
             reinterpreted = change(reinterpreted)
@@ -192,7 +197,8 @@ def _candidate_initial_values(history: History, model: Model) -> list[Any]:
         return values_read_but_never_written(history)[:_MAX_INITIAL_VALUES]
     reads = [o for o in history if o.kind == "ok" and o.op in READS and o.op in model.reads]
     swaps = [o for o in history if o.kind != "fail" and o.result is not False and _cas_arguments(o)]
-    observed = [*((o, o.result) for o in reads), *((o, _cas_arguments(o)[0]) for o in swaps)]
+    observed = [(read, read.result) for read in reads]
+    observed += [(swap, _cas_arguments(swap)[0]) for swap in swaps]  # a cas saw what it expected
     updates = [o for o in history if o.op not in model.reads]
     first_update_ends = _first_update_ends(updates)
     # Reading a failed write is a real anomaly; only 0 and "" are more likely initial values.

@@ -13,7 +13,8 @@ def cas_model_step(state: Any, call: Call, result: Any) -> tuple[bool, Any]:
     expected, new = call.value
     as_expected = bool(state == expected)
     after = new if as_expected else state
-    return result is PENDING or as_expected == (result is not False), after
+    claims_success = result is not False
+    return result is PENDING or as_expected == claims_success, after
 
 
 def validate_cas_call(call: Call, result: Any) -> None:
@@ -64,6 +65,7 @@ class _KeyValueSemantics:
             return self._to_stored_value(call.value), None
         if call.op == "delete":
             return self._absent, bool(state != self._absent)
+        # The call is an append. It has no effect on a value that is not a string.
         held = Text("") if state == self._absent else state
         if not isinstance(held, Text):
             return state, None

@@ -52,14 +52,15 @@ def _lock_model_step(state: LockState, call: Call, result: Any) -> tuple[bool, A
 
 def _acquire_step(state: LockState, owner: Any, result: Any) -> tuple[bool, Any]:
     if result is PENDING:
-        return True, state if state.owner is not None else LockState(owner, None, state.last)
+        after = LockState(owner, token=None, last=state.last) if state.owner is None else state
+        return True, after
     if result is None or result is False:
-        held = state.owner is not None and (state.owner != owner or state.token is None)
-        return held, state
+        may_fail = state.owner is not None and (state.owner != owner or state.token is None)
+        return may_fail, state
     if state.owner is None:
         if not _is_fencing_token(result):
-            return True, LockState(owner, None, state.last)
-        return result > state.last, LockState(owner, result, result)
+            return True, LockState(owner, token=None, last=state.last)
+        return result > state.last, LockState(owner, token=result, last=result)
     if not _is_fencing_token(result):
         return False, state
     return _observe_holder_step(state, owner, result)
@@ -74,7 +75,7 @@ def _observe_holder_step(state: LockState, owner: Any, token: Any) -> tuple[bool
         return False, state
     if state.token is not None or token is None:
         return token is None or token == state.token, state
-    return token > state.last, LockState(owner, token, token)
+    return token > state.last, LockState(owner, token=token, last=token)
 
 
 def _release_step(state: LockState, call: Call, result: Any) -> tuple[bool, Any]:
@@ -94,7 +95,7 @@ def _release_step(state: LockState, call: Call, result: Any) -> tuple[bool, Any]
         last = token
     if result is False:
         return may_fail, state
-    after = LockState(None, None, last) if may_succeed else state
+    after = LockState(last=last) if may_succeed else state
     return result is PENDING or may_succeed, after
 
 
@@ -106,7 +107,8 @@ def _expected_result(state: LockState, call: Call) -> Any:
             return state.token
         return False
     if call.op == "release":
-        return _release_step(state, call, True)[0]
+        may_succeed, _ = _release_step(state, call, result=True)
+        return may_succeed
     return None if state.owner is None else (state.owner, state.token)
 
 

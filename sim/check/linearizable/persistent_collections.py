@@ -12,6 +12,7 @@ from typing import Any
 from splitbrain.protocols.persistent_map import PersistentMap
 from splitbrain.protocols.values import Log
 
+# The modulus and the base of the polynomial hashes.
 _PRIME = (1 << 61) - 1
 _BASE = 1_000_003
 
@@ -165,6 +166,7 @@ class Text:
             return self._length == len(other) and str(self) == other
         if not isinstance(other, Text) or self._hash != other._hash:
             return False
+        # Skip the equal pieces at the ends. Reaching a shared prefix saves building the strings.
         one, two = self, other
         while one is not two and one._piece == two._piece:
             if one._before is None or two._before is None:

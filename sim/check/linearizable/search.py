@@ -43,6 +43,8 @@ class Search:
         self.found: bool | None = None if problem.returns else True
         self.furthest = self.steps = 0
         self._mask = self._state = 0
+        # For each operation linearized so far: the candidates left to try instead of it, the mask
+        # and the state id before it, and its index.
         self._stack: list[tuple[Iterator[Entry], int, int, int]] = []
         self._tries = self._next_candidates(0)
 
@@ -73,7 +75,9 @@ class Search:
         problem = self.problem
         opened, available, waiting = problem.open, problem.available, problem.waiting
         due, shift, places = problem.due, problem.shift, problem.space.places
-        ends, passed = len(problem.returns), 1 << shift
+        # `SearchInput` describes the layout of a mask, and `Entry` the fields of a candidate.
+        n_completions = len(problem.returns)
+        one_completion = 1 << shift  # adding this to a mask moves it to the next completion
         stack, tries, mask, state = self._stack, self._tries, self._mask, self._state
         furthest, at = self.furthest, mask >> shift
         push, pop = stack.append, stack.pop
@@ -83,19 +87,20 @@ class Search:
                 if mask & care != need:
                     continue
                 after = row[state]
-                if after < 0:
+                if after < 0:  # the result is illegal in this state
                     continue
                 new = mask | bit
                 if bit == due[at]:
+                    # Pass each completion whose operation is linearized, and free its bit.
                     while new & due[at]:
-                        new += passed - due[at]
+                        new += one_completion - due[at]
                         at += 1
                     if at > furthest:
                         furthest = at
-                seen = places[after]
+                seen = places[after]  # the masks already explored with this state
                 if new in seen:
                     at = mask >> shift
-                    if row.eager:
+                    if row.eager:  # a matching read has no alternatives, so backtrack
                         tries = iter(())
                         break
                     continue
@@ -104,14 +109,14 @@ class Search:
                     tries = iter(())
                 push((tries, mask, state, task))
                 mask, state = new, after
-                if at == ends:
+                if at == n_completions:
                     self.found = True
-                elif available[at]:
+                elif available[at]:  # `_next_candidates`, inlined for speed
                     tries = chain(opened[at], islice(waiting, available[at]))
                 else:
                     tries = iter(opened[at])
                 break
-            else:
+            else:  # no candidate is left: backtrack
                 if not stack:
                     self.found = False
                     break

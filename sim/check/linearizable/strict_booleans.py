@@ -47,7 +47,8 @@ def to_plain_value(value: Any) -> Any:
         value = tuple(value)
     elif type(value) is Table:
         entries = dict(value.items())
-        value = frozenset(entries) if set(entries.values()) <= {None} else MixedKeyMap(entries)
+        is_set = set(entries.values()) <= {None}  # a set is a table whose values are all None
+        value = frozenset(entries) if is_set else MixedKeyMap(entries)
     return _transform_elements(value, to_plain_value)
 
 

@@ -52,7 +52,8 @@ class _Store:
             held = self.value_of(state, key)
             held = tuple(held) if isinstance(held, Items) else held
             steps.append((name, key, held if reads else value))
-            state = self.step(state, call._replace(value=((name, key, value),)), PENDING)[1]
+            single_step = call._replace(value=((name, key, value),))
+            _, state = self.step(state, single_step, PENDING)
         return tuple(steps)
 
 
@@ -106,8 +107,9 @@ TXN = txn_model(None)
 
 def is_txn_model(model: Model) -> bool:
     """Return whether the model is one that `txn_model` built."""
-    stock = replace(model, step=TXN.step, answer=TXN.answer) == TXN
-    return stock and isinstance(getattr(model.step, "__self__", None), _Store)
+    # Each such model has its own `_Store`, so its two bound methods differ from those of TXN.
+    is_otherwise_equal = replace(model, step=TXN.step, answer=TXN.answer) == TXN
+    return is_otherwise_equal and isinstance(getattr(model.step, "__self__", None), _Store)
 
 
 def values_read_but_never_written(transactions: Iterable[Operation]) -> list[Any]:

@@ -30,7 +30,7 @@ from splitbrain.sim.check.linearizable.search_input import (
     sorted_call_return_events,
 )
 
-_NEVER = 1 << 62
+_NEVER = 1 << 62  # the end of an operation that never returned
 
 
 def can_use_zone_check(tasks: Sequence[Task], model: Model) -> bool:
@@ -61,6 +61,7 @@ class _Cluster:
         self.write: int | None = None
         self.reads: list[int] = []
         self.ends, self.starts = _NEVER, -1
+        # The sort key in a linearization: (event index, 0 for a forward zone or 1 for a backward).
         self.point = (0, 0)
 
     def add_operation(self, start: int, end: int) -> None:
@@ -124,7 +125,7 @@ class Zones:
 
     def _reads_have_writes(self) -> bool:
         """Return whether each read got its value from a write invoked before the read ended."""
-        _, *others = self._clusters.values()
+        _, *others = self._clusters.values()  # the first is the initial value's, and needs no write
         for cluster in others:
             if cluster.write is None:
                 return False
@@ -153,6 +154,7 @@ class Zones:
             while index < len(forward) and forward[index].starts < cluster.starts:
                 index += 1
             point = (cluster.starts, 1)
+            # A backward zone that begins inside a forward zone must end after it, and follows it.
             if index < len(forward) and forward[index].ends < cluster.starts:
                 if cluster.ends < forward[index].starts:
                     return False
