@@ -180,7 +180,7 @@ class IsolationChecker:
     def verdict(self, isolation: str) -> Result:
         """Check an isolation level; if dependencies are ambiguous, search for a serial order."""
         result = self.check_dependencies(isolation)
-        if result.obligation != _DEPENDENCIES:
+        if result.obligation != _DEPENDENCIES:  # the dependencies were not ambiguous
             return result
         title = MODELS[isolation].title
         serial = self._linearizability_search_result
@@ -278,6 +278,7 @@ class IsolationChecker:
             transactions = self._rw_sets.transactions
         except UncheckableHistory:
             return None
+        # The keys to which some transaction did write [].
         valid = {key for t in transactions for key, values in t.writes.items() if () in values}
         for transaction in transactions:
             if any(read.version == () and read.key not in valid for read in transaction.reads):
@@ -308,12 +309,13 @@ class IsolationChecker:
 
         Raises `UncheckableHistory` if this cannot be determined.
         """
-        single = [a for a in self._non_cycle_anomalies if not is_anomaly_allowed(isolation, a)]
-        cycle = self._find_prohibited_cycle(isolation) if not single else []
-        if not single and cycle == []:
+        direct = [a for a in self._non_cycle_anomalies if not is_anomaly_allowed(isolation, a)]
+        # `cycle` is a cycle, [] if there is none, or the error that left the question open.
+        cycle = [] if direct else self._find_prohibited_cycle(isolation)
+        if not direct and cycle == []:
             return None
         for name in ISOLATIONS[: ISOLATIONS.index(isolation) + 1]:
-            for anomaly in single:
+            for anomaly in direct:
                 if anomaly.weakest_prohibiting_level == name:
                     return anomaly
             cycle = self._find_prohibited_cycle(name)
@@ -343,6 +345,7 @@ class IsolationChecker:
     def _find_prohibited_cycle(self, isolation: str) -> list[Dependency] | UncheckableHistory:
         """Return a dependency cycle that ``isolation`` prohibits, or [] if there is none."""
         if isolation not in self._cycles:
+            # If a stronger level has no prohibited cycle, this one has none either.
             if any(self._cycles.get(name) == [] for name in _stronger_levels(isolation)):
                 return []
             try:

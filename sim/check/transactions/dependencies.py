@@ -46,6 +46,7 @@ def add_read_then_write_edges(graph: Graph, versions: Versions) -> None:
         (key, value) for t in transactions for key, values in t.writes.items() for value in values
     )
     committed = [(n, t) for n, t in enumerate(transactions) if t.operation.kind == "ok"]
+    # The transaction behind each final register value that only one write could have produced.
     writers = {
         (key, values[-1]): number
         for number, transaction in committed
@@ -107,7 +108,7 @@ def add_real_time_edges(graph: Graph, versions: Versions) -> None:
             == versions.transactions[after].operation.start
         ):
             graph.add_edge(before, after, time)
-    joint = None
+    joint = None  # the auxiliary vertex of the latest completion time so far
     for moment in sorted({**starts, **ends}):
         if joint is not None:
             for number in starts.get(moment, ()):

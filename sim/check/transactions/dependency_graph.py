@@ -46,6 +46,7 @@ class Graph:
         self.points = 2 if split else 1  # vertices per transaction
         self.transactions = transactions
         count = transactions * self.points
+        # after[v] lists the successors of vertex v, and reasons[v] the labels of those edges.
         self.after: list[list[int]] = [[] for _ in range(count)]
         self.reasons: list[list[Reason | None]] = [[] for _ in range(count)]
         if split:
@@ -120,6 +121,7 @@ class Graph:
         for begin in component:
             if self._is_auxiliary(begin):
                 continue
+            # Look only for cycles shorter than this; 0 means that there is no limit.
             below = len(cycles[-1]) if cycles and shortest else 0
             cycle, edges = self._shortest_cycle_through(begin, among, below)
             visited += edges

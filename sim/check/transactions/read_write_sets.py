@@ -88,6 +88,7 @@ class ReadWriteSets:
         single_read = Call(TRANSACTION, None, ((":r", 0, None),))
         ((_, _, absent),) = model.answer(model.initial, single_read)
         self.nothing = InitialVersion(absent)
+        # The elements with which every list begins, if the initial value is a list.
         self._begins = absent if isinstance(absent, tuple) else ()
         self._identify_list_keys()
         for number, transaction in enumerate(self.transactions):

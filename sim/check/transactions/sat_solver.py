@@ -71,6 +71,7 @@ class OrderSolver:
 
     def _independent_components(self) -> list[list[tuple[Pair, ...]]]:
         """Group the clauses into components connected by shared variables."""
+        # The clauses that use each variable, which is named by the smaller of its two literals.
         using: dict[Pair, list[tuple[Pair, ...]]] = {}
         for pairs in self._clauses:
             for pair in pairs:
@@ -92,11 +93,12 @@ class OrderSolver:
     def _find_satisfying_assignment(
         self, clauses: list[tuple[Pair, ...]], max_steps: int
     ) -> dict[Pair, None] | None:
+        # For each literal, the clauses that contain its negation, and so may become unit clauses.
         against: dict[Pair, list[tuple[Pair, ...]]] = {}
         for pairs in clauses:
             for pair in pairs:
                 against.setdefault(negate_literal(pair), []).append(pairs)
-        taken: dict[Pair, None] = {}
+        taken: dict[Pair, None] = {}  # the literals assigned true, as an ordered set
         order: list[tuple[Pair, bool]] = []  # the trail: (literal, whether it is a decision)
         forced = [pairs[0] for pairs in clauses if len(pairs) == 1]
         while self.steps < max_steps:
@@ -143,8 +145,10 @@ class OrderSolver:
             self.steps += 1
             if not any(other in taken for other in pairs):
                 left = [other for other in pairs if negate_literal(other) not in taken]
-                if len(left) < 2:
-                    forced.append((left or pairs)[0])
+                if not left:  # a conflict: every literal of the clause is false
+                    forced.append(pairs[0])
+                elif len(left) == 1:
+                    forced.append(left[0])
         return forced
 
     def _next_decision(

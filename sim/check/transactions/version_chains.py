@@ -43,6 +43,7 @@ class Chains:
 def build_version_chains(key: Key) -> Chains:
     """Group a key's writers into chains of consecutive versions, assuming no lost updates."""
     writers = dict.fromkeys([*key.order, *key.others])
+    # Maps each writer to the transaction that read its version and then overwrote it.
     replaced = {
         before: reader
         for before, readers in key.readers.items()
@@ -53,8 +54,11 @@ def build_version_chains(key: Key) -> Chains:
     for writer in chains.first:
         writers.pop(writer, None)
     _extend_chain(chains.first, replaced, writers)
-    later = frozenset(replaced.values())
-    for head in [w for w in writers if w not in later] + list(writers):
+    # `writers` now holds those in no chain yet. Start chains at the ones that follow no other
+    # writer. Any that remain after that form cycles, which are cut at an arbitrary writer.
+    successors = frozenset(replaced.values())
+    heads = [writer for writer in writers if writer not in successors]
+    for head in [*heads, *writers]:
         if head in writers:
             del writers[head]
             chains.others.append([head])
@@ -63,6 +67,7 @@ def build_version_chains(key: Key) -> Chains:
 
 
 def _extend_chain(chain: list[int], replaced: dict[int, int], left: dict[int, None]) -> None:
+    # `left` holds the writers in no chain yet. INITIAL_WRITER is never one, so it ends the chain.
     while (following := replaced.get(chain[-1], INITIAL_WRITER)) in left:
         del left[following]
         chain.append(following)

@@ -45,7 +45,8 @@ class VersionOrderSearch:
         if len(chains.others) < 2:
             return False
         unread = all(len(c) == 1 and c[0] not in chains.key.readers for c in chains.others)
-        return self._graph.points == 2 or not unread
+        is_snapshot_isolation = self._graph.points == 2  # only its graph splits each transaction
+        return is_snapshot_isolation or not unread
 
     def find_unavoidable_cycle(self) -> list[Dependency]:
         """Search for a version order that leaves the dependency graph acyclic.
@@ -75,7 +76,7 @@ class VersionOrderSearch:
                     "use a list-append workload, whose reads reveal the order of the "
                     "writes"
                 )
-            if isinstance(solution, list):
+            if isinstance(solution, list):  # unsatisfiable clauses: every order has a cycle
                 return min(
                     (cycle_by_clause[pairs] for pairs in solution), key=self._explanation_cost
                 )
@@ -98,8 +99,8 @@ class VersionOrderSearch:
         """
         guesses = [d.reason.guess for d in cycle if d.reason.guess is not None]
         against = [pair for pair in guesses if self._real_time_inversion_score(pair) > 0]
-        unread = [d for d in cycle if d.reason.kind == "ww"]
-        return len(against), len(guesses), len(cycle), len(unread)
+        overwrites = [d for d in cycle if d.reason.kind == "ww"]
+        return len(against), len(guesses), len(cycle), len(overwrites)
 
     def _cycles_under_order(self, decided: Iterable[Pair]) -> list[list[Dependency]]:
         """Return the transaction dependency cycles that arise under an assumed version order.
@@ -107,6 +108,7 @@ class VersionOrderSearch:
         ``decided`` holds the assumed pairwise orderings.
         """
         after, reasons = self._graph.after, self._graph.reasons
+        # The assumed edges are added to the shared graph, and cut off again before returning.
         lengths = [len(points) for points in after]
         by_key: dict[int, list[Pair]] = {}
         for pair in decided:
@@ -131,9 +133,9 @@ class VersionOrderSearch:
     def _add_assumed_edges(self, chains: Chains, pair: Pair) -> None:
         _, first, second = pair
         ww, rw = (Reason(kind, chains.key.name, pair) for kind in ("ww", "rw"))
-        add_overwrite_edges(
-            self._graph, chains, chains.others[first][-1], chains.others[second][0], ww, rw
-        )
+        last_writer = chains.others[first][-1]
+        next_writer = chains.others[second][0]
+        add_overwrite_edges(self._graph, chains, last_writer, next_writer, ww, rw)
 
 
 def _estimate_chain_time(chain: list[int], chains: Chains, versions: Versions) -> int:

@@ -21,7 +21,7 @@ from splitbrain.sim.check.transactions.read_write_sets import (
 
 INITIAL_WRITER = -1
 """The number of the pseudo-transaction that wrote every initial version."""
-_NO_WRITER = -2
+_NO_WRITER = -2  # the version was never written, or only by an aborted transaction
 
 
 @dataclass(slots=True)
@@ -57,6 +57,8 @@ class Versions:
         self.anomalies: list[Anomaly] = []
         self._lists = steps.lists
         self.happened = [t.operation.kind == "ok" for t in self.transactions]
+        # Each maps key → value → who wrote it: a transaction that may have committed, one that
+        # aborted, or the two that wrote the same value.
         self._writers: dict[Any, dict[Any, int]] = {}
         self._aborted: dict[Any, dict[Any, int]] = {}
         self._twice: dict[Any, dict[Any, tuple[int, int]]] = {}
@@ -112,6 +114,7 @@ class Versions:
 
     def _raise_ambiguous_writer(self, key: Any, version: Any, writers: tuple[int, ...]) -> None:
         lines = [str(self.transactions[writer].operation.line) for writer in writers]
+        # Line 0 means that the operation does not come from a file.
         where = f" (line {' and '.join(lines)})" if "0" not in lines else ""
         conflict = "twice" if len(writers) > 1 else "although it is the initial value"
         raise UncheckableHistory(
@@ -187,8 +190,8 @@ class Versions:
         if len(frozenset(elements)) < len(elements):
             why = f"T1 read {name} = {format_edn(elements)}, with a duplicate element"
             self.anomalies.append(Anomaly("duplicate-elements", why, (reader,)))
-        appended: dict[int, int] = {}
-        aborted: tuple[int, Any] | None = None
+        appended: dict[int, int] = {}  # writer → how many of its appends have been seen
+        aborted: tuple[int, Any] | None = None  # an aborted (writer, element) not yet reported
         for element in elements:
             writer = self._writer_of_version(reader, key.name, element)
             if writer == _NO_WRITER:
@@ -215,6 +218,7 @@ class Versions:
                 )
                 self.anomalies.append(Anomaly("incompatible-order", why, (writer, reader)))
             appended[writer] = place + 1
+        # A writer whose later appends were not read also comes after the observed order.
         key.others = [
             writer
             for writer, place in appended.items()
