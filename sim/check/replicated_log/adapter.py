@@ -119,6 +119,7 @@ class RaftAdapter:
         self._spec = spec = spec_of(type(process))
         self._shift = self._index_shift("commit_index")
         self._applied_shift = self._index_shift("last_applied")
+        # As of the last read: the process's own log, its converted form, and the commit index.
         self._source: Any = ()
         self._log: Log[_Entry] = Log()
         self._commit = 0
@@ -126,6 +127,7 @@ class RaftAdapter:
         self._configuration = _FixedConfiguration(tuple(servers))
         self.offset_field: str | None = None
         declared = declaration_of(spec.cls)
+        # The roles that the class has declared absent, as in @sb.contract(machine=None).
         disowned = (role for role, field in declared.fields.items() if field is None)
         self.unmet = {"bundled", *_OPTIONAL_FIELDS.intersection((*disowned, *spec.params))}
         if self._is_durable("last_applied") and not self._is_durable("commit_index"):
@@ -198,6 +200,7 @@ class RaftAdapter:
         if process.log is not self._source:
             log = self._convert_log(process.log)
         seems_cut = commit > log.last_index or (log is not old and log.added_since(old) is None)
+        # A contract with snapshot=None says that the log is never compacted.
         if (
             seems_cut
             and log.first == 1
@@ -227,6 +230,7 @@ class RaftAdapter:
             first = source.first + self._shift
         elif type(source) is tuple:
             entries = source
+            # Many implementations keep a dummy entry at position 0, so that positions are indexes.
             sentinel = bool(source) and (source[0] is None or _convert_entry(source[0]).term <= 0)
             first = 0 if sentinel and not self._shift else 1
         else:

@@ -20,6 +20,8 @@ from splitbrain.sim.cluster.early_messages import EarlySends
 
 CLUSTER_RULES = RuleTable()
 """The Raft invariants that relate the states of several servers."""
+
+# `_rule` takes a rule's name, its source, its premise, and the fields whose change triggers it.
 _rule = CLUSTER_RULES.define
 _ROLE = ("current_term", "role")
 STATE_MACHINE_SAFETY = "state machine safety"
@@ -32,7 +34,7 @@ def is_quorum(configuration: Any, nodes: set[str]) -> bool:
     dissertation, §4.3).
     """
     halves = (configuration.voters, configuration.voters_outgoing)
-    return all(not half or 2 * sum(n in nodes for n in half) > len(half) for half in halves)
+    return all(2 * sum(voter in nodes for voter in half) > len(half) for half in halves if half)
 
 
 @_rule("record votes", "", on.VOTES, "current_term", "voted_for")
@@ -161,7 +163,8 @@ def _check_log_matching(s: Step) -> str | None:
         if here is None:
             here = places[index] = {}
         known = here.get(entry.term)
-        if known is None or known[1] < 0:  # new, or recorded without its preceding term
+        # `known` is (entry, preceding term). Replace one whose preceding term was not known.
+        if known is None or known[1] < 0:
             here[entry.term] = (entry, before)
         if known is not None:
             other, other_before = known

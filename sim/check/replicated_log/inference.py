@@ -61,7 +61,7 @@ class MembershipEvidence:
     def __init__(self, servers: Collection[str], known: ClusterRecord) -> None:
         self._servers = frozenset(servers)
         self._known = known
-        self.at_boot: dict[str, dict[str, Any]] = {}
+        self.at_boot: dict[str, dict[str, Any]] = {}  # node → attribute → its value at boot
 
     def find_field(self, supporters: frozenset[str]) -> str | None:
         """Return a field that would make ``supporters`` a majority, at boot or now, or "log"."""
@@ -108,6 +108,7 @@ class MembershipEvidence:
         return any(2 * len(supporters & voters) > len(voters) for voters in readings)
 
     def _is_tally(self, node: str, held: frozenset[str], is_durable: bool) -> bool:
+        # A leader's volatile set may count votes or replies. So may a set of a candidate's voters.
         if not is_durable and node in self._known.leaders.values():
             return True
         for votes in self._known.votes.values():  # of one term

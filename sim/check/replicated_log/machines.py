@@ -56,7 +56,7 @@ class MachineRecord(dict[int, Applied]):
 
     def __init__(self) -> None:
         self.compared = 0
-        self._initial: tuple[Any, ...] = ()
+        self._initial: tuple[Any, ...] = ()  # holds the first machine seen, which may be None
         self._has_changed = False
         self._unindexed: dict[str, dict[int, Any]] = {}  # node → commit index → its last machine
 
@@ -72,7 +72,8 @@ class MachineRecord(dict[int, Applied]):
             del self[next(iter(self))]
         if is_changed and first.node != state.node:
             self.compared += 1
-        return None if (first.machine, first.sessions) == (state.machine, state.sessions) else first
+        agrees = (first.machine, first.sessions) == (state.machine, state.sessions)
+        return None if agrees else first
 
     def record_unindexed(self, node: str, commit: int, machine: Any) -> None:
         """Record the state of a server without ``last_applied``, by how much it has committed."""
@@ -83,7 +84,9 @@ class MachineRecord(dict[int, Applied]):
             del states[min(states)]
 
     def _record_change(self, machine: Any) -> bool:
-        self._initial = self._initial or (machine,)
+        """Note a machine, and return whether it differs from the initial one."""
+        if not self._initial:
+            self._initial = (machine,)
         is_changed = machine not in self._initial
         self._has_changed |= is_changed
         return is_changed

@@ -9,6 +9,8 @@ from splitbrain.sim.check.replicated_log.state import RuleTable, State, Step
 
 MEMBER_RULES = RuleTable()
 """The invariants of membership and leases."""
+
+# `_rule` takes a rule's name, its source, its premise, and the fields whose change triggers it.
 _rule = MEMBER_RULES.define
 _ROLE = ("current_term", "role")
 _CONFIGURATIONS = ("configuration", "configurations")
@@ -35,8 +37,9 @@ def _check_latest_configuration(s: Step) -> str | None:
     log = now.log
     if index > log.last_index:
         return f"uses the configuration at index {index}, but its log ends at {log.last_index}"
-    upto = 0 if now.snapshot is None else now.snapshot.last_index  # it includes a configuration
-    if index >= log.first and index > upto and type(log[index].command) is not kind:
+    # A configuration at or before the snapshot's last index may come from the snapshot.
+    snapshot_index = 0 if now.snapshot is None else now.snapshot.last_index
+    if index >= log.first and index > snapshot_index and type(log[index].command) is not kind:
         s.index = index
         return f"uses a configuration from {index}, where its log has none"
     return None

@@ -16,6 +16,8 @@ from splitbrain.sim.check.replicated_log.state import RuleTable, Step
 
 NODE_RULES = RuleTable()
 """The Raft invariants that concern a single server."""
+
+# `_rule` takes a rule's name, its source, its premise, and the fields whose change triggers it.
 _rule = NODE_RULES.define
 _ROLE = ("current_term", "role")
 _INDEXES = ("last_applied", "commit_index")

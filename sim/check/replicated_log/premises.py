@@ -15,6 +15,7 @@ _TERM, _VOTE, _FOLLOW, _SNAPSHOT, _CONFIGURATION, _SAMPLE = (1 << n for n in ran
 _ELECTED, _AFTER_COMMIT, _AFTER_LEASE = (1 << n for n in range(14, 17))
 
 
+# A step is an instance of a premise if its kind has all of the premise's flags.
 STEPS = Premise("steps", 0)
 TERM_CHANGES = Premise("term changes and restarts", _TERM)
 VOTES = Premise("votes", _VOTE)
@@ -46,7 +47,7 @@ def classify_step(s: Step) -> int:
         kind |= _ELECTED
         if s.known.highest:
             kind |= _AFTER_COMMIT
-        if any(one.lease_from_us is not None for one in s.known.latest_states.values()):
+        if any(state.lease_from_us is not None for state in s.known.latest_states.values()):
             kind |= _AFTER_LEASE
     if old is None:
         if s.earlier is not None:  # a restart

@@ -126,8 +126,9 @@ class ChosenLogInvariants:
             return
         self._applied[node] = applied, machine
         if self._machines.is_sampled(applied):
-            sampled = None if applied % SAMPLE_INTERVAL else sessions
-            self._compare_machines(self._machines, applied, Applied(node, machine, sampled, event))
+            sampled_sessions = sessions if applied % SAMPLE_INTERVAL == 0 else None
+            state = Applied(node, machine, sampled_sessions, event)
+            self._compare_machines(self._machines, applied, state)
 
     def _check_slots(self, old: Any, log: Any, node: str, event: int, *, is_restart: bool) -> None:
         forgotten, learned = _lost_and_learned_slots(old, log)
@@ -260,7 +261,7 @@ def has_chosen_log(process: Any, *, beside_raft: bool) -> bool:
 
 
 def _has_raft_nodes(cluster: Cluster) -> bool:
-    return not all(map(missing_raft_fields, cluster.non_byzantine_nodes.values()))
+    return any(not missing_raft_fields(node) for node in cluster.non_byzantine_nodes.values())
 
 
 def attach_log_checker(cluster: Cluster) -> ReplicatedLogInvariants | ChosenLogInvariants:

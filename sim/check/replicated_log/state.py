@@ -46,8 +46,8 @@ class State(NamedTuple):
     applied: int
     snapshot: Any
     leader: str | None
-    match: Any
-    following: Any
+    match: Any  # the field `match_index`
+    following: Any  # the field `next_index`
     configurations: Any
     acked: Any
     lease_from_us: int | None
@@ -100,12 +100,12 @@ class ClusterRecord:
         self.places: dict[int, dict[int, tuple[Any, int]]] = {}
         self.machines = MachineRecord()
         self.latest: dict[str, Values] = {}
-        self.compared: dict[str, int] = {}
-        self.sampled: dict[str, Any] = {}
+        self.compared: dict[str, int] = {}  # node → how far its committed entries were compared
+        self.sampled: dict[str, Any] = {}  # node → its sessions at the last sampled index
         self.lossy: set[str] = set()
         self.tally: defaultdict[int, int] = defaultdict(int)
         self._steps = 0
-        self._forgotten = 0
+        self._forgotten = 0  # the records below this index have been dropped
 
     @property
     def latest_states(self) -> dict[str, State]:
@@ -170,6 +170,7 @@ class Step:
         self.other: tuple[str, int] | None = None
         self.supporters: Collection[str] = ()
         self.earlier = earlier
+        # Item 0 is the process, which a restart replaces with a new object.
         self.before = earlier if earlier is not None and earlier[0] is now[0] else None
         self.index: int | None = None
         self.entry: Any = None

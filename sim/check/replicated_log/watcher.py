@@ -264,10 +264,10 @@ class ReplicatedLogInvariants:
         self._failure: _Failure | None = None
         # A majority rule that failed without a declared membership; later steps may excuse it.
         self._doubtful: _Failure | None = None
-        self._voters_field: str | None = None
+        self._voters_field: str | None = None  # the field that excuses it, once one is found
         self._watched: list[_NodeMonitor] = []
         self._adapters: dict[str, RaftAdapter] = {}
-        self._entries: dict[tuple[int, int], Any] = {}
+        self._entries: dict[tuple[int, int], Any] = {}  # shared by the adapters; by (index, term)
         self._unreadable: _Obstacle | None = None
         self._servers = [
             name for name, node in cluster.nodes.items() if not missing_raft_fields(node)
@@ -433,6 +433,7 @@ class ReplicatedLogInvariants:
         evidence = self._collect_evidence()
         skipped = len(self._skipped_rules())
         applicable = max((len(watched.class_rules.rules) for watched in self._watched), default=0)
+        # A rule without a source only does bookkeeping, and is not reported as an invariant.
         named = sum(bool(rule.source) for rule in self.rules)
         which = f"all {named - skipped} evaluated" if skipped else "all"
         facts = {
