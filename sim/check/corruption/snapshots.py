@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 SCALARS = (int, float, str, bytes)
 _MAX_SNAPSHOTS = 128
 _MAX_DEPTH = 6  # of the objects that are copied from a program, which may refer to each other
+# The C functions that read the real clock or disk, by module and by qualified name.
 _HOST_MODULES = ("time", "posix", "io", "_io")
 _HOST_METHODS = ("datetime.now", "datetime.utcnow")
 
@@ -60,7 +61,9 @@ def take_snapshot(cluster: Cluster, nodes: Iterable[Node], vocabulary: Vocabular
     copies = []
     for node in nodes:
         process = _copy_process(node.process, vocabulary)
-        copies.append(NodeSnapshot(node.id, node.up, process, process, node.local_time()))
+        copies.append(
+            NodeSnapshot(node.id, node.up, process, synced=process, clock_us=node.local_time())
+        )
     # Only a pending operation still changes.
     operations = [copy(record) if record.outcome is None else record for record in cluster.history]
     return Snapshot(copies, operations, cluster.kinds)

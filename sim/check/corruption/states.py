@@ -17,6 +17,7 @@ from splitbrain.sim.check.corruption.snapshots import (
 from splitbrain.sim.check.corruption.values import ValueCorrupter
 from splitbrain.sim.check.corruption.vocabulary import Vocabulary
 
+# A donor is a real state from which a corruption may borrow a value. A field gets this many.
 _DONORS = 8
 
 
@@ -94,6 +95,7 @@ class StateCorrupter:
         processes = [self._rng.choice(self._processes[type(node.process)]) for _ in range(_DONORS)]
         donors = [getattr(process, name) for process in processes if hasattr(process, name)]
         shared = self._values.corrupt(getattr(node.process, name), donors)
+        # Either all victims get the same wrong value, or each gets its own.
         is_shared = self._rng.random() < 0.5
         for victim in self._victims(state, node):
             value = shared

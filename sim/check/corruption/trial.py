@@ -26,9 +26,10 @@ from splitbrain.sim.check.probes.sites import Exit, FunctionSource, lines_of
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import OperationRecord
 
+# A sequence is one call of the invariant on a real state, and then several on corrupted states.
 _SEQUENCES_PER_RUN = 100
 _CORRUPTED_PER_SEQUENCE = 5
-_MIN_ACCEPTED = 1000
+_MIN_ACCEPTED = 1000  # corrupted states that an invariant must accept before it gets a note
 _MIN_ACCEPTED_PER_ERROR = 10  # an exception such as a KeyError may be how the invariant fails
 _CALL_LIMIT_S = 1  # a loop that follows references may never end on a corrupted state
 
@@ -78,8 +79,8 @@ class Trial:
         self._rng = Random(0)
         self._snapshots: list[Snapshot] = []
         self._accepted = self._errors = 0
-        self._last_line = 0
-        self._is_abandoned = False
+        self._last_line = 0  # where the invariant's latest call ended; set by `_trace`
+        self._is_abandoned = False  # set if a call exceeds its time limit
         helpers = [helper for helper in self.vocabulary.functions if helper is not function]
         is_helper_silenced = any(map(_is_silenced, helpers))
         self._is_silenced = is_helper_silenced or _is_silenced(function)
@@ -161,7 +162,8 @@ class Trial:
             self._unused_exits = [
                 unused for unused in self._unused_exits if self._last_line not in lines_of(unused)
             ]
-        return not has_failed and (state._received or state._missed)
+        has_read_state = state._received or state._missed
+        return not has_failed and has_read_state
 
     def _evaluate(self, predicate: Predicate, state: ClusterState) -> str | None:
         previous_tracer = sys.gettrace()

@@ -20,6 +20,7 @@ class Vocabulary:
     """
 
     def __init__(self, *functions: object) -> None:
+        # These dicts serve as sets that keep the order of insertion.
         self.functions: dict[FunctionType, None] = {}
         self.names: dict[str, None] = {}
         self.strings: dict[str, None] = {}
@@ -39,6 +40,7 @@ class Vocabulary:
         if owner in self._owners:
             return
         self._owners.add(owner)
+        # Following a member can add names, so repeat until no new name appears.
         followed = 0
         while unfollowed := list(self.names)[followed:]:
             followed += len(unfollowed)
@@ -68,8 +70,9 @@ class Vocabulary:
 
     def _add_function(self, function: FunctionType) -> None:
         self.functions[function] = None
-        codes, names = [function.__code__], list[str]()
-        for code in codes:
+        codes = [function.__code__]
+        names: list[str] = []
+        for code in codes:  # the list grows by the code of nested functions
             names += code.co_names
             for constant in code.co_consts:
                 if isinstance(constant, CodeType):

@@ -22,6 +22,7 @@ _HARMLESS_CALLS = {
     *("durable", "local_time", "of_kind", "stored"),
     *(name for cls in (dict, list, set, str) for name in dir(cls)),
 }
+# The class of the empty value that each kind of display or comprehension can produce.
 _EMPTY: dict[type, Any] = {ast.List: list, ast.Tuple: tuple, ast.Set: set, ast.Dict: dict}
 _EMPTY |= {ast.ListComp: list, ast.GeneratorExp: list, ast.SetComp: set, ast.DictComp: dict}
 
@@ -34,6 +35,7 @@ def can_fail(function: ast.FunctionDef | ast.Lambda, impossible: Container[ast.A
     ):
         return True
     body = function.body
+    # A copy of the function that keeps only the statements that can run. A lambda gets a `return`.
     live: Any = ast.FunctionDef("", function.args, [], [])
     live.body = body if isinstance(body, list) else [ast.Return(body)]
     for _ in range(2):  # a list is known to stay empty only once its `append` has been removed
@@ -131,6 +133,7 @@ class _Folder:
         for index, operand in enumerate(node.values):
             value = self._value(operand)
             if value is UNKNOWN:
+                # An unknown boolean does not matter if the rest decides: `a < b or True` is True.
                 is_boolean = isinstance(operand, ast.Compare | ast.UnaryOp)
                 rest = ast.BoolOp(node.op, node.values[index + 1 :])
                 is_decided = is_boolean and rest.values and self._chain(rest) is decisive

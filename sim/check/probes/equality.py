@@ -31,7 +31,7 @@ def _family(cls: type) -> object:
     if owner in (object, Named, NoneType):  # NoneType defines `__eq__` from Python 3.12 on
         return cls
     if owner.__module__ in _STANDARD_MODULES:
-        return next((one for one in _BUILT_IN_FAMILIES if issubclass(cls, one)), None)
+        return next((family for family in _BUILT_IN_FAMILIES if issubclass(cls, family)), None)
     # A dataclass's generated method has no source file, and accepts only its own class.
     code = getattr(vars(owner)["__eq__"], "__code__", None)
     is_generated = hasattr(owner, "__dataclass_fields__") and code and code.co_filename[0] == "<"
@@ -48,6 +48,7 @@ def cannot_equal(one: tuple[type, object], other: tuple[type, object]) -> bool:
 
 @lru_cache(maxsize=64)
 def _words(cls: type[Named]) -> tuple[str, ...]:
+    """Return the strings that the members of a bundled enum are equal to."""
     return tuple(member.name.lower() for member in cls)
 
 

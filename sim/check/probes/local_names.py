@@ -8,10 +8,11 @@ from collections.abc import Iterator
 from splitbrain.sim.check.probes.sites import called_name, parents_in
 
 PURE_FUNCTIONS = {
-    one.__name__: one
-    for one in (all, any, bool, dict, frozenset, len, list, max, min, set, sorted, sum, tuple)
+    function.__name__: function
+    for function in (all, any, bool, dict, frozenset, len, list, max, min, set, sorted, sum, tuple)
 }
 VIEWS = ("items", "keys", "values")
+# The syntax that only reads a variable directly under it.
 _READERS = (ast.Compare, ast.comprehension, ast.For, ast.If, ast.Assert, ast.Return, ast.UnaryOp)
 
 
@@ -25,8 +26,9 @@ class LocalNames:
         for node in self.parents:
             for name in _bound_names(node):
                 self._bindings.setdefault(name, []).append(node)
-            if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load):
-                self._changeable.update(() if self._is_only_read(node) else (node.id,))
+            match node:
+                case ast.Name(name, ast.Load()) if not self._is_only_read(node):
+                    self._changeable.add(name)
 
     def bindings(self, name: str) -> list[ast.AST]:
         """Return the nodes that bind a name; none if it is global."""

@@ -121,6 +121,7 @@ class FunctionSource:
         return lines
 
     def _deciding_lines(self, statement: Exit) -> list[int]:
+        """Return the lines of an exit, and of the condition of each ``if`` around it."""
         lines = list(lines_of(statement))
         node: ast.AST = statement
         while node in self._parents:

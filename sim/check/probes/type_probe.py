@@ -101,8 +101,8 @@ class TypeProbe:
         if self._analysis != _analyze(self._predicate, self._classes):
             return {}  # a global variable that the predicate reads has been assigned since
         self.inspect(history)
-        satisfied: list[str] = []
-        unrelated: dict[str, str] = {}
+        satisfied: list[str] = []  # the comparisons that may be true, since an annotation is wrong
+        unrelated: dict[str, str] = {}  # a message for each that the run shows to be impossible
         for key, quote, operands in self._analysis.comparisons:
             left = self._seen_class(operands.left)
             right = self._seen_class(operands.right)

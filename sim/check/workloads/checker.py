@@ -72,11 +72,13 @@ def check_workload(history: History, name: str) -> Result:
         ModelError: If an operation does not fit the workload.
     """
     if WORKLOADS[name].model not in MODELS:
-        return downgrade_if_padding_matters(
-            check_invariant_per_key(history, name, history.initial[1]),
-            history,
-            lambda numbers: check_invariant_per_key(numbers, name, numbers.initial[1]),
-        )
+
+        def check_without_model(variant: History) -> Result:
+            _, initial_value = variant.initial
+            return check_invariant_per_key(variant, name, initial_value)
+
+        result = check_without_model(history)
+        return downgrade_if_padding_matters(result, history, check_without_model)
 
     def check(history: History, model: Model) -> Result:
         return check_invariant_per_key(history, name, model.initial)
@@ -110,6 +112,7 @@ def check_invariant_per_key(history: History, name: str, initial: Any) -> Result
 
 def _count_observations(operations: Sequence[Operation], name: str, history: History) -> int:
     """Count the reads of one key that follow a successful update or show an update's effect."""
+    # A workload lists its update first. If it has no other operation, the update also reads.
     update, *others = WORKLOADS[name].ops
     done = [o for o in operations if o.kind == "ok"]
     reads = [o for o in done if o.op in others] if others else done

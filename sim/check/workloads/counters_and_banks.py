@@ -48,6 +48,7 @@ def check_counter(operations: Sequence[Operation], initial: int) -> Finding | st
     acknowledged = sorted((o for o in adds if o.kind == "ok"), key=end_time_or_start)
     starts = [o.start for o in adds]
     ends = [end_time_or_start(o) for o in acknowledged]
+    # Element i of each list is the total increment or decrement of the first i adds.
     may_rise, may_fall = _prefix_sums_by_sign(adds)
     rose, fell = _prefix_sums_by_sign(acknowledged)
     reads = [o for o in operations if o.op == "read" and o.kind == "ok"]

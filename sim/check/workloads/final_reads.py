@@ -26,7 +26,7 @@ from splitbrain.sim.check.workloads.sets_and_queues import (
 from splitbrain.sim.history.operations import Operation
 
 _MAX_LISTED_ADDS = 4
-_MAX_UNCERTAINTY = 10_000_000
+_MAX_UNCERTAINTY = 10_000_000  # limits the bit set of a counter's possible totals
 _FINAL_READS = Obligation(
     "final-reads",
     "final reads",
@@ -82,6 +82,7 @@ def check_final_set(
 
     Every operation other than ``read`` adds its value.
     """
+    # When each element was first attempted: in reverse order, the earliest add is written last.
     attempts = {
         o.value: o.start for o in reversed(operations) if o.op != "read" and o.kind != "fail"
     }

@@ -36,8 +36,8 @@ def check_without_search(tasks: Sequence[Task], model: Model) -> Finding | bool:
     else:
         order = _build_counter_linearization(adds, reads, model.initial)
     if not isinstance(order, list):
-        return order or False
-    latest = None
+        return order or False  # a violation, or None if the shortcut does not apply
+    latest = None  # of the operations so far in the order, the one that started last
     for task in order:
         if latest is None or task.start > latest.start:
             latest = task
@@ -93,7 +93,7 @@ def _build_counter_linearization(
     # An add that precedes a read must start before that read and all later ones have ended.
     deadlines = list(accumulate(map(_end_or_infinity, reversed(reads)), min))[::-1]
     order: list[Task] = []
-    ready: list[tuple[float, int]] = []
+    ready: list[tuple[float, int]] = []  # a heap of (end, index in `adds`), not yet placed
     invoked = 0
     for read, deadline in zip(reads, deadlines, strict=True):
         while invoked < len(adds) and adds[invoked].start <= deadline:
