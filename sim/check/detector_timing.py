@@ -162,7 +162,9 @@ def _ends_wrong(record: PairRecord, rule: Obligation) -> bool:
     is_down = record.permanent_crash_us() is not None
     if not record.monitor_is_correct() or is_down != (rule is DETECTION_TIME):
         return False
-    return record.find_first_output_equal_to(not is_down, record.end_us, record.end_us) is not None
+    end_us = record.end_us
+    wrong = record.find_first_output_equal_to(suspected=not is_down, from_us=end_us, to_us=end_us)
+    return wrong is not None
 
 
 def _owe_correction(
@@ -218,6 +220,7 @@ def _detection_periods(
 def _may_remember_fault(
     record: PairRecord, bounds: TimingBounds, faults: Sequence[Span], crash_us: int
 ) -> bool:
+    """Return whether an adaptive timeout may still be inflated by ``faults`` at the crash."""
     if not faults or not bounds.memory_us:
         return False
     stable_us = max(end for _, end in faults)
@@ -250,9 +253,11 @@ def _find_wrong_output(
     """Return the first output that breaks ``rule`` from ``start`` until just before ``end``."""
     last = end - 1
     if rule is DETECTION_TIME:
-        return record.find_first_output_equal_to(False, start, last)
-    while mistake := record.find_first_output_equal_to(True, start, last):
-        correction = record.find_first_output_equal_to(False, mistake.time_us, last)
+        return record.find_first_output_equal_to(suspected=False, from_us=start, to_us=last)
+    while mistake := record.find_first_output_equal_to(suspected=True, from_us=start, to_us=last):
+        correction = record.find_first_output_equal_to(
+            suspected=False, from_us=mistake.time_us, to_us=last
+        )
         start = end if correction is None else correction.time_us
         if start - mistake.time_us >= bounds.max_mistake_us:
             return mistake

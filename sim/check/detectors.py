@@ -33,7 +33,9 @@ def _property(
 ) -> Obligation:
     rule = name.replace(" ", "-")
     why = f"{name}: {if_none}"
-    return Obligation(rule, unit, why, name, text=text, liveness=liveness, standalone=True)
+    return Obligation(
+        rule, unit, if_none=why, title=name, text=text, liveness=liveness, standalone=True
+    )
 
 
 _CRASH = (
@@ -234,7 +236,8 @@ def _completeness_check(bound_us: int, stable_from_us: int | None) -> _RunChecke
             if due > record.end_us:
                 results.append(_Pending(record, due))
             else:
-                results.append(_PairViolation(record, Change(due, False), orphan.describe()))
+                unsuspected = Change(due, suspected=False)
+                results.append(_PairViolation(record, unsuspected, orphan.describe()))
         return results
 
     def check_pair(record: PairRecord) -> _PairResult | None:
@@ -245,7 +248,12 @@ def _completeness_check(bound_us: int, stable_from_us: int | None) -> _RunChecke
         # The target need not have booted: a node that crashes before its first step is crashed.
         since = max(crash, stable, *record.monitor_boots[:1])
         status = f"crashed at {shown(crash)}"
-        check = partial(_check_output_after_deadline, record, True, status=status, since_us=crash)
+
+        def check(due_us: int) -> _PairResult:
+            return _check_output_after_deadline(
+                record, suspected=True, due_us=due_us, status=status, since_us=crash
+            )
+
         due = _convergence_deadline_us(record, since, bound_us)
         return _check_despite_pauses(record, due, bound_us, check)
 
@@ -265,7 +273,7 @@ def _eventual_accuracy_check(stable_from_us: int, bound_us: int) -> _RunChecker:
     def check_trust(record: PairRecord, due_us: int) -> _PairResult:
         if due_us == record.end_us:  # one moment proves nothing
             return _Pending(record, due_us)
-        return _check_output_after_deadline(record, False, due_us, "is up")
+        return _check_output_after_deadline(record, suspected=False, due_us=due_us, status="is up")
 
     return partial(_check_pairs, check_pair)
 
@@ -349,7 +357,8 @@ def _accuracy_check(bound_us: int) -> _RunChecker:
 
 def _first_trust(record: PairRecord, stretch: Stretch) -> Change | None:
     last_us = record.last_instant_us(stretch)
-    return record.find_first_output_equal_to(False, _booted_us(record, stretch), last_us)
+    booted_us = _booted_us(record, stretch)
+    return record.find_first_output_equal_to(suspected=False, from_us=booted_us, to_us=last_us)
 
 
 def _times_to_trust(record: PairRecord) -> Iterator[int]:
@@ -403,7 +412,9 @@ def _find_wrong_suspicion(
     )
     lingering = None
     if bound_us and trust_due_us is not None and trust_due_us <= last_us:
-        lingering = record.find_first_output_equal_to(True, trust_due_us, trust_due_us)
+        lingering = record.find_first_output_equal_to(
+            suspected=True, from_us=trust_due_us, to_us=trust_due_us
+        )
     if mistake is not None and (lingering is None or mistake.time_us <= due_us):
         what = f"{monitor} suspected {target} at {shown(mistake.time_us)} while both were up"
         return _PairViolation(record, mistake, what)

@@ -30,6 +30,7 @@ Lifecycle = tuple[int, str, str]
 BECAME = "BecameLeader"
 STEPPED = "SteppedDown"
 TERM_FIELDS = ("current_term", "term", "ballot", "view")
+# The node events that end a tenure, and the word for each in `Leadership.ended`.
 _GONE = {"crash": "crashed", "leave": "left"}
 
 
@@ -103,7 +104,8 @@ class Elections:
 
     def to_json(self) -> dict[str, Any]:
         """Return the election metrics as a JSON-serializable dict, with times in µs."""
-        spans, several = self.leaderless_intervals, self.multi_leader_intervals
+        spans = self.leaderless_intervals
+        several = self.multi_leader_intervals
         leaderless = {end: end - start for start, end in spans}  # each span's length, by its end
         return {
             "elected": len(self.leaderships),
@@ -147,6 +149,7 @@ def term_or_ballot_of(holder: object) -> int:
     """Return the term, ballot number or view of a process or observation, or 0 if it has none."""
     for name in TERM_FIELDS:
         value = field_of(holder, name)
+        # A ballot is a tuple that begins with its number.
         number = value[0] if isinstance(value, tuple) and value else value
         if type(number) is int:
             return number

@@ -111,16 +111,16 @@ class Evidence:
         why = obligation.render(detail)
         event_ids = tuple(event for event in events if event >= 0)
         witness = Counterexample(
-            tuple(nodes),
-            time_us,
-            event_ids,
-            explanation or why,
-            _as_operations(operations),
-            tuple(roles),
-            tuple(fields),
-            tuple(map(to_trace_form, keys)),
-            tuple(map(to_trace_form, values)),
-            summary,
+            nodes=tuple(nodes),
+            time_us=time_us,
+            event_ids=event_ids,
+            explanation=explanation or why,
+            operations=_as_operations(operations),
+            roles=tuple(roles),
+            fields=tuple(fields),
+            keys=tuple(map(to_trace_form, keys)),
+            values=tuple(map(to_trace_form, values)),
+            summary=summary,
         )
         if not self[obligation]:  # the violation is an instance, even if the check counted none
             self.count(obligation)

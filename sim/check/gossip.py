@@ -174,7 +174,8 @@ def check_agreement(
     any correct node receives it. Returns Unknown if no correct node ever had the update.
     """
     have = _validated_arrival_times(informed, nodes, end_us)
-    correct = delivery_deadlines(nodes, 0, 0, end_us, downs or {})
+    # Only the keys matter here: they are the nodes that are up at the end.
+    correct = delivery_deadlines(nodes, start_us=0, bound_us=0, end_us=end_us, downs=downs or {})
     start_us = min((have[node] for node in correct if node in have), default=None)
     if start_us is None:
         why = "agreement: no correct node ever had the update, so there is nothing to check"
@@ -197,6 +198,7 @@ def check_deadlines(
     values: Iterable[object] = (),
 ) -> None:
     """Record whether each node in ``due`` got an update in time; ``have`` says when it did."""
+    # A node is waiting if it lacked the update at the start, and pending if it still has time.
     waiting = {node: at for node, at in due.items() if _lacks_update(have, node, start_us)}
     pending = [node for node, at in waiting.items() if at > end_us and node not in have]
     # A sole correct node cannot disagree with another, and tests delivery unless it is the source.

@@ -36,10 +36,12 @@ def copy_containers(value: Any) -> Any:
 
 @dataclass(slots=True)
 class _Doubt:
+    """A period in which the predicate failed while a thread was preempted (stalled)."""
+
     why: str
     from_us: int
-    suspects: dict[object, object]
-    began_with_stall: bool
+    suspects: dict[object, object]  # its keys are the threads that may be in mid-update
+    began_with_stall: bool  # whether a thread was preempted in the step in which it began
     until_us: int | None = None
 
 
@@ -70,7 +72,11 @@ class HalfUpdates:
 
     def _current_stalls(self) -> dict[object, object]:
         """Map each preempted thread to an object that identifies its stall."""
-        return {t: stall for node in self._apps.preempted.values() for t, stall in node.items()}
+        return {
+            thread: stall
+            for node_stalls in self._apps.preempted.values()
+            for thread, stall in node_stalls.items()
+        }
 
     def _has_completed_update(self, from_us: int, now_us: int) -> bool:
         # Only the thread that was interrupted can have completed its update.
@@ -80,7 +86,8 @@ class HalfUpdates:
 
     def excuses(self, why: str | None, now_us: int) -> bool:
         """Record an evaluation, a failure unless ``why`` is None; return whether to ignore it."""
-        before, doubt = self._stalls, self._doubt
+        before = self._stalls
+        doubt = self._doubt
         is_complete = doubt is not None and self._has_completed_update(doubt.from_us, now_us)
         stalls = self._stalls = self._current_stalls()
         new = {thread: stall for thread, stall in stalls.items() if before.get(thread) is not stall}
@@ -90,7 +97,7 @@ class HalfUpdates:
                 self._unresolved.append(doubt)
             self._doubt = None
             return False
-        doubt = doubt or _Doubt(why, now_us, stalls, bool(new))
+        doubt = doubt or _Doubt(why, now_us, suspects=stalls, began_with_stall=bool(new))
         if doubt.began_with_stall:  # another update may begin before this one ends
             doubt.suspects = doubt.suspects | new
         doubt.suspects = {thread: None for thread in doubt.suspects if thread in stalls}

@@ -179,10 +179,12 @@ class PredicateCheck:
         self._type_probe = TypeProbe(predicate, (type(node.process) for node in nodes.values()))
         self.present = ClusterState(tuple(nodes.values()), cluster.history, cluster.kinds)
         self._evaluations = array("q")  # the time of each evaluation that was not vacuous
+        # Whether this check was created before any node booted, and so sees the whole run.
         self._from_boot = not any(node.up for node in nodes.values())
         self._unstarted = dict(nodes) if self._from_boot else {}  # before their first step
         self._steps_after_boot = 0
-        self._has_read = self._is_stopped = False
+        self._has_read = False  # whether any evaluation has read the state
+        self._is_stopped = False
         self._was_excused = False  # whether the last evaluation's answer was ignored
         self._restarting: set[NodeId] = set()  # commands that the predicate has not read again
         self._apps = cluster.get_or_create_shared_state(AppUsage)
@@ -250,7 +252,8 @@ class PredicateCheck:
     def evaluate_predicate(self) -> str | None:
         """Evaluate the predicate now; return a failure message, or None if it holds."""
         state = self.present
-        state._missed = state._received = self._was_excused = False
+        state._missed = state._received = False
+        self._was_excused = False
         if self._type_probe.has_fields:
             self._type_probe.inspect(node.process for node in state._nodes.values() if node.up)
         apps = self._apps
@@ -287,7 +290,8 @@ class PredicateCheck:
 
         That thread may be halfway through an update, which the predicate must not remember.
         """
-        state, memory = self.present, self.present.memory
+        state = self.present
+        memory = state.memory
         is_preempted = any(self._apps.preempted.values())
         if is_preempted:
             state.memory = copy_containers(memory)

@@ -73,7 +73,8 @@ def check_bounded_progress(
             )
     if failed:
         return evidence.verdict()
-    if not checked and (pending := sum(record.completed_us is None for record in earlier)):
+    pending = sum(record.completed_us is None for record in earlier)
+    if not checked and pending:
         return evidence.undecided(  # not merely idle: the system may be stuck
             PROGRESS,
             f"cannot check progress: no operation invoked at or after {stable_time} completed or "

@@ -107,7 +107,8 @@ def _find_resumed_holder(stream: Sequence[ObservationRecord]) -> str | None:
             inside.add(node)
         elif kind_of(seen) == "Left" and not depth[node]:
             if (since := recovered_us.get(node, at)) < at:
-                if inside or any(to > since for other, to in left_us.items() if other != node):
+                other_exits_us = [exit_us for other, exit_us in left_us.items() if other != node]
+                if inside or any(exit_us > since for exit_us in other_exits_us):
                     return node
                 left_us[node] = at
         elif kind_of(seen) == "Left" or seen in STOPS:
@@ -170,11 +171,14 @@ class InsideMonitor:
 
     def _on_node_event(self, node: str, kind: str, event: int) -> None:
         if NODE_EVENTS.get(kind) in STOPS:
-            self._note(node, False, event)
+            self._note(node, inside=False, event=event)
 
     def _note(self, node: str, inside: bool, event: int) -> None:
         if inside != (node in self._inside):
-            self._inside ^= {node}
+            if inside:
+                self._inside.add(node)
+            else:
+                self._inside.remove(node)
             self._changes.append((self._cluster.now, node, Entered() if inside else Left(), event))
 
 

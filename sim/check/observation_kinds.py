@@ -11,6 +11,7 @@ from splitbrain.protocols.contract import field_of, has_role, kind_of
 from splitbrain.sim.check.commit import parse_vote_or_decision
 from splitbrain.sim.programs.output import TRACE_ONLY
 
+# This table and the next two map a kind of observation to the fields that it must have.
 TRANSACTION_KINDS = {
     "Began": ("tx", "participants"),
     "Voted": ("tx", "yes"),
@@ -55,6 +56,7 @@ def _is_configuration(value: object) -> bool:
     return _are_names(field_of(value, "voters")) and _are_names(field_of(value, "learners") or ())
 
 
+# A test of the value, by the name of the field. Other fields may have any value.
 _IS_READABLE: Mapping[str, Callable[[object], bool]] = {
     "peer": lambda value: isinstance(value, str),
     "configuration": _is_configuration,

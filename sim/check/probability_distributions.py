@@ -13,8 +13,8 @@ import math
 from collections.abc import Callable
 from functools import lru_cache
 
-_TINY = 1e-300
-_EPSILON = 1e-15
+_TINY = 1e-300  # replaces a zero denominator in Lentz's method
+_EPSILON = 1e-15  # the relative change at which a series or a fraction has converged
 _MAX_TERMS = 1_000_000
 
 

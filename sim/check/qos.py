@@ -69,6 +69,7 @@ __all__ = ["Metric", "QosSummary", "summarise_pair_qos", "summarise_pooled_qos"]
 By: TypeAlias = Literal["pair", "target", "run"]
 Terms: TypeAlias = list[tuple[int, int]]  # of one unit, in time order: (numerator, denominator)
 
+# The limits under "Confidence intervals" in the module's docstring.
 MIN_UNITS = 10
 MAX_BATCHES = 30
 MIN_BATCH = 5
@@ -166,6 +167,7 @@ def summarise_pooled_qos(
     units = _samples_by_independent_group(records, by)
     pairs = [pair for unit in units for pair in unit]
     estimator = _Estimator(units, level, rng, may_batch=by == "pair")
+    # An orphan is a crashed target without a correct monitor; count only crashes in the window.
     orphans = sum(orphan.crash_us >= orphan.records[0].start_us for orphan in find_orphans(records))
     undetected = sum(len(pair.undetected_us) for pair in pairs) + orphans
     interrupted = sum(pair.interrupted for pair in pairs)

@@ -306,7 +306,7 @@ Result: TypeAlias = Ok | Violated | Unknown
 
 def _unpickle(result: Any, state: list[Any]) -> None:
     """Restore a result. Earlier releases pickled the positional fields, and then ``skipped``."""
-    if isinstance(state[0], str):
+    if isinstance(state[0], str):  # that old form begins with `why`
         count = len(result.__match_args__)
         skipped = state[count] if len(state) > count else ()
         result.__init__(*state[:count], skipped=skipped)

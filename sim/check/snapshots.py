@@ -33,15 +33,16 @@ def check_snapshot_totals(
     Only snapshots that all ``nodes`` have completed are checked.
     """
     parts: dict[Any, list[ObservationRecord]] = {}
-    evidence, in_flight = Evidence(CONSERVATION), 0
-    for one in observations:
-        at, node, observation, _ = one
+    evidence = Evidence(CONSERVATION)
+    in_flight = 0  # the number of complete snapshots that recorded an amount in a channel
+    for record in observations:
+        at, node, observation, _ = record
         if kind_of(observation) != "Recorded" or node not in nodes:
             continue
         taken = parts.setdefault(observation.snapshot, [])
-        taken.append(one)
-        if len(taken) < len(nodes) or len({part[1] for part in taken}) < len(nodes):
-            continue
+        taken.append(record)
+        if len(taken) < len(nodes) or len({recorder for _, recorder, _, _ in taken}) < len(nodes):
+            continue  # some node has not finished its part yet
         evidence.count(CONSERVATION, int(len(nodes) > 1))
         arrived = sum(part.arrived for _, _, part, _ in taken)
         found = arrived + sum(part.balance for _, _, part, _ in taken)
@@ -52,7 +53,8 @@ def check_snapshot_totals(
                 f"snapshot {format_snapshot_id(observation.snapshot)} sums to {found} instead of "
                 f"{total}: {off}"
             )
-            events, keys = [event for *_, event in taken], [observation.snapshot]
+            events = [event for *_, event in taken]
+            keys = [observation.snapshot]
             return evidence.violate(CONSERVATION, why, nodes, at, events, keys=keys)
     complete = evidence[CONSERVATION]
     if not complete:

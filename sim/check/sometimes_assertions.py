@@ -52,6 +52,7 @@ class CoverageMonitor:
         """Return whether the coverage condition's next unsatisfied predicate is true now."""
         predicate, clock = self.predicates[self.reached], self._real_clock
         evaluate = partial(evaluate_predicate, predicate, self._present, warn=self._warn)
+        # `evaluate` returns a failure message, or None if the predicate holds.
         is_true = self._startup_errors.evaluate(lambda: clock.call(evaluate) is None, False)
         if clock.problem:
             self._warn(clock.problem)

@@ -11,13 +11,21 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 from itertools import accumulate
-from typing import Any
+from typing import Any, NamedTuple
 
 from splitbrain.sim.history.from_simulation import Record, call_to_op_key_value
 
 READS = ("get", "read")
 WRITES = ("put", "write", "delete")
-_NEVER = 1 << 62
+_NEVER = 1 << 62  # later than any time in a run
+
+
+class _Access(NamedTuple):
+    """A read or a write of some key. ``value`` is the call's argument."""
+
+    op: str
+    value: Any
+    record: Record
 
 
 def failed_and_stale_fractions(records: Iterable[Record], siblings: int = 0) -> dict[str, Any]:
@@ -28,13 +36,15 @@ def failed_and_stale_fractions(records: Iterable[Record], siblings: int = 0) -> 
     """
     operations = list(records)
     refused = sum(r.outcome is None or r.outcome.kind != "ok" for r in operations)
-    keys: dict[Any, list[tuple[str, Any, Record]]] = {}
+    accesses_by_key: dict[Any, list[_Access]] = {}
     for record in operations:
         name, key, value = call_to_op_key_value(record.call)
         if name in (*READS, *WRITES):
-            keys.setdefault(key, []).append((name, value, record))
-    reads = sum(name in READS and _succeeded(r) for found in keys.values() for name, _, r in found)
-    stale = sum(_count_stale_reads(found) for found in keys.values())
+            accesses_by_key.setdefault(key, []).append(_Access(name, value, record))
+    reads = stale = 0
+    for accesses in accesses_by_key.values():
+        reads += sum(access.op in READS and _succeeded(access.record) for access in accesses)
+        stale += _count_stale_reads(accesses)
     return {
         "operations": len(operations),
         "refused": refused / len(operations) if operations else None,
@@ -56,21 +66,23 @@ def _latest_effect_time(record: Record) -> int:
     return (record.completed_us or 0) if _succeeded(record) else _NEVER
 
 
-def _count_stale_reads(found: Sequence[tuple[str, Any, Record]]) -> int:
+def _count_stale_reads(accesses: Sequence[_Access]) -> int:
     """Count the stale reads of one key."""
     ends: dict[Any, int] = {None: -1}  # value → when the last write of it had ended
     writes = []
-    for name, value, record in found:
+    for name, value, record in accesses:
         if name in WRITES:
             ends[value] = max(_latest_effect_time(record), ends.get(value, -1))
             writes.append((_latest_effect_time(record), record.invoked_us))
     writes.sort()
-    done = [end for end, _ in writes]
-    latest = list(accumulate((begun for _, begun in writes), max))
+    write_ends = [end for end, _ in writes]
+    # latest_starts[i] is the latest start among the first i + 1 writes to end.
+    latest_starts = list(accumulate((start for _, start in writes), max))
     count = 0
-    for name, _, record in found:
+    for name, _, record in accesses:
         if name in READS and record.outcome is not None and _succeeded(record):
-            before = bisect_left(done, record.invoked_us)
-            written = ends.get(record.outcome.value, _NEVER)
-            count += before > 0 and latest[before - 1] > written
+            n_ended = bisect_left(write_ends, record.invoked_us)
+            written_us = ends.get(record.outcome.value, _NEVER)
+            if n_ended > 0 and latest_starts[n_ended - 1] > written_us:
+                count += 1
     return count

@@ -26,7 +26,7 @@ from splitbrain.sim.check.probability_distributions import (
 
 T = TypeVar("T")
 
-_ROUNDING = 1e-12
+_ROUNDING = 1e-12  # a relative deviation this small may be only floating-point error
 
 MIN_BOOTSTRAP = 10
 """Minimum sample size for the bootstrap; below it, coverage is far under the nominal level."""
@@ -167,12 +167,12 @@ def ratio_interval(pairs: Sequence[tuple[float, float]], *, level: float = 0.95)
     chapter 6). Returns None if there are fewer than two pairs, sum(x) is not positive, or the
     variance is 0.
     """
-    below = math.fsum(x for _, x in pairs)
-    if len(pairs) < 2 or below <= 0:
+    sum_x = math.fsum(x for _, x in pairs)
+    if len(pairs) < 2 or sum_x <= 0:
         _validate_confidence_level(level)
         return None
-    ratio = math.fsum(y for y, _ in pairs) / below
-    mean_x = below / len(pairs)
+    ratio = math.fsum(y for y, _ in pairs) / sum_x
+    mean_x = sum_x / len(pairs)
     scale = abs(ratio) * max(abs(x) for _, x in pairs) / mean_x
     half = _t_interval_half_width([(y - ratio * x) / mean_x for y, x in pairs], level, scale)
     if half is None:
@@ -244,6 +244,7 @@ def _bca_tail_probabilities(
 
 
 def _bca_acceleration(samples: Sequence[T], statistic: Callable[[Sequence[T]], float]) -> float:
+    """Estimate the statistic's skewness by the jackknife, leaving out one sample at a time."""
     items = list(samples)
     left_out = [statistic(items[:i] + items[i + 1 :]) for i in range(len(items))]
     centre = math.fsum(left_out) / len(left_out)

@@ -43,10 +43,14 @@ class StreamOrder:
         """Insert the node events among ``observations``, leaving out the indexes in ``omit``."""
         stream: list[Record] = []
         start = 0
+        # The last pair has no event: it adds the observations that follow the last node event.
         for end, event in (*self.events, (len(observations), None)):
-            between = enumerate(observations[start:end], start)
-            stream += [o for n, o in between if n not in omit] if omit else observations[start:end]
-            stream += [event] if event else []
+            between = observations[start:end]
+            if omit:
+                between = [seen for index, seen in enumerate(between, start) if index not in omit]
+            stream += between
+            if event:
+                stream.append(event)
             start = end
         return stream
 

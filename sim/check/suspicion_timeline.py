@@ -102,13 +102,11 @@ class PairRecord:
             )
         self._validate_downtimes("downs", self.downs)
         self._validate_downtimes("monitor_downs", self.monitor_downs)
-        last = self.downs[-1] if self.downs else None
-        if (
-            last
-            and self.crash_us is not None
-            and last[1] > self.crash_us
-            and last[0] != self.crash_us
-        ):
+        if not self.downs or self.crash_us is None:
+            return
+        last = self.downs[-1]
+        from_us, to_us = last
+        if to_us > self.crash_us and from_us != self.crash_us:
             self._raise_invalid(f"downtime {last} extends beyond the last crash at {self.crash_us}")
 
     def _validate_downtimes(self, name: str, downs: Sequence[Span]) -> None:
@@ -255,6 +253,7 @@ class Orphan(NamedTuple):
 
 def find_orphans(records: Iterable[PairRecord]) -> list[Orphan]:
     """Return the crashed targets without a correct monitor, in runs that have a correct node."""
+    # The records about each crashed target, by (run, target, time of the crash).
     crashed: dict[tuple[str, str, int], list[PairRecord]] = {}
     runs_with_survivors = set()
     for record in records:
@@ -267,7 +266,8 @@ def find_orphans(records: Iterable[PairRecord]) -> list[Orphan]:
     for (run, _, crash_us), own in crashed.items():
         ends = [_permanent_crash_time(record.monitor_downs, record.end_us) for record in own]
         if run in runs_with_survivors and None not in ends:
-            orphans.append(Orphan(tuple(own), crash_us, max([crash_us, *filter(None, ends)])))
+            since_us = max([crash_us, *filter(None, ends)])  # the last of all these crashes
+            orphans.append(Orphan(tuple(own), crash_us, since_us))
     return orphans
 
 

@@ -33,10 +33,15 @@ class _Ledger:
         self.spent_us = dict.fromkeys(("productive", "training", *LOSSES), 0)
         self.phase = "waiting"
         self.ranks: Sequence[str] = ()
+        # (work between checkpoints, time to save one), if a coarse model gives them in advance.
         self.schedule_us: tuple[int, int] | None = None
         self.down: set[str] = set()
-        self.now_us = self.progress_us = self.longest_step_us = self.interruptions = 0
+        self.now_us = 0
+        self.progress_us = 0  # when the latest step ended, or the phase began
+        self.longest_step_us = 0
+        self.interruptions = 0
 
+    # To reclassify all unsaved time, callers pass the current time as `max_us`.
     def reclassify_unsaved_time(self, category: str, max_us: int) -> None:
         """Reclassify up to ``max_us`` of unsaved time."""
         amount_us = min(max_us, self.spent_us["training"])

@@ -172,11 +172,11 @@ class _Checker:
         self._latest: dict[str, Reading] = {}
         self._holders: dict[tuple[int, int], Reading] = {}  # by an entry's index and term
         self._committers: dict[int, Reading] = {}  # the first to commit each index
-        self._last_committed = 0
-        self._last_compacted = 0
+        self._last_committed = 0  # the highest index that any node has committed
+        self._last_compacted = 0  # the highest index that any node has compacted
         self._leaders: dict[tuple[str, int], Reading] = {}  # the latest, by node and term
         self._emptied: dict[str, _Loss] = {}  # by node, until its log shows where it begins
-        self._unclear_loss = ""
+        self._unclear_loss = ""  # describes the first removal that may or may not be a bug
         self.has_snapshots = False
         # What the rules were tested on:
         self.shared: set[str] = set()  # the commands that reached two logs
