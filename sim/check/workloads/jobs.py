@@ -65,13 +65,13 @@ def check_jobs(
             return finding.record(evidence)
     if once and hides_repeats:
         evidence.count(_REPEATED, 0)
-        once = False
+        once = False  # untested, so the verdict must not claim it
 
     finished_jobs = {job for read in reads for job in read.result}
     finished = [add for add in adds if add.value in finished_jobs]
     missing = [add for add in adds if add.value not in finished_jobs]
     absences_us = [_absence_us(add, reads, pendings, healed_us) for add in missing]
-    limit_us: float = grace_us
+    limit_us: float = grace_us  # a job that has been absent for this long is lost
     if any(absence_us >= grace_us for absence_us in absences_us):
         # A job that ran in the end shows for how long a running job can be missing.
         limit_us += max([0, *(_absence_us(add, reads, pendings, healed_us) for add in finished)])
@@ -84,7 +84,7 @@ def check_jobs(
 
     in_broker = pendings[-1].result if pendings else ()
     added_jobs = {add.value for add in all_adds}
-    # The broker's own id of a job, for example, may stand for any of them.
+    # An unknown entry, such as the broker's own id for a job, may stand for a job that seems lost.
     unknown_jobs = [job for job in in_broker if job not in added_jobs]
     if lost and unknown_jobs:
         jobs = format_elements(unknown_jobs)
@@ -138,7 +138,10 @@ def _describe_open_jobs(
 def _absence_us(
     add: Operation, reads: Sequence[Operation], pendings: Sequence[Operation], healed_us: int
 ) -> int:
-    """Return for how long a job was in neither list, after the last fault; negative if never."""
+    """Return for how long a job was in neither list, after the last fault; negative if never.
+
+    The two lists are the results of ``read`` and of ``pending``.
+    """
     # A running job may be in neither list. Within the grace period, though, its worker either
     # finishes it or returns it to the broker, so one of the lists has it afterwards.
     held_us = [end_time_or_start(pending) for pending in pendings if add.value in pending.result]

@@ -71,6 +71,7 @@ def check_offset_logs(
     unseen = [send for send in sends if (send.key, send.result) not in polled]
     logs: _Logs = {}
     evidence.count(_SENDS, len(sends))
+    # These generators run in order, so the first has filled `logs` before the third reads it.
     findings = chain(
         _record_and_yield_conflicts(logs, done, attempts),
         _check_send_order(sends),
@@ -94,9 +95,10 @@ def _nodes_with_failed_polls(final: Sequence[Operation], servers: Mapping[str, s
 
     A poll that the end of the run cut short is no failure, because logs can be too long to read.
     """
-    answered: dict[str, dict[str, bool]] = {}
+    answered: dict[str, dict[str, bool]] = {}  # node → key → whether its last poll succeeded
     for poll in final:
-        keys = answered.setdefault(servers.get(poll.client, poll.client), {})
+        server = servers.get(poll.client, poll.client)
+        keys = answered.setdefault(server, {})
         if poll.end is not None:
             keys.update(dict.fromkeys(poll.value, poll.kind == "ok"))
     return sorted(node for node, keys in answered.items() if not keys or not all(keys.values()))
@@ -125,7 +127,8 @@ def _record_and_yield_conflicts(
             elif send.kind == "fail":
                 why = f"the send of {message} to key {key} failed"
                 yield build_finding(_ABORTED_READ, why, send, o).about(message, key=key)
-            first_message, first = logs.setdefault(key, {}).setdefault(offset, (message, o))
+            log = logs.setdefault(key, {})
+            first_message, first = log.setdefault(offset, (message, o))
             if first_message != message:
                 why = f"offset {offset} of key {key} holds both {first_message} and {message}"
                 finding = build_finding(_INCONSISTENT, why, first, o)
@@ -151,18 +154,20 @@ def _check_send_order(sends: Sequence[Operation]) -> Iterator[Finding]:
 def _check_poll_order(polls: Sequence[Operation], logs: _Logs) -> Iterator[Finding]:
     ordered = {key: sorted(log) for key, log in logs.items()}
     for poll in polls:
-        positions = dict(poll.value)
+        positions = dict(poll.value)  # by key, the least offset that may come next
         for key, offset, _ in _sent_or_polled_entries(poll):
             position = positions.get(key, offset)
             if offset < position:
                 why = f"a poll of key {key} returned offset {offset}; expected at least {position}"
                 yield build_finding(POLL_ORDER, why, poll).about(key=key)
-            elif (skipped := ordered[key][bisect_left(ordered[key], position)]) < offset:
-                why = f"a poll of key {key} returned offset {offset} but not {skipped}"
-                message, shown_by = logs[key][skipped]
-                roles = f"{message} at offset {skipped}", f"skips offset {skipped}"
-                finding = build_finding(POLL_SKIP, why, shown_by, poll)
-                yield finding.about(message, key=key, roles=roles)
+            else:
+                expected = ordered[key][bisect_left(ordered[key], position)]
+                if expected < offset:
+                    why = f"a poll of key {key} returned offset {offset} but not {expected}"
+                    message, shown_by = logs[key][expected]
+                    roles = f"{message} at offset {expected}", f"skips offset {expected}"
+                    finding = build_finding(POLL_SKIP, why, shown_by, poll)
+                    yield finding.about(message, key=key, roles=roles)
             positions[key] = offset + 1
 
 
@@ -170,6 +175,7 @@ def _find_lost_sends(unseen: Sequence[Operation], final: Sequence[Operation]) ->
     # A server may limit the size of a reply, so only an empty one shows that it has nothing more.
     empty = {key: poll for poll in final if not any(poll.result.values()) for key in poll.value}
     for send in unseen:
-        if (poll := empty.get(send.key)) and poll.value[send.key] <= send.result:
+        poll = empty.get(send.key)
+        if poll and poll.value[send.key] <= send.result:
             why = f"no poll returned offset {send.result} of key {send.key}, not even a final one"
             yield build_finding(_UNSEEN, why, send, poll).about_lost(send.value)

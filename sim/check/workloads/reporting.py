@@ -35,17 +35,17 @@ class Finding(NamedTuple):
     def of(cls, found: Violated) -> Finding:
         """Return the violation that another check of the history recorded."""
         assert found.obligation is not None
-        shown = found.counterexample
+        witness = found.counterexample
         return cls(
             rule=found.obligation,
             detail=found.happened,
-            operations=shown.operations,
-            explanation=shown.explanation,
-            time_us=shown.time_us,
-            summary=shown.summary,
-            roles=shown.roles,
-            keys=shown.keys,
-            values=shown.values,
+            operations=witness.operations,
+            explanation=witness.explanation,
+            time_us=witness.time_us,
+            summary=witness.summary,
+            roles=witness.roles,
+            keys=witness.keys,
+            values=witness.values,
         )
 
     @property
@@ -55,6 +55,7 @@ class Finding(NamedTuple):
 
     def about(self, *values: Any, key: Any = None, roles: tuple[str, ...] = ()) -> Finding:
         """Name the values in dispute, their key, and the roles of the last operations."""
+        # Align the roles with the last operations: pad them at the front, or drop the first ones.
         unnamed = ("",) * (len(self.operations) - len(roles))
         return self._replace(
             roles=(*unnamed, *roles[-len(self.operations) :]),
@@ -78,7 +79,7 @@ class Finding(NamedTuple):
         return evidence.violate(
             self.rule,
             self.detail,
-            dict.fromkeys(o.client for o in self.operations),
+            dict.fromkeys(operation.client for operation in self.operations),
             self.time_us,
             operations=self.operations,
             explanation=self.explanation,
@@ -99,7 +100,9 @@ def build_finding(rule: Obligation, detail: str, *operations: Operation) -> Find
     """Describe a violation with an explanation that lists ``operations``."""
     text = "\n  ".join([rule.render(detail), *map(_describe_operation, operations)])
     time_us = max(map(end_time_or_start, operations))
-    return Finding(rule, detail, operations, text, time_us, rule.render(detail))
+    return Finding(
+        rule, detail, operations, explanation=text, time_us=time_us, summary=rule.render(detail)
+    )
 
 
 def invalid_operation_error(operation: Operation, expected: str) -> ModelError:

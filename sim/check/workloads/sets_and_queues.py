@@ -30,6 +30,9 @@ UNEXPECTED = define_anomaly("unexpected elements", "reads return only elements t
 DUPLICATE_ID = define_anomaly("duplicate id", "no id is returned twice")
 _DUPLICATES = define_anomaly("duplicate elements")
 
+# Each checker returns a violation, or the reason why it cannot decide, or None if the history is
+# valid.
+
 
 def check_set(operations: Sequence[Operation], initial: Iterable[Any]) -> Finding | str | None:
     """Check a grow-only set's history for elements that were lost, duplicated or never added.
@@ -107,7 +110,7 @@ def check_queue(operations: Sequence[Operation], initial: Iterable[Any]) -> Find
     if not missing:
         return None
     drains = [removal for removal in removals if removal.op == "drain"]
-    due = []
+    due = []  # the enqueues whose elements must be out by the end of the last drain
     if drains:
         due = [enqueue for enqueue in acknowledged if _ends_before_start_of(enqueue, drains[-1])]
     lost = _count_elements(initial, due) - delivered
