@@ -50,7 +50,7 @@ from splitbrain.sim.time_buckets import NEVER, Alarm, Entry, TimeBuckets
 A = TypeVar("A")
 
 _BAND = 1 << 40  # distance between two priorities; a run has fewer events than that
-_TIE_BITS = 39
+_TIE_BITS = 39  # random bits of a key, above the 40 bits of its sequence number
 _TIED_BAND = 1 << 80  # distance between two priorities when keys include tie-break bits
 POLL_INTERVAL = 1 << 12  # entries processed between two calls of `Engine.look`
 _RANKS = 1 << 30  # this many keys just below 0 are reserved for call_at_with_priority
@@ -98,7 +98,8 @@ class Engine(Environment):
         self._fire_event: Callable[[Event], None] = self._process_simpy_event
         self._eid = iter(self.reserve_ordering_key, None)  # type: ignore[assignment]  # SimPy's event ids
         for name in ("process", "timeout", "event", "all_of", "any_of"):
-            setattr(self, name, getattr(self, name))  # as SimPy does, only for its own class
+            # Cache the bound method. SimPy does so for `Environment`, but not for subclasses.
+            setattr(self, name, getattr(self, name))
         if tie_break is not None:
             self.call_later = self._call_later_random_ties  # type: ignore[method-assign]
 

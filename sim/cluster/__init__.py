@@ -82,7 +82,7 @@ class Cluster:
         self.engine = Engine(tie_break=ties, rounds_delays=True)
         self.nodes: dict[NodeId, Node] = {}
         self.kinds: Mapping[str, Sequence[NodeId]] = {}  # the nodes of each kind that has a name
-        self.departed: dict[NodeId, None] = {}
+        self.departed: dict[NodeId, None] = {}  # the nodes that have left, as an ordered set
         self.due_triggers = 0  # triggered faults that start as soon as the current step has ended
         self.topology = topology
         self.recorder = recorder
@@ -93,7 +93,7 @@ class Cluster:
         self.observers: list[Observer] = []
         self.history: list[OperationRecord] = []
         self.on_complete: list[Completed] = []
-        self.lifecycle: list[tuple[int, NodeId, str]] = []
+        self.lifecycle: list[tuple[int, NodeId, str]] = []  # (time, node, kind such as "crash")
         # When each `on_start` ran. On a slow, paused or real node, it lags the start of the node.
         self.boots: list[tuple[int, NodeId]] = []
         # The nodes that run a command of `bootstrap` or `run_at`: when each joined, and its
@@ -113,8 +113,10 @@ class Cluster:
 
     def describe_node(self, node: NodeId) -> str:
         """Return a node's id, and its kind if that has a name."""
-        kinds = (kind for kind, nodes in self.kinds.items() if node in nodes)
-        return next((f"{node} (kind {kind})" for kind in kinds), node)
+        for kind, nodes in self.kinds.items():
+            if node in nodes:
+                return f"{node} (kind {kind})"
+        return node
 
     # -- building -------------------------------------------------------------------------
 

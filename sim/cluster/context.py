@@ -35,7 +35,9 @@ class SimContext(Context):
         self.node = node
         self._me = node.alias or node.id
         self._network = node.cluster.network
-        self._range: object = self  # the last delay range used; initially a sentinel
+        # The last range of delays that was used, from which `draw_delay` caches `_low`, `_width`
+        # and `_random`. At first it is `self`, which is identical to no range.
+        self._range: object = self
 
     def choose(self, options: Sequence[T], /) -> T:
         if not options:
@@ -73,14 +75,14 @@ class DirectContext(SimContext):
 
     def send(self, dst: NodeId, message: object, /) -> None:
         network, me = self._network, self._me
-        if message is not network.checked:
+        if message is not network.checked:  # a broadcast is validated only once
             network.checked = validate_message(message)
         if network.on_send is not None:
             network.on_send(me, dst, message)
         target = network.nodes.get(dst)
         if target is None:
             return network.drop_for_departed_node(self.node, dst, message)
-        wire = network.uniform
+        wire = network.uniform  # the wire that all links share, if there is one
         if wire is None or dst == me:
             wires = self.node.wires
             wire = (wires and wires.get(dst)) or network.get_or_create_link(self.node, dst)
@@ -97,7 +99,7 @@ class DirectContext(SimContext):
         # Uniform and constant latencies inline wire.sample() and engine.call_later().
         engine._key = key = engine._key + 1
         due = engine.now + wire.low + (int(network.chance() * wire.width) if wire.width else 0)
-        later = engine.later
+        later = engine.later  # events from `later.edge` on wait in time buckets, not in the heap
         if due < later.edge:
             heappush(queue, (due, key, deliver, (target, me, message)))
         else:
@@ -114,7 +116,8 @@ class DirectContext(SimContext):
         copy_after = wire.sample() if network.chance() < wire.spec.duplicate else None
         if wire.loss and network.chance() < wire.loss:
             return network.drop(Envelope(self._me, target.id, message), "loss")
-        delay, sent = wire.sample(), (target, self._me, message)
+        delay = wire.sample()
+        sent = (target, self._me, message)
         network.engine.call_later(delay, deliver, sent)
         if copy_after is not None:
             network.duplicated += 1

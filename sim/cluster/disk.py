@@ -38,7 +38,7 @@ class Disk:
     """
 
     sync_us: Callable[[], int] | None = None
-    extra_us: int = 0
+    extra_us: int = 0  # what `slow` faults add to each fsync
     stored: dict[str, Any] = field(default_factory=dict)
     unsynced: list[Changes] = field(default_factory=list)
     acknowledged: list[Changes] = field(default_factory=list)
@@ -48,7 +48,7 @@ class Disk:
     full: int = 0  # a write crashes the node
     out_of_space: int = 0  # a program's write fails
     times_filled: int = 0  # how many `full` faults have begun; each takes all the free space again
-    damaged: dict[int, str] = field(default_factory=dict)
+    damaged: dict[int, str] = field(default_factory=dict)  # fault index → the corrupted field
     usages: list[tuple[str, Any]] = field(default_factory=list)
     """The active disk faults, as (kind, usage counter) pairs."""
     unread: list[Any] = field(default_factory=list)

@@ -76,14 +76,19 @@ class EarlyMessages:
         """
         synced = written - len(unsynced)
         for number in range(max(self._indexed, synced) + 1, written + 1):
-            self._last_writes.update(dict.fromkeys(unsynced[number - synced - 1], number))
+            changed_fields = unsynced[number - synced - 1]
+            self._last_writes.update(dict.fromkeys(changed_fields, number))
         self._indexed = written
         others: list[Envelope | Reply] = []
         for output in outputs:
-            if isinstance(output, Reply) or (needed := self._last_needed_write(output)) is None:
+            if isinstance(output, Reply):
                 others.append(output)
                 continue
-            if needed < written:
+            needed = self._last_needed_write(output)
+            if needed is None:
+                others.append(output)
+                continue
+            if needed < written:  # it need not wait for the latest write
                 self._sends.senders.add(self._node.id)
             if needed > synced:
                 self.held.append((needed, output))
@@ -114,6 +119,7 @@ class EarlyMessages:
         node, now = self._node.id, self._node.cluster.engine.now
         stall = self._sends.stalls.setdefault((node, began_us), Stall(node, began_us, now))
         stall.last_sent_us = now
-        if stall.first_sent_us.setdefault(envelope.dst, now) < now:
+        first_sent_us = stall.first_sent_us.setdefault(envelope.dst, now)
+        if first_sent_us < now:
             stall.is_repeated = True
         stall.classes[type(content_of(envelope.message))] = None

@@ -20,7 +20,7 @@ from splitbrain.protocols.step import (
 )
 
 _IMMUTABLE = set(LEAVES)  # cache of field types known to be immutable
-_UNCHECKED = object()
+_UNCHECKED = object()  # identical to no value, so the first check examines the field
 
 
 class FieldChecks:
@@ -55,6 +55,8 @@ def _build_nested_value_check(process: Any) -> Callable[[Any], None]:
     return check_new_values
 
 
+# The generated test of one field. `p` is the process, and `seen` holds the values last checked.
+# `leaves` are the types that contain no other values, and `checks` detect mutable values by type.
 _VALUE_TEST = """
     if p.{name} is not seen.{name}:
         seen.{name} = v = p.{name}
@@ -102,6 +104,9 @@ def compile_immutability_check(spec: Spec) -> Callable[[Any], object]:
         else:
             usual = f"p.{name} is None"
         tests.append(f"({usual} or type(p.{name}) in immutable)")
+    # For a field `term` with the default 0, the source is:
+    #   lambda p: None if (type(p.term) is type_of_term or type(p.term) in immutable)
+    #             else check_each(p)
     source = f"lambda p: None if {' and '.join(tests) or True} else check_each(p)"
     check: Callable[[Any], object] = eval(source, scope)
     return check

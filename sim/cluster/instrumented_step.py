@@ -271,10 +271,10 @@ class InstrumentedContext(SimContext):
                     check_immutable(process, self._changes)
                 else:
                     trace_event.delta = field_deltas(process, self._changes)
-            else:  # a silent recorder repeats a run that was already validated
-                self._values = (
-                    None if trace_event is None else self._compare(process, before, trace_event)
-                )
+            elif trace_event is None:  # a silent recorder repeats a run that was already validated
+                self._values = None
+            else:
+                self._values = self._compare(process, before, trace_event)
         except BaseException:
             if recorder is not None and trace_event is not None:
                 recorder.discard_failed_step(trace_event)

@@ -27,7 +27,7 @@ class LivelockDetector:
         self._cluster, self._limit = cluster, limit
         self._now = -1  # time of the last poll, or of the events being counted
         self._counts: Counter[NodeId] = Counter()
-        self._counted: dict[NodeId, Node] = {}
+        self._counted: dict[NodeId, Node] = {}  # the nodes that have the counting hook
 
     def check(self) -> None:
         """Check for a possible livelock, in which simulated time has stopped advancing.
@@ -45,7 +45,8 @@ class LivelockDetector:
     def _install_step_counter(self, node: Node) -> None:
         """Install a hook that counts how many steps the node takes without time advancing."""
         self._counted[node.id] = node
-        engine, counts, before = self._cluster.engine, self._counts, node.watch
+        engine, counts = self._cluster.engine, self._counts
+        previous_hook = node.watch
 
         def count_step_and_check_limit(node: Node) -> None:
             if engine.now != self._now:
@@ -54,13 +55,14 @@ class LivelockDetector:
             counts[node.id] += 1
             if counts[node.id] > self._limit:
                 raise self._livelock_error(node)
-            if before is not None:
-                before(node)
+            if previous_hook is not None:
+                previous_hook(node)
 
         node.watch = count_step_and_check_limit
 
     def _livelock_error(self, node: Node) -> RunHung:
-        event = event_of(sys._getframe(2), node)
+        caller_of_hook = sys._getframe(2)
+        event = event_of(caller_of_hook, node)
         what = f"simulated time stands still: {self._limit:,} events of one node at one instant"
         place = definition(handler_of(node.process, event) or type(node.process))
         return node.build_run_error(RunHung, what, event, place)  # type: ignore[return-value]

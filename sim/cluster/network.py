@@ -86,14 +86,14 @@ class Network:
         self.dropped: dict[str, int] = {}
         self.duplicated = 0
         self._samplers: dict[Latency, Callable[[], int]] = {}
-        self._shared: dict[LinkSpec, Wire] = {}
+        self._shared: dict[LinkSpec, Wire] = {}  # the links that keep no state, one for each spec
         self._is_lossless = False
         self._placed = frozenset(topology.nodes)
-        everywhere = topology.common_link_spec
+        common_spec = topology.common_link_spec
         # The link between any two nodes, if all links are alike and keep no state.
         self.uniform = (
-            self._link_state_for_spec(everywhere)
-            if everywhere and everywhere.has_only_latency_and_loss
+            self._link_state_for_spec(common_spec)
+            if common_spec and common_spec.has_only_latency_and_loss
             else None
         )
 
@@ -151,13 +151,12 @@ class Network:
             # A node that joined later, or a client: linked to everybody.
             shared = self.topology.common_link_spec
             default = shared if shared and shared.recording else DEFAULT_LINK
-            wire = src.wires[dst] = self._link_state_for_spec(
-                self.topology.client_link(src.id, dst) or default
-            )
+            spec = self.topology.client_link(src.id, dst) or default
+            wire = src.wires[dst] = self._link_state_for_spec(spec)
         elif (route := self.topology.links_on_route(src.id, dst)) is not None:
             if len(route) == 1:
                 wire = self._link_state_for_spec(route[0])
-            else:
+            else:  # several hops: `transmit` forwards the message along `wire.path`
                 wire = Wire(route[0], self._latency_sampler(route[0].latency), self.rng)
                 wire.plain = False
                 wire.path = self.topology.path(src.id, dst) or (src.id, dst)

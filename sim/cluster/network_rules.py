@@ -65,8 +65,8 @@ class Envelope:
     src: NodeId
     dst: NodeId
     message: object
-    cause: int = -1
-    index: int = 0
+    cause: int = -1  # the trace event of the sending step, or -1
+    index: int = 0  # the message's position among that step's effects
     shown: Any = None  # the message in trace format, if already converted
     number: int = 0  # send sequence number
     whole: Envelope | None = None  # for one hop of a routed message: the end-to-end envelope

@@ -122,7 +122,7 @@ class Node(NodeState):
 
     def _cancel_all_timers(self) -> None:
         for timer in self.timers.values():
-            timer.due = -1
+            timer.due = -1  # marks it as cancelled
         self.timers.clear()
 
     def _guest_even_before_boot(self) -> Guest | None:
@@ -214,7 +214,8 @@ class Node(NodeState):
         self._set_slowdown(self.slowdown // factor)
 
     def _set_slowdown(self, slowdown: int) -> None:
-        before, self.slowdown = self.slowdown, slowdown
+        before = self.slowdown
+        self.slowdown = slowdown
         if self.work is not None:
             left_us = self.work_done_us - self.cluster.engine.now
             is_instant = self.service is None and slowdown == 1

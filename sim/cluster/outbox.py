@@ -113,6 +113,7 @@ class Outbox:
             hearers: Callbacks to run once the step is durable, before its output is sent.
         """
         disk = self._node.ensure_disk()
+        # With no write of its own and none to wait for, the step is durable already.
         if not (written or self._waiting or self._syncing or disk.unsynced):
             return self._send_outputs(leaving, hearers)
         if written:
@@ -124,7 +125,9 @@ class Outbox:
             self._start_fsync(disk)
         if not (self._waiting and leaving):  # the fsync took no time, or there is nothing to send
             return
-        for output in leaving:  # inline, because most protocols declare nothing
+        # Look for a message that may declare `depends_on`. The test is inline for speed, because
+        # most protocols have none.
+        for output in leaving:
             if type(output) is Envelope and (
                 hasattr(output.message, DEPENDS_ON) or type(output.message) is Inner
             ):

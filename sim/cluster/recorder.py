@@ -118,7 +118,9 @@ class Recorder:
     def flush(self) -> None:
         """Encode, hash and store the pending events. Must not be called during a step."""
         batches = [[line] for line in self.pending] if self._has_long_lines else [self.pending]
-        stored_bytes = sum(map(self._store, batches))
+        stored_bytes = 0
+        for batch in batches:
+            stored_bytes += self._store(batch)
         self._has_long_lines = stored_bytes > _MAX_BATCH_BYTES
         self.pending.clear()
 

@@ -125,7 +125,7 @@ class _ReplayContext(InstrumentedContext):
         self.incarnations = 0
         self.boot_cause = -1  # the event that brought the node up
         self._timers: dict[Any, int] = {}  # timer → id of the step that set it
-        self._taken: list[Effect] = []
+        self._taken: list[Effect] = []  # the effects of the current step
 
     def replay_step(self, step: RecordedStep) -> tuple[Effect, ...]:
         """Re-execute a recorded step and return its effects."""
@@ -144,7 +144,7 @@ class _ReplayContext(InstrumentedContext):
 
     def compare_with(self, process: Any) -> None:
         """Make the next step's delta relative to the state of ``process``."""
-        self._values = self._changed(process, None)[0]
+        self._values, _ = self._changed(process, None)  # with None, it only reads the fields
 
     def when_durable(self, hear: Callable[[], None]) -> None:
         """Run the callback ``hear`` now, since a replayed step need not wait for an fsync."""
@@ -156,7 +156,8 @@ class _ReplayContext(InstrumentedContext):
         if isinstance(step.event, Start):
             self._timers.clear()
             return self.boot_cause
-        self.node.delivered += isinstance(step.event, Receive)
+        if isinstance(step.event, Receive):
+            self.node.delivered += 1
         return step.cause
 
     def _track_replayed_effect(self, effect: Effect, index: int, lost: str | None) -> None:

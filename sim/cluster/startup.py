@@ -33,6 +33,7 @@ class Startup:
         self.held: list[NodeId] = []
         self.unready: dict[NodeId, tuple[int, Callable[[], str]]] = {}
         self.has_bootstrap = False
+        # The arguments of each `add_bootstrap` whose command has not started yet.
         self._bootstraps: list[tuple[NodeId, Callable[[], None], int]] = []
         self._callbacks: list[Callable[[int], None]] = []
 

@@ -53,16 +53,18 @@ def _diff_maps(old: Map[Any, Any], new: Map[Any, Any]) -> Any:
         keys = (*(k for k, _ in old.raw_items()), *(k for k, _ in new.raw_items()))
     # This runs for each map that a recorded step changes, so the common cases (one key, integer
     # values) are handled inline.
-    earlier, later = old._map.get, new._map.get
-    if len(keys) == 1 and type(now := later(keys[0])) is int is type(was := earlier(keys[0])):
+    # In the result, "~set" maps a key to {"=": its value} if the key is new, and otherwise to
+    # {"~": the delta of its value}. "~del" lists the keys that were removed.
+    get_old, get_new = old._map.get, new._map.get
+    if len(keys) == 1 and type(now := get_new(keys[0])) is int is type(was := get_old(keys[0])):
         return UNSET if now == was else {"~set": {to_json_key(keys[0]): {"~": now}}}  # a counter
     altered = {}
     gone = []
     equal = True
     distinct_keys = keys if len(keys) == 1 else dict.fromkeys(keys)
     for key in distinct_keys:
-        was = earlier(key, _NOTHING)
-        now = later(key, _NOTHING)
+        was = get_old(key, _NOTHING)
+        now = get_new(key, _NOTHING)
         if was is now:
             continue
         if now is _NOTHING:
@@ -104,6 +106,7 @@ def _diff_logs(old: Log[Any], new: Log[Any]) -> Any:
     return {"~first": new.first, "~from": start, "~entries": to_json_list(fresh)}
 
 
+# The source of a value class's diff function, with one `_DIFF_FIELD` for each of its fields.
 _DIFF_FIELDS = """
 def compare(old, new):
     if old == new: return UNSET
@@ -121,7 +124,7 @@ _DIFF_FIELD = """
 
 
 def _diff_function_for(cls: Any) -> Callable[[Any, Any], Any]:
-    """Build the diff function of a type. That of a value class is compiled, for speed."""
+    """Build the diff function of a type. For speed, it is compiled for a value class."""
     if not is_value_class(cls):
         return _diff_as_whole_value
     fields = "".join(_DIFF_FIELD.format(field.name) for field in dataclasses.fields(cls))
@@ -131,7 +134,7 @@ def _diff_function_for(cls: Any) -> Callable[[Any, Any], Any]:
     return compare
 
 
-_NOTHING = object()
+_NOTHING = object()  # the value of a key that a map lacks
 DIFFERS = PerType(_diff_function_for, {Map: _diff_maps, Log: _diff_logs})
 """`delta_if_changed` for two distinct objects of the same type, by type."""
 

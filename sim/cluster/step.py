@@ -81,7 +81,8 @@ def run_kernel_step(
     """Let the kernel handle an event for a process that is paused or down."""
     if timer is not None and not _expire_timer(node, timer):
         return
-    node.delivered += type(event) is Receive
+    if type(event) is Receive:
+        node.delivered += 1
     try:
         if node.stepping is not None:
             node.stepping.run_kernel_step(kernel, event, cause, index)
@@ -150,11 +151,11 @@ def _begin_step(
     node: NodeState, event: Event, cause: int, index: int, timer: TimerState | None
 ) -> None:
     if node.service is not None:
-        takes = node.service() * node.slowdown
+        takes_us = node.service() * node.slowdown
     else:
-        takes = 0 if node.slowdown == 1 else DEFAULT_SERVICE_US * node.slowdown
-    if takes:
-        start_service_time(node, takes, (event, cause, index, timer))
+        takes_us = 0 if node.slowdown == 1 else DEFAULT_SERVICE_US * node.slowdown
+    if takes_us:
+        start_service_time(node, takes_us, (event, cause, index, timer))
         node.refresh_fast_path_flags()
     else:
         run_handler(node, event, cause, index, timer)
@@ -162,7 +163,8 @@ def _begin_step(
 
 def start_service_time(node: NodeState, takes_us: int, work: PendingStep) -> None:
     """Simulate processing time: keep the node busy for ``takes_us``, then handle the event."""
-    node.work, node.work_done_us = work, node.cluster.engine.now + takes_us
+    node.work = work
+    node.work_done_us = node.cluster.engine.now + takes_us
     node.cluster.engine.call_later(takes_us, _end_service_time, (node, work))
 
 
@@ -188,7 +190,8 @@ def drain_inbox(node: NodeState) -> None:
             break
         _begin_step(node, *take_next(node))
     if not node.inbox:
-        node.inbox, node.left_in_round = None, 0
+        node.inbox = None
+        node.left_in_round = 0
     node.refresh_fast_path_flags()
 
 
@@ -198,13 +201,15 @@ def drain_inbox(node: NodeState) -> None:
 def receive_unless_down(node: NodeState, envelope: Envelope) -> None:
     """Accept a message that has passed the network rules, or drop it if the node is down."""
     if node.on_fast_path:
-        deliver((node, envelope.src, envelope.message), True)
-    elif not (node.ready and node.stepping and node.stepping.try_handle_envelope(envelope)):
-        event = Receive(envelope.src, envelope.message)
-        if node.up or (node.kernel is not None and node.kernel.handles(event)):
-            deliver_or_queue(node, event, envelope.cause, envelope.index)
-        else:
-            node.cluster.network.drop(envelope, "destination down")
+        deliver((node, envelope.src, envelope.message), True)  # the rules have allowed it
+        return
+    if node.ready and node.stepping and node.stepping.try_handle_envelope(envelope):
+        return
+    event = Receive(envelope.src, envelope.message)
+    if node.up or (node.kernel is not None and node.kernel.handles(event)):
+        deliver_or_queue(node, event, envelope.cause, envelope.index)
+    else:
+        node.cluster.network.drop(envelope, "destination down")
 
 
 def invoke(node: NodeState, operation: int, call: object, cause: int = -1) -> None:
@@ -253,8 +258,9 @@ def on_timer_due(timer: TimerState) -> None:
     if timer.due < 0 or timer.queued:
         return
     node = timer.node
-    if timer.moved:
-        timer.entry_at, timer.moved = timer.due, False
+    if timer.moved:  # postponed since this entry was queued: queue it again for its new time
+        timer.entry_at = timer.due
+        timer.moved = False
         node.cluster.engine.call_at_with_key(timer.due, timer.key, timer.ring, timer)
         return
     if not node.on_fast_path:

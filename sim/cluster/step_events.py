@@ -38,8 +38,8 @@ from splitbrain.sim.cluster.recorder import Step
 from splitbrain.sim.cluster.state_diff import DIFFERS
 from splitbrain.sim.cluster.trace_encoding import VALUE_CONVERTERS
 
-Change = tuple[str, object, object]
-Values = tuple[object, ...]
+Change = tuple[str, object, object]  # a field's name, old value and new value
+Values = tuple[object, ...]  # the values of all fields of a process
 Changes = Callable[[Any, Values | None], tuple[Values, Sequence[Change]]]
 DeltaWriter = Callable[[Any, Values, Step], Values]
 
@@ -119,6 +119,17 @@ def compile_change_detectors(spec: Spec) -> tuple[Changes, DeltaWriter]:
     )
 
 
+# Templates of the two detectors. In each pair, `_AS_...` is the function, and `_TO_...` is what it
+# does for a reassigned field. For a process `p` with the one field `term`, the first pair yields:
+#
+#     def watch(p, before):
+#         n0 = p.term
+#         if before is None: return (n0, ), ()
+#         o0, = before
+#         if n0 is o0: return before, ()
+#         out = []
+#         if n0 is not o0: out.append(('term', o0, n0))
+#         return (n0, ), out
 _AS_LIST = """
 def watch(p, before):
     {reads}
@@ -146,6 +157,7 @@ _TO_DELTA = """
 
 
 def _compile_detector(names: tuple[str, ...], code: str, test: str) -> Any:
+    # Each field, with the generated variables for its new and its old value.
     rows = [(name, f"n{i}", f"o{i}") for i, name in enumerate(names)]
     tests = (
         f"if {now} is not {was}: {test.format(name=name, now=now, was=was)}"

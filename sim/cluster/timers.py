@@ -5,6 +5,8 @@ from __future__ import annotations
 from splitbrain.sim.cluster.node_state import NodeState, TimerState
 from splitbrain.sim.cluster.step import FIRING, on_timer_due
 
+_CANCELLED = -1  # as a timer's `due`: its entry stays in the event queue, but does nothing
+
 
 class Timer(TimerState):
     """A timer as an entry of the event queue."""
@@ -26,10 +28,13 @@ def set_timer(node: NodeState, value: object, after_us: int) -> None:
     if timer is not None and timer.due != FIRING:
         if due > timer.entry_at and not timer.queued:
             # Postponed: reuse the queue entry, which `on_timer_due` reschedules when it comes up.
-            timer.due, timer.key = due, engine.reserve_ordering_key()
-            timer.cause, timer.moved = node.step_cause, True
+            timer.key = engine.reserve_ordering_key()
+            timer.due = due
+            timer.cause = node.step_cause
+            timer.moved = True
             return
-        timer.due, timer = -1, None
+        timer.due = _CANCELLED
+        timer = None
     if timer is None:
         timer = node.timers[value] = Timer(node, value)
     timer.cause = node.step_cause
@@ -40,13 +45,13 @@ def cancel_timer(node: NodeState, value: object) -> None:
     """Cancel the timer equal to ``value``, if it is set."""
     timer = node.timers.pop(value, None)
     if timer is not None:
-        timer.due = -1
+        timer.due = _CANCELLED
 
 
 def timers_by_deadline(node: NodeState, kind: str = "") -> list[TimerState]:
     """List pending timers by deadline, optionally only those whose class name is ``kind``."""
-    kinds = (t for t in node.timers.values() if kind in ("", type(t.value).__name__))
-    waiting = (t for t in kinds if t.due >= 0 and not t.queued)
+    matching = (timer for timer in node.timers.values() if kind in ("", type(timer.value).__name__))
+    waiting = (timer for timer in matching if timer.due >= 0 and not timer.queued)
     return sorted(waiting, key=lambda timer: (timer.due, timer.key))
 
 
@@ -56,10 +61,12 @@ def fire_timer_early(node: NodeState, kind: str = "", skip: int = 0) -> bool:
     The pending timers are sorted by deadline and, if ``kind`` is given, filtered by class name.
     The first ``skip`` timers are passed over, and the next one fires.
     """
-    timers = timers_by_deadline(node, kind)[skip : skip + 1]
-    for timer in timers:
-        timer.due, engine = -1, node.cluster.engine
-        again = node.timers[timer.value] = Timer(node, timer.value)
-        again.cause = timer.cause
-        engine.schedule_alarm(again, 0)
-    return bool(timers)
+    selected = timers_by_deadline(node, kind)[skip : skip + 1]
+    if not selected:
+        return False
+    timer = selected[0]
+    timer.due = _CANCELLED
+    replacement = node.timers[timer.value] = Timer(node, timer.value)
+    replacement.cause = timer.cause
+    node.cluster.engine.schedule_alarm(replacement, 0)
+    return True

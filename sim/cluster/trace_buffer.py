@@ -13,8 +13,8 @@ LONG_BYTES = 16 * 2**20
 """Trace size at which compression starts. A million uncompressed events take about 500 MB."""
 TOGETHER_BYTES = 2**20
 """Batch size for compression on a background thread (zlib releases the GIL)."""
-_GZIP = 16 + zlib.MAX_WBITS
-_PIECE = 2**20
+_GZIP = 16 + zlib.MAX_WBITS  # the `wbits` that select the gzip format
+_PIECE = 2**20  # the maximum size of a decompressed chunk, in bytes
 
 
 class TraceBuffer:
@@ -22,8 +22,8 @@ class TraceBuffer:
 
     def __init__(self) -> None:
         self._blocks: list[bytes] = []  # the uncompressed tail
-        self._bytes = 0
-        self._packed: list[bytes] = []
+        self._bytes = 0  # the size of that tail
+        self._packed: list[bytes] = []  # the compressed data that precedes it
         self._packer: zlib._Compress | None = None
         self._thread: Thread | None = None
         self._error: BaseException | None = None  # raised in the compression thread
@@ -32,11 +32,16 @@ class TraceBuffer:
         """Append a block of complete lines."""
         self._bytes += len(block)
         self._blocks.append(block)
-        idle = self._packer is not None and not (self._thread and self._thread.is_alive())
-        if self._bytes > (TOGETHER_BYTES if idle else LONG_BYTES):
+        # Once compression has begun, an idle compressor gets small batches. A busy one is
+        # waited for only when the tail has grown long again.
+        is_idle = self._packer is not None and not (self._thread and self._thread.is_alive())
+        threshold_bytes = TOGETHER_BYTES if is_idle else LONG_BYTES
+        if self._bytes > threshold_bytes:
             self._wait_for_compression()
             self._packer = self._packer or _new_compressor()
-            blocks, self._blocks, self._bytes = self._blocks, [], 0
+            blocks = self._blocks
+            self._blocks = []
+            self._bytes = 0
             self._thread = Thread(target=self._compress, args=(self._packer, blocks))
             try:
                 self._thread.start()

@@ -55,7 +55,7 @@ class PrefixRecorder(Recorder):
 
         Raises PrefixMismatchError if this run has diverged from the earlier run.
         """
-        head, *written = self.pending
+        header, *written = self.pending
         lines = list(self._earlier[: self.next_id])
         if len(lines) < self.next_id:
             raise PrefixMismatchError(
@@ -70,8 +70,13 @@ class PrefixRecorder(Recorder):
                     f"cannot reuse the trace prefix: event {number} differs from the earlier run"
                 )
             lines[number] = line + b"\n"
-        self.silent, self._earlier = False, ()
-        self.pending[:] = [head, *([msgspec.Raw(b"".join(lines)[:-1])] if lines else [])]
+        self.silent = False
+        self._earlier = ()
+        self.pending[:] = [header]
+        if lines:
+            # The prefix is stored as one item, to which `flush` adds the last newline again.
+            prefix = b"".join(lines)[:-1]
+            self.pending.append(msgspec.Raw(prefix))
         self.flush()
         cluster.attach_recorder(self)
 

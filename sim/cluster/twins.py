@@ -74,7 +74,7 @@ class Twins:
             number = self.cluster.trace_event(
                 twin.id, "join", cause, twin_of=name, **_initial_state_trace_fields(twin)
             )
-            # Together with the first copy, if the cluster has yet to start.
+            # If the cluster has yet to start, the twin boots together with the first copy.
             self.cluster.engine.call_later(0, twin.start, number if number >= 0 else cause)
 
     def end_twin_fault(self, sides: TwinRouting, cause: int = -1) -> None:
@@ -125,14 +125,16 @@ class Twins:
         peer, peer_second = peer_copy
         if name == peer:
             return second == peer_second
-        return self._is_peer_on_same_side(copy, peer_copy) and self._is_peer_on_same_side(
-            peer_copy, copy
-        )
+        # Both nodes may have twins, so the routing of each must allow the pair.
+        if not self._is_peer_on_same_side(copy, peer_copy):
+            return False
+        return self._is_peer_on_same_side(peer_copy, copy)
 
     def _is_peer_on_same_side(self, copy: _Copy, peer_copy: _Copy) -> bool:
         name, second = copy
         peer, peer_second = peer_copy
-        if not (in_force := self._sides.get(name)):
+        in_force = self._sides.get(name)
+        if not in_force:
             return True
         sides = in_force[-1]
         if peer in sides.both:
