@@ -48,7 +48,8 @@ __all__ = [
     "without",
     "witness",
 ]
-_WHERE = {
+# The module that defines each public name. The names not listed are in `properties`.
+_MODULE_BY_NAME = {
     "Exploration": "result",
     "Model": "model",
     "State": "state",
@@ -65,5 +66,5 @@ def __getattr__(name: str) -> Any:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     from importlib import import_module
 
-    module = import_module(f"splitbrain.sim.explore.{_WHERE.get(name, 'properties')}")
+    module = import_module(f"splitbrain.sim.explore.{_MODULE_BY_NAME.get(name, 'properties')}")
     return getattr(module, name)

@@ -15,6 +15,7 @@ from splitbrain.sim.explore.result import Change, Path, PathStep
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
 from splitbrain.sim.explore.steps import Step
 
+# Here, `code` is an `EncodedState`. Its first item is the fingerprint of the state.
 Canonical = Callable[[EncodedState], int]
 
 
@@ -66,11 +67,12 @@ def path_from_encoded_states(
     start, here = next(
         (index, code) for index, code in enumerate(space.initial_states()) if code[0] == first[0]
     )
-    shown, moves = [], []
+    path_steps = []
+    moves = []  # for each step, its index among the transitions out of its state
     for number, (step, after) in enumerate(states[1:], 1):
         assert step is not None
         taken = space.steps[step]
-        shown.append(PathStep(number, taken, tuple(_changed_fields(taken))))
+        path_steps.append(PathStep(number, taken, tuple(_changed_fields(taken))))
         possible = enumerate(space.steps_and_successors(here))
         move, here = next(
             (index, successor)
@@ -78,7 +80,7 @@ def path_from_encoded_states(
             if candidate == step and successor[0] == after[0]
         )
         moves.append(move)
-    return Path(tuple(shown), loop, start, tuple(moves))
+    return Path(tuple(path_steps), loop, start, tuple(moves))
 
 
 def replay_in_state_space(
@@ -135,6 +137,7 @@ def counterexample_from_path(path: Path, why: str) -> Counterexample:
 
     The model checker has no clock or trace, so the time is 0 and ``event_ids`` holds step numbers.
     """
-    nodes = dict.fromkeys(s.step.node for s in path.steps[-1:] if s.step.node)
+    last_node = path.steps[-1].step.node if path.steps else None
+    nodes = (last_node,) if last_node else ()
     ids = tuple(step.number for step in path.steps)
-    return Counterexample(tuple(nodes), 0, ids, why)
+    return Counterexample(nodes, 0, ids, why)

@@ -82,6 +82,8 @@ def explore(
         warn_user("exploring with one worker, because this system cannot fork")
         workers = 1
 
+    # With `continues`, the search also runs on from each state, beyond the model's bounds, to find
+    # executions that never end (see `termination`).
     def search(model: Model, time_s: float | None, *, continues: bool) -> Exploration:
         if workers > 1:
             from splitbrain.sim.explore.parallel import explore_in_parallel
@@ -92,7 +94,9 @@ def explore(
                 return exploration
             time_s = None  # a worker found a violation: find its path without a time limit
         run = _Run(model, strategy, Budget(states, depth, time_s, progress), continues)
-        run.walks = Walks(walks, 100 if depth is None else depth, seed, bug_depth)
+        run.walks = Walks(
+            count=walks, steps=100 if depth is None else depth, seed=seed, bug_depth=bug_depth
+        )
         if symmetry or (symmetry is None and model.symmetric):
             from splitbrain.sim.explore.symmetry import Symmetry
 
@@ -191,12 +195,13 @@ class _Run:
         if self.checker.has_violation():
             broken = ", ".join(self.checker.violated)
             self.search.why_not = f"the search stopped at a violation of: {broken}"
-        search = self._statistics()
+        statistics = self._statistics()
         paths: dict[str, Path] = {}
         results = {
-            prop.name: self._property_result(prop, search, paths) for prop in self.model.properties
+            prop.name: self._property_result(prop, statistics, paths)
+            for prop in self.model.properties
         }
-        return replace(search, results=results, paths=paths)
+        return replace(statistics, results=results, paths=paths)
 
     def _search(self) -> None:
         if self.reduction:

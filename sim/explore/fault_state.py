@@ -68,10 +68,13 @@ class EnvironmentTable:
         self._entries_by_step: dict[int, StepEntries] = {}
         self._successor_ids: dict[tuple[int, int], int] = {}  # by environment id and step id
         self._partition_transitions: dict[int, list[tuple[int, int]]] = {}  # by environment id
+        # Environment 0 is the initial one. `Environment.left` is indexed by the kind of fault.
         budgets = (model.crashes, model.drops, model.duplicates, model.partitions)
         assert (CRASH, DROP, DUPLICATE, PARTITION) == (0, 1, 2, 3)
         empty_histories = (0,) * len(self.remembered)
-        self.intern(Environment(budgets, 0, model.history, empty_histories))
+        self.intern(
+            Environment(left=budgets, side=0, history=model.history, history_ids=empty_histories)
+        )
 
     def intern(self, world: Environment) -> int:
         """Return the id of an environment state, assigning one if it is new."""

@@ -60,10 +60,10 @@ def linearizable(
     from splitbrain.sim.check.linearizable import analyse_history
 
     memory = HistoryVariable(
-        _without_observations(read),
-        _swap_affects_concurrency,
-        _any_succeeded,
-        "no client operation completed successfully with a result that tests the state",
+        read=_without_observations(read),
+        ordered=_swap_affects_concurrency,
+        ready=_any_succeeded,
+        missing="no client operation completed successfully with a result that tests the state",
     )
     return _history_property(
         name, memory, lambda entries: analyse_history(build_client_history(entries), model).result
@@ -85,7 +85,10 @@ def consistent(
 
     missing = f"no execution completed all {calls} operations, with a result that tests the state,"
     memory = HistoryVariable(
-        _without_observations(read), _is_same_node, all_replied_and_any_ok, missing
+        read=_without_observations(read),
+        ordered=_is_same_node,
+        ready=all_replied_and_any_ok,
+        missing=missing,
     )
     return _history_property(
         name,
@@ -176,7 +179,13 @@ def atomic_commit_property(
 
     missing = "no transaction was decided with the required observations (docs/contracts.md)"
     gaps = None if bundled else partial(_required_observation_statuses, failure_free=failure_free)
-    memory = HistoryVariable(read_observations, order_matters, has_enough_evidence, missing, gaps)
+    memory = HistoryVariable(
+        read=read_observations,
+        ordered=order_matters,
+        ready=has_enough_evidence,
+        missing=missing,
+        gaps=gaps,
+    )
     return _history_property(
         "AC1 to AC4" if failure_free else "AC1 to AC3", memory, check_commit_history
     )
@@ -209,7 +218,8 @@ def _required_observation_statuses(
     """
     records = _observation_records(entries)
     transactions = collect_transactions(records)
-    decided = [(getattr(e.what, "tx", None), e.what) for e in entries if _is_decision(e)]
+    decisions = [entry.what for entry in entries if _is_decision(entry)]
+    decided = [(getattr(decision, "tx", None), decision) for decision in decisions]
     for tx in (*transactions, *(tx for tx, _ in decided)):
         yield (
             f"Decided with tx={tx!r} needs Began(tx, participants) with the same tx",
@@ -281,7 +291,10 @@ def agreement_property(
 
     missing = "no value was chosen"
     memory = HistoryVariable(
-        read_observations, order_matters, _any_observed_predicate("Chosen", "Decided"), missing
+        read=read_observations,
+        ordered=order_matters,
+        ready=_any_observed_predicate("Chosen", "Decided"),
+        missing=missing,
     )
     return _history_property("agreement", memory, check_agreement_history)
 
@@ -300,7 +313,10 @@ def snapshot_property(nodes: tuple[str, ...], total: int) -> Property:
 
     missing = "no snapshot was completed by all nodes"
     memory = HistoryVariable(
-        _observation_reader("Recorded"), lambda a, b: False, is_complete, missing
+        read=_observation_reader("Recorded"),
+        ordered=lambda a, b: False,
+        ready=is_complete,
+        missing=missing,
     )
     return _history_property("snapshots", memory, check_snapshot_consistency)
 
@@ -313,7 +329,12 @@ def contention_property() -> Property:
             yield Entry("observation", step.node, "inside")  # a history keeps one per node
 
     missing = "no execution had two different nodes enter their critical section"
-    memory = HistoryVariable(read_entry, lambda a, b: False, lambda nodes: len(nodes) > 1, missing)
+    memory = HistoryVariable(
+        read=read_entry,
+        ordered=lambda a, b: False,
+        ready=lambda nodes: len(nodes) > 1,
+        missing=missing,
+    )
     return always("two nodes enter", lambda entries: True, stable=True, memory=memory)
 
 
@@ -331,6 +352,7 @@ def _any_observed_predicate(*kinds: str) -> Callable[[Entries], bool]:
 
 
 def _observation_records(entries: Entries) -> list[tuple[int, str, Any, int]]:
+    """Convert entries to (time, node, observation, event id). Positions serve as times."""
     return [(place, entry.node, entry.what, -1) for place, entry in enumerate(entries)]
 
 

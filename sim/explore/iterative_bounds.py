@@ -37,26 +37,27 @@ def explore_with_growing_bounds(
     completed = None
     # Only safety violations are final: more timeouts may satisfy reachability or liveness.
     safety = [p.name for p in model.properties if p.kind in ("always", "each", "step")]
-    for place, timeouts in enumerate(ROUNDS):
-        share_s = round(time_s / (len(ROUNDS) - place), 1)
+    for rounds_done, timeouts in enumerate(ROUNDS):
+        share_s = round(time_s / (len(ROUNDS) - rounds_done), 1)
         found = explore(model.but(timeouts=timeouts), time_s=share_s, **options)
         time_s -= found.time_s
-        whole = found.exhausted and (timeouts is None or not found.timers_left)
-        broken = any(isinstance(found.results[name], Violated) for name in safety)
-        if whole or found.interrupted or broken or timeouts is None:
+        # A round is conclusive if it saw every state, and its bound held no timer back.
+        is_conclusive = found.exhausted and (timeouts is None or not found.timers_left)
+        is_violated = any(isinstance(found.results[name], Violated) for name in safety)
+        if is_conclusive or found.interrupted or is_violated or timeouts is None:
             break
         if found.exhausted:
             completed = CompletedBound(timeouts, found.unique, found.verdict.verdict)
             if on_completed is not None:
                 on_completed(completed)
-        seen = "every state" if found.exhausted else f"incomplete: {found.why_not_exhausted}"
-        notes.append(f"with timeouts {timeouts}: {found.unique:,} states, {seen}")
+        coverage = "every state" if found.exhausted else f"incomplete: {found.why_not_exhausted}"
+        notes.append(f"with timeouts {timeouts}: {found.unique:,} states, {coverage}")
     bounds = dict(found.bounds)
-    if whole:
+    if is_conclusive:
         bounds.pop("timeouts", None)
     return replace(
         found,
         bounds=bounds,
         notes=(*found.notes, *notes),
-        completed=None if whole or broken else completed,
+        completed=None if is_conclusive or is_violated else completed,
     )

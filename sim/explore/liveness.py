@@ -38,10 +38,11 @@ Edge = tuple[Any, int, int]
 class _Graph:
     """The states reachable without satisfying the liveness predicate, and their transitions."""
 
+    # States are identified by their fingerprints.
     codes: dict[int, EncodedState] = field(default_factory=dict)
     parents: dict[int, int] = field(default_factory=dict)
     edges: dict[int, list[Edge]] = field(default_factory=dict)
-    enabled: dict[int, frozenset[Any]] = field(default_factory=dict)
+    enabled: dict[int, frozenset[Any]] = field(default_factory=dict)  # the actions, without faults
     ends: int | None = None  # a state in which an execution may terminate
     satisfying: set[int] = field(default_factory=set)  # where executions leave this graph
 

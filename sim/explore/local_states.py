@@ -36,8 +36,8 @@ from splitbrain.sim.explore.limits import Budget
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.validation import FieldError
 
-Image = tuple[tuple[str, Any], ...]
-one_step(step)
+Image = tuple[tuple[str, Any], ...]  # a disk's contents: (durable field, value), sorted by name
+one_step(step)  # applies the watchdog's handler time limit to each call
 
 
 class PendingTimer(NamedTuple):
@@ -47,7 +47,7 @@ class PendingTimer(NamedTuple):
     """
 
     timer: Any
-    high_us: int
+    high_us: int  # the upper bound of its delay
     after: tuple[Any, ...] = ()
     due_us: int = 0
 
@@ -64,7 +64,7 @@ class LocalState(NamedTuple):
         fired: The number of timers fired, if the model bounds it.
     """
 
-    slot: int
+    slot: int  # the index of the node
     state: Snapshot | None
     images: tuple[Image, ...] = ()
     timers: tuple[PendingTimer, ...] = ()
@@ -82,8 +82,8 @@ class LocalTransition(NamedTuple):
 
     local: LocalState
     effects: tuple[Effect, ...]
-    choices: tuple[Any, ...]
-    chosen: tuple[int, ...] = ()
+    choices: tuple[Any, ...]  # the value that each `ctx.choose` returned
+    chosen: tuple[int, ...] = ()  # the index of each of those values among its options
 
     @property
     def sent_messages(self) -> list[Send]:
@@ -107,8 +107,9 @@ class LocalStateTable:
         self.hashes: list[int] = []
         self.ghosts: list[Any] = []  # a process in this state, or None if the node is down
         self._numbers: dict[bytes, int] = {}
+        # One scratch process per node. A state is restored into it before each handler runs.
         self._work = [self.new_process(node) for node in self.names]
-        self._derived: dict[int, tuple[object, ...]] = {}  # parameters after on_start, by id
+        self._derived: dict[int, tuple[object, ...]] = {}  # parameters after on_start, by id(part)
         self.budget = Budget()  # a step has exponentially many outcomes in its number of choices
         self.runs = 0  # handler invocations
         self._all = frozenset(self.names)
@@ -139,7 +140,7 @@ class LocalStateTable:
         return hash_to_int128(
             "local",
             _local_state_as_tuples(local._replace(state=None)),
-            self.model.view(self.ghosts[-1]),
+            self.model.view(self.ghosts[-1]),  # the process that `intern` has just appended
         )
 
     def rebuild_process(self, local: LocalState) -> Any:
@@ -183,7 +184,7 @@ class LocalStateTable:
         Outcomes in which a process field exceeds its maximum in ``Model.limits`` are skipped.
         """
         assert before.state is not None
-        script: list[int] = []
+        script: list[int] = []  # the option that each `ctx.choose` picks in the next run
         while True:
             process = self._work[before.slot]
             restore(process, before.state)
@@ -236,7 +237,11 @@ class LocalStateTable:
         return all(getattr(process, name, 0) <= limit for name, limit in self.model.limits.items())
 
     def _build_transition(
-        self, before: LocalState, process: Any, effects: tuple[Effect, ...], chosen: tuple[Any, ...]
+        self,
+        before: LocalState,
+        process: Any,
+        effects: tuple[Effect, ...],
+        choices: tuple[Any, ...],
     ) -> LocalTransition:
         timers, waiting = before.timers, before.waiting
         for effect in effects:
@@ -249,7 +254,7 @@ class LocalStateTable:
         local = before._replace(state=snapshot(process), timers=timers, waiting=waiting)
         if self.model.lose_unsynced:
             local = local._replace(images=self._recoverable_disk_images(before, process))
-        return LocalTransition(local, effects, chosen)
+        return LocalTransition(local, effects, choices)
 
     def _recoverable_disk_images(self, before: LocalState, process: Any) -> tuple[Image, ...]:
         """Return the earlier disk contents to which a crash may revert, newest last."""
@@ -341,6 +346,7 @@ def _set_timer(
 ) -> tuple[PendingTimer, ...]:
     low, high = effect.after if isinstance(effect.after, tuple) else (effect.after, effect.after)
     others = _cancel_timer(timers, effect.timer)
+    # A timer that was set before this one, and whose delay cannot be longer, must fire first.
     earlier_timers = tuple(pending.timer for pending in others if pending.high_us <= low)
     due_us = 0 if now_us is None else now_us + low
     added = PendingTimer(effect.timer, high, earlier_timers, due_us)

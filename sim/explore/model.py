@@ -207,7 +207,7 @@ class Model:
         names = [
             cls.__name__
             for cls in dict.fromkeys(map(type, self.nodes.values()))
-            if spec_of(cls).clock and bundled == any(map(_is_bundled_with_clock, cls.__mro__))
+            if spec_of(cls).clock and _has_bundled_clock(cls) == bundled
         ]
         now = "is always 0" if self.clock == "still" else "advances only when a timer fires"
         text = f"the clock of {', '.join(names)} is not modelled: ctx.now() {now}"
@@ -236,25 +236,32 @@ def without(*names: str) -> View:
 
     The model checker then treats states that differ only in those fields as equal.
     """
-    gone = frozenset(names)
+    hidden = frozenset(names)
 
     def hide_fields(value: Any) -> Any:
-        if hasattr(type(value), "__splitbrain__"):
+        if hasattr(type(value), "__splitbrain__"):  # a process
             fields = spec_of(type(value)).fields
-            kept = [(n, getattr(value, n)) for n in fields if n not in gone]
-            inner = [(n, hide_fields(getattr(value, n))) for n in spec_of(type(value)).inner]
+            kept = [(name, getattr(value, name)) for name in fields if name not in hidden]
+            inner = [
+                (name, hide_fields(getattr(value, name))) for name in spec_of(type(value)).inner
+            ]
             return (*kept, *inner)
         if type(value) is Inner:
             return ("inner", value.part, hide_fields(value.value))
         if not dataclasses.is_dataclass(value):
             return value
         fields = tuple(f.name for f in dataclasses.fields(value))
-        if gone.isdisjoint(fields):
+        if hidden.isdisjoint(fields):
             return value
-        kept = [(n, getattr(value, n)) for n in fields if n not in gone]
+        kept = [(name, getattr(value, name)) for name in fields if name not in hidden]
         return (type(value).__qualname__, *kept)
 
     return hide_fields
+
+
+def _has_bundled_clock(cls: type) -> bool:
+    """Return whether a class is, or derives from, a bundled process that reads the clock."""
+    return any(map(_is_bundled_with_clock, cls.__mro__))
 
 
 def _is_bundled_with_clock(cls: type) -> bool:

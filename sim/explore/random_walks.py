@@ -24,6 +24,8 @@ from splitbrain.sim.explore.state import State
 from splitbrain.sim.explore.state_space import EncodedState
 from splitbrain.sim.explore.steps import Step
 
+# The states of a walk, each with the id of the step that led to it (None for the first).
+# The first item of an `EncodedState`, written `code[0]` below, is its fingerprint.
 Trail = list[tuple[int | None, EncodedState]]
 _Move = tuple[int, EncodedState]
 """The id of a step, and the state that it leads to."""
@@ -77,9 +79,14 @@ def run_pct_search(search: SearchState, walks: Walks) -> None:
 
     def new_scheduler() -> _Scheduler:
         schedule = _Priorities(rng, walks)
-        return lambda moves, place: schedule.choose_transition(
-            [(event_source_key(space.steps[step]), step, after) for step, after in moves], place
-        )
+
+        def choose_by_priority(moves: list[_Move], place: int) -> _Move:
+            with_sources = [
+                (event_source_key(space.steps[step]), step, after) for step, after in moves
+            ]
+            return schedule.choose_transition(with_sources, place)
+
+        return choose_by_priority
 
     _run_walks(search, walks, new_scheduler)
 
@@ -146,6 +153,7 @@ class _Priorities:
         self.priorities: dict[Any, float] = {}
         length = max(walks.longest, 1) if walks.done else walks.steps
         points = [rng.randrange(1, length + 1) for _ in range(walks.bug_depth - 1)]
+        # Step number → the new priority, which is below the random ones in [0, 1).
         self.change_points = {at: -1.0 - rank for rank, at in enumerate(points)}
 
     def choose_transition(

@@ -18,7 +18,8 @@ from splitbrain.sim.explore.state import State
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
 
 BUDGET_CHECK_INTERVAL = 512  # states between checks of the limits
-_NEVER = frozenset[int]()
+_NEVER = frozenset[int]()  # as the set of visited states: skip no successor
+# Here, `code` is an `EncodedState`. Its first item is the fingerprint of the state.
 Canonical = Callable[[EncodedState], int]
 
 
@@ -74,14 +75,15 @@ class SearchState:
             return []
         if self.canonical is not None:
             return self._expand_with_symmetry(code)
-        here, fresh = code[0], []
+        here = code[0]
+        fresh = []
         checker, parents = self.checker, self.parents
-        idle = checker.has_nothing_to_check
+        nothing_to_check = checker.has_nothing_to_check
         for new in self.space.successors(code, parents):
             if new[0] not in parents:
                 parents[new[0]] = here
                 fresh.append(new)
-                if not idle and checker.check_state(new):
+                if not nothing_to_check and checker.check_state(new):
                     break
         return fresh
 

@@ -38,7 +38,7 @@ class State:
     def __getitem__(self, node: NodeId) -> Any:
         """Return a node's process, or None while the node is down."""
         local_id = self._local_ids[self._space.names.index(node)]
-        return self._space.locals.ghosts[local_id]
+        return self._space.locals.ghosts[local_id]  # the process object of that local state
 
     def _local_state(self, node: NodeId) -> LocalState:
         local_id = self._local_ids[self._space.names.index(node)]
@@ -161,8 +161,9 @@ class State:
             is_down = local.state is None
             if is_down and model.recovery:
                 return False
+            is_free = local.waiting < 0  # no call is awaiting its reply
             has_calls_left = local.called < len(model.operations.get(node, ()))
-            if not is_down and local.waiting < 0 and has_calls_left:
+            if not is_down and is_free and has_calls_left:
                 return False
         return True
 

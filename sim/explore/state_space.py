@@ -46,11 +46,12 @@ class StateSpace:
         self.steps: list[Step] = []
         self.worlds = EnvironmentTable(model, self.steps, self.names)
         self.outcomes = TransitionCache(model, self.locals, self.worlds, self.steps)
-        self.counts = model.network == "multiset"
+        self.counts = model.network == "multiset"  # whether equal messages in flight add up
         self.fifo = model.network == "fifo"
         self.generated = 0  # steps taken so far
         self.handled = 0  # those in which a handler ran
         self.refused = 0  # steps skipped because too many messages were in flight
+        # Partition → the local states of all nodes → their transitions.
         self._groups: list[dict[tuple[int, ...], Group]] = [{} for _ in self.worlds.sides]
         self._queue_hashes: dict[tuple[int, ...], int] = {}
 

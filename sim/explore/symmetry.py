@@ -84,6 +84,7 @@ class Symmetry:
         self.slots = [space.names.index(node) for node in self.nodes]
         self._fixed = [slot for slot in range(len(space.names)) if slot not in self.slots]
         self._signature_cache: dict[Part, tuple[int, ...]] = {}
+        # Ordering of the nodes → component → its hash once the nodes are permuted accordingly.
         self._images: dict[tuple[NodeId, ...], dict[Part, int]] = {}
         self._check_symmetry_applies()
 
@@ -190,8 +191,8 @@ class Symmetry:
             return hash_to_int128("node", *self._renamed_local_state(part, names))
         src, dst, message = self.space.known_envelopes[-1 - part]
         view = self.space.model.view
-        shown = message if view is None else view(message)
-        return hash_to_int128("message", *rename_nodes((src, dst, shown), names))
+        compared = message if view is None else view(message)
+        return hash_to_int128("message", *rename_nodes((src, dst, compared), names))
 
     def _renamed_histories(self, world: Environment, names: Renaming) -> Iterator[Any]:
         """Yield a comparable form of each recorded history, with its node ids renamed by ``names``.

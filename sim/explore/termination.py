@@ -123,10 +123,10 @@ class Continuations:
             for outcome in outcomes:
                 _, _, _, _, step_id, _, _ = outcome
                 step = space.steps[step_id]
-                if step.cost != FREE:
+                if step.cost != FREE:  # a fault
                     continue
                 move = (node, message_index, outcome)
-                if message_index >= 0:
+                if message_index >= 0:  # negative if the step consumes no message
                     deliveries.append(move)
                 elif step.kind == "timeout":
                     timeouts.append(move)

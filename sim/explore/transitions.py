@@ -21,6 +21,12 @@ multiset network); whether the delivered message is consumed; step id; whether t
 changes; whether a handler runs.
 """
 
+# The integers that the methods below pass around:
+#   slot      the index of a node
+#   number    the id of that node's local state
+#   envelope  the id of a message
+#   side      the index of the current partition, or 0 if there is none
+
 
 class TransitionCache:
     """Caches the possible outcomes of each event at a node.
@@ -34,15 +40,16 @@ class TransitionCache:
     ) -> None:
         self.model, self.locals, self.worlds, self.steps = model, locals_, worlds, steps
         self.tables: list[dict[int, dict[int, list[Outcome]]]] = [{} for _ in worlds.sides]
+        # By message id: the message, the slots of its destination and source, and its hash.
         self.envelopes: list[Envelope] = []
         self.dst: list[int] = []
         self.src: list[int] = []
         self.hashes: list[int] = []
-        self._numbers: dict[bytes, int] = {}
+        self._numbers: dict[bytes, int] = {}  # message ids, by digest
         self._slots = {node: slot for slot, node in enumerate(locals_.names)}
         self._calls = _build_invocations_by_node(model, locals_)
-        self._counted = model.network == "multiset"
-        self._set = model.network == "set"
+        self._is_multiset = model.network == "multiset"
+        self._is_set = model.network == "set"
         crashable = model.nodes if model.crashable is None else model.crashable
         self.timers_left = False  # whether the bound on timeouts keeps a timer from firing
         self._crashable = [bool(model.crashes) and n in crashable for n in locals_.names]
@@ -51,7 +58,7 @@ class TransitionCache:
 
     def recipients_including_twin(self, src: NodeId, dst: NodeId) -> tuple[NodeId, ...]:
         """Return the recipients of a message: both copies if ``dst`` has a Byzantine twin."""
-        if self.model.twins.get(src, src) == dst:
+        if self.model.twins.get(src, src) == dst:  # a message to itself stays with the same copy
             return (src,)
         return (dst, *(twin for twin, name in self.model.twins.items() if name == dst))
 
@@ -128,19 +135,22 @@ class TransitionCache:
         event = Receive(self.model.twins.get(sent.src, sent.src), sent.message)
         step = Step("deliver", sent.dst, event, envelope=sent)
         if local.state is None or self._crosses_partition(side, envelope):
-            if self._set:
+            if self._is_set:
                 return []
-            return [
-                self._build_outcome(number, number, (), step._replace(kind="lose"), envelope, True)
-            ]
+            lost = step._replace(kind="lose")
+            return [self._build_outcome(number, number, (), lost, envelope, is_consumed=True)]
         steps = self.locals.handler_transitions(local, event)
         outcomes = list(self._event_outcomes(side, number, steps, step, envelope))
-        if self.model.duplicates and not self._set:
+        if self.model.duplicates and not self._is_set:
             again = step._replace(kind="duplicate", cost=DUPLICATE)
-            outcomes.append(self._build_outcome(number, number, (envelope,), again, None, False))
+            outcomes.append(
+                self._build_outcome(number, number, (envelope,), again, None, is_consumed=False)
+            )
         if self.model.drops:
             lost = step._replace(kind="drop", cost=DROP)
-            outcomes.append(self._build_outcome(number, number, (), lost, envelope, True))
+            outcomes.append(
+                self._build_outcome(number, number, (), lost, envelope, is_consumed=True)
+            )
         return [outcome for outcome in outcomes if self._has_effect(number, outcome)]
 
     def _has_effect(self, number: int, outcome: Outcome) -> bool:
@@ -158,7 +168,7 @@ class TransitionCache:
 
         Each is followed by the outcomes in which the node crashes partway through that step.
         """
-        is_consumed = envelope is not None and not self._set
+        is_consumed = envelope is not None and not self._is_set
         slot = self.locals.known[number].slot
         for done in steps:
             yield self._completed_step_outcome(
@@ -187,7 +197,8 @@ class TransitionCache:
     def _crash_outcomes(self, number: int, local: LocalState, step: Step) -> Iterator[Outcome]:
         for lost, down in self.locals.states_after_crash(local):
             taken = step._replace(lost=lost)
-            yield self._build_outcome(number, self.locals.intern(down), (), taken, None, False)
+            after = self.locals.intern(down)
+            yield self._build_outcome(number, after, (), taken, None, is_consumed=False)
 
     def _mid_step_crash_outcomes(
         self,
@@ -239,15 +250,15 @@ class TransitionCache:
         processes = self.locals.ghosts
         hashes = self.locals.hashes
         delta = hashes[after] - hashes[before]
-        if self._counted:
+        if self._is_multiset:
             delta += sum(self.hashes[e] for e in sent)
             if is_consumed:
                 assert envelope is not None
                 delta -= self.hashes[envelope]
-        number = len(self.steps)
+        step_id = len(self.steps)
         self.steps.append(step._replace(before=processes[before], after=processes[after]))
-        changes_environment = step.cost != FREE or self.worlds.may_update_history(number)
-        return (after, sent, delta, is_consumed, number, changes_environment, step.runs_handler)
+        changes_environment = step.cost != FREE or self.worlds.may_update_history(step_id)
+        return (after, sent, delta, is_consumed, step_id, changes_environment, step.runs_handler)
 
 
 def _build_invocations_by_node(model: Model, locals_: LocalStateTable) -> list[list[Invoke]]:

@@ -47,7 +47,8 @@ def obligation_of(one: Property) -> Obligation:
     if one.memory is not None:
         missing = f"{one.memory.missing} within these bounds: there is nothing to check"
         return HISTORY_INVARIANT._replace(if_none=missing, title=one.name)
-    return (FINAL_STATE if one.at_end else _BY_KIND[one.kind])._replace(title=one.name)
+    rule = FINAL_STATE if one.at_end else _BY_KIND[one.kind]
+    return rule._replace(title=one.name)
 
 
 def verdict_for_reached_goal(steps: int) -> Result:
@@ -108,6 +109,7 @@ def verdict_when_nothing_found(
         why = f"true in none of the {search.unique} states; the bounds are too tight"
         more = f" ({search.refused} steps exceeded the bound on messages)" if search.refused else ""
         return evidence.undecided(rule, rule.render(why + more))
+    # A gap stays open unless some execution supplied the evidence that another one lacked.
     open_gaps = sorted(
         gap for gap in gaps if gap.name == one.name and gap._replace(refuted=True) not in gaps
     )
@@ -118,7 +120,8 @@ def verdict_when_nothing_found(
         return evidence.lacks(
             rule, f"no history within these bounds can be checked: {open_gaps[0].why}"
         )
-    facts: dict[str, object] = {"ends" if one.at_end else rule.unit: asked}
+    unit = "ends" if one.at_end else rule.unit
+    facts: dict[str, object] = {unit: asked}
     if one.memory is not None:
         facts["states"] = search.unique
     facts["bounds"] = [f"{name} {value}" for name, value in search.bounds.items()]

@@ -38,7 +38,7 @@ class Report:
     is a delta too: each property's newly evaluated histories.
     """
 
-    fresh: int
+    fresh: int  # the size of the new frontier
     unique: int
     generated: int
     handled: int
@@ -48,9 +48,9 @@ class Report:
     held: list[int]
     messages: list[int]
     runs: int
-    broken: bool
-    reached: tuple[str, ...]
-    counts: dict[str, int]
+    broken: bool  # whether a property is violated
+    reached: tuple[str, ...]  # the properties with an example or a counterexample
+    counts: dict[str, int]  # evaluations, by property
     gaps: frozenset[Gap]
     histories: tuple[tuple[str, int], ...] = ()
 
@@ -64,7 +64,7 @@ class ReportBuilder:
     def __init__(self, search: SearchState) -> None:
         self.search = search
         self.unique = 0
-        self.reported = [0, 0]
+        self.reported = [0, 0]  # how many hashes were sent, at `_LOCALS` and at `_MESSAGES`
         self.held: set[int] = set()
 
     def build_report(self, fresh: int) -> Report:
@@ -147,7 +147,7 @@ class _Worker:
     """A parallel model-checking worker, which expands its share of the search frontier.
 
     Several workers may find the same state. State fingerprints are therefore sharded, and each
-    worker decides who expands the states in its shard.
+    worker is the arbiter of its shard: it decides who expands those states.
 
     ``parents`` holds every fingerprint that the worker has seen. A state new in this level is
     marked KEEP (keep it even if another worker found it), YIELD (hand it over on request) or GIVEN
@@ -163,7 +163,7 @@ class _Worker:
         self.number = number
         self.inboxes = inboxes
         self.count = len(inboxes)
-        self.mail: tuple[list[Any], list[Any]] = ([], [])
+        self.mail: tuple[list[Any], list[Any]] = ([], [])  # unread, at REQUEST and at RESPONSE
 
     def expand_level(self) -> Report:
         """Expand the frontier, and agree with the other workers on an owner for each new state."""
@@ -172,7 +172,8 @@ class _Worker:
             if arbiter != self.number:
                 self._send(arbiter, REQUEST, [code[0] for code in states])
         for sender, fingerprints in self._receive_from_all(REQUEST):
-            self._send(sender, RESPONSE, bytes(map(self._can_other_worker_expand, fingerprints)))
+            granted = bytes(map(self._can_other_worker_expand, fingerprints))  # a 0 or 1 for each
+            self._send(sender, RESPONSE, granted)
         following = self._claim_unassigned_states(new_to_us[self.number])
         for arbiter, answers in self._receive_from_all(RESPONSE):
             following += compress(new_to_us[arbiter], answers)
@@ -194,11 +195,14 @@ class _Worker:
             if search.should_skip_successors(code):
                 continue
             for new in successors(code, parents):
-                if new[0] not in parents:
-                    arbiter = new[0] % count
+                fingerprint = new[0]
+                if fingerprint not in parents:
+                    arbiter = fingerprint % count
                     new_to_us[arbiter].append(new)
-                    ours = arbiter != me or sum(map(hash_of, new[1])) % count == me
-                    parents[new[0]] = KEEP if ours else YIELD
+                    # Only the arbiter can yield a state. It does so unless the hashes of
+                    # the local states (whose ids are `new[1]`) make it the preferred worker.
+                    keeps = arbiter != me or sum(map(hash_of, new[1])) % count == me
+                    parents[fingerprint] = KEEP if keeps else YIELD
         return new_to_us
 
     def _can_other_worker_expand(self, fingerprint: int) -> bool:
