@@ -157,7 +157,12 @@ def _format_targets_with_verb(targets: Targets, verb: str) -> str:
 
     Examples: ``n1 crashes``, ``n1 and n2 crash``.
     """
-    ending = "" if _are_targets_plural(targets) else "es" if verb.endswith("sh") else "s"
+    if _are_targets_plural(targets):
+        ending = ""
+    elif verb.endswith("sh"):
+        ending = "es"
+    else:
+        ending = "s"
     return f"{_format_targets(targets)} {verb}{ending}"
 
 
@@ -238,8 +243,11 @@ def _describe_restart(fault: Restart, style: _Style) -> str:
 
 def _describe_pause(fault: Pause, style: _Style) -> str:
     text = _make_start_end_formatter("pause", "resume")(fault, style)
-    orders = ["overdue timers run first"] if fault.timers_first else []
-    orders += [_INTERLEAVED] if fault.interleave else []
+    orders = []
+    if fault.timers_first:
+        orders.append("overdue timers run first")
+    if fault.interleave:
+        orders.append(_INTERLEAVED)
     return f"{text} ({'; '.join(orders)})" if orders else text
 
 
@@ -256,16 +264,13 @@ def _format_parameter(value: object) -> str:
 
 
 def _describe_twin(fault: Twin, style: _Style) -> str:
-    both = (
-        f"{_format_targets_with_verb(fault.both_talk_to, 'talk')} to both"
-        if fault.both_talk_to
-        else ""
-    )
-    second = (
-        f"{_format_targets_with_verb(fault.talks_to, 'talk')} to the twin" if fault.talks_to else ""
-    )
+    clauses = []
+    if fault.talks_to:
+        clauses.append(f"{_format_targets_with_verb(fault.talks_to, 'talk')} to the twin")
+    if fault.both_talk_to:
+        clauses.append(f"{_format_targets_with_verb(fault.both_talk_to, 'talk')} to both")
     have = "each have" if _are_targets_plural(fault.targets) else "has"
-    sides = ", ".join(filter(None, (second, both)))
+    sides = ", ".join(clauses)
     return style.timed(fault, f"{_format_targets(fault.targets)} {have} a twin: {sides}")
 
 

@@ -27,11 +27,12 @@ def parse_loss_until(value: object, loss: float) -> Link | None:
     if isinstance(value, Mapping):
         fields = Fields(value, ("at", "if_loss"), "loss_until")
         until_us = fields.read_required("at", parse_positive_duration, 'a time such as "5s"')
-        ending = fields.read_optional("if_loss", parse_probability, loss)
+        loss_that_ends = fields.read_optional("if_loss", parse_probability, loss)
         fields.raise_errors()
     else:
-        until_us, ending = parse_positive_duration(value), loss
-    if not loss or loss != ending:
+        until_us = parse_positive_duration(value)
+        loss_that_ends = loss
+    if not loss or loss != loss_that_ends:
         return None
     return _loss_fault(until_us, loss)
 
@@ -65,6 +66,7 @@ def ending_loss_record(cluster: Cluster, until_us: int) -> FaultRecord:
     fault = _loss_fault(end_us, 0.0)
     dropped = cluster.network.drop_counts_by_reason()
     has_lost = any(kind in dropped for kind in RANDOM_LOSSES)
+    usage = Usage(-1, fault)  # the fault is not in the plan, so it has no index
     return FaultRecord(
-        Usage(-1, fault), fault, acted=has_lost, disturbed=has_lost, ended_us=end_us, over_us=end_us
+        usage, fault, acted=has_lost, disturbed=has_lost, ended_us=end_us, over_us=end_us
     )

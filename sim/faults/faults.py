@@ -740,6 +740,7 @@ def _unpickle(fault: Fault, state: list[Any]) -> None:
     names = [*defaults]
     since_0_7 = ("enospc", "interleave", "torn", "power_loss")
     newest_first = ("repeating_entry", *since_0_7, "threads", "timers_first", "optional")
+    # `state` has values but no names. If it is too short, the newest fields are the missing ones.
     for added in newest_first:
         if added in names and len(state) < len(names):
             names.remove(added)

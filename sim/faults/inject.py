@@ -120,7 +120,7 @@ class Injector:
             for new_index, usage in enumerate(begun)
             if usage.index in rules
         }
-        coming = [Usage(0, fault) for fault in plan]
+        coming = [Usage(0, fault) for fault in plan]  # the loop below sets the indexes
         self.usage = [*begun, *coming]
         for index, usage in enumerate(self.usage):
             usage.index = index
@@ -218,9 +218,8 @@ class Injector:
 
     def _start_fault(self, usage: Usage) -> None:
         # A partition is recorded later, once its groups have been resolved.
-        cause = (
-            -1 if isinstance(usage.fault, f.Partition) else self._record_fault_event(usage, "fault")
-        )
+        is_partition = isinstance(usage.fault, f.Partition)
+        cause = -1 if is_partition else self._record_fault_event(usage, "fault")
         undo = self._handlers[type(usage.fault)](usage, cause)
         if undo is None:
             return
@@ -233,7 +232,9 @@ class Injector:
 
     def _end_fault(self, ending: tuple[Usage, Undo]) -> None:
         usage, undo = ending
-        undo(self._record_fault_event(usage, "heal") if usage.used_up_us is None else -1)
+        # A message fault that has affected all its messages recorded its end at that time.
+        cause = self._record_fault_event(usage, "heal") if usage.used_up_us is None else -1
+        undo(cause)
 
     def _record_fault_event(self, usage: Usage, kind: str, **more: Any) -> int:
         recorder = self.cluster.recorder

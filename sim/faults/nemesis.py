@@ -92,13 +92,16 @@ def _draw_alternating_faults(
     for group in dict.fromkeys(kind.variant_grouping_key for kind in possible):
         at_us = sampler.start_us
         while at_us < sampler.stop_us:
-            kind = sampler.rng.choice(
-                [kind for kind in possible if kind.variant_grouping_key == group]
-            )
+            kind = sampler.rng.choice(_kinds_in_group(possible, group))
             for_us = sampler.draw_duration(kind.options.for_us or phase)
             kind = replace(kind, options=replace(kind.options, for_us=(for_us, for_us)))
-            yield kind.draw_plan_entries(replace(sampler, start_us=at_us, stop_us=at_us + 1))
+            starting_now = replace(sampler, start_us=at_us, stop_us=at_us + 1)
+            yield kind.draw_plan_entries(starting_now)
             at_us += for_us + sampler.draw_duration(phase)
+
+
+def _kinds_in_group(kinds: list[Kind], group: object) -> list[Kind]:
+    return [kind for kind in kinds if kind.variant_grouping_key == group]
 
 
 def faults_cut_by_stop(
@@ -108,15 +111,16 @@ def faults_cut_by_stop(
 
     Yields each one's keyword, its actual length and the minimum length that ``for`` asks for.
     """
-    asked: dict[str, list[int]] = {}
+    minimums_us: dict[str, list[int]] = {}  # by keyword, the least `for` of each of its entries
     if spec.heal_at_us is None:  # otherwise faults may outlast `stop`
         for name, options in spec.kind_names_and_options:
-            asked.setdefault(name.partition(":")[0], []).append(min(options.for_us or (0,)))
+            keyword, _, _variant = name.partition(":")
+            minimums_us.setdefault(keyword, []).append(min(options.for_us or (0,)))
     for fault in faults:
         # A fault does not record which entry of `kinds` it came from, so compare it with the
         # shortest `for` of all entries with its keyword.
         keyword = NAMES[type(fault)]
-        shortest_us = min(asked.get(keyword, [0]))
+        shortest_us = min(minimums_us.get(keyword, [0]))
         length_us = spec.stop_us - fault.at_us
         is_triggered_until_stop = fault.after is not None and fault.after.for_us == length_us
         if (fault.until_us == spec.stop_us or is_triggered_until_stop) and length_us < shortest_us:
@@ -140,6 +144,7 @@ def draw_future_faults(
     plan = draw_plan(spec, nodes, rng, **where)
     upcoming = (_upcoming_fault_or_none(fault, now_us) for fault in plan)
     drawn = [fault for fault in upcoming if fault is not None]
+    # `draw_plan` takes `racks`, `zones` and `regions`, but the keys of `Domains` are singular.
     domains = {kind.removesuffix("s"): named for kind, named in where.items() if kind != "roles"}
     downtimes = _new_downtime_tracker(spec, nodes, domains)
     if downtimes is None:
@@ -216,14 +221,11 @@ def possible_fault_kinds(spec: NemesisSpec, nodes: int, limit: int | None) -> li
 
 def _draw_weighted_kind_subset(possible: list[Kind], rng: Random) -> Swarm:
     """Choose a random subset of fault kinds for one plan, each with a weight (swarm testing)."""
-    groups = _random_subset(
-        list(dict.fromkeys(kind.variant_grouping_key for kind in possible)), rng
-    )
+    all_groups = list(dict.fromkeys(kind.variant_grouping_key for kind in possible))
+    groups = _random_subset(all_groups, rng)
     swarm: Swarm = []
     for group in groups:
-        variants = _random_subset(
-            [kind for kind in possible if kind.variant_grouping_key == group], rng
-        )
+        variants = _random_subset(_kinds_in_group(possible, group), rng)
         weighted = [(kind, 1 + rng.randrange(9)) for kind in variants]
         swarm.append((weighted, 1 + rng.randrange(9)))
     return swarm
@@ -244,14 +246,15 @@ def _draw_faults(
 ) -> list[Fault]:
     faults: list[Fault] = []
     while fitting := _kinds_within_budget(swarm, number - len(faults)):
-        kind = weighted_choice(sampler.rng, weighted_choice(sampler.rng, fitting))
+        variants = weighted_choice(sampler.rng, fitting)
+        kind = weighted_choice(sampler.rng, variants)
         for _ in range(_TRIES):
             drawn = kind.draw_plan_entries(sampler)
             if downtimes is None or downtimes.record_if_within_limits(drawn):
                 faults.extend(drawn)
                 break
         else:
-            number -= 1
+            number -= 1  # every try took too many nodes down, so the plan gets one entry fewer
     return faults
 
 

@@ -167,12 +167,14 @@ class Kind:
 
     def accepts_option(self, option: str) -> bool:
         """Return whether this kind of fault supports the given scenario-file option."""
+        # The options that are not listed here configure a trigger.
+        can_be_triggered = self.lines == 1 and not self.needs_named_targets
         return {
             "targets": "targets" not in self.without,
             "for": "for" not in self.without,
             "by": self.name == _LATE_DUPLICATE,
             "escape": self.keyword == "crash",
-        }.get(option, self.lines == 1 and not self.needs_named_targets)
+        }.get(option, can_be_triggered)
 
     def draw_plan_entries(self, sampler: FaultSampler) -> tuple[Fault, ...]:
         """Generate one random fault of this kind, and return its entries for the fault plan."""
@@ -220,7 +222,9 @@ def _draw_mid_step_crash(sampler: FaultSampler) -> tuple[Fault, ...]:
 def _draw_crash_loop(sampler: FaultSampler) -> tuple[Fault, ...]:
     window = sampler.draw_timing_fields()
     length = (window["until_us"] or sampler.end_us) - window["at_us"]
-    period = max(2, length // sampler.granularity_us // (2 + sampler.rng.randrange(7)))
+    cycles = 2 + sampler.rng.randrange(7)
+    # `period` and `down` are in units of the sampler's granularity.
+    period = max(2, length // sampler.granularity_us // cycles)
     down = 1 + sampler.rng.randrange(period - 1)
     times = {
         "down_us": down * sampler.granularity_us,
@@ -288,7 +292,8 @@ def _draw_twin(sampler: FaultSampler) -> tuple[Fault, ...]:
     others = [other for other in nodes if other != node]
     # Each peer talks to the first copy, to the second or to both. At least one sees the second.
     to_second, to_both = 1, 2
-    sides = [1 + sampler.rng.randrange(2), *(sampler.rng.randrange(3) for _ in others[1:])]
+    first_peer_side = 1 + sampler.rng.randrange(2)
+    sides = [first_peer_side, *(sampler.rng.randrange(3) for _ in others[1:])]
 
     def peers_on(wanted: int) -> Targets:
         pairs = zip(others, sides, strict=True)
@@ -474,12 +479,13 @@ _NO_TARGETS = ("targets",)
 _NO_DURATION = ("for",)
 _SKEW = ("max_clock_skew",)
 _FSYNC = ("max_fsync",)
-_SHARES = (1.0, 0.5, 0.1)
-_BEHIND = (10 * MS, 100 * MS, 500 * MS)
+_SHARES = (1.0, 0.5, 0.1)  # of the messages that are duplicated or reordered
+_BEHIND = (10 * MS, 100 * MS, 500 * MS)  # how far such a message may fall behind
 _CLOCK_ERRORS = {"by_us": (10 * MS, -10 * MS, 100 * MS, -100 * MS, SECOND, -SECOND)}
 _DRIFTS = {"ppm": (100, -100, 1_000, -1_000, 10_000, -10_000)}
 
 # Seeds depend on the order of the keywords and of each keyword's variants: add a new kind last.
+# The first argument of each `Auto` and `Strategy` is its rank.
 _ALL_KINDS = (
     Kind("crash", _draw_crash, down=True,
         auto=[Auto(1, "crash", "recovery", weight=2)],

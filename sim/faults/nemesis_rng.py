@@ -16,7 +16,7 @@ from splitbrain.sim.faults.nemesis_options import NO_OPTIONS, KindOptions, Range
 from splitbrain.sim.faults.targets import ALL, TRIGGER
 
 T = TypeVar("T")
-Domains = Mapping[str, Mapping[str, Sequence[str]]]
+Domains = Mapping[str, Mapping[str, Sequence[str]]]  # kind of target → group name → its nodes
 
 
 def weighted_choice(rng: Random, weighted: Sequence[tuple[T, int]]) -> T:
@@ -47,7 +47,7 @@ class FaultSampler:
     max_down: int
     endless: bool
     roles: tuple[str, ...] = ()
-    sole_roles: tuple[str, ...] = ()
+    sole_roles: tuple[str, ...] = ()  # the roles that only one node holds, such as leader
     domains: Domains
     max_permanent: int = 0
     options: KindOptions = NO_OPTIONS
@@ -89,7 +89,7 @@ class FaultSampler:
         """Draw a fault's start time."""
         if self.options.after and self.draw_bool_one_in(3):  # some events occur only early in a run
             return self.start_us
-        steps = -(-(self.stop_us - self.start_us) // self.granularity_us)
+        steps = -(-(self.stop_us - self.start_us) // self.granularity_us)  # rounded up
         return self.start_us + self.granularity_us * self.rng.randrange(steps)
 
     def draw_duration(self, span: Range) -> int:
@@ -107,7 +107,8 @@ class FaultSampler:
         if self.options.for_us is not None:
             return at_us, min(at_us + self.draw_duration(self.options.for_us), self.end_us)
         half = int((self.end_us - self.start_us) * self.intensity) // 2
-        longest = max(1, (half // self.granularity_us) >> self.rng.randrange(5))
+        halvings = self.rng.randrange(5)  # makes short faults as likely as long ones
+        longest = max(1, (half // self.granularity_us) >> halvings)
         length = self.granularity_us * (1 + self.rng.randrange(longest))
         return at_us, min(at_us + length, self.end_us)
 
@@ -166,7 +167,7 @@ class FaultSampler:
         """
         if self.target_pool:
             return self._draw_targets_from_pool(max_nodes)
-        options = [("node", 8)]
+        options = [("node", 8)]  # kinds of target, with their weights
         if max_nodes > 1:
             options.append(("nodes", 2))
         options += [

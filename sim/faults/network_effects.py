@@ -24,7 +24,7 @@ from splitbrain.sim.faults.target_resolver import TargetResolver
 from splitbrain.sim.faults.targets import TRIGGER
 from splitbrain.sim.faults.usage import StartHandler, Undo, Usage, lacks_target, sort_groups
 
-_SIZED_SHAPES = ("minority", "majority", "halves", "bridge", "ring")
+_SIZED_SHAPES = ("minority", "majority", "halves", "bridge", "ring")  # depend on the node count
 
 
 class NetworkEffects:
@@ -101,10 +101,9 @@ class NetworkEffects:
         is_sized = fault.shape in _SIZED_SHAPES and self._targets.rules.sizes_shapes_over_servers
         if is_sized and len(servers) > 1 and {*usage.targets} <= {*servers}:
             nodes = servers
-        is_void = lacks_target(fault, groups) and self._targets.rules.shapes_need_target
-        cut = PartitionRule.from_shape(
-            "isolate" if is_void else fault.shape, groups, nodes, self.rng
-        )
+        lacks_its_target = lacks_target(fault, groups) and self._targets.rules.shapes_need_target
+        shape = "isolate" if lacks_its_target else fault.shape  # isolating no node cuts nothing
+        cut = PartitionRule.from_shape(shape, groups, nodes, self.rng)
         cut.reason = f"partition ({usage.index})"
         cut.keep_in_flight = fault.keep_in_flight
         endpoints = list(dict.fromkeys((*self.cluster.nodes, *usage.targets)))
@@ -172,8 +171,9 @@ class NetworkEffects:
                 chosen.extend(nodes)
         usage.targets = tuple(dict.fromkeys(chosen))
         pairs = {(a, b) for a in src for b in dst if a != b}
-        both = getattr(fault, "both", False)
-        return frozenset(pairs | {(b, a) for a, b in pairs} if both else pairs)
+        if getattr(fault, "both", False):  # both directions
+            return frozenset(pairs | {(b, a) for a, b in pairs})
+        return frozenset(pairs)
 
     def _start_twin(self, usage: Usage, cause: int) -> Undo:
         fault = usage.fault_with_actual_times

@@ -77,11 +77,12 @@ class PartitionRule(LinkRule):
 
     def blocked_links(self, nodes: Sequence[NodeId]) -> list[tuple[list[NodeId], list[NodeId]]]:
         """List the blocked links as (senders, destinations they cannot reach) pairs."""
-        missing: dict[tuple[NodeId, ...], list[NodeId]] = {}
-        for alike in self._senders_with_equal_links(nodes):
-            if lost := tuple(dst for dst in nodes if self.blocked(alike[0], dst)):
-                missing.setdefault(lost, []).extend(alike)
-        return [(srcs, list(lost)) for lost, srcs in missing.items()]
+        senders_by_unreachable: dict[tuple[NodeId, ...], list[NodeId]] = {}
+        for senders in self._senders_with_equal_links(nodes):
+            unreachable = tuple(dst for dst in nodes if self.blocked(senders[0], dst))
+            if unreachable:
+                senders_by_unreachable.setdefault(unreachable, []).extend(senders)
+        return [(srcs, list(dsts)) for dsts, srcs in senders_by_unreachable.items()]
 
     def _senders_with_equal_links(self, nodes: Sequence[NodeId]) -> list[list[NodeId]]:
         """Group the senders, since trying every pair of 10,000 nodes takes half a minute."""
@@ -103,7 +104,7 @@ class PartitionRule(LinkRule):
         if shape == "ring":
             place = {node: i for i, node in enumerate(nodes)}
             n = len(nodes)
-            near = (0, 1, n - 1)
+            near = (0, 1, n - 1)  # distances around the ring to itself and to its two neighbours
             return cls(
                 lambda a, b: a in place and b in place and (place[a] - place[b]) % n not in near
             )
@@ -111,7 +112,7 @@ class PartitionRule(LinkRule):
         if shape == "bridge":
             bridge = list(groups[0]) if groups else [rng.choice(list(nodes))]
             nodes = [node for node in nodes if node not in bridge]
-        side = dict.fromkeys(nodes, -1)
+        side = dict.fromkeys(nodes, -1)  # the side of the nodes that no group lists
         for number, group in enumerate(_compute_partition_groups(shape, groups, nodes, rng)):
             side.update(dict.fromkeys(group, number))
         # Clients are on no side unless a group lists them, so they reach every node.
@@ -142,7 +143,8 @@ def _compute_partition_groups(
     kept = list(groups[0])
     others = [node for node in nodes if node not in kept]
     n_placed = len(nodes) - len(others)  # a client in `kept` does not count towards the size
-    return [kept + rng.sample(others, max(0, min(len(others), size - n_placed)))]
+    n_to_draw = max(0, min(len(others), size - n_placed))
+    return [kept + rng.sample(others, n_to_draw)]
 
 
 class LinkFaultRule(LinkRule):
@@ -170,7 +172,8 @@ class LinkFaultRule(LinkRule):
         after = fault.delay_us
         if fault.jitter_us:
             after += int(random() * (fault.jitter_us + 1))
-        self.effective |= changed is not None or after > 0
+        if changed is not None or after > 0:
+            self.effective = True
         if fault.reorder and random() < fault.reorder:
             self.effective = self.effective or not self.is_fifo(envelope.src, envelope.dst)
             after += 1 + int(random() * fault.reorder_us)
@@ -181,7 +184,8 @@ class LinkFaultRule(LinkRule):
             first = Deliver(after)
         if fault.duplicate and random() < fault.duplicate:
             self.effective = True
-            return Duplicate(1 + int(random() * (fault.duplicate_us or fault.reorder_us)), first)
+            max_lag_us = fault.duplicate_us or fault.reorder_us
+            return Duplicate(1 + int(random() * max_lag_us), first)
         return first or PASS
 
 

@@ -16,6 +16,7 @@ from splitbrain.sim.programs.lifecycle import CannotRun
 
 RestartFactory = Callable[[NodeId, Mapping[str, Any]], Any]
 """Builds the process for a node that restarts with different parameters."""
+# The disk faults that act for as long as they last. The others damage the stored data once.
 _DISK_STATES = ("lose-unsynced", "torn", "full", "slow")
 
 
@@ -31,7 +32,7 @@ class NodeEffects:
     ) -> None:
         self.cluster, self._targets, self._restarted = cluster, targets, restarted
         self.rng = cluster.streams["nemesis"]
-        self._down: dict[NodeId, list[Usage]] = {}
+        self._down: dict[NodeId, list[Usage]] = {}  # the faults that keep each node down
         # Crashes whose node was already down. They count as effective if they prolong its downtime.
         self._found_down: list[tuple[NodeId, Usage]] = []
         self._paused: dict[NodeId, list[Usage]] = {}
@@ -73,7 +74,8 @@ class NodeEffects:
         """
         self._down.setdefault(node, []).append(usage)
         self._stuck.pop(node, None)
-        if (target := self.cluster.nodes[node]).up:
+        target = self.cluster.nodes[node]
+        if target.up:
             target.crash_fault = usage.fault
         return int(self.cluster.crash(node, cause=cause))
 
@@ -120,7 +122,7 @@ class NodeEffects:
         if fault.escape is None:
             n_crashed = sum(self._crash_and_keep_down(node, usage, cause) for node in hit)
             _record_affected_nodes(usage, hit, n_crashed)
-        else:
+        else:  # each node crashes in a later step, after sending `escape` of its messages
             _record_affected_nodes(usage, hit, 0)
             for node in hit:
                 self._down.setdefault(node, []).append(usage)
@@ -161,7 +163,8 @@ class NodeEffects:
         hit = self._resolve(usage)
         for node in hit:
             self._release(node)
-        _record_affected_nodes(usage, [n for n in hit if self._try_recover(n, cause)])
+        recovered = [node for node in hit if self._try_recover(node, cause)]
+        _record_affected_nodes(usage, recovered)
 
     def _start_crash_loop(self, usage: Usage, cause: int) -> Undo:
         fault = usage.fault_with_actual_times
@@ -225,7 +228,8 @@ class NodeEffects:
         def boot(node: NodeId, cause: int) -> None:
             self._remove_active_fault(self._down.get(node, []), node, usage)
             if node in self.cluster.nodes:
-                usage.touched += not has_end
+                if not has_end:  # otherwise the node was counted above
+                    usage.touched += 1
                 self._crash_for_restart(node, usage, cause)
                 self._end_crash(node, usage, cause)
 
@@ -272,15 +276,18 @@ class NodeEffects:
         hit = self._resolve(usage)
         for node in hit:
             self._paused.pop(node, None)
-        _record_affected_nodes(usage, [n for n in hit if self.cluster.resume(n, cause=cause)])
+        resumed = [node for node in hit if self.cluster.resume(node, cause=cause)]
+        _record_affected_nodes(usage, resumed)
 
     def _fire_timer_early(self, usage: Usage, cause: int) -> None:
         fault = usage.fault_with_actual_times
         hit = self._resolve(usage)
-        _record_affected_nodes(
-            usage,
-            [n for n in hit if self.cluster.nodes[n].fire_timer_early(fault.type, fault.skip)],
-        )
+        fired = [
+            node
+            for node in hit
+            if self.cluster.nodes[node].fire_timer_early(fault.type, fault.skip)
+        ]
+        _record_affected_nodes(usage, fired)
 
     def _start_slowdown(self, usage: Usage, cause: int) -> Undo:
         fault = usage.fault_with_actual_times
@@ -379,7 +386,7 @@ class NodeEffects:
         elif on and fault.kind == "wipe":
             usage.touched += len(disk.stored)
             disk.wipe()
-        elif on:
+        elif on:  # "corrupt"
             usage.touched += disk.corrupt_field(self.rng, usage.index if fault.detected else None)
         elif fault.kind == "corrupt":
             disk.clear_corruption(usage.index)
