@@ -18,6 +18,7 @@ _REQUIRES = {
 def check_link_options(fields: Fields) -> None:
     """Require an effect, and reject options that modify an absent effect."""
     given = fields.value
+    # An unknown key is its own path. It may be a misspelt effect, so one error is enough.
     has_unknown_key = any(error.path == (error.given,) for error in fields.errors)
     if not any(effect in given for effect in EFFECTS) and not has_unknown_key:
         allowed = f"a link fault with at least one of {', '.join(EFFECTS)}"
@@ -39,9 +40,9 @@ def check_disk_options(fields: Fields) -> None:
     if kind == "slow" and "delay" not in given:
         allowed = 'a duration such as "20ms", added to each fsync'
         fields.errors.append(FieldError(None, allowed, path=("delay",), hint="add this key"))
-    for key, only in _DISK_KIND_OF_KEY.items():
-        if key in given and kind != only:
-            error = FieldError(given[key], f"{key} only with fault: {only}", path=(key,))
+    for key, required_kind in _DISK_KIND_OF_KEY.items():
+        if key in given and kind != required_kind:
+            error = FieldError(given[key], f"{key} only with fault: {required_kind}", path=(key,))
             fields.errors.append(error)
     why = "wipe is instantaneous" if kind == "wipe" else "undetected corruption is permanent"
     for key in ("until", "for"):
@@ -87,13 +88,15 @@ def check_twin_options(fields: Fields) -> None:
                 None, f"a twin fault with at least one of {', '.join(TWIN_SIDES)}", hint=hint
             )
         )
-    placed: dict[str, str] = {}
+    first_key_by_node: dict[str, str] = {}
     for key in ("twin", *TWIN_SIDES):
         value = given.get(key, ())
         names = value if isinstance(value, (list, tuple)) else (value,)
         for name in names:
-            if isinstance(name, str) and placed.setdefault(name, key) != key:
-                allowed = f"each node only once; this one is already listed in {placed[name]}"
+            if isinstance(name, str) and first_key_by_node.setdefault(name, key) != key:
+                allowed = (
+                    f"each node only once; this one is already listed in {first_key_by_node[name]}"
+                )
                 fields.errors.append(FieldError(name, allowed, path=(key,)))
 
 
@@ -109,6 +112,7 @@ LINK_RULES: dict[str, Any] = {
         for key, others in _REQUIRES.items()
     },
 }
+# The rule for a fault without an end time. With `every`, `until` ends the series instead.
 _ENDLESS: dict[str, Any] = {
     "properties": {"for": False},
     "dependentRequired": {"until": ["every"]},

@@ -70,7 +70,7 @@ class Plan:
 
         Use this for plans built in code; `parse_plan` validates its own result.
         """
-        read = parse_plan(
+        parsed = parse_plan(
             serialize_plan(self),
             nodes=nodes,
             roles=roles,
@@ -79,10 +79,11 @@ class Plan:
             regions=regions,
             duration_us=duration_us,
         )
-        for index, (mine, theirs) in enumerate(zip(self.faults, read.faults, strict=True)):
-            if mine != theirs:
-                allowed = f"a fault that a scenario file can express; it parses as {theirs}"
-                raise FieldErrors([FieldError(mine, allowed, path=(index,))])
+        pairs = zip(self.faults, parsed.faults, strict=True)
+        for index, (original, round_tripped) in enumerate(pairs):
+            if original != round_tripped:
+                allowed = f"a fault that a scenario file can express; it parses as {round_tripped}"
+                raise FieldErrors([FieldError(original, allowed, path=(index,))])
 
     def shifted(self, us: int) -> Plan:
         """Return the plan shifted by ``us``; raise ValueError if it would start before 0."""
@@ -175,13 +176,13 @@ def _serialize_repetitions(faults: Sequence[Fault]) -> dict[str, object]:
 
 
 def _serialize_fault(fault: Fault) -> dict[str, object]:
-    word = NAMES[type(fault)]
-    form = FAULT_SYNTAX[word]
+    keyword = NAMES[type(fault)]
+    syntax = FAULT_SYNTAX[keyword]
     value: dict[str, object] = {"at": format_duration(fault.at_us)}
     if fault.until_us is not None:
         value["until"] = format_duration(fault.until_us)
-    value[word] = form.subject.write(fault)
-    for option in form.options:
+    value[keyword] = syntax.subject.write(fault)
+    for option in syntax.options:
         if _should_serialize_option(option, fault):
             value[option.key] = option.write(getattr(fault, option.field))
     if fault.after is not None:
@@ -245,14 +246,14 @@ def parse_plan(
         FieldErrors: With every validation error and its path, such as (2, "until").
     """
     setting = PlanScope(
-        tuple(nodes),
-        None if roles is None else tuple(roles),
-        tuple(racks),
-        tuple(zones),
-        tuple(regions),
-        duration_us,
-        tuple(clients),
-        kinds or {},
+        nodes=tuple(nodes),
+        roles=None if roles is None else tuple(roles),
+        racks=tuple(racks),
+        zones=tuple(zones),
+        regions=tuple(regions),
+        duration_us=duration_us,
+        clients=tuple(clients),
+        kinds=kinds or {},
         has_open_roles=has_open_roles,
     )
     if not isinstance(values, (list, tuple, type(None))):
@@ -294,55 +295,55 @@ def _parse_entry(value: object, setting: PlanScope) -> tuple[Fault, ...]:
 
 
 def _parse_first_fault(value: Mapping[object, object], setting: PlanScope) -> Fault:
-    words = [word for word in FAULT_SYNTAX if word in value]
-    if len(words) != 1:
-        raise _fault_type_errors(value, words, setting)
-    word = words[0]
-    form = FAULT_SYNTAX[word]
-    fields = _make_fault_field_reader(value, word, form)
+    keywords = [keyword for keyword in FAULT_SYNTAX if keyword in value]
+    if len(keywords) != 1:
+        raise _fault_type_errors(value, keywords, setting)
+    keyword = keywords[0]
+    syntax = FAULT_SYNTAX[keyword]
+    fields = _make_fault_field_reader(value, keyword, syntax)
     setting = replace(setting, triggered="after" in value)
     values = _parse_time_window(fields, setting)
-    values |= _parse_targets_and_options(fields, word, form, setting)
+    values |= _parse_targets_and_options(fields, keyword, syntax, setting)
     values["optional"] = fields.read_optional("optional", parse_flag, False)
-    form.check(fields)
-    return fields.build_or_raise_errors(lambda: form.fault(**values))
+    syntax.check(fields)
+    return fields.build_or_raise_errors(lambda: syntax.fault(**values))
 
 
 def _make_fault_field_reader(
-    value: Mapping[object, object], word: str, form: FaultSyntax
+    value: Mapping[object, object], keyword: str, syntax: FaultSyntax
 ) -> Fields:
     """Create a ``Fields`` reader for one entry of a fault plan.
 
     The keys ``until`` and ``for`` are rejected if the fault type has no duration.
     """
-    ends = {key: value[key] for key in ("until", "for") if key in value and not form.lasting}
-    window = _WINDOW if form.lasting else ("at", "after")
-    keys = (*window, word, *(option.key for option in form.options), "optional")
-    keys += repetition_keys(word)
+    ends = {key: value[key] for key in ("until", "for") if key in value and not syntax.lasting}
+    window = _WINDOW if syntax.lasting else ("at", "after")
+    keys = (*window, keyword, *(option.key for option in syntax.options), "optional")
+    keys += repetition_keys(keyword)
     without_ends = {key: given for key, given in value.items() if key not in ends}
-    fields = Fields(without_ends, keys, word)
-    allowed = f"no end time, because {word} is instantaneous"
+    fields = Fields(without_ends, keys, keyword)
+    allowed = f"no end time, because {keyword} is instantaneous"
     fields.errors += [FieldError(given, allowed, path=(key,)) for key, given in ends.items()]
     return fields
 
 
 def _parse_targets_and_options(
-    fields: Fields, word: str, form: FaultSyntax, setting: PlanScope
+    fields: Fields, keyword: str, syntax: FaultSyntax, setting: PlanScope
 ) -> dict[str, Any]:
     """Parse a fault's targets and options into keyword arguments for its class."""
 
     def parse_targets_with_hint(value: object) -> Parts:
         try:
-            return form.subject.parse(value, setting)
+            return syntax.subject.parse(value, setting)
         except FieldError as error:
             if error.hint or error.path:  # the error is specific enough already
                 raise
-            if not (hint := _misplaced_option_hint(value, word, form)):
+            if not (hint := _misplaced_option_hint(value, keyword, syntax)):
                 raise
             raise FieldError(value, error.allowed, hint=hint) from None
 
-    parts = fields.read_or_record_error(word, parse_targets_with_hint) or {}
-    for option in form.options:
+    parts = fields.read_or_record_error(keyword, parse_targets_with_hint) or {}
+    for option in syntax.options:
         read = partial(option.parse, setting=setting) if option.names else option.parse
         if option.needed:
             parts[option.field] = fields.read_required(option.key, read, option.allowed)
@@ -351,14 +352,14 @@ def _parse_targets_and_options(
     return parts
 
 
-def _misplaced_option_hint(value: object, word: str, form: FaultSyntax) -> str:
+def _misplaced_option_hint(value: object, keyword: str, syntax: FaultSyntax) -> str:
     """Return a hint when an option value is given in place of a target, as in ``disk: slow``."""
     looks_like_class_name = str(value)[:1].isupper()
-    for option in form.options:
+    for option in syntax.options:
         may_be_meant = option.key == "fault" or (option.key == "type" and looks_like_class_name)
         with suppress(FieldError):
             if may_be_meant and option.parse(value) == value:
-                return f"write {word}: n1, {option.key}: {value}"
+                return f"write {keyword}: n1, {option.key}: {value}"
     return ""
 
 
@@ -399,12 +400,12 @@ def _parse_end_time(value: object, run_us: int | None) -> int:
 
 
 def _fault_type_errors(
-    value: Mapping[object, object], words: list[str], setting: PlanScope
+    value: Mapping[object, object], keywords: list[str], setting: PlanScope
 ) -> FieldErrors:
     """Return the errors of a plan entry that does not name exactly one fault type."""
-    if words:
+    if keywords:
         hint = "write a separate entry for each fault"
-        errors = [FieldError(words, "one fault per entry", hint=hint)]
+        errors = [FieldError(keywords, "one fault per entry", hint=hint)]
     else:
         errors = _missing_fault_type_errors(value)
     window = Fields({key: value[key] for key in _WINDOW if key in value}, _WINDOW, "a fault")
@@ -441,7 +442,7 @@ def _unknown_fault_error(key: object, value: object) -> FieldError:
 def _fault_types_by_option() -> dict[str, str]:
     """Map each option name to the fault types (such as ``crash``) that accept the option."""
     owners: dict[str, list[str]] = {}
-    for word, form in FAULT_SYNTAX.items():
-        for option in form.options:
-            owners.setdefault(option.key, []).append(word)
-    return {key: " or ".join(words) for key, words in owners.items()}
+    for keyword, syntax in FAULT_SYNTAX.items():
+        for option in syntax.options:
+            owners.setdefault(option.key, []).append(keyword)
+    return {key: " or ".join(keywords) for key, keywords in owners.items()}

@@ -92,7 +92,8 @@ class RecordedUsages:
         fault = recorded_fault(self._header, event)
         if fault is None:
             return None
-        index, cut = event["fault"], event.get("cut", ())
+        index = event["fault"]
+        cut = event.get("cut", ())  # a partition's (senders, unreachable nodes) pairs
         stored = self._stored[index] if index < len(self._stored) else _StoredUsage()
         usage = Usage(index, fault, stored.touched, stored.targets)
         if fault.after is not None:
@@ -108,6 +109,7 @@ class RecordedUsages:
         if usage is None:
             return
         if isinstance(usage.fault, OneMessage):
+            # A message fault that ends before its `until` has affected all of its messages.
             is_early = usage.fired is None and event["t"] != usage.fault.until_us
             if is_early or usage.touched == usage.fault.times:
                 usage.used_up_us = event["t"]

@@ -93,6 +93,7 @@ def _timed_repetitions(
 
     end_us = min((us for us in (until_us, run_us) if us is not None), default=None)
     if end_us is not None:
+        # The number of repetitions that start before the end: a division that rounds up.
         fitting = max(1, (end_us - first.at_us + every_us - 1) // every_us)
         if count is None:
             count = fitting

@@ -120,14 +120,17 @@ def _single_key_schema(key: str, value: Schema) -> Schema:
 def _shared_schema_definitions() -> Schema:
     zero_text = _string_schema(r"[+-]?0(\.0+)?")
     duration = {"anyOf": [_string_schema(rf"\+?{PATTERN}"), zero_text, _ZERO]}
+    # The lookahead requires a digit other than 0.
     positive = _string_schema(rf"\+?(?=[^1-9]*[1-9]){PATTERN}")
     signed = {"anyOf": [_string_schema(rf"[+-]?{PATTERN}"), zero_text, _ZERO]}
-    share = _string_schema(rf"({NUMBER}\s*%|{NUMBER})")
+    probability_text = _string_schema(rf"({NUMBER}\s*%|{NUMBER})")
     return {
         "duration": duration,
         "positive_duration": positive,
         "signed_duration": signed,
-        "probability": {"anyOf": [{"type": "number", "minimum": 0, "maximum": 1}, share]},
+        "probability": {
+            "anyOf": [{"type": "number", "minimum": 0, "maximum": 1}, probability_text]
+        },
         "repetitions": {
             "anyOf": [
                 {"type": "integer", "minimum": 1, "maximum": MAX_REPETITIONS},
@@ -162,7 +165,7 @@ def nemesis_kind_schema() -> Schema:
 
     It refers to definitions (``$defs``) in the schema that `plan_entry_schema` returns.
     """
-    span = {
+    duration_or_range = {
         "anyOf": [_schema_ref("duration"), _string_schema(rf"(0|{PATTERN})\s*\.\.\s*{PATTERN}")]
     }
     triggers = {"type": "array", "items": _trigger_schema(), "minItems": 1}
@@ -170,7 +173,7 @@ def nemesis_kind_schema() -> Schema:
         "kind": {"type": "string"},
         "targets": _schema_ref("targets"),
         "after": {"anyOf": [_trigger_schema(), triggers]},
-        **dict.fromkeys(("for", "by", "delay"), span),
+        **dict.fromkeys(("for", "by", "delay"), duration_or_range),
         "escape": {"type": "boolean"},
     }
     return {

@@ -268,6 +268,8 @@ def _peers_option(key: str) -> Option:
 
 _NAME: Schema = {"type": "string", "minLength": 1, "not": {"const": "all"}}
 _NAMES: Schema = {"type": "array", "items": _NAME, "minItems": 1, "uniqueItems": True}
+# The forms of a fault's main argument. NAMED accepts only nodes by name, PAUSABLE also accepts
+# clients, and ENDS is the senders and receivers of links.
 NAMED = Subject(
     _parse_named_nodes, lambda fault: serialize_targets(fault.targets), {"anyOf": [_NAME, _NAMES]}
 )

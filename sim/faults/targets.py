@@ -79,8 +79,10 @@ class PlanScope:
         """Return whether a rack, zone or region exists. Accepts paths such as ``region/zone``."""
         known = self.failure_domain_names(kind)
         *outer, inner = name.split("/")
-        around = (*self.zones, *self.regions)
-        return name in known or (inner in known and all(part in around for part in outer))
+        enclosing_domains = (*self.zones, *self.regions)
+        return name in known or (
+            inner in known and all(part in enclosing_domains for part in outer)
+        )
 
     def split_names(self, text: str) -> list[str]:
         """Split a list such as ``n5, n1–n3``. A known name keeps its meaning despite a hyphen."""
@@ -205,6 +207,7 @@ def _target_syntax_hint(word: str, setting: PlanScope) -> str:
     if domains:
         return f"write {{{domains[0]}: {word}}}"
     choices = []
+    # Two names joined by a dash, an arrow or "to".
     ends = re.fullmatch(r"(\w+)\s*(?:[–-]|->|→|<->|to)\s*(\w+)", word)
     if ends is not None:
         src, dst = ends.groups()
@@ -262,6 +265,7 @@ _PARTITION = (
     "{isolate: leader}, {majority: n1}, {minority: n1}, {bridge: n3}, "
     "or one of ring, halves, bridge"
 )
+# Some fields of a fault, as keyword arguments for its class.
 Parts = dict[str, Any]
 
 
@@ -293,8 +297,8 @@ def _parse_groups(value: Sequence[object], setting: PlanScope) -> tuple[Any, ...
     if not value or not all(isinstance(group, (list, tuple)) for group in value):
         hint = "each group is a list; [[n1, n2]] separates n1 and n2 from all other nodes"
         raise FieldError(value, "groups such as [[n1, n2], [n3, n4, n5]]", hint=hint)
-    ends = setting.with_clients_allowed()
-    groups = parse_each(value, lambda group: parse_targets(group, ends))
+    scope = setting.with_clients_allowed()
+    groups = parse_each(value, lambda group: parse_targets(group, scope))
     for index, group in enumerate(groups):
         before = [target for other in groups[:index] for target in other]
         if twice := [target for target in group if target in before]:

@@ -70,4 +70,4 @@ def serialize_trigger(trigger: Trigger) -> dict[str, object]:
         "within": None if trigger.within_us is None else format_duration(trigger.within_us),
         "max_down": trigger.max_down,
     }
-    return {key: one for key, one in value.items() if one is not None}
+    return {key: setting for key, setting in value.items() if setting is not None}

@@ -30,8 +30,9 @@ class _Armed:
     fault: Fault
     trigger: Trigger
     start: Callable[[Fault], bool]
-    seen: int = 0
-    started: int = 0
+    seen: int = 0  # matching events, including the skipped ones
+    started: int = 0  # repetitions
+    # When the latest repetition ends, for each node that it hit; see `TriggerMonitor._subjects`.
     busy_until_us: dict[NodeId | None, int] = field(default_factory=dict)
 
     def has_expired(self, now_us: int) -> bool:
@@ -97,6 +98,7 @@ class TriggerMonitor:
         self._rank += 1
         fire = self._fire
         if self.interrupts_backlog and not delay_us:
+            # This count makes a node interrupt its backlog, so that the fault can start.
             self._cluster.due_triggers += 1
             fire = self._fire_due
         engine.call_at_with_priority(engine.now + delay_us, self._rank, fire, (armed, node))

@@ -120,8 +120,10 @@ def groups_of_cut(cut: Sequence[Sequence[Sequence[NodeId]]]) -> NodeGroups:
 
     A ring and a one-way partition have no sides.
     """
-    split = {node for senders, _ in cut for node in senders}
-    is_split = all(split.difference(senders) == set(lost) for senders, lost in cut)
+    all_senders = {node for senders, _ in cut for node in senders}
+    is_split = all(
+        all_senders.difference(senders) == set(unreachable) for senders, unreachable in cut
+    )
     return sort_groups(senders for senders, _ in cut) if is_split else ()
 
 
@@ -133,8 +135,8 @@ def format_chosen_nodes(targets: Sequence[NodeId], groups: NodeGroups) -> str:
 
     if not groups:
         return join(targets)
-    split = {node for group in groups for node in group}
-    bridge = [node for node in targets if node not in split]
+    grouped = {node for group in groups for node in group}
+    bridge = [node for node in targets if node not in grouped]
     sides = " | ".join(map(join, groups[:6]))
     if len(groups) > 6:
         sides += " | ..."
