@@ -79,6 +79,7 @@ def _split_key_from_value(operation: Operation) -> Operation:
             line=operation.line,
             field="key",
         )
+    # First bring the operation to one form, in which its value is (key, *arguments).
     is_result_pair = type(result) is tuple and len(result) == 2
     is_bare_value = value is not None and not _is_keyed_tuple(value)
     if value is None and is_result_pair:  # only the result has the key

@@ -37,6 +37,7 @@ from splitbrain.sim.history.padded_numbers import (
 )
 from splitbrain.sim.history.text_encoding import numbered_lines
 
+# The columns that identify a table of events, and a table of operations.
 _EVENTS = frozenset({"process", "type", "f"})
 _OPERATIONS = frozenset({"client", "start", "kind", "op"})
 _SEPARATORS = ",;\t|"
@@ -45,6 +46,8 @@ _MAX_HEADER_LINE = 20
 _LONGEST_HEAD = 10_000
 _LONGEST_CELL = 2**24
 _TIMES = ("start", "end", "time", "index", "id")
+# What a spreadsheet makes of a long integer: 1.7E+15, or groups of digits such as 20,000. A point
+# separates groups only if ";" separates the cells; otherwise it is a decimal point.
 _ROUNDED = re.compile(r"\d[.,]\d+[eE]\+?\d+")
 _GROUPED = re.compile(r"[1-9]\d{0,2}([.,' \u00a0\u202f’]\d{3})+")
 _GROUPED_BUT_BY_POINTS = re.compile(r"[1-9]\d{0,2}([,' \u00a0\u202f’]\d{3})+")
@@ -111,37 +114,37 @@ def has_csv_header(text: str) -> bool:
 
 def parse_csv_history(text: str) -> History:
     """Parse a CSV history; raise HistoryError with the line and column if it is invalid."""
-    head = _find_header(text)
-    if head is None:
+    header = _find_header(text)
+    if header is None:
         allowed = "columns process, type, f, value; or client, start, end, kind, op, value, result"
         raise HistoryError("the table has no header row", allowed)
-    history = _parse_table(text, head, numeric=())
+    history = _parse_table(text, header, numeric=())
     is_ambiguous = False
     if has_padded_text(history):
-        rows = (row for _, row in _read_cells(text, *head))
+        rows = (row for _, row in _read_cells(text, *header))
         cells = ((name, row[name].strip()) for row in rows for name in DATA_COLUMNS if name in row)
         numeric, is_ambiguous = interpret_padding(history, cells)
         if numeric:
-            history = _parse_table(text, head, numeric)
+            history = _parse_table(text, header, numeric)
     is_ambiguous |= differ_only_in_padding({operation.client for operation in history})
     return replace(history, unclear=(*history.unclear, PADDED)) if is_ambiguous else history
 
 
-def _parse_table(text: str, head: _Header, numeric: tuple[str, ...]) -> History:
+def _parse_table(text: str, header: _Header, numeric: tuple[str, ...]) -> History:
     """Parse the rows; in the ``numeric`` columns, a zero-padded cell is a number."""
 
     def parse_cell(cell: str, name: str, line: int) -> Any:
         if name in _TIMES:
-            return _parse_timestamp(cell, head.separator, name, line)
+            return _parse_timestamp(cell, header.separator, name, line)
         return parse_literal(strip_padding(cell.strip()) if name in numeric else cell)
 
     rows = (
         (line, {name: parse_cell(cell, name, line) for name, cell in row.items()})
-        for line, row in _read_cells(text, *head)
+        for line, row in _read_cells(text, *header)
     )
-    if frozenset(head.columns) >= _EVENTS:
+    if frozenset(header.columns) >= _EVENTS:
         return history_from_events(event_from_map(row, line) for line, row in rows)
-    others = [name for name in head.columns if name and name not in FIELDS]
+    ignored_columns = [name for name in header.columns if name and name not in FIELDS]
     operations = [
         operation_from_record({name: row.get(name) for name in FIELDS}, line, number)
         for number, (line, row) in enumerate(rows)
@@ -149,10 +152,10 @@ def _parse_table(text: str, head: _Header, numeric: tuple[str, ...]) -> History:
     if not operations:
         raise HistoryError("the history has no operations", "at least one operation")
     operations, notes = move_read_values_to_results(operations)
-    absent = [name for name in FIELDS if name not in head.columns]
-    check_values_present(operations, others, absent=absent)
-    if others:
-        notes += (f"ignored: columns {', '.join(others)}",)
+    absent = [name for name in FIELDS if name not in header.columns]
+    check_values_present(operations, ignored_columns, absent=absent)
+    if ignored_columns:
+        notes += (f"ignored: columns {', '.join(ignored_columns)}",)
     return History.of(operations, notes=notes, unclear=AMBIGUITIES)
 
 
@@ -161,17 +164,17 @@ def missing_columns(text: str) -> list[str]:
 
     Return [] if no line looks like a header row.
     """
-    for head in _header_candidates(text):
+    for header in _header_candidates(text):
         for needed in (_EVENTS, _OPERATIONS):
-            if len(needed.intersection(head.columns)) >= 2:
-                return sorted(needed.difference(head.columns))
+            if len(needed.intersection(header.columns)) >= 2:
+                return sorted(needed.difference(header.columns))
     return []
 
 
 def _find_header(text: str) -> _Header | None:
-    for head in _header_candidates(text):
-        if _EVENTS.issubset(head.columns) or _OPERATIONS.issubset(head.columns):
-            return head
+    for header in _header_candidates(text):
+        if _EVENTS.issubset(header.columns) or _OPERATIONS.issubset(header.columns):
+            return header
     return None
 
 
@@ -186,17 +189,17 @@ def _header_candidates(text: str) -> Iterator[_Header]:
 
 
 def _read_cells(
-    text: str, above: int, separator: str, names: list[str]
+    text: str, header_line: int, separator: str, names: list[str]
 ) -> Iterator[tuple[int, dict[str, str]]]:
     csv.field_size_limit(_LONGEST_CELL)
-    lines = (f"{line}\n" for number, line in numbered_lines(text) if number > above)
+    lines = (f"{line}\n" for number, line in numbered_lines(text) if number > header_line)
     reader = csv.reader(lines, delimiter=separator)
     while True:
-        line = above + reader.line_num + 1
+        line = header_line + reader.line_num + 1
         try:
             cells = next(reader, None)
-        except csv.Error as why:
-            raise HistoryError(f"invalid CSV row ({why})", line=line) from None
+        except csv.Error as error:
+            raise HistoryError(f"invalid CSV row ({error})", line=line) from None
         if cells is None:
             return
         if any(cell.strip() for cell in cells):

@@ -46,12 +46,14 @@ _NO_PROCESS = "?"
 _MAX_LISTED_FIELDS = 5
 """Maximum number of ignored fields listed in a note."""
 
+# Operations whose completion only repeats the argument, and those for which `ok` means true.
 _ECHOES = frozenset({"write", "put", "append", "add", "enqueue"})
 _TRUE_IF_OK = frozenset({"cas", "acquire", "release"})
 _WITH_RESULTS = QUERY_OPERATIONS | {TRANSACTION, "drain"}
 _SCALARS = frozenset({int, str, type(None)})
 _KV = frozenset({"get", "put", "append"})
 _FIELDS = ("process", "type", "f", "key", "value", "index", "time")
+# By the prefix of the field names: the fields to read, and those that are not reported as ignored.
 _NAMES = {colon: tuple(colon + name for name in _FIELDS) for colon in ("", ":")}
 _READ = {colon: frozenset(colon + name for name in (*_FIELDS, "error")) for colon in ("", ":")}
 
@@ -83,7 +85,9 @@ def event_from_map(entry: Mapping[Any, Any], line: int, colon: str = "") -> Even
     process, kind, op, key, value, index, time = map(entry.get, _NAMES[colon])
     steps = _pad_txn_reads_with_nil(value)
     if steps is not None and (op in (None, TRANSACTION, ":txn") or (steps and steps == value)):
-        value, op = steps, TRANSACTION if op is None else op
+        # This is a transaction, which may omit its f and its process.
+        value = steps
+        op = TRANSACTION if op is None else op
         process = _NO_PROCESS if process is None else process
     elif op is None and value is None and kind in ("info", ":info", "fail", ":fail"):
         op = TRANSACTION
@@ -149,7 +153,7 @@ def _parse_keyword(value: Any, field: str, line: int) -> str:
 
 
 def _number_or_none(value: Any) -> float | None:
-    return value if type(value) in (int, float) and value == value else None
+    return value if type(value) in (int, float) and value == value else None  # NaN != NaN
 
 
 def history_too_long_error(line: int = 0) -> HistoryError:
@@ -159,34 +163,34 @@ def history_too_long_error(line: int = 0) -> HistoryError:
 
 def history_from_events(events: Iterable[Event]) -> History:
     """Pair events into a history; raise HistoryError if their sequence is invalid."""
-    clients, n_nemesis_events = _split_off_nemesis(events)
+    client_events, n_nemesis_events = _split_off_nemesis(events)
     notes = [f"ignored: nemesis events ({n_nemesis_events:,})"] if n_nemesis_events else []
-    ignored = list(dict.fromkeys(name for event in clients for name in event.others))
+    ignored = list(dict.fromkeys(name for event in client_events for name in event.others))
     if ignored:
         notes.append(_ignored_fields_note(ignored))
 
-    moments, sort_field = _assign_logical_times(clients)
+    logical_times, sort_field = _assign_logical_times(client_events)
     if sort_field:
         notes.append(
             f"events were sorted by {sort_field}, which differs from their order in the file"
         )
-        in_order = sorted(zip(moments, clients, strict=True), key=lambda pair: pair[0])
-        moments = [at for at, _ in in_order]
-        clients = [event for _, event in in_order]
+        in_order = sorted(zip(logical_times, client_events, strict=True), key=lambda pair: pair[0])
+        logical_times = [at for at, _ in in_order]
+        client_events = [event for _, event in in_order]
 
-    missing = _list_missing_history_features(clients)
+    missing = _list_missing_history_features(client_events)
     notes += [f"the history records no {name}" for name in missing]
-    timed: Iterable[tuple[int, Event]] = zip(moments, clients, strict=True)
+    timed: Iterable[tuple[int, Event]] = zip(logical_times, client_events, strict=True)
     if "invocations" in missing:
         timed = _synthesize_invocations(timed)
     pairing = _Pairing()
     for at, event in timed:
         pairing.add_event(at, event)
 
-    is_kv = all(event.op in _KV and event.key is not None for event in clients)
-    initial = (True, _infer_value_of_unwritten_keys(clients)) if is_kv else (False, None)
+    is_kv = all(event.op in _KV and event.key is not None for event in client_events)
+    initial = (True, _infer_value_of_unwritten_keys(client_events)) if is_kv else (False, None)
     operations = pairing.operations()
-    _check_values_were_parsed(operations, clients, ignored)
+    _check_values_were_parsed(operations, client_events, ignored)
     return History(
         operations,
         unit="event",
@@ -195,24 +199,26 @@ def history_from_events(events: Iterable[Event]) -> History:
         notes=tuple(notes),
         unclear=AMBIGUITIES,
         missing=missing,
-        event_times_ns=() if "invocations" in missing else _event_times(moments, clients),
+        event_times_ns=(
+            () if "invocations" in missing else _event_times(logical_times, client_events)
+        ),
     )
 
 
 def _split_off_nemesis(events: Iterable[Event]) -> tuple[list[Event], int]:
     """Return the clients' events, and the number of the nemesis's events."""
-    clients = []
+    client_events = []
     n_nemesis_events = 0
     for event in events:
         if event.process == NEMESIS:
             n_nemesis_events += 1
             continue
-        clients.append(event)
-        if len(clients) > 2 * MAX_OPERATIONS:
+        client_events.append(event)
+        if len(client_events) > 2 * MAX_OPERATIONS:
             raise history_too_long_error(event.line)
-    if not clients:
+    if not client_events:
         raise HistoryError("the history has no client operations", "at least one operation")
-    return clients, n_nemesis_events
+    return client_events, n_nemesis_events
 
 
 def _ignored_fields_note(names: Sequence[str]) -> str:
@@ -280,21 +286,21 @@ def _synthesize_invocations(
     Each invocation is placed as early as possible: just after the same process's previous
     transaction completed.
     """
-    free: dict[str, int] = {}
+    last_completion: dict[str, int] = {}
     for at, event in completions:
-        yield free.get(event.process, 0), event._replace(type="invoke")
+        yield last_completion.get(event.process, 0), event._replace(type="invoke")
         yield at, event
         if event.process != _NO_PROCESS:
-            free[event.process] = at
+            last_completion[event.process] = at
 
 
-def _event_times(moments: Sequence[int], events: Sequence[Event]) -> tuple[float, ...]:
+def _event_times(logical_times: Sequence[int], events: Sequence[Event]) -> tuple[float, ...]:
     """Return the recorded timestamp for each position in the history's event order.
 
     The timestamps never decrease. Return () if the events have no timestamps.
     """
     times: dict[int, float] = {}
-    for at, event in zip(moments, events, strict=True):
+    for at, event in zip(logical_times, events, strict=True):
         if event.time is None:
             return ()
         times[at] = event.time
@@ -344,7 +350,9 @@ class _Pairing:
     """Matches each invocation with its completion to build operations."""
 
     def __init__(self) -> None:
+        # Each process's pending invocation, with its logical time.
         self._open: dict[str, tuple[int, Event]] = {}
+        # (start, invocation, end, kind, result), as `_build_operation` takes them.
         self._done: list[tuple[int, Event, int | None, Kind, Any]] = []
 
     def add_event(self, at: int, event: Event) -> None:

@@ -23,7 +23,9 @@ from splitbrain.sim.history.event_pairing import NEMESIS, Event, event_from_map,
 from splitbrain.sim.history.operations import History
 from splitbrain.sim.history.text_encoding import numbered_lines
 
+# The start of an event, such as "3 :invoke". The process may be a quoted string.
 _EVENT = r"""(?P<process>"[^"\n]*"|[^\s"]+)[ \t]+:(?P<type>invoke|ok|fail|info)(?![^\s])"""
+# What precedes an event in a log: "jepsen.util - ", perhaps with fields in brackets.
 _LOGGER = r"jepsen\.util(?:[ ]-|:)?\s+(?:\[[^\]\n]{0,99}\]\s+)*"
 LOG_EVENT = re.compile(rf"(?<![\w.]){_LOGGER}{_EVENT}")
 """Matches a history event in a line of a Jepsen log."""
@@ -31,6 +33,7 @@ PLAIN_EVENT = re.compile(_EVENT)
 """Matches a history event at the start of a ``history.txt`` line."""
 _TEST_START = re.compile(r"jepsen\.core\b.{0,99}\bRunning test\b")
 """Matches the log line that starts a Jepsen test."""
+# What follows the start of an event, such as " :write 5".
 _REST = re.compile(r"[ \t]+:?(?P<op>[^\s:]\S*)[ \t]+(?P<value>\S.*)")
 _COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 _FORM = "PROCESS :TYPE :OPERATION VALUE"
@@ -42,20 +45,22 @@ def parse_jepsen_log(text: str) -> History:
     return history_from_events(_parse_events(text, LOG_EVENT if LOG_EVENT.search(text) else None))
 
 
-def _parse_events(text: str, logged: re.Pattern[str] | None) -> Iterator[Event]:
-    begun, another = False, 0
+def _parse_events(text: str, log_pattern: re.Pattern[str] | None) -> Iterator[Event]:
+    """Yield the events of a log, or of a ``history.txt`` if ``log_pattern`` is None."""
+    has_events = False
+    second_test_line = 0  # a second test is an error only if it has events too
     for number, line in numbered_lines(text):
-        match = PLAIN_EVENT.match(line) if logged is None else logged.search(line)
+        match = PLAIN_EVENT.match(line) if log_pattern is None else log_pattern.search(line)
         if match is not None:
-            if another:
+            if second_test_line:
                 raise HistoryError(
-                    "a second Jepsen test starts here", "the log of one test", line=another
+                    "a second Jepsen test starts here", "the log of one test", line=second_test_line
                 )
-            begun = True
+            has_events = True
             yield _parse_event(match, line, number)
-        elif begun and logged is not None and _TEST_START.search(line):
-            another = number
-        elif logged is None and line.strip():
+        elif has_events and log_pattern is not None and _TEST_START.search(line):
+            second_test_line = number
+        elif log_pattern is None and line.strip():
             raise HistoryError(f"cannot read {short_repr(line)}", _FORM, line=number)
 
 

@@ -217,6 +217,7 @@ def _parse_json(text: str) -> Any:
     try:
         return _decode(text)
     except msgspec.DecodeError as why:
+        # msgspec rejects these two words, so such a text is left to the json module below.
         if "NaN" not in text and "Infinity" not in text:
             raise HistoryError(f"this is not JSON ({why})", "one JSON object per line") from None
     except RecursionError:

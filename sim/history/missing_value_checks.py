@@ -46,6 +46,7 @@ def check_values_present(
     ignored (``ignored``). ``absent`` names the fields, "value" or "result", that may be missing
     from the file. ``explicit_nil`` is true if the file states explicitly when nil was written.
     """
+    # A suspect is an ignored field that may hold the missing values.
     suspects = [name for name in ignored if not _METADATA_NAME.fullmatch(name)]
 
     def raise_if_missing(example: Operation | None, what: str, field: str) -> None:
@@ -58,6 +59,7 @@ def check_values_present(
             raise HistoryError(problem, allowed, line=example.line, field=field)
 
     attempted = [operation for operation in operations if operation.kind != "fail"]
+    # First look for missing arguments: of writes, and then of transactions.
     if suspects or not explicit_nil:
         updates = _WRITES  # a counter's add needs no value, unless a suspect seems to hold it
         if (suspects and "value" in absent) or any(map(_ARGUMENT_NAME.fullmatch, suspects)):
@@ -69,6 +71,7 @@ def check_values_present(
     ):
         raise_if_missing(next(iter(attempted), None), "value", "value")
 
+    # Then look for missing results: of reads, and then of updates that return something.
     succeeded = [operation for operation in attempted if operation.kind == "ok"]
     has_ignored_result = any(map(RESULT_NAME.fullmatch, suspects))
     if has_ignored_result or ("result" in absent and (suspects or "value" in absent)):
@@ -88,8 +91,12 @@ def _first_op_if_field_always_nil(
     """
     first = None
     for operation in operations:
-        held = getattr(operation, field)
-        steps = _iter_op_names_and_values(operation, held) if nested else [(operation.op, held)]
+        field_value = getattr(operation, field)
+        steps = (
+            _iter_op_names_and_values(operation, field_value)
+            if nested
+            else [(operation.op, field_value)]
+        )
         for name, value in steps:
             if name in names:
                 if value is not None:
@@ -98,11 +105,11 @@ def _first_op_if_field_always_nil(
     return first
 
 
-def _iter_op_names_and_values(operation: Operation, held: Any) -> Iterator[tuple[str, Any]]:
+def _iter_op_names_and_values(operation: Operation, field_value: Any) -> Iterator[tuple[str, Any]]:
     """Yield the names and values of operations, unpacking transactions and ``[key nil]`` pairs."""
-    if type(held) is tuple and held and all(map(is_micro_operation, held)):
-        yield from ((step_function(name), value) for name, _, value in held)
-    elif type(held) is tuple and held[1:] == (None,):
+    if type(field_value) is tuple and field_value and all(map(is_micro_operation, field_value)):
+        yield from ((step_function(name), value) for name, _, value in field_value)
+    elif type(field_value) is tuple and field_value[1:] == (None,):
         yield operation.op, None
     else:
-        yield operation.op, held
+        yield operation.op, field_value

@@ -123,8 +123,8 @@ def parse_history(
         format = format or detect_format(text)
         if format not in _READERS:
             raise HistoryError(f"unknown format {short_repr(format)}", ", ".join(FORMATS))
-        reader, mark = _READERS[format]
-        if text.count(mark) > events.MAX_OPERATIONS:  # fail before minutes of parsing
+        reader, operation_marker = _READERS[format]
+        if text.count(operation_marker) > events.MAX_OPERATIONS:  # fail before minutes of parsing
             raise events.history_too_long_error()
         history = replace(reader(text), source=name)
         if format == "csv" and is_padded(initial) and _has_only_numbers(history):
@@ -140,6 +140,7 @@ def detect_format(text: str) -> Format:
     first_line, _, _ = start.partition("\n")
     is_object = start.startswith("{")
     is_array = start.startswith("[")
+    # The formats resemble each other, so the order matters: the surest signs come first.
     like_json = is_object or is_array
     if like_json and f'"{HEADER}"' in (first_line if is_object else start[:200]):
         return "jsonl"
@@ -208,13 +209,13 @@ _READERS: dict[str, tuple[Callable[[str], History], str]] = {
 
 
 def _reinterpret_with_options(
-    history: History, keyed: bool | None, initial: Any, nil: str | None, typeless: bool | None
+    history: History, keyed: bool | None, initial: Any, nil: str | None, untyped: bool | None
 ) -> History:
     """Reinterpret a parsed history according to options such as ``keyed`` and ``initial``.
 
     Each option that the user specified is removed from the history's list of ambiguities.
     """
-    options = {"keyed": keyed, "nil": nil, "untyped": typeless, PADDED: typeless}
+    options = {"keyed": keyed, "nil": nil, "untyped": untyped, PADDED: untyped}
     unclear = [name for name in history.unclear if options.get(name) is None]
     notes = [*history.notes]
     if "keyed" in unclear and looks_like_transactions(history):
@@ -232,7 +233,7 @@ def _reinterpret_with_options(
         if unread:
             notes.append(f"ignored: reads that returned nil ({unread:,})")
         history = mark_nil_reads_indeterminate(history)
-    if typeless:
+    if untyped:
         history = normalize_value_types(history)
     if initial is not UNSAID:
         history = replace(history, initial=(True, initial))

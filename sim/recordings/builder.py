@@ -29,9 +29,9 @@ from splitbrain.sim.units import format_duration
 WINDOWS_LOSS_US = 5 * SECOND
 """Windows sends nothing while it waits 4 s for a reply, and then pauses for a second."""
 
-_SEQUENCES = 1 << 16
-_REORDER_WINDOW = 1000
-_FIRST_SEQUENCES = 10
+_SEQUENCES = 1 << 16  # ping's sequence numbers wrap around here
+_REORDER_WINDOW = 1000  # a number at most this far behind the newest is late, and has not wrapped
+_FIRST_SEQUENCES = 10  # a number below this may begin a new run
 _MAX_LOOP_RUN = 20
 _MAX_LISTED = 8
 _HOUR = 60 * MINUTE
@@ -175,6 +175,7 @@ class RecordingBuilder:
         if sequence is not None and UNTIMED < sent < self._latest_us - SECOND - max(rtt_us, 0):
             self.counts["backward steps of the clock, treated as restarts"] += 1
             self.start_segment()
+        # Append the skipped probes and this one as lost, and then fill in the last.
         self.add_losses(step)
         segment = self._segments[-1]
         segment.sent_us[-1] = sent
@@ -211,6 +212,7 @@ class RecordingBuilder:
         """Return a probe's distance from the newest one, starting a segment if ping restarted."""
         if self._sequence is None:
             return 1
+        # The difference modulo 2^16, in the range that starts at -_REORDER_WINDOW.
         step = (sequence - self._sequence + _REORDER_WINDOW) % _SEQUENCES - _REORDER_WINDOW
         if not self.is_ping and self._counts_without_wrapping(sequence, self._sequence):
             step = sequence - self._sequence

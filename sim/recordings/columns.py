@@ -31,10 +31,13 @@ UNITS = {
     **dict.fromkeys(("us", "µs", "μs", "usec", "microseconds"), 1),
     "ns": 0.001,
 }
+# Groups: a sign or "<", the digits with any separators, and a unit.
 NUMBER = re.compile(
     r"([<-]?) ?((?:\d[\d.,' \xa0\u202f]*|[.,]\d+)(?:e[-+]?\d{1,2})?) ?(s|ms|us|µs|ns)?"
 )
+# The line of dashes under a header, as PowerShell and Markdown write it.
 RULER = re.compile(r"[ |:+]*--[- |:+]*")
+# For each role, a pattern for a column's name as `_words_and_unit` normalizes it.
 _NAMES = {
     "sequence": r"(icmp )?seq(uence)?( n(o|um|umber))?",
     "rtt": r"(rtt|round ?trip|latency|ping|response|reply|delay) ?(time)?",
@@ -101,6 +104,7 @@ def _find_separated_header(head: Sequence[str]) -> Header | None:
         for at, cells in enumerate(rows):
             if any(map(is_value, cells)):
                 continue
+            # Compare with the second line below, since a ruler or a row of units may come between.
             later_row = rows[min(at + 2, len(rows) - 1)]
             fits = len(cells) == len(later_row)
             if separator == " " and (not fits or re.search("[\t;,|]", head[at])):
@@ -118,6 +122,7 @@ def _find_separated_header(head: Sequence[str]) -> Header | None:
 
 def _split_separated(separator: str, line: str) -> list[str]:
     if separator == " ":
+        # A space does not separate a date from its time, or a number from "ms", "AM" or "PM".
         return re.findall(r"\S+(?: \d\d?:\d\d\S*)?(?: (?:ms|[AP]M|[ap]m)\b)?", line)
     cells = next(csv.reader([line], delimiter=separator, skipinitialspace=True), [])
     return [cell.strip() for cell in cells]
@@ -138,6 +143,7 @@ def is_value(cell: str) -> bool:
 
 
 def _words_and_unit(name: str) -> tuple[str, float | None]:
+    """Split a name such as ``ResponseTime (ms)`` into "response time" and the µs per unit."""
     spaced = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", name).lower().replace("\ufffds", "µs")
     words = re.findall(r"[^\W\d_]+|\d+", spaced)
     unit = UNITS[words.pop()] if words and words[-1] in UNITS else None
@@ -153,6 +159,7 @@ def is_spreadsheet_time(cells: Sequence[str]) -> bool:
     """Return whether numbers are days since 1900, as a spreadsheet stores times of this century."""
     days = _numbers(cells)
     steps = [abs(b - a) for a, b in pairwise(days)]
+    # These are the days of 2000 to 2099, and the steps are below about an hour.
     return bool(steps) and 36_526 < min(days) < 73_051 and median_low(steps) < 0.05
 
 
@@ -167,7 +174,11 @@ def _numbers(cells: Sequence[str]) -> list[float]:
 
 
 def _role_by_content(name: str, cells: Sequence[str]) -> str | None:
-    """Correct the role that a name suggests: ``Time`` may be a round trip, ``Ping`` a counter."""
+    """Correct the role that a name suggests: ``Time`` may be a round trip, ``Ping`` a counter.
+
+    A role that ends in "?" is a guess, which counts only if no column has that role for certain.
+    "time?" is a guess at the arrival time.
+    """
     role = _role_by_name(name)
     words, unit = _words_and_unit(name)
     numbers = _numbers(cells)
@@ -176,6 +187,7 @@ def _role_by_content(name: str, cells: Sequence[str]) -> str | None:
     if filled and sum(map(is_timestamp, filled)) > len(filled) / 2:
         return role if role in ("sent", "arrival") else "time?"
     if role == "arrival" and words == "time" and steps:
+        # Small numbers that neither mostly rise nor mostly fall are no timestamps.
         rising = sum(step > 0 for step in steps)
         falling = sum(step < 0 for step in steps)
         if max(numbers) < 1e6 and max(rising, falling) < 0.7 * len(steps):
@@ -191,6 +203,7 @@ def _role_by_content(name: str, cells: Sequence[str]) -> str | None:
     if role in ("sent", "arrival") and words in ("sent", "received") and steps and not any(steps):
         return None  # a number of packets
     if role is None and numbers:
+        # Large numbers that never fall are Unix times.
         if min(numbers) > 1e9 and min(steps, default=0) >= 0 and any(steps):
             return "time?"
         if (unit or words.startswith("elapsed")) and len(steps) > 3 and min(steps) > 0:
@@ -234,10 +247,10 @@ def assign_roles(
             columns[role] = positions[0]
     if "rtt" not in columns and "rtt" not in chosen:
         unknown = [names[at] for at in candidates.get(None, []) if _numbers(cells[at])]
-        heartbeats = "arrival" in columns and re.match(
+        is_heartbeat_log = "arrival" in columns and re.match(
             "arriv|receive", names[columns["arrival"]].lower()
         )
-        if unknown and not heartbeats:
+        if unknown and not is_heartbeat_log:
             expected = (
                 "a column of round trips; name it with --column rtt=NAME, "
                 "or give --column rtt= if there is none"

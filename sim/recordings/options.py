@@ -46,12 +46,12 @@ class ReadOptions:
 def parse_read_options(fields: Fields) -> ReadOptions:
     """Read `OPTION_KEYS` from a scenario's ``recording``. ``fields`` collects the errors."""
     return ReadOptions(
-        fields.read_optional("host", str, None),
-        fields.read_optional("columns", _parse_columns, dict[str, str]()),
-        fields.read_optional("date_order", partial(_parse_choice, DATE_ORDERS), None),
-        fields.read_optional("reply_text", _parse_texts, ()),
-        fields.read_optional("loss_text", _parse_texts, ()),
-        fields.read_optional("ignore_text", _parse_texts, ()),
+        host=fields.read_optional("host", str, None),
+        columns=fields.read_optional("columns", _parse_columns, dict[str, str]()),
+        date_order=fields.read_optional("date_order", partial(_parse_choice, DATE_ORDERS), None),
+        reply_texts=fields.read_optional("reply_text", _parse_texts, ()),
+        loss_texts=fields.read_optional("loss_text", _parse_texts, ()),
+        ignore_texts=fields.read_optional("ignore_text", _parse_texts, ()),
         rtt_unit=fields.read_optional("rtt_unit", partial(_parse_choice, RTT_UNITS), None),
     )
 

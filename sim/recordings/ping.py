@@ -32,6 +32,7 @@ __all__ = ["FAILURE", "RESOLVE", "WINDOWS_LOSS_US", "PingParser", "is_ping_outpu
 
 # All patterns apply to lower-case lines without their timestamp.
 _SEQUENCE = re.compile(r"(?:seq|icmp_req)[= ](\d{1,10})")
+# "host : [3], 64 bytes, 1.20 ms", without the size and the time for a loss.
 _FPING = re.compile(
     r"(?P<host>\S+) +: \[(?P<sequence>\d{1,10})\], "
     r"(?:\d+ bytes, (?P<rtt_ms>\d{1,9}(?:\.\d+)?) ms)?"
@@ -42,32 +43,38 @@ _RTT = re.compile(
     rf"(?<!seq)(?<!ttl)(?P<relation>[=<]) ?{_NUMBER}[\s\ufffd]?"
     r"(?P<unit>ms(?:ec)?\b|[uµμ]s(?:ec)?\b|s(?:ec)?$|(?:m|[^\0-\x7f][^\s\d=]*)(?= ttl|$| \())"
 )
+# A time without "=" that ends the line, as in "host: 12.3 ms".
 _TRAILING_RTT = re.compile(rf"[:\]](?P<relation>) +{_NUMBER} ?(?P<unit>ms)$")
 _US_BY_UNIT_INITIAL = {"u": 1, "µ": 1, "μ": 1, "s": SECOND}
 _SIZE_OR_TTL = re.compile(r"^\d+ ?[^\d.:]|(?:ttl|hlim) ?=|bytes=|\b\d+ bytes")
 _GROUPS = r"[\da-f]{1,4}(?::[\da-f]{1,4})"
 _IPV6 = rf"(?<![\w:])(?:{_GROUPS}{{7}}|(?:{_GROUPS}*)?::{_GROUPS}*)(?:%\w+)?"
 _ADDRESS = re.compile(rf"(?<![\d.])\d{{1,3}}(?:\.\d{{1,3}}){{3}}|{_IPV6}")
+# A host's name: before its address in brackets, or after "ping" in a header.
 _NAME = re.compile(
     r"(?<![\w%:.-])([a-z\d][\w.-]*) ?[\[(](?=[\da-f]*[.:])"
     r"|^ping(?:ing)? ([a-z][\w.-]*)(?:$|: | with)"
 )
 _UNIX_HEADER = re.compile(r"(?:[a-z]{0,3}ping6?|pinging)[ (](?!.*statisti)")
+# "5 packets transmitted, 4 received, 20% packet loss, time 4005ms", in any language.
 _TOTALS = re.compile(
     r"\D*(?P<sent>\d{1,9})\D+(?P<received>\d{1,9})\D(?:.*?%|(?=received))"
     r"(?:\D+(?P<elapsed_ms>\d{1,12}) ?\D+$)?"
 )
+# The other lines of a summary: its heading, "min/avg/max = 1/2/3", or three "name = number".
 _STATISTICS = re.compile(
     r"^---|statisti[a-z]*(?![\w.-])|= ?[\d.,]+/[\d.,]+/"
     r"|(?:= ?\d[\d.]*[^\d.=][^\d=]*){2}= ?\d"
     r"|^\(\d+ ?%|^\[[\d:]+\]$"
 )
 _FAILED_START = re.compile(r"(?:ping6?|connect): (?!warning|send|recv)")
+# Lines that say nothing about a probe: warnings, shell prompts, comments, dumps of IP headers.
 _CHATTER = re.compile(
     r"^(?:ping6?:|\^c$|\w+[-+]\w+$|#|warning|vr hl|4 +5 +\w\w |\d+/\d+ pack|\W+$|(?:ps )?\w:\\.*>"
     r"|[^\s@]+@.*[$#%]|icmp .* for icmp echo sent to|\d+ bytes from \D*[\d.]+\)?: \D+$)"
     r"|redirect|duplicate for"
 )
+# Text that ends in a full stop or a non-ASCII character, with a number only just before that.
 # In Shift JIS, the second byte of the full stop is an ASCII letter.
 _SENTENCE = re.compile(r"\D+(?:\d+ ?)?(?:\.|[^\0-\x7f]|\ufffdb)")
 FAILURE = re.compile(
@@ -130,7 +137,7 @@ class PingParser:
         self._host: str | None = None
         self._names: dict[str, str] = {}  # host names by address
         self._pending_us: int | None = None  # a timestamp that was printed before the next probe
-        self._run_lines = 0
+        self._run_lines = 0  # the replies and losses of the current run, which is one call of ping
         self._last_sequence = 0
         # Since the last probe: the headings of statistics, and the last line that was ignored.
         self._headings: set[str] = set()
@@ -157,7 +164,7 @@ class PingParser:
         elif not numbered and (fping := _FPING.match(line)):
             self._parse_fping(fping, stamp_us)
         elif not numbered and "ttl=" not in line and self._parse_frame(line, stamp_us):
-            pass
+            pass  # the line was a header or statistics, and has been handled
         elif (rtt_us := _round_trip_us(line)) is not None:
             if self._is_reply(text, line, numbered=bool(numbered)):
                 self._add_reply(line, rtt_us, sequence, stamp_us)
@@ -261,11 +268,11 @@ class PingParser:
             return contains_any(line, self._options.reply_texts)
         if "ttl=" not in line and FAILURE.search(_NAME.sub("", line)):
             return False
-        full = _SIZE_OR_TTL.search(line) or (not numbered and re.search(_IPV6, line))
-        if full and self._bare_reply is None:
+        is_full_reply = _SIZE_OR_TTL.search(line) or (not numbered and re.search(_IPV6, line))
+        if is_full_reply and self._bare_reply is None:
             self._full_replies = True
             return True
-        if not full and self._full_replies and numbered:
+        if not is_full_reply and self._full_replies and numbered:
             return False
         if not self._full_replies:
             self._bare_reply = self._bare_reply or _shape(line)

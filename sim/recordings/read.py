@@ -65,28 +65,30 @@ def _parse_recording(
 ) -> Recording:
     head = list(islice(lines, _HEAD_LINES))
     ignored = builder.options.ignore_texts
-    texts = [line for _, line, _ in head if not contains_any(line.lower(), ignored)] or [""]
+    head_texts = [line for _, line, _ in head if not contains_any(line.lower(), ignored)] or [""]
     position = 1  # the line that an error names
     if head:
         position, _, _ = head[0]
-    count = 0
+    line_count = 0
     try:
-        ping = any(map(is_ping_output, texts))
+        is_ping = any(map(is_ping_output, head_texts))
         parser = (
-            PingParser(builder, loss_us, texts) if ping else TableParser(builder, texts, loss_us)
+            PingParser(builder, loss_us, head_texts)
+            if is_ping
+            else TableParser(builder, head_texts, loss_us)
         )
-        for position, line, complete in chain(head, lines):
-            count += 1
+        for position, line, has_line_end in chain(head, lines):
+            line_count += 1
             builder.line = position
             try:
                 if not (ignored and contains_any(line.lower(), ignored)):
                     parser.feed(line)
             except LineError:
-                if complete or not ping:
+                if has_line_end or not is_ping:
                     raise
                 builder.notes.append(f"line {position} is cut off, and was ignored")
         if isinstance(parser, TableParser):
             parser.check_unused_columns()
-        return builder.build(count)
+        return builder.build(line_count)
     except LineError as error:
         raise RecordingError(f"{path}:{position}: {error}") from None

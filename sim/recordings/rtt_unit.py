@@ -33,12 +33,12 @@ def infer_rtt_unit(replies: Sequence[Reply], builder: RecordingBuilder) -> float
         if name != "ms":
             builder.notes.append(f"round trips are read as {name}, to match the two times")
         return UNITS[name]
-    usual = median_low([reply.rtt for reply in replies] or [1])
+    median = median_low([reply.rtt for reply in replies] or [1])
     times = [us for reply in replies if (us := reply.sent_us or reply.arrival_us) is not None]
     spacing_us = median_low([abs(later - earlier) for earlier, later in pairwise(times)] or [0])
-    if spacing_us and usual * MS > max(_LONGEST_USUAL_RTT_US, 2 * spacing_us):
+    if spacing_us and median * MS > max(_LONGEST_USUAL_RTT_US, 2 * spacing_us):
         builder.doubt(
-            f"round trips of about {usual:,g} without a unit, {spacing_us / SECOND:.3g}s apart",
+            f"round trips of about {median:,g} without a unit, {spacing_us / SECOND:.3g}s apart",
             f"a unit; give --rtt-unit {', '.join(RTT_UNITS[:-1])} or {RTT_UNITS[-1]}",
             "round trips are read as ms",
         )
@@ -60,8 +60,10 @@ def check_rtt_unit(unit: float, replies: Sequence[Reply], builder: RecordingBuil
 
 
 def _unit_of_times(replies: Sequence[Reply]) -> str | None:
+    """Return the unit in which over three quarters of the round trips fit their rows' times."""
     for name in RTT_UNITS:
-        if 4 * sum(_fits(reply, UNITS[name]) for reply in replies) > 3 * len(replies):
+        fitting = sum(_fits(reply, UNITS[name]) for reply in replies)
+        if 4 * fitting > 3 * len(replies):
             return name
     return None
 

@@ -42,10 +42,13 @@ _NO_VALUE = frozenset(
     ("", "-", "--", "*", "nan", "na", "n/a", "#n/a", "null", "none", "inf", "false")
 )
 _SUCCESS = re.compile(r"success(ful)?|ok|up|true|yes|alive|online|reachable|connected|reply|pass")
+# The cells of a loss column that mean no loss (an empty cell too), and a lost probe.
 _NO_LOSS = re.compile(r"|0+([.,]0*)? ?%?|false|no")
 _TOTAL_LOSS = re.compile(r"(1|100)([.,]0*)?|100([.,]0*)? ?%|true|yes")
+# What PowerShell prints around a table: the destination, a line of units, or its prompt.
 _POWERSHELL_FRAME = re.compile(r"destination: (\S+)$|\(ms\)|ps \w:\\")
 _FEW_VALUES = 8
+# A spreadsheet's day number of 1 January 1970.
 _SPREADSHEET_1970 = 25_569
 _UNIX_TIMES_US = range(10**15, 22 * 10**14)  # from 2001 to 2039
 _YEAR_3000_US = 32_503_680_000 * SECOND
@@ -66,6 +69,7 @@ class TableParser:
         columns = assign_roles(header.names, rows, options.columns)
         self._columns = columns  # the position of each role's column
         self._units = {role: unit_of(header.names[at]) for role, at in columns.items()}
+        # The roles whose column holds a spreadsheet's times, which count days.
         self._in_days = {
             role
             for role, at in columns.items()
@@ -87,7 +91,7 @@ class TableParser:
         self._values: dict[int, set[str]] = {
             at: set() for at in range(len(header.names)) if at not in columns.values()
         }
-        self._head = rows
+        self._head = rows  # the first rows, as lower-case cells
         if unused := [header.names[at] for at in self._values if header.names[at]]:
             more = ", ..." if len(unused) > 12 else ""
             builder.notes.append(f"columns not used: {', '.join(unused[:12])}{more}")
@@ -280,6 +284,7 @@ class TableParser:
             return False
         if self._replies:
             return status not in self._replies
+        # 11010 is the status code of Windows for a request that timed out.
         failed = (
             status in self._losses
             or status in ("false", "no", "11010")
@@ -320,6 +325,7 @@ class TableParser:
     def _parse_sequence(self, cell: str) -> int | None:
         if cell in _NO_VALUE or cell == "lost":
             return None
+        # A spreadsheet may have added ".00", or separators between groups of digits.
         if not re.fullmatch(r"\d{1,15}(?:[.,]0{1,2})?|\d{1,3}(?:[.,' \xa0]\d{3}){1,4}", cell):
             raise LineError(cell, "a whole number in the sequence column")
         return int(re.sub(r"[.,]0{1,2}$|\D", "", cell))

@@ -15,6 +15,7 @@ from statistics import fmean, median_low
 from splitbrain.protocols.values import SECOND
 from splitbrain.sim.recordings.recording import LOST, Segment
 
+# The send time of a probe that has no timestamp.
 UNTIMED = -(1 << 62)
 
 
@@ -67,11 +68,13 @@ def mean_rounded_spacing(spacings: Sequence[int], *, losses_are_listed: bool) ->
     Probes 1.1 s apart show steps of 1 s, and of 2 s at every tenth. If the file omits lost probes,
     so does one lost probe in ten; but rounding is periodic, and losses are not.
     """
-    usual = median_low(spacings)
-    near = [gap for gap in spacings if abs(gap - usual) <= SECOND]
-    if usual == SECOND and not losses_are_listed:
-        longer = [at for at, gap in enumerate(near) if gap > usual]
-        periods = sorted(b - a for a, b in pairwise(longer))
+    median_us = median_low(spacings)
+    near = [gap for gap in spacings if abs(gap - median_us) <= SECOND]
+    if median_us == SECOND and not losses_are_listed:
+        longer_indexes = [at for at, gap in enumerate(near) if gap > median_us]
+        periods = sorted(b - a for a, b in pairwise(longer_indexes))
+        # The longer steps count as periodic if, without the shortest and the longest tenth, their
+        # distances differ by a factor of at most 3.
         trim = len(periods) // 10
         if len(periods) < 3 or periods[-1 - trim] > 3 * periods[trim]:
             return SECOND
@@ -107,8 +110,8 @@ def unanswered(count: int) -> Segment:
 
 def align_send_times(segment: Segment, start_us: int, interval_us: int) -> int | None:
     """Give every probe a send time from ``start_us`` on. Return the file's time minus the new."""
-    first, first_us = next(known_send_times(segment), (0, None))
-    shift_us = start_us + first * interval_us - (first_us or 0)
+    first_timed_index, first_us = next(known_send_times(segment), (0, None))
+    shift_us = start_us + first_timed_index * interval_us - (first_us or 0)
     now_us = start_us - interval_us
     for at, sent_us in enumerate(segment.sent_us):
         now_us = now_us + interval_us if sent_us == UNTIMED else sent_us + shift_us

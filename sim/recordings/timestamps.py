@@ -21,24 +21,35 @@ _UNIX_EPOCH = date(1970, 1, 1).toordinal()
 _MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
 
 # All patterns apply to lower-case text.
+# The name of a month or a weekday, in any language.
 _WORD = r"[^\s\d:=\[\]()\"/.,;|-]{1,12}"
 _DATE = (
+    # Three numbers, as in 2025-01-31, 31.01.2025 or 20250131.
     r"\d{1,4}[^\s\d:]{1,4} ?\d{1,2}[^\s\d:]{1,4} ?\d{1,4}(?:\.|[^\0-\x7f]{1,4})?|\d{8}"
+    # The day and then the month's name, as in 31 jan 2025 or 31-jan-25.
     rf"|\d\d?\.?(?: de)?[ /-]{_WORD}\.?(?:(?: de)?[ /-]\d{{4}}|-\d\d)?"
+    # The month's name and then the day, as in jan 31, 2025.
     rf"|{_WORD}\.? +\d\d?(?:,? \d{{4}})?"
 )
 _STAMP = re.compile(
+    # An optional date, perhaps with a weekday before or after it.
     rf"(?:(?:{_WORD}[.,]* +)??(?P<date>{_DATE})(?:[ ,_t:@-]+|, {_WORD} | {_WORD} )"
     r"(?:[^\0-\x7f]+ ?)?)?"
+    # The time. A separator other than ":" counts only if there are seconds too.
     r"(?P<hour>\d\d?)(?::|(?<=[ _t-]\d\d)[.-]?(?=\d\d[.-]?\d\d))(?P<minute>[0-5]\d)"
     r"(?:[:.-]?(?P<second>[0-6]\d)(?:[.,](?P<fraction>\d{1,9}))?)?(?!\d)"
+    # am or pm.
     r"(?:\s?(?P<half>[ap])\.? ?m\b\.?)?"
+    # A zone's offset or abbreviation, but not a word such as "host" that begins the line's text.
     r"(?: ?(?:z\b|(?:utc|gmt)?(?P<offset>[-+]\d\d(?::?\d\d)?)\b)"
     r"| (?!rtt|[hl]ost|[lt][ae]st|sent|port|not|out)(?:utc|msk|wib|[a-z]{2,3}t)\b)?"
+    # A trailing year, as `date` prints it, but not the size in "2008 bytes from".
     r"(?: (?P<year>20\d\d)\b(?! byte))?"
 )
+# Seconds in brackets, as ping -D prints them; or 10 digits of seconds, or 13 of milliseconds.
 _UNIX_TIME = re.compile(r"\[(\d{1,11}[.,]\d+)\]|\[?(\d{10}(?:[.,]\d+)?|\d{13})\b\]?")
 _SEPARATOR = re.compile(r'^(?:[\s\])":,;|>]|--?(?!-))*')
+# "pm" in Chinese, Japanese and Korean.
 _AFTERNOON = re.compile("下午|午後|오후")
 
 
@@ -74,9 +85,10 @@ class Clock:
         self._orders = [date_order] if date_order else ["dmy", "mdy"]
         self._counts = counts
         self._date: str | None = None
-        self._day = self._shift_us = 0
+        self._day = 0
+        self._shift_us = 0  # undoes the changes of daylight saving time so far
         self._previous_us: int | None = None
-        self._step_us = HOUR
+        self._step_us = HOUR  # between the last two distinct timestamps
 
     def split_prefix(self, line: str) -> tuple[int | None, str]:
         """Split a lower-case line into its leading timestamp, if any, and the rest."""
@@ -112,6 +124,7 @@ class Clock:
             self._set_date(f"{stamp['date']} {stamp['year'] or ''}".strip())
         else:
             self.has_dates = False
+            # A time that goes back by over half a day has passed midnight.
             if (self._previous_us or 0) - (self._day * DAY + time_us) > DAY // 2:
                 self._day += 1
         time_us += self._day * DAY
@@ -138,6 +151,8 @@ class Clock:
         if text == self._date:
             return
         before, self._date = self._date, text
+        # Each date order that is still possible gives a day number, and this date may rule some
+        # out.
         days = {order: day for order in self._orders if (day := _day_number(text, order))}
         if not days and not _has_month_name(text):
             order = " or ".join(self._orders)
@@ -147,6 +162,7 @@ class Clock:
             self.has_dates &= len(set(days.values())) == 1
             self._day = next(iter(days.values()), 0)
             return
+        # The true date is unknown, so only advance by the days since the previous date.
         self.has_dates = False
         steps = {
             order: day - earlier
@@ -154,6 +170,7 @@ class Clock:
             if (earlier := _day_number(before, order))
         }
         if len(set(steps.values())) > 1:
+            # The orders disagree, so keep those in which the two dates are consecutive.
             steps = {order: step for order, step in steps.items() if abs(step) == 1}
             if not steps:
                 expected = f"a clear distance from {before}; give --date-order dmy or mdy"
