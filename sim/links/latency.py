@@ -143,6 +143,7 @@ class Normal(Latency):
         accept, fallback = self._probability_at_least_min(), self._probability_all_draws_too_low()
         if self.sd_us == 0 or accept == 0.0:
             return float(max(self.mean_us, self.min_us))
+        # Mix the mean of the truncated normal with `min_us`, the result if every draw is too low.
         a = (self.min_us - self.mean_us) / self.sd_us
         density = exp(-a * a / 2) / sqrt(2 * pi)
         truncated = self.mean_us + self.sd_us * density / accept
@@ -182,6 +183,7 @@ class Exponential(Latency):
         _check_whole_microseconds("min", self.min_us)
 
     def make_sampler(self, rng: Random) -> Callable[[], int]:
+        # Adding 0.5 makes int() round half up, here and in the samplers below.
         mean, start, random = self.mean_us, self.min_us + 0.5, rng.random
         return lambda: int(start - mean * log(1.0 - random()))
 
@@ -347,8 +349,8 @@ def _check_whole_microseconds(name: str | int, value: object, least: int = 0) ->
 
 
 def _check_number_in_range(name: str, value: object, low: float, high: float) -> None:
-    number = isinstance(value, (int, float)) and not isinstance(value, bool)
-    if not number or not low <= value <= high:  # type: ignore[operator]
+    is_number = isinstance(value, (int, float)) and not isinstance(value, bool)
+    if not is_number or not low <= value <= high:  # type: ignore[operator]
         raise FieldError(value, f"a number from {low} to {high}", path=(name,))
 
 

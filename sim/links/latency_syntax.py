@@ -100,6 +100,7 @@ def _parse_durations(values: list[object] | tuple[object, ...]) -> tuple[int, ..
 
 
 Parser = Callable[[object], Any]
+# A required parameter is a pair: its parser, and what an error says is expected.
 _DURATION: tuple[Parser, str] = (parse_duration, 'a duration such as "10ms"')
 
 

@@ -87,8 +87,8 @@ class BandwidthQueue:
         start = max(now, self._free)
         if self._limit is not None and not self._try_reserve_space(now, start, size_bytes):
             return None
-        self._free = start + size_bytes * 8_000_000
-        return -((now - self._free) // self._bps)
+        self._free = start + size_bytes * 8_000_000  # a bit takes 10^6 units of 1/bps µs
+        return -((now - self._free) // self._bps)  # (free - now) / bps, rounded up
 
     def _try_reserve_space(self, now: int, start: int, size_bytes: int) -> bool:
         """Reserve queue space for a message if it has to wait. Return False if it does not fit."""

@@ -161,6 +161,7 @@ def _make_optional_parser(parse: Callable[[object], object]) -> Callable[[object
     return lambda value: None if value is None else parse(value)
 
 
+# Maps each key of a scenario file to its field of `LinkSpec` and its parser.
 _PARSERS: Mapping[str, tuple[str, Callable[[object], object]]] = {
     "latency": ("latency", parse_latency),
     "loss": ("loss", parse_probability),
@@ -212,8 +213,10 @@ def parse_link(value: object, base: LinkSpec | None = None) -> LinkSpec:
 
 
 def _is_bare_latency_value(value: object) -> bool:
-    form = isinstance(value, Mapping) and len(value) == 1 and next(iter(value)) in LATENCY_FORMS
-    return form or isinstance(value, (str, Latency))
+    is_distribution = (
+        isinstance(value, Mapping) and len(value) == 1 and next(iter(value)) in LATENCY_FORMS
+    )
+    return is_distribution or isinstance(value, (str, Latency))
 
 
 def _build_link(given: dict[str, Any], base: LinkSpec | None) -> LinkSpec:
@@ -222,6 +225,7 @@ def _build_link(given: dict[str, Any], base: LinkSpec | None) -> LinkSpec:
     elif "latency" in given:
         given["recording"] = None
     if "reorder" in given:
+        # `_parse_reorder` returns the values of two fields.
         given["reorder"], given["reorder_extra"] = given["reorder"]
     if "bandwidth_bps" in given and given["bandwidth_bps"] is None:
         given.setdefault("queue_bytes", None)

@@ -27,7 +27,8 @@ class Playback:
 
     def one_way_delay_us(self, now_us: int) -> int | None:
         """Return half of the latest probe's round trip, or None if that probe was lost."""
-        rtt_us = self.rtt_us[(self.start_us + now_us) // self.interval_us % len(self.rtt_us)]
+        probe = (self.start_us + now_us) // self.interval_us
+        rtt_us = self.rtt_us[probe % len(self.rtt_us)]
         return None if rtt_us == LOST else rtt_us // 2
 
     def to_value(self) -> dict[str, str]:
@@ -49,7 +50,9 @@ def _decompress_round_trips(data: str) -> tuple[array[int], int]:
 
     try:
         stream = bz2.BZ2Decompressor()
-        rtts = array("q", map(int, BytesIO(stream.decompress(b64decode(data), 9 * MAX_PROBES))))
+        max_bytes = 9 * MAX_PROBES  # eight digits and a newline for each probe
+        lines = BytesIO(stream.decompress(b64decode(data), max_bytes))
+        rtts = array("q", map(int, lines))
         if stream.eof and min(rtts) >= LOST:
             return rtts, median_low(rtt for rtt in rtts if rtt != LOST)
     except (ValueError, OSError, OverflowError):

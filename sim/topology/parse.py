@@ -27,6 +27,7 @@ from splitbrain.sim.validation import (
 )
 
 Links = list[tuple[str, str, LinkSpec]]
+# Each node's failure domains, such as {"n1": {"zone": "z1", "rack": "r1"}}.
 Places = dict[str, dict[str, str]]
 _SHAPES = ("full", *SHAPES, "edges", "regions")
 _OPTIONS = ("link", "zones", "racks", "mode", "weight", "directed", "labels")
@@ -57,9 +58,11 @@ def parse_topology(
     base = fields.read_optional("link", partial(parse_link, base=link), link)
     if fields.errors:  # the rest is read only to find what else is wrong
         base = link
-    none: dict[str, str] = {}
-    zones = fields.read_optional("zones", partial(_parse_node_groups, nodes=nodes), none) or none
-    racks = fields.read_optional("racks", partial(_parse_node_groups, nodes=nodes), none) or none
+    no_groups: dict[str, str] = {}
+    parse_groups = partial(_parse_node_groups, nodes=nodes)
+    # An invalid value is read as None, and its error is raised later.
+    zones = fields.read_optional("zones", parse_groups, no_groups) or no_groups
+    racks = fields.read_optional("racks", parse_groups, no_groups) or no_groups
     places = _domains_by_node(zones=zones, racks=racks)
     if shape == "full":
         return fields.build_or_raise_errors(lambda: Topology.full_mesh(nodes, base, places))
@@ -103,7 +106,7 @@ def _parse_graph_topology(
     mode = fields.read_optional("mode", _parse_routing_mode, _LINKS)
     by_latency = fields.read_optional("weight", _parse_weight_by_latency, False)
     directed = bool(fields.read_optional("directed", parse_flag, False))
-    fields.read_optional("labels", _parse_labels, None)
+    fields.read_optional("labels", _parse_labels, None)  # only validated
     parse: Callable[[object], Links] = (
         partial(_parse_edges, nodes=nodes, base=base, directed=directed)
         if shape == "edges"
@@ -231,20 +234,22 @@ def _parse_region_topology(
     given_matrix = fields.read_optional("matrix", parse_rtt_matrix, no_matrix)
     matrix = given_matrix or parse_rtt_matrix(_PRESET)
     jitter = fields.read_optional("jitter", parse_jitter, Jitter())
-    placed = fields.read_required(
+    placement = fields.read_required(
         "place",
         partial(_parse_node_placement, nodes=nodes, clients=clients),
         "{n1: Dallas, ...} or [Dallas, Frankfurt]",
     )
-    homes = fields.read_optional("clients", partial(_parse_client_regions, matrix=matrix), None)
+    client_regions = fields.read_optional(
+        "clients", partial(_parse_client_regions, matrix=matrix), None
+    )
     fields.raise_errors()
-    located = dict(zip(clients, cycle(homes or ())))
+    client_placement = dict(zip(clients, cycle(client_regions or ())))
     for name in clients:
-        if name in placed and name not in nodes:
-            located[name] = placed.pop(name)
-    _check_no_double_placement(placed, places)
+        if name in placement and name not in nodes:
+            client_placement[name] = placement.pop(name)
+    _check_no_double_placement(placement, places)
     try:
-        return RegionTopology(placed, matrix, jitter, link, places, located)
+        return RegionTopology(placement, matrix, jitter, link, places, client_placement)
     except FieldError as error:
         raise error.with_path_prefix("place") from None
 
@@ -268,9 +273,11 @@ def _parse_node_placement(
     known = dict.fromkeys((*nodes, *clients))
     unknown = [node for node in value if node not in known]
     errors = [unknown_name_error(node, known, "the nodes", (str(node),)) for node in unknown]
-    left: Sequence[str] = [node for node in nodes if node not in value]
-    if left:
-        errors.append(FieldError(None, f"a region for every node; missing: {', '.join(left[:9])}"))
+    unplaced: Sequence[str] = [node for node in nodes if node not in value]
+    if unplaced:
+        errors.append(
+            FieldError(None, f"a region for every node; missing: {', '.join(unplaced[:9])}")
+        )
     if errors:
         raise FieldErrors(errors)
     return {node: str(value[node]) for node in known if node in value}

@@ -49,24 +49,24 @@ def random_regular(n: int, degree: int, seed: int) -> list[Edge]:
 
 def _try_random_stub_pairing(n: int, degree: int, rng: Random) -> list[Edge] | None:
     edges: dict[Edge, None] = {}
-    ends = [node for node in range(n) for _ in range(degree)]
-    while ends:
-        rng.shuffle(ends)
-        left: list[int] = []
-        for a, b in zip(ends[::2], ends[1::2], strict=True):
+    stubs = [node for node in range(n) for _ in range(degree)]
+    while stubs:
+        rng.shuffle(stubs)
+        unpaired: list[int] = []
+        for a, b in zip(stubs[::2], stubs[1::2], strict=True):
             edge = (a, b) if a < b else (b, a)
             if a == b or edge in edges:
-                left += (a, b)
+                unpaired += (a, b)
             else:
                 edges[edge] = None
-        if left and not _can_pair_remaining_stubs(left, edges):
+        if unpaired and not _can_pair_remaining_stubs(unpaired, edges):
             return None
-        ends = left
+        stubs = unpaired
     return list(edges)
 
 
-def _can_pair_remaining_stubs(ends: list[int], edges: dict[Edge, None]) -> bool:
-    nodes = sorted(dict.fromkeys(ends))
+def _can_pair_remaining_stubs(stubs: list[int], edges: dict[Edge, None]) -> bool:
+    nodes = sorted(dict.fromkeys(stubs))
     return any((low, high) not in edges for at, high in enumerate(nodes) for low in nodes[:at])
 
 
@@ -78,6 +78,7 @@ def watts_strogatz(n: int, k: int, p: float, seed: int) -> list[Edge]:
     """
     rng = Random(seed)
     steps = [*range(1, k // 2 + 1), *range(-(k // 2), 0)]
+    # Each node's neighbours. The dicts serve as ordered sets.
     linked = [dict.fromkeys((u + step) % n for step in steps) for u in range(n)]
     for j in range(1, k // 2 + 1):
         for u in range(n):
@@ -103,6 +104,7 @@ def barabasi_albert(n: int, m: int, seed: int) -> list[Edge]:
     """
     rng = Random(seed)
     edges: list[Edge] = [(0, leaf) for leaf in range(1, m + 1)]
+    # A node occurs here once for each of its edges, so a uniform choice is proportional to degree.
     ends = [node for edge in edges for node in edge]
     for new in range(m + 1, n):
         chosen: dict[int, None] = {}

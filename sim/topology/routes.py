@@ -30,6 +30,8 @@ class Routes:
         self._successors, self._costs = successors, costs
         self._predecessors = _incoming_edges(successors)
         degree_max = max(map(len, successors), default=0)
+        # A table gives each node's next hop as a slot: an index into that node's successors. It has
+        # the smallest array type that fits, whose largest value means "no route".
         self._code = "B" if degree_max < 255 else "H" if degree_max < 65_535 else "L"
         self._none = (1 << 8 * array(self._code).itemsize) - 1
         self._tables: dict[int, array[int]] = {}
@@ -64,11 +66,11 @@ class Routes:
         while frontier:
             reached: list[int] = []
             for node in frontier:  # ascending, so ties go to the lowest-numbered next hop
-                for before, slot in self._predecessors[node]:
-                    if not seen[before]:
-                        seen[before] = 1
-                        table[before] = slot
-                        reached.append(before)
+                for predecessor, slot in self._predecessors[node]:
+                    if not seen[predecessor]:
+                        seen[predecessor] = 1
+                        table[predecessor] = slot
+                        reached.append(predecessor)
             reached.sort()
             frontier = reached
         return table
@@ -76,12 +78,12 @@ class Routes:
     def _next_hops_by_cost(self, dst: int) -> array[int]:
         distance = self._shortest_distances_to(dst)
         table = array(self._code, [self._none]) * len(self._successors)
-        for node, after in enumerate(self._successors):
+        for node, successors in enumerate(self._successors):
             if node in distance and node != dst:
                 costs = self._outgoing_edge_costs(node)
                 table[node] = next(
                     slot
-                    for slot, successor in enumerate(after)
+                    for slot, successor in enumerate(successors)
                     if successor in distance and costs[slot] + distance[successor] == distance[node]
                 )
         return table
@@ -95,9 +97,10 @@ class Routes:
             if node in distance:
                 continue
             distance[node] = cost
-            for before, slot in self._predecessors[node]:
-                if before not in distance:
-                    heappush(heap, (cost + self._outgoing_edge_costs(before)[slot], before))
+            for predecessor, slot in self._predecessors[node]:
+                if predecessor not in distance:
+                    edge_cost = self._outgoing_edge_costs(predecessor)[slot]
+                    heappush(heap, (cost + edge_cost, predecessor))
         return distance
 
     def _outgoing_edge_costs(self, node: int) -> Sequence[Cost]:
@@ -110,8 +113,8 @@ def _incoming_edges(successors: Sequence[Sequence[int]]) -> list[list[tuple[int,
 
     An edge is a pair of its source node and its index in that source's list of outgoing edges.
     """
-    before: list[list[tuple[int, int]]] = [[] for _ in successors]
-    for node, after in enumerate(successors):
-        for slot, successor in enumerate(after):
-            before[successor].append((node, slot))
-    return before
+    incoming: list[list[tuple[int, int]]] = [[] for _ in successors]
+    for node, outgoing in enumerate(successors):
+        for slot, successor in enumerate(outgoing):
+            incoming[successor].append((node, slot))
+    return incoming

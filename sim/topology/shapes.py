@@ -71,16 +71,19 @@ def _make_shape_parser(
     """
 
     def parse(value: object, n: int) -> list[Edge]:
-        must, may = needed(n), optional(n)
-        fields = Fields({} if value is None and not must else value, (*must, *may), name)
-        given = [fields.read_required(key, *how) for key, how in must.items()]
-        given += [fields.read_optional(key, *how) for key, how in may.items()]
+        required_specs, optional_specs = needed(n), optional(n)
+        if value is None and not required_specs:
+            value = {}
+        fields = Fields(value, (*required_specs, *optional_specs), name)
+        given = [fields.read_required(key, *spec) for key, spec in required_specs.items()]
+        given += [fields.read_optional(key, *spec) for key, spec in optional_specs.items()]
         return fields.build_or_raise_errors(lambda: build_edges(n, *given))
 
     def build_edges(n: int, *given: Any) -> list[Edge]:
         edges = round(n * degree(n, *given) / 2)
         if edges > MAX_EDGES:
             allowed = f"at most {MAX_EDGES:,} edges; these would be {edges:,} for {n:,} nodes"
+            # The first required parameter is the one that sets the density.
             path = (next(iter(needed(n))),)
             hint = "the 'full' topology links all nodes and has no size limit"
             raise FieldError(given[0], allowed, path=path, hint=hint)
@@ -131,40 +134,42 @@ SHAPES: Mapping[str, Callable[[object, int], list[Edge]]] = {
     "random_regular": _make_shape_parser(
         "random_regular",
         _random_regular_edges,
-        lambda n: {"degree": (partial(parse_integer, maximum=max(n - 1, 0)), "a whole number")},
-        _seed_parameter_spec,
-        lambda n, degree, seed: degree,
+        needed=lambda n: {
+            "degree": (partial(parse_integer, maximum=max(n - 1, 0)), "a whole number")
+        },
+        optional=_seed_parameter_spec,
+        degree=lambda n, degree, seed: degree,
     ),
     "erdos_renyi": _make_shape_parser(
         "erdos_renyi",
         erdos_renyi,
-        lambda n: {"p": _P},
-        _seed_parameter_spec,
-        lambda n, p, seed: n * p,
+        needed=lambda n: {"p": _P},
+        optional=_seed_parameter_spec,
+        degree=lambda n, p, seed: n * p,
     ),
     "watts_strogatz": _make_shape_parser(
         "watts_strogatz",
         watts_strogatz,
-        lambda n: {
+        needed=lambda n: {
             "k": (
                 partial(_parse_neighbour_count, n=n),
                 "an even number of nearest nodes to link each node to",
             ),
             "p": _P,
         },
-        _seed_parameter_spec,
-        lambda n, k, p, seed: k,
+        optional=_seed_parameter_spec,
+        degree=lambda n, k, p, seed: k,
     ),
     "barabasi_albert": _make_shape_parser(
         "barabasi_albert",
         barabasi_albert,
-        lambda n: {
+        needed=lambda n: {
             "m": (
                 partial(parse_integer, minimum=1, maximum=n - 1),
                 "a number of edges per new node",
             )
         },
-        _seed_parameter_spec,
-        lambda n, m, seed: 2 * m,
+        optional=_seed_parameter_spec,
+        degree=lambda n, m, seed: 2 * m,
     ),
 }

@@ -64,7 +64,7 @@ class Topology(ABC):
             for node, domains in (attributes or {}).items()
         }
         for node in self._attributes:
-            self._index_of(node)
+            self._index_of(node)  # here and below, called only to reject an unknown node
         self._members = self._nodes_by_domain()
 
     @staticmethod
@@ -88,8 +88,8 @@ class Topology(ABC):
         `placement` maps a node to "region", "region/zone" or "region/zone/rack", in node order.
         `link` gives everything but the latency.
         """
-        scatter = jitter if isinstance(jitter, Jitter) else Jitter(jitter)
-        return RegionTopology(placement, matrix, scatter, link, attributes)
+        link_jitter = jitter if isinstance(jitter, Jitter) else Jitter(jitter)
+        return RegionTopology(placement, matrix, link_jitter, link, attributes)
 
     @staticmethod
     def from_graph(
@@ -274,7 +274,7 @@ class RegionTopology(Topology):
         ends = [{"region": region} | ({"zone": zone} if zone else {}) for region, zone in counts]
         for a, count in zip(ends, counts.values(), strict=True):
             for b in (*ends, *self.clients.values()):
-                if a is not b or count > 1:
+                if a is not b or count > 1:  # a place needs a link to itself only for two nodes
                     self._link_between(a, b)
 
     def link(self, src: str, dst: str) -> LinkSpec | None:
@@ -290,10 +290,10 @@ class RegionTopology(Topology):
         return (self._base,)
 
     def _link_between(self, a: Mapping[str, str], b: Mapping[str, str]) -> LinkSpec:
-        same = a["region"] == b["region"] and "zone" in a and a["zone"] == b.get("zone")
-        key = (a["region"], b["region"], same)
+        same_zone = a["region"] == b["region"] and "zone" in a and a["zone"] == b.get("zone")
+        key = (a["region"], b["region"], same_zone)
         if key not in self._links:
-            one_way_us = self._matrix.one_way_us(*key[:2], same_zone=same)
+            one_way_us = self._matrix.one_way_us(a["region"], b["region"], same_zone=same_zone)
             self._links[key] = replace(
                 self._base, latency=self._jitter.latency_distribution(one_way_us)
             )
