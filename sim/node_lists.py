@@ -7,11 +7,14 @@ from collections.abc import Callable, Iterable
 
 MAX_NODES = 100_000
 _MAX_NAMES = 5
+# A name's stem and its number. They split n007 into "n00" and 7, and into "n" and 007.
 _NUMBERED = re.compile(r"(.*?)([1-9][0-9]{0,8})")
 _ZERO_PADDED = re.compile(r"(.*?)([0-9]{1,9})")
 _RANGE_SIGN = re.compile(r"\.\.|[–-]")
 _SEPARATOR = re.compile(r",\s*(?:and\s)?|\sand\s")
+# The "(leader)" of "n4 (leader)".
 _ROLE_NOTE = re.compile(r"\([\w-]+\)$")
+# Groups: the stem, which may be empty, and the two numbers. The second end may omit the stem.
 _LOOSE_RANGE = re.compile(
     r"\s*([^\W\d][\w-]*?|)([0-9]+)\s*(?:\.{2,}|[…—–-]|to)\s*\1?([0-9]+)\s*", re.ASCII
 )
@@ -27,8 +30,8 @@ def format_nodes(nodes: Iterable[str]) -> str:
         else:
             ranges.append([(stem, number)])
     words: list[str] = []
-    for one in ranges:
-        names = [stem + (str(number) if number > 0 else "") for stem, number in one]
+    for consecutive in ranges:
+        names = [stem + (str(number) if number > 0 else "") for stem, number in consecutive]
         words += [f"{names[0]}–{names[-1]}"] if len(names) > 2 else names
     return ", ".join(words) if len(words) <= _MAX_NAMES else f"{len(parts)} nodes"
 
@@ -58,10 +61,16 @@ def _expand_range(word: str) -> list[str]:
         ends = word[: sign.start()].strip(), word[sign.end() :].strip()
         for pattern in (_NUMBERED, _ZERO_PADDED):
             first, last = map(pattern.fullmatch, ends)
-            if first and last and first[1] == last[1] != "":
-                numbers, width = range(int(first[2]), int(last[2]) + 1), len(first[2])
-                if 1 < len(numbers) <= MAX_NODES and f"{numbers[-1]:0{width}}" == last[2]:
-                    return [f"{first[1]}{number:0{width}}" for number in numbers]
+            if not first or not last:
+                continue
+            stem, first_digits = first.groups()
+            last_stem, last_digits = last.groups()
+            if not stem or stem != last_stem:
+                continue
+            numbers = range(int(first_digits), int(last_digits) + 1)
+            width = len(first_digits)
+            if 1 < len(numbers) <= MAX_NODES and f"{numbers[-1]:0{width}}" == last_digits:
+                return [f"{stem}{number:0{width}}" for number in numbers]
     return [word]
 
 
@@ -70,4 +79,6 @@ def corrected_range(text: str) -> str:
     match = _LOOSE_RANGE.fullmatch(text[:200])
     if match is None or int(match[2]) == int(match[3]):
         return ""
-    return "..".join((match[1] or "n") + end for end in sorted(match.groups()[1:], key=int))
+    stem = match[1] or "n"
+    numbers = sorted((match[2], match[3]), key=int)
+    return "..".join(stem + number for number in numbers)

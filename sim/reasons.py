@@ -17,9 +17,11 @@ START_DELAY = "the node is down until its start_delay"
 RANDOM_LOSSES = ("loss", "burst loss")
 """The kinds of drop that a link's ``loss`` and ``burst`` cause."""
 
+# A kind, then perhaps a fault's index: "partition (0)" or "loss (fault (2))".
 _DROP = re.compile(r"(.*?)(?: \((?:fault \()?(\d+)\)+)?", re.DOTALL)
 _DEAD_RELAY = re.compile(r"relay (.+) down")
 _MESSAGES_OUT = re.compile(r"(\d+) messages out")
+# An absolute path, up to ": ", " to /" or the end of the note.
 _PATH = re.compile(r"/.*?(?=: | to /|$)")
 
 

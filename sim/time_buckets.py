@@ -44,10 +44,10 @@ class _Buckets(dict[int, tuple[list[Entry], list[Alarm]]]):
         self.numbers: list[int] = []  # a heap
 
     def __missing__(self, number: int) -> tuple[list[Entry], list[Alarm]]:
-        made: tuple[list[Entry], list[Alarm]] = ([], [])
-        self[number] = made
+        bucket: tuple[list[Entry], list[Alarm]] = ([], [])
+        self[number] = bucket
         heappush(self.numbers, number)
-        return made
+        return bucket
 
 
 class TimeBuckets:
@@ -65,7 +65,7 @@ class TimeBuckets:
     def __init__(self) -> None:
         self.edge: int = NEVER
         self.width = 1
-        self.slices = _Buckets()
+        self.slices = _Buckets()  # bucket n holds what is due from n * width on
         self.count = self.withdrawn = 0
 
     def start_bucketing(self, now: int, entries: list[Entry]) -> None:
@@ -92,6 +92,8 @@ class TimeBuckets:
 
         The entry must not be due before ``self.edge``, the time at which the buckets begin.
         """
+        # Entries and buckets are plain tuples, since this runs for every event. entry[0] is the due
+        # time, and a bucket is (entries, alarms).
         self.slices[entry[0] // self.width][0].append(entry)
         self.count += 1
 

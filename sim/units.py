@@ -27,7 +27,7 @@ class _Quantity(NamedTuple):
     """
 
     units: Mapping[str, int]
-    whole: str
+    whole: str  # the name of the base unit, of which an amount must be a whole number
     allowed: str
     usual: tuple[str, ...]  # the units that a bare number may have meant
 
@@ -70,6 +70,7 @@ _WORDS = {  # spelled-out unit names (singular), for hints
     **dict.fromkeys(("hour", "hr"), "h"),
     "day": "d",
 }
+# A number and its unit in any form; the usual form, such as "150ms"; and "0.01" or "1%".
 _TEXT = re.compile(rf"\s*([+-]?{NUMBER})\s*(.*?)\s*", re.DOTALL)
 _WHOLE = re.compile(r"([0-9]{1,18})([a-z]+)")
 _SHARE = re.compile(rf"\s*({NUMBER})\s*(%?)\s*")
@@ -213,6 +214,7 @@ def _parse_quantity_with_unit(value: object, kind: _Quantity) -> Fraction:
     raise UnitError(value, kind.allowed, hint=hint or _unit_hint(unit, kind))
 
 
+# Near misses that get a hint: "2:30", "10 to 20 ms", and each part of "30 s 2 min".
 _CLOCK = re.compile(r"\s*(?:([0-9]{1,9}):)?([0-9]{1,9}):([0-9]{2})\s*")
 _SPAN = re.compile(rf"\s*({NUMBER})\s*([a-zµμ]*)\s*(?:-|–|to|\.\.\.)\s*({NUMBER})\s*([a-zµμ]+)\s*")
 _PART = re.compile(rf"({NUMBER})\s*([^\W\d_]*)")
@@ -275,8 +277,8 @@ def _unit_hint(unit: str, kind: _Quantity) -> str:
     if unit == "ns":
         return "the smallest unit is us"
     word = unit.lower().removesuffix("s")
-    unit_of = _WORDS.get(word) if kind is _DURATION else None
-    guess = f"did you mean {unit_of!r}?" if unit_of else did_you_mean(unit, kind.units)
+    meant_unit = _WORDS.get(word) if kind is _DURATION else None
+    guess = f"did you mean {meant_unit!r}?" if meant_unit else did_you_mean(unit, kind.units)
     return f"unknown unit {unit!r}" + (f"; {guess}" if guess else "")
 
 

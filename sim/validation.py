@@ -166,8 +166,12 @@ def unknown_name_error(
 
 def parse_integer(value: object, *, minimum: int = 0, maximum: int | None = None) -> int:
     """Parse an integer between `minimum` and `maximum` inclusive, or raise FieldError."""
-    whole = isinstance(value, int) and not isinstance(value, bool)
-    if whole and cast(int, value) >= minimum and (maximum is None or cast(int, value) <= maximum):
+    is_integer = isinstance(value, int) and not isinstance(value, bool)
+    if (
+        is_integer
+        and cast(int, value) >= minimum
+        and (maximum is None or cast(int, value) <= maximum)
+    ):
         return cast(int, value)
     upper = "" if maximum is None else f" and at most {maximum}"
     raise FieldError(
@@ -250,8 +254,8 @@ def thaw_data(value: object) -> Any:
 
 def check_probability(name: str, value: object) -> None:
     """Raise FieldError for the field `name` unless `value` is a number from 0 to 1."""
-    number = isinstance(value, (int, float)) and not isinstance(value, bool)
-    if not number or not 0 <= cast(float, value) <= 1:
+    is_number = isinstance(value, (int, float)) and not isinstance(value, bool)
+    if not is_number or not 0 <= cast(float, value) <= 1:
         raise FieldError(value, "a probability from 0 to 1", path=(name,))
 
 

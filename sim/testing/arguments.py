@@ -57,6 +57,7 @@ def accepting_strategies(
             {name: drawn(argument) for name, argument in kwargs.items()}
         )
         arguments = st.tuples(st.tuples(*map(drawn, args)), keywords)
+        # Each draw is a pair: the positional arguments, and the keyword arguments.
         return arguments.flatmap(lambda both: make(*both[0], **both[1]))
 
     return strategy

@@ -32,8 +32,8 @@ class _TargetStrategies:
     def __init__(self, nodes: Sequence[NodeId], roles: Sequence[str]) -> None:
         self.nodes = nodes
         self.node = st.sampled_from([self.node_ids_to_targets([node]) for node in nodes])
-        held = st.sampled_from([(f.Target("role", role),) for role in roles])
-        self.one = self.node | held if roles else self.node
+        role_holders = st.sampled_from([(f.Target("role", role),) for role in roles])
+        self.one = (self.node | role_holders) if roles else self.node  # one node, or one role
 
     def node_ids_to_targets(self, chosen: Sequence[NodeId]) -> f.Targets:
         """Convert node ids to fault ``Target`` objects, in the cluster's node order."""
@@ -84,6 +84,7 @@ def _bridge_partition_strategy(targets: _TargetStrategies) -> AnyStrategy:
     return targets.node.map(lambda target: {"shape": "bridge", "groups": (target,)})
 
 
+# Strategies for the fields that say whom a fault hits, for the faults that are not in `_SIDES`.
 _FIELDS: Mapping[Where, Callable[[_TargetStrategies], dict[str, AnyStrategy]]] = {
     "node": lambda on: {"targets": on.one},
     "mid-step": lambda on: {"targets": on.one, "escape": st.integers(0, len(on.nodes) - 1)},
@@ -98,6 +99,7 @@ _SIDES: Mapping[Where, Draw] = {
 }
 """Strategies for all fields of the faults that divide the cluster, which takes two nodes."""
 
+# Maps a name such as "link:loss" to the kind of fault, and to the recipe for generating it.
 _FAULTS = {
     how.word or kind.name: (kind, how)
     for how, kind in sorted((kind.strategy, kind) for kind in KINDS.values() if kind.strategy)
@@ -138,6 +140,7 @@ def fault_plans(
         FieldError: If an argument is invalid.
     """
     chosen = _expand_fault_kinds(_DEFAULT_KINDS if kinds is None else kinds)
+    # These two are in units of GRAIN_US.
     first, last = (_to_us(moment) // GRAIN_US for moment in (start, until))
     if isinstance(nodes, str) or not nodes or len(dict.fromkeys(nodes)) < len(nodes):
         raise FieldError(nodes, 'a list of nodes, such as ["n1", "n2"]', path=("nodes",))
@@ -145,15 +148,20 @@ def fault_plans(
         raise FieldError(until, f"a time at least 50ms after start ({start})", path=("until",))
     if max_faults < 0:
         raise FieldError(max_faults, "a whole number, at least 0", path=("max_faults",))
-    needed = [word for word in chosen if len(nodes) > 1 or _FAULTS[word][1].where not in _SIDES]
-    if not needed:
+    possible = [word for word in chosen if len(nodes) > 1 or not _divides_cluster(word)]
+    if not possible:
         raise FieldError(nodes, "at least two nodes for partition or twin faults", path=("nodes",))
     targets = _TargetStrategies(nodes, roles)
-    faults = st.one_of([_fault_strategy(word, targets, first, last, heal) for word in needed])
+    faults = st.one_of([_fault_strategy(word, targets, first, last, heal) for word in possible])
     plans = st.lists(faults, max_size=max_faults)
     return tag_strategy_with_max_time(
         plans.map(_sorted_plan), last * GRAIN_US if heal else first * GRAIN_US
     )
+
+
+def _divides_cluster(word: str) -> bool:
+    _, recipe = _FAULTS[word]
+    return recipe.where in _SIDES
 
 
 def _sorted_plan(faults: Sequence[f.Fault]) -> Plan:
@@ -173,6 +181,7 @@ def max_time_of_strategy(strategy: object) -> int:
     return _ENDS.get(strategy, 0) if isinstance(strategy, st.SearchStrategy) else 0
 
 
+# The tags of `tag_strategy_with_max_time`, in µs.
 _ENDS: WeakKeyDictionary[st.SearchStrategy[Any], int] = WeakKeyDictionary()
 
 
@@ -206,22 +215,22 @@ def _value_strategy(given: object) -> AnyStrategy:
 def _fault_strategy(
     word: str, targets: _TargetStrategies, first: int, last: int, heal: bool
 ) -> st.SearchStrategy[f.Fault]:
-    kind, how = _FAULTS[word]
+    kind, recipe = _FAULTS[word]
 
     def make_fault_without_end(at: int, parts: Parts) -> f.Fault:
-        return how.fault(at_us=at * GRAIN_US, **parts)
+        return recipe.fault(at_us=at * GRAIN_US, **parts)
 
     def make_fault_with_duration(at: int, length: int, parts: Parts, endless: bool) -> f.Fault:
         until_us = None if endless else min(at + length, last) * GRAIN_US
-        return how.fault(at_us=at * GRAIN_US, until_us=until_us, **parts)
+        return recipe.fault(at_us=at * GRAIN_US, until_us=until_us, **parts)
 
     at = st.integers(first, last - 1)
-    if how.where in _SIDES:
-        parts = _SIDES[how.where](targets)
+    if recipe.where in _SIDES:
+        parts = _SIDES[recipe.where](targets)
     else:
-        values = {name: _value_strategy(given) for name, given in how.values.items()}
-        parts = st.fixed_dictionaries({**_FIELDS[how.where](targets), **values})
+        values = {name: _value_strategy(given) for name, given in recipe.values.items()}
+        parts = st.fixed_dictionaries({**_FIELDS[recipe.where](targets), **values})
     if not kind.accepts_option("for"):
         return st.builds(make_fault_without_end, at, parts)
-    endless = st.just(False) if heal or how.fault in (f.Link, f.Slow) else st.booleans()
+    endless = st.just(False) if heal or recipe.fault in (f.Link, f.Slow) else st.booleans()
     return st.builds(make_fault_with_duration, at, st.integers(1, last - first), parts, endless)

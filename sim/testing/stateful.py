@@ -151,16 +151,19 @@ class ClusterMachine(RuleBasedStateMachine):
         self.nodes: list[NodeId] = [f"n{n + 1}" for n in range(self.node_count)]
         self.cluster = self.__new_cluster()
         has_own_start = type(self).start is not ClusterMachine.start
+        # The code of the @initialize rules, in which a use of `cluster` boots it.
         self.__initializers = frozenset() if has_own_start else initializer_codes(self)
         initialize_last(self, "start")
         if type(self).pass_time is ClusterMachine.pass_time:
             keep_rule_enabled(self, "pass_time")
-        self.__inputs = InputLog()
+        self.__inputs = InputLog()  # what was done to the cluster, to repeat it with a trace
         self.__steps = 0
         self.__failed_at: _FailurePoint | None = None
         self.cuts: list[PartitionRule] = []
-        self.__watched: set[NodeId] = set()
+        self.__watched: set[NodeId] = set()  # the nodes whose steps trigger the step invariants
         self.__failure: Exception | None = None
+        # The tally counts a test's examples. This one is "observed" once we could read which
+        # invariants apply, and "conclusive" once something that can fail has been evaluated.
         self.__observed = self.__conclusive = False
         self.__initialized = not currently_in_test_context()  # a caller may run the rules by hand
         self.__tally = Tally() if self.__initialized else current_tally(type(self).__qualname__)
@@ -245,11 +248,11 @@ class ClusterMachine(RuleBasedStateMachine):
         # A precondition may hold only in the middle of a rule.
         self.__initialized |= states.initialized
         self.__watch_new_nodes()
-        others = _methods_can_fail(cls, frozenset(states.enabled))
-        if "yes" in others or any(states.enabled.values()):
+        method_answers = _methods_can_fail(cls, frozenset(states.enabled))
+        if "yes" in method_answers or any(states.enabled.values()):
             self.__count_evaluation()
         elif states.initialized and not tally.ambiguous:
-            tally.ambiguous = "maybe" in others or protocol_can_fail(self.cluster)
+            tally.ambiguous = "maybe" in method_answers or protocol_can_fail(self.cluster)
 
     def __count_evaluation(self) -> None:
         if not self.__conclusive and any(node.up for node in self.cluster.nodes.values()):
@@ -306,21 +309,21 @@ class ClusterMachine(RuleBasedStateMachine):
     @rule(ms=st.integers(1, 500))
     def pass_time(self, ms: int) -> None:
         """Run the cluster for ``ms`` milliseconds of simulated time."""
-        self.__apply(lambda on: on.run_until(on.now + ms * MS))
+        self.__apply(lambda cluster: cluster.run_until(cluster.now + ms * MS))
         self.__raise_failure()
 
     @rule(index=st.integers(0, 99))
     def crash(self, index: int) -> None:
         """Crash a node, if it is up."""
         node = self.nodes[index % len(self.nodes)]
-        if self.__apply(lambda on: _crash(on, node)):
+        if self.__apply(lambda cluster: _crash(cluster, node)):
             self.tell(f"{node} crashes")
 
     @rule(index=st.integers(0, 99))
     def recover(self, index: int) -> None:
         """Recover a node, if it is down."""
         node = self.nodes[index % len(self.nodes)]
-        if self.__apply(lambda on: on.recover(node)):
+        if self.__apply(lambda cluster: cluster.recover(node)):
             self.tell(f"{node} recovers")
 
     @rule(index=st.integers(0, 99))
@@ -330,7 +333,7 @@ class ClusterMachine(RuleBasedStateMachine):
         rng = self.cluster.streams["nemesis"]
         cut = PartitionRule.from_shape("isolate", [[node]], self.nodes, rng)
         text = f"{node} is cut off from all others"
-        self.__apply(lambda on: _start_partition(on, cut, text))
+        self.__apply(lambda cluster: _start_partition(cluster, cut, text))
         self.cuts.append(cut)
         self.tell(text)
 
@@ -340,13 +343,13 @@ class ClusterMachine(RuleBasedStateMachine):
         """Heal all partitions."""
         cuts = self.cuts
         self.cuts = []
-        self.__apply(lambda on: _end_partitions(on, cuts))
+        self.__apply(lambda cluster: _end_partitions(cluster, cuts))
         self.tell("all partitions heal")
 
     def invoke(self, node: NodeId, call: object) -> int:
         """Invoke a client operation at ``node`` and return its id."""
         self.tell(f"a client calls {call!r} at {node}")
-        return self.__apply(lambda on: on.invoke(node, call))
+        return self.__apply(lambda cluster: cluster.invoke(node, call))
 
 
 def _crash(cluster: Cluster, node: NodeId) -> bool:

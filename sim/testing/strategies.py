@@ -17,12 +17,14 @@ from splitbrain.sim.testing.fault_strategies import (
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import FieldError
 
+# The times of calls are drawn in this unit, so that shrunk examples have round numbers.
 GRAIN_US = 10_000
 LATENCIES = ("1ms", "1ms..5ms", "5ms..50ms")
 LOSSES = ("0%", "1%", "10%")
 Raw = dict[str, Any]
 Nodes = int | Sequence[NodeId]
 Commands = Mapping[str, Sequence[Any]]
+# The strategies that `networks` has returned, for `is_from_networks`.
 _NETWORKS: WeakSet[st.SearchStrategy[Raw]] = WeakSet()
 
 
@@ -44,7 +46,7 @@ def networks(
             keys[name] = choices
         elif isinstance(choices, str) or not choices:
             raise FieldError(choices, 'a list of values, such as ["1ms", "5ms"]', path=(name,))
-        elif (name, *choices) != ("loss", "0%"):
+        elif (name, *choices) != ("loss", "0%"):  # a link that never loses needs no such key
             keys[name] = st.sampled_from(list(choices))
     if isinstance(fifo, st.SearchStrategy):
         keys["fifo"] = fifo
@@ -111,15 +113,17 @@ def workloads(
         ]
     )
     # Force longer lists than Hypothesis would generate. Shrinking replaces calls with None.
-    more = st.lists(st.none() | call | call, min_size=max_calls // 2, max_size=max_calls - 1)
+    further_calls = st.lists(
+        st.none() | call | call, min_size=max_calls // 2, max_size=max_calls - 1
+    )
     policy = st.sampled_from(_POLICIES) if client is None else as_strategy(client)
 
     @st.composite  # with map(), Hypothesis would print the mapped function
     def draw_workload(draw: st.DrawFn) -> Raw:
         raw: Raw = {"clients": clients, "machine": machine}
-        if waits := draw(policy):
-            raw["client"] = dict(waits)
-        calls = [draw(call), *filter(None, draw(more))]
+        if client_policy := draw(policy):
+            raw["client"] = dict(client_policy)
+        calls = [draw(call), *filter(None, draw(further_calls))]
         return {**raw, "calls": _to_scenario_calls(calls)}
 
     return tag_strategy_with_max_time(draw_workload(), last)
@@ -132,7 +136,8 @@ _POLICIES: Sequence[Mapping[str, Any]] = ({}, {"timeout": "100ms"}, {"timeout": 
 def _clustered_times_strategy(first: int, last: int) -> st.SearchStrategy[int]:
     """Generate times from ``first`` to ``last``, biased to coincide or lie close together."""
     second = SECOND // GRAIN_US
-    whole = st.sampled_from(range(-(-first // second) * second, last + 1, second) or [first])
+    first_whole_second = -(-first // second) * second  # rounds up
+    whole = st.sampled_from(range(first_whole_second, last + 1, second) or [first])
     after = st.builds(lambda at, more: min(at + more, last), whole, st.integers(0, 10))
     return st.one_of(whole, after, st.integers(first, last))
 

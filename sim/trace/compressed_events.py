@@ -30,8 +30,9 @@ class PackedEvents(Sequence[Event]):
 
     def __init__(self) -> None:
         self.blocks: list[bytes] = []
-        self._rest: list[bytes] = []
+        self._rest: list[bytes] = []  # the lines that do not fill a block yet
         self._count = 0
+        # The cache of decompressed blocks by number, least recently used first.
         self._read: dict[int, list[bytes]] = {}
 
     def append(self, line: bytes) -> None:
@@ -50,10 +51,11 @@ class PackedEvents(Sequence[Event]):
     @overload
     def __getitem__(self, index: slice) -> list[Event]: ...
     def __getitem__(self, index: int | slice) -> Event | list[Event]:
-        places = range(self._count)[index]
-        if isinstance(places, range):
-            return [self[place] for place in places]
-        event: Event = _decode(self._decompress_block(places // BLOCK)[places % BLOCK])
+        selected = range(self._count)[index]  # resolves negative indexes, and checks the bounds
+        if isinstance(selected, range):
+            return [self[event_id] for event_id in selected]
+        block, offset = divmod(selected, BLOCK)
+        event: Event = _decode(self._decompress_block(block)[offset])
         return event
 
     def __iter__(self) -> Iterator[Event]:
@@ -62,7 +64,8 @@ class PackedEvents(Sequence[Event]):
     def iter_from(self, first: int) -> Iterator[Event]:
         """Iterate over the events starting at id ``first``."""
         start = first % BLOCK
-        for number in range(first // BLOCK, len(self.blocks) + bool(self._rest)):
+        block_count = len(self.blocks) + (1 if self._rest else 0)
+        for number in range(first // BLOCK, block_count):
             yield from map(_decode, self._decompress_block(number)[start:])
             start = 0
 

@@ -34,10 +34,10 @@ class Repetition(NamedTuple):
 
 def collapse_chain_repeats(chain: Sequence[Event]) -> Iterator[Event | Repetition]:
     """Yield a causal chain, keeping only the most recent occurrence of each repeating pattern."""
-    names = [_pattern_key(event) for event in chain]
+    keys = [_pattern_key(event) for event in chain]
     index = 0
     while index < len(chain):
-        length, times = _find_repeating_pattern(names, index)
+        length, times = _find_repeating_pattern(keys, index)
         yield from chain[index : index + length]
         index += length
         if times:
@@ -45,7 +45,7 @@ def collapse_chain_repeats(chain: Sequence[Event]) -> Iterator[Event | Repetitio
             yield Repetition(times, length * times, chain[index - 1])
 
 
-def _find_repeating_pattern(names: Sequence[object], start: int) -> tuple[int, int]:
+def _find_repeating_pattern(keys: Sequence[object], start: int) -> tuple[int, int]:
     """Detect a repeating sequence of events that begins at index ``start`` of a causal chain.
 
     Return the sequence's length and number of repetitions, or (1, 0) if nothing repeats.
@@ -53,10 +53,10 @@ def _find_repeating_pattern(names: Sequence[object], start: int) -> tuple[int, i
     best_length = 1
     best_times = 0
     for length in range(1, _MAX_PATTERN_LENGTH + 1):
-        pattern = names[start : start + length]
+        pattern = keys[start : start + length]
         times = 0
         at = start + length
-        while len(pattern) == length and names[at : at + length] == pattern:
+        while len(pattern) == length and keys[at : at + length] == pattern:
             times += 1
             at += length
         if times >= _MIN_REPETITIONS and length * times > best_length * best_times:

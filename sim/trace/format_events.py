@@ -128,6 +128,8 @@ def _format_pairs(pairs: Iterable[tuple[str, Any]], joint: str, depth: int) -> s
 
 
 def _format_object(value: dict[str, Any], depth: int) -> str:
+    # "$" holds a class name. Keys that start with "~" mark a delta: of an object's fields, of a
+    # map, or of a log (see docs/trace.md).
     name = value.get("$")
     if isinstance(name, str):
         fields = ((k, v) for k, v in value.items() if k != "$")
@@ -142,16 +144,17 @@ def _format_object(value: dict[str, Any], depth: int) -> str:
 
 
 def _format_map_change(value: dict[str, Any], depth: int) -> str:
-    gone = value.get("~del")
+    deleted_keys = value.get("~del")
     parts = [
         _format_pairs(((k, _value_after_change(v)) for k, v in value["~set"].items()), ": ", depth)
     ]
-    if isinstance(gone, list):
-        parts.extend(f"-{format_value(key, depth)}" for key in gone)
+    if isinstance(deleted_keys, list):
+        parts.extend(f"-{format_value(key, depth)}" for key in deleted_keys)
     return f"{{{', '.join(filter(None, parts))}}}"
 
 
 def _value_after_change(part: Any) -> Any:
+    """Unwrap the change of one key of a map: ``{"=": new value}`` or ``{"~": delta}``."""
     if isinstance(part, dict) and len(part) == 1:
         return part.get("=", part.get("~", part))
     return part

@@ -23,6 +23,7 @@ from typing import NamedTuple
 from splitbrain.sim.trace.read import Trace
 from splitbrain.sim.trace.validate import ENVIRONMENT, WIRE
 
+# By default, fault and network events belong to no process.
 _NOWHERE: Mapping[str, str | None] = dict.fromkeys((*ENVIRONMENT, *WIRE))
 
 
@@ -90,11 +91,14 @@ def causal_past_and_future(
     _, before, causes = happens_before_graph(trace, forget_at_crash=forget_at_crash)
     reached = bytearray(len(before) + 1)  # the extra slot absorbs index -1
     reached[number] = 1
+    # The past: going backwards, mark the predecessors of each marked event.
     for earlier in range(number, -1, -1):
         if reached[earlier]:
             reached[before[earlier]] = reached[causes[earlier]] = 1
     reached[-1] = 0
     past = [earlier for earlier in range(number) if reached[earlier]]
+    # The future: clear those marks. Then, going forwards, mark each event that has a marked
+    # predecessor.
     reached[:number] = bytes(number)
     for later in range(number + 1, len(before)):
         reached[later] = reached[before[later]] or reached[causes[later]]
@@ -109,11 +113,11 @@ def vector_clocks(order: Order) -> Iterator[Mapping[str, int]]:
     their cause, or an empty clock if they have no cause. The running time is O(events × processes),
     and a clock is kept in memory only if later events need it.
     """
-    needed = array("q", bytes(8 * len(order.before)))  # each event's last direct successor
-    for column in (order.before, order.causes):
-        for number, earlier in enumerate(column):
+    last_successor = array("q", bytes(8 * len(order.before)))  # by event id; 0 if it has none
+    for predecessors in (order.before, order.causes):
+        for number, earlier in enumerate(predecessors):
             if earlier >= 0:
-                needed[earlier] = max(needed[earlier], number)
+                last_successor[earlier] = max(last_successor[earlier], number)
     clocks: dict[int, dict[str, int]] = {-1: {}}
     for number, (process, before, cause) in enumerate(zip(*order, strict=True)):
         clock = clocks[before if before >= 0 else cause].copy()
@@ -124,8 +128,8 @@ def vector_clocks(order: Order) -> Iterator[Mapping[str, int]]:
         if process is not None:
             clock[process] = clock.get(process, 0) + 1
         for earlier in (before, cause):
-            if earlier >= 0 and needed[earlier] == number:
+            if earlier >= 0 and last_successor[earlier] == number:
                 clocks.pop(earlier, None)
-        if needed[number]:
+        if last_successor[number]:
             clocks[number] = clock
         yield clock

@@ -79,26 +79,29 @@ class Filter:
 
         The warnings are returned, not printed.
         """
-        named = {
+        names_by_key = {
             term.key: term.value.split(",") for term in self._terms if term.key in _NAME_GETTERS
         }
-        if not named:
+        if not names_by_key:
             return []
-        seen: dict[str, dict[str, None]] = {key: {} for key in named}
-        missing = {(key, name): None for key, names in named.items() for name in names}
+        # These dicts serve as ordered sets.
+        seen: dict[str, dict[str, None]] = {key: {} for key in names_by_key}
+        missing = {(key, name): None for key, names in names_by_key.items() for name in names}
         for event in events:
             for key, names in seen.items():
                 for name in _NAME_GETTERS[key](event):
-                    names[name] = missing.pop((key, name), None)
+                    names[name] = None
+                    missing.pop((key, name), None)
             if not missing:
                 return []
-        return [
-            f"{key}={name} matches no event" + (f"; {guess}" if guess else "")
-            for key, names in named.items()
-            for name in names
-            if name not in seen[key]
-            for guess in [did_you_mean(name, seen[key])]
-        ]
+        warnings = []
+        for key, wanted_names in names_by_key.items():
+            for name in wanted_names:
+                if name not in seen[key]:
+                    guess = did_you_mean(name, seen[key])
+                    hint = f"; {guess}" if guess else ""
+                    warnings.append(f"{key}={name} matches no event{hint}")
+        return warnings
 
 
 class _Term(NamedTuple):

@@ -140,13 +140,13 @@ def _iter_file_lines(file: BufferedReader) -> Iterator[bytes]:
     An overlong line is cut one byte past the maximum line length, so that the caller can detect it.
     """
     try:
-        packed = file.peek(2)[:2] == _GZIP_MAGIC
-        limit = MAX_PACKED_BYTES if packed else MAX_BYTES
+        is_gzipped = file.peek(2)[:2] == _GZIP_MAGIC
+        limit = MAX_PACKED_BYTES if is_gzipped else MAX_BYTES
         size = os.fstat(file.fileno()).st_size
         if size > limit:
             raise _trace_too_long_error(f"{size:,} bytes", limit)
         yield from _iter_size_limited_lines(
-            gzip.GzipFile(fileobj=file, mode="rb") if packed else file
+            gzip.GzipFile(fileobj=file, mode="rb") if is_gzipped else file
         )
     except EOFError:
         raise TraceError("the gzip data is truncated", hint="copy or record it again") from None
@@ -163,13 +163,13 @@ def _error_reason(why: Exception) -> str:
 
 
 def _iter_size_limited_lines(file: BufferedReader | gzip.GzipFile) -> Iterator[bytes]:
-    left = MAX_BYTES
+    bytes_left = MAX_BYTES
     while line := file.readline(MAX_LINE_BYTES + 1):
         yield line
         if len(line) > MAX_LINE_BYTES:
             return
-        left -= len(line)
-        if left < 0:
+        bytes_left -= len(line)
+        if bytes_left < 0:
             raise _trace_too_long_error("more", MAX_BYTES)
 
 
@@ -189,18 +189,20 @@ class _Reader:
         self._path = path
         self._hash = hashlib.blake2b(digest_size=16)
         self._line = 0
-        self._at = b""  # the line of the event that was read last
+        self._last_event_line = b""
         self.end_us: int | None = None
 
     def read_all(self) -> Trace:
         """Read the entire trace into memory."""
+        # Keep the events and their lines until the trace proves long. Then move the lines into
+        # `packed` and drop the events; every later line goes there at once.
         events: list[Event] = []
         lines: list[bytes] = []
         packed = PackedEvents()
         try:
             header = self._read_header()
             for event in self._read_events():
-                lines.append(self._at)
+                lines.append(self._last_event_line)
                 if not packed:
                     events.append(event)
                 if packed or len(lines) > LONG:
@@ -249,7 +251,7 @@ class _Reader:
             _check_ends_with_newline(line)
             event = check(value)
             update(line)
-            self._at = line
+            self._last_event_line = line
             yield event
 
     def _check_end_line(self, end: object, checker: EventChecker) -> None:

@@ -110,6 +110,7 @@ def apply_delta_in_place(old: Any, change: Any) -> Any:
     elif "~from" in change:
         first = old.setdefault("first", 1)
         entries = old.setdefault("entries", [])
+        # A log's delta replaces the entries from "~from" on, and discards those before "~first".
         del entries[max(0, change["~from"] - first) :]
         del entries[: max(0, change["~first"] - first)]
         # The known entries end where the new ones begin, even if earlier ones are unknown.

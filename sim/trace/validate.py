@@ -29,6 +29,7 @@ KINDS = STEPS + WIRE + NODE + ENVIRONMENT
 """All kinds of events."""
 
 Event = dict[str, Any]
+# Stands for an absent field, since None is JSON's null.
 _NOTHING = object()
 
 
@@ -167,8 +168,8 @@ def _check_fields(
         given = value.get(name, _NOTHING)
         if given is _NOTHING and optional:
             continue
-        right = type(given) is kind if kind is not None else given is not _NOTHING
-        if not right or (holds is not None and not holds(given)):
+        has_right_type = type(given) is kind if kind is not None else given is not _NOTHING
+        if not has_right_type or (holds is not None and not holds(given)):
             raise TraceError(what, at + name, summarize_json(given), allowed)
 
 
@@ -242,7 +243,9 @@ class EventChecker:
         kind = _check_kind(event)
         what = f"bad {kind} event"
         node = event.get("node", _NOTHING)
-        if (node is not None) if kind in ENVIRONMENT else (type(node) is not str or not node):
+        is_named = type(node) is str and node != ""
+        is_valid_node = node is None if kind in ENVIRONMENT else is_named
+        if not is_valid_node:
             allowed = "null" if kind in ENVIRONMENT else "the name of a node"
             raise TraceError(what, "node", summarize_json(node), allowed)
         _check_fields(event, _FIELDS[kind], what)
@@ -287,9 +290,11 @@ class EventChecker:
             self._check_caused_by_own_step(event, what, event["src"], "sent the message")
 
     def _check_caused_by_own_step(self, event: Event, what: str, node: str, did: str) -> None:
-        stepped = self._stepped[event["cause"]]
-        if stepped != node and self._twins.get(stepped) != node:
-            given = "no step" if stepped is None else f"a step of {summarize_json(stepped)}"
+        causing_node = self._stepped[event["cause"]]
+        if causing_node != node and self._twins.get(causing_node) != node:
+            given = (
+                "no step" if causing_node is None else f"a step of {summarize_json(causing_node)}"
+            )
             allowed = f"the step of {summarize_json(node)} that {did}, or null"
             raise TraceError(what, "cause", f"{event['cause']}, {given}", allowed)
 
