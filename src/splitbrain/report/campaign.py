@@ -20,6 +20,7 @@ MAX_EXPLAINED_KINDS = 3
 """The number of failure kinds that a report of many seeds explains in full."""
 _MAX_METRICS = 24
 _MAX_POINTS = 8
+# The word by which the "not tried" line names a kind of fault, if it is not the kind's own name.
 _NOT_TRIED = {"clock-drift": "drift", "slow-disk": "disk", "crash-in-write": "disk"}
 _CLOCK_FAULTS = ("clock_offset", "clock_step", "clock_drift")
 _TRIED_BY = {
@@ -58,28 +59,28 @@ def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) 
         yield shell.with_trust(f"shrink each kind: splitbrain shrink {shell.quote(str(folder))}")
 
 
-def _failure_lines(kind: Mapping[str, Any], *, is_explained: bool) -> Iterator[str]:
+def _failure_lines(failure: Mapping[str, Any], *, is_explained: bool) -> Iterator[str]:
     """Describe one kind of failure by its first seed."""
-    yield f"{coloured('violated', kind['kind'])}: {format_seeds(kind, len(kind['seeds']))}"
-    explanation = kind["explanation"] if is_explained else {}
+    yield f"{coloured('violated', failure['kind'])}: {format_seeds(failure, len(failure['seeds']))}"
+    explanation = failure["explanation"] if is_explained else {}
     if explanation:
-        yield from explanation_lines(f"  seed {kind['seeds'][0]}:", explanation, "    ")
+        yield from explanation_lines(f"  seed {failure['seeds'][0]}:", explanation, "    ")
     else:
-        yield f"  {kind['why']}"
+        yield f"  {failure['why']}"
     if not explanation.get("frames"):
-        yield from (f"  at {place}" for place in kind.get("traceback", ())[-3:])
-    if "drawn" in kind:
-        yield f"  seed {kind['seeds'][0]} drew: {format_settings(kind['drawn'])}"
-    yield f"  repeat: {kind['run']}"
-    if "decided" in kind:  # since 0.2
-        yield f"  root cause: {kind['decided']}"
+        yield from (f"  at {place}" for place in failure.get("traceback", ())[-3:])
+    if "drawn" in failure:
+        yield f"  seed {failure['seeds'][0]} drew: {format_settings(failure['drawn'])}"
+    yield f"  repeat: {failure['run']}"
+    if "decided" in failure:  # since 0.2
+        yield f"  root cause: {failure['decided']}"
 
 
 def not_tried_lines(summary: Mapping[str, Any]) -> Iterator[str]:
     """Say which faults ``nemesis: auto`` left out of a campaign without failures, if any."""
     # A scenario can list or draw faults of a kind that its nemesis leaves out.
     counts = summary.get("coverage", {}).get("faults", {})
-    effective = {kind for kind, count in counts.items() if count["bit"]}
+    effective = {kind for kind, count in counts.items() if count["bit"]}  # "bit": took effect
     lacking = {
         kind: keys
         for kind, keys in summary.get("auto_nemesis", {}).get("not_tried", {}).items()
@@ -164,6 +165,7 @@ def _metrics(metrics: Mapping[str, Mapping[str, Any]]) -> Iterator[str]:
     yield from table(header, rows, right=range(1, len(header)))
     if len(metrics) > len(shown):
         yield f"  and {len(metrics) - len(shown)} more in summary.json"
+    # Chen's metrics: detection time, mistake recurrence time, mistake duration and good period.
     if any(path.endswith((".t_d", ".t_mr", ".t_m", ".t_g")) for path, _ in shown):
         yield "  detector times are per seed, and leave out undetected crashes and seeds without a"
         yield "  mistake; to pool the seeds, run the scenario with the metric qos-over-seeds"

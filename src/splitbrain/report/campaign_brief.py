@@ -104,6 +104,7 @@ def _activity(summary: Summary) -> str:
 def _effective_faults(counts_by_kind: Mapping[str, Mapping[str, int]]) -> str:
     families = Counter[str]()
     for kind, counts in counts_by_kind.items():
+        # The summary's key "bit" counts the faults that took effect.
         families[kind.partition(":")[0]] += counts["bit"]
     ranked = [(family, count) for family, count in families.most_common() if count > 0]
     named = ranked if len(ranked) <= _MAX_FAULT_FAMILIES + 1 else ranked[:_MAX_FAULT_FAMILIES]
@@ -208,6 +209,7 @@ def _next_steps(summary: Summary, folder: str, metrics: bool) -> Iterator[str]:
         # The upper end of the 95 % interval of the share of failing seeds.
         share = 100 * summary["failing"]["interval"]["high"]
         yield f"A bug that shows in fewer than {share:.2g}% of seeds may have been missed."
+        # Nine times as many new seeds make ten times as many in all.
         more = f"--out {folder} --new {9 * summary['seeds']['done']}"
         if not metrics:
             more += " --no-metrics"

@@ -23,6 +23,7 @@ from splitbrain.sim.trace.validate import Event
 _Fields = Mapping[str, Any]
 
 
+# These two list the only keys of an event that are decoded, so that the replay skips the rest.
 class _Delta(TypedDict, total=False):
     current_term: Any
     term: Any

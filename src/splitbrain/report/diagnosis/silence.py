@@ -26,12 +26,12 @@ class Finding(NamedTuple):
         """Return the reason why ``node`` waits, as a sentence that begins with ``start``."""
         text = f"{start} {self.text}"
         return Cause(
-            "waiting",
-            self.reason,
-            text,
-            node,
-            peer,
-            self.event,
+            kind="waiting",
+            reason=self.reason,
+            text=text,
+            node=node,
+            peer=peer,
+            event=self.event,
             is_circumstantial=is_circumstantial,
         )
 

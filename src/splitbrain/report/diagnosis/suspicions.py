@@ -23,13 +23,14 @@ def explain_suspicion(
     if step["kind"] != "timer" or step["cause"] is None:
         return None
     node = step["node"]
-    armed = past.events[step["cause"]]
+    armed = past.events[step["cause"]]  # the step that set the timer
     events_about_peer = _events_naming(past, node, peer)
 
     # A timer that polls all peers, or one that probes, does not show the timeout of a heartbeat.
     timeout_us = None
     if armed["kind"] in ("message", "start") and mentions(step["value"], peer):
         timeout_us = timer_length_us(armed, step)
+    # `heard` becomes the event at which the gap began: the last sign of life, or the node's start.
     if timeout_us is None:
         heard = _last_direct_heartbeat(past, step, peer)
         if heard is None:
@@ -197,7 +198,7 @@ def _explain_gap(
             return stall._replace(text=f"{text}, and {stall.text}")
         return Finding("not-sent", text)
 
-    *later, first = fates
+    *later, first = fates  # they are listed latest first
     text = f"the next message, {first.text}"
     if alike := sum(fate.reason == first.reason for fate in later):
         text += f", like {pluralize(alike, 'later one')} before the suspicion"

@@ -222,6 +222,7 @@ def _explain_leaderless(
     run: RunResult, counterexample: Counterexample, past: Past
 ) -> Iterator[Cause]:
     """Explain why the last candidate cannot win, unless a node wins before the next election."""
+    # A message with the field last_log_term is taken for Raft's RequestVote, whatever its class.
     candidacy = next(filter(_requests_votes, past.backwards("last_log_term")), None)
     if candidacy is None:
         return
