@@ -12,9 +12,9 @@ def duration(us: float | None) -> str:
     """Format microseconds to three significant digits: ``14.3ms``, ``2.94s``, ``17.5min``."""
     if us is None:
         return NOTHING
-    for unit, worth, limit in (("us", 1, 1e3), ("ms", 1e3, 1e6), ("s", 1e6, 1e9)):
-        if abs(us) < limit * 0.9995:
-            return f"{_digits(us / worth)}{unit}"
+    for unit, unit_us, limit_us in (("us", 1, 1e3), ("ms", 1e3, 1e6), ("s", 1e6, 1e9)):
+        if abs(us) < limit_us * 0.9995:  # anything more would be rounded to 1,000 of this unit
+            return f"{_digits(us / unit_us)}{unit}"
     minutes = us / 60e6
     return f"{_digits(minutes)}min" if abs(minutes) < 600 else f"{_digits(minutes / 60)}h"
 
@@ -27,9 +27,12 @@ def format_timestamp(us: int) -> str:
 def _digits(value: float) -> str:
     """Format to three significant digits, with no exponent and no decimals on whole numbers."""
     size = abs(value)
-    places = 2 if size < 9.995 else 1 if size < 99.95 else 0
-    if value == int(value):
+    if value == int(value) or size >= 99.95:
         places = 0
+    elif size >= 9.995:
+        places = 1
+    else:
+        places = 2
     return f"{value:,.{places}f}"
 
 
@@ -72,10 +75,10 @@ def interval_of(metric: Mapping[str, Any], show: Any) -> str:
 
 def unit_of(metric: str) -> tuple[float, str]:
     """Return a metric's display scale and unit. Times are stored in µs and shown in seconds."""
-    *inside, last = metric.split(".")
-    timed = last.startswith("t_") or last.endswith("_us")
-    timed = timed or any(part.endswith("_us") or part == "coverage" for part in inside)
-    return (1e-6, "s") if timed else (1.0, "")
+    *parents, leaf = metric.split(".")
+    is_time = leaf.startswith("t_") or leaf.endswith("_us")
+    is_in_group_of_times = any(part.endswith("_us") or part == "coverage" for part in parents)
+    return (1e-6, "s") if is_time or is_in_group_of_times else (1.0, "")
 
 
 def label_with_unit(metric: str) -> str:

@@ -13,6 +13,8 @@ import click
 
 from splitbrain._runtime.manual import with_manual_paths
 
+# The ASCII and Latin-1 controls except tab and newline, then Unicode's direction marks, line
+# separators and other invisible formatting characters.
 _CONTROL_RANGES = (
     "\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff\ufff9-\ufffb"
     "\ud800-\udfff"  # lone surrogates, which UTF-8 cannot encode
@@ -43,7 +45,10 @@ def _escape(match: re.Match[str]) -> str:
 
 def styled(text: str, *codes: int) -> str:
     """Wrap ``text`` in ECMA-48 SGR colour codes, which `echo` strips when colour is off."""
-    return "".join(f"\x1b[;{code}m" for code in codes) + f"{text}\x1b[;m" if codes else text
+    if not codes:
+        return text
+    # The empty first parameter marks a code as ours: see `_COLOUR_OR_CONTROL`.
+    return "".join(f"\x1b[;{code}m" for code in codes) + f"{text}\x1b[;m"
 
 
 def echo(text: str, *, err: bool = False, file: IO[Any] | None = None, nl: bool = True) -> None:

@@ -17,7 +17,8 @@ _COLOURS = {"ok": _GREEN, "violated": _RED, "unknown": _YELLOW, "unused": _YELLO
 
 def coloured(word: str, text: str | None = None) -> str:
     """Return ``text`` (default: ``word``) in the colour of the verdict ``word``."""
-    return styled(word if text is None else text, *filter(None, [_COLOURS.get(word)]))
+    codes = [_COLOURS[word]] if word in _COLOURS else []
+    return styled(word if text is None else text, *codes)
 
 
 def table(
@@ -51,7 +52,8 @@ def _lines(
     start = "".join(f"  {cell}" for cell in padded[:-1]) + "  "
     if len(cells) - 1 in right:
         return [start + padded[-1]]
-    first_line, *rest = (_wrap(cells[-1], _width(start)) if wrap else cells[-1:]) or [""]
+    last_cell_lines = _wrap(cells[-1], _width(start)) if wrap else cells[-1:]
+    first_line, *rest = last_cell_lines or [""]
     return [(start + first_line).rstrip(), *(" " * _width(start) + line for line in rest)]
 
 

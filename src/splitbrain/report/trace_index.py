@@ -33,8 +33,8 @@ class LazyEvents(Sequence[Event]):
         lines = recorder.lines() if isinstance(recorder, Recorder) else recorder or ()
         self._lines = list(lines)
         self.header: dict[str, Any] = _decode(self._lines.pop(0)) if self._lines else {}
-        self._rare: list[Event] = []
-        self._scanned = 0
+        self._rare: list[Event] = []  # the faults and node events among the scanned lines
+        self._scanned = 0  # how many lines `of_kinds` has searched so far
         if self._lines and self._lines[-1].startswith(b'{"end":'):
             self._lines.pop()
 
@@ -84,7 +84,8 @@ class LazyEvents(Sequence[Event]):
     def containing(self, word: Any, last: int, first: int = 0) -> list[int]:
         """Return the ids, from ``first`` to ``last``, of the events whose JSON contains a value."""
         text = encode_json(word).strip(b'"')
-        return [n for n, line in enumerate(self._lines[first : last + 1], first) if text in line]
+        numbered_lines = enumerate(self._lines[first : last + 1], first)
+        return [event_id for event_id, line in numbered_lines if text in line]
 
     def of_kinds(self, kinds: tuple[str, ...], last: int) -> list[Event]:
         """Return the events of some kinds, up to the id ``last``. Only faults and node events."""

@@ -46,8 +46,8 @@ class AutoFaults:
 
     def __init__(self, *, until_us: int, last_call_us: int) -> None:
         self._until_us, self._last_call_us = until_us, last_call_us
-        self._scenarios: dict[str, Scenario] = {}
-        self._settings: dict[int, AutoSettings] = {}
+        self._scenarios: dict[str, Scenario] = {}  # by the repr of their data
+        self._settings: dict[int, AutoSettings] = {}  # by the id of an entry of `_scenarios`
         self._latest = _Generated(None, 0, {})
 
     def with_assumed_link(self, raw: Raw) -> Raw:
@@ -57,8 +57,10 @@ class AutoFaults:
         if not model.allows_loss:
             link.pop("loss", None)
         bound_us = model.assumptions.max_delay
-        if bound_us is not None and parse_duration(link["latency"].split("..")[-1]) > bound_us:
-            link["latency"] = format_duration(min(1000, bound_us))
+        if bound_us is not None:
+            max_latency_us = parse_duration(link["latency"].split("..")[-1])  # as in "1ms..5ms"
+            if max_latency_us > bound_us:
+                link["latency"] = format_duration(min(1000, bound_us))
         return {**raw, "link": link}
 
     def add_to(self, raw: Raw, seed: int, draw: st.DrawFn) -> Raw:

@@ -35,12 +35,14 @@ class CallSite:
         """Choose how to extend the next example."""
         if self.latest is not None and self.latest() is not None:
             self.needs_final_state = True  # the test keeps its runs, and may read them later
+        # "copy" keeps the whole final state, and "snapshot" only what the module's docstring lists.
         return "copy" if self.latest is None or self.needs_final_state else "snapshot"
 
 
 class LazyRun(RunResult):
     """A run that leaves ``cluster`` and ``attached`` unset until they are read."""
 
+    # The wrapped run and its call site, until the final state is first read.
     _source: tuple[RunResult, CallSite] | None = None
 
     @classmethod

@@ -68,6 +68,7 @@ def stable_labels(labels: Iterable[str]) -> dict[str, str]:
 
 
 def _definition(code: object) -> object:
+    """Return what the closures of one function, or the instances of one class, have in common."""
     return getattr(code, "__code__", type(code))
 
 

@@ -40,7 +40,7 @@ class ProtocolExamples:
         self._keys = {"nodes": 3, "duration": "10s", "parameters": {}, "checks": [], **given}
         protocol, nodes, duration = (self._keys[key] for key in ("protocol", "nodes", "duration"))
         if not has_strategy([protocol, nodes]):
-            _node_ids(protocol, nodes)
+            _node_ids(protocol, nodes)  # raises if they are invalid
         if not has_strategy(duration):
             self._require_time(duration)
         if "traffic" in given and not has_strategy(protocol):
@@ -93,10 +93,12 @@ class ProtocolExamples:
 
 def _default_link(draw: st.DrawFn, seed: int) -> Raw:
     """Let the seed choose the link. Otherwise Hypothesis would repeat each seed with every link."""
-    rest, latency = divmod(seed, len(LATENCIES))
+    rest, latency_index = divmod(seed, len(LATENCIES))
+    loss_index = rest % len(LOSSES)
+    # Hypothesis can shrink each choice to the first in its list.
     return {
-        "latency": LATENCIES[latency if draw_keep(draw) else 0],
-        "loss": LOSSES[rest % len(LOSSES) if draw_keep(draw) else 0],
+        "latency": LATENCIES[latency_index if draw_keep(draw) else 0],
+        "loss": LOSSES[loss_index if draw_keep(draw) else 0],
     }
 
 

@@ -32,7 +32,7 @@ from splitbrain.testing.portable import load_portable
 _WITHOUT_EFFECT = ("text", "seeds", "drawn")
 _MAX_TEMPLATES = 64
 _SUBJECT_KEYS = ("protocol", "mistake")
-_CONTROL_SEEDS = 10
+_CONTROL_SEEDS = 10  # for the control experiment, which runs without the test's overrides
 
 
 def draw_keys(keys: Mapping[str, Any], draw: st.DrawFn) -> Raw:
@@ -81,8 +81,10 @@ class ScenarioExamples:
         """Draw the scenario for ``seed``."""
         changes = draw_keys(self._changes, draw)
         template = self._template(changes)
-        if OPEN and "checks" not in changes and changes.keys() - _SUBJECT_KEYS:
-            OPEN[-1].without_overrides = partial(self._control, changes)
+        overrides = changes.keys() - _SUBJECT_KEYS
+        if OPEN and "checks" not in changes and overrides:
+            running_test = OPEN[-1]
+            running_test.without_overrides = partial(self._control, changes)
         if _lacks_permanent_crash(template):
             record_not_tried(NO_PERMANENT_CRASH)
         if self._latest.template is not template or self._latest.seed != seed:

@@ -80,11 +80,12 @@ class Search:
     def __init__(self, generator: object) -> None:
         self._generator = generator
         self._example: object = None
-        self._is_reporting = False
+        self._is_reporting = False  # whether Hypothesis is replaying a failure for its report
         self._seeds: set[int] = set()
         self._scenarios: set[int] = set()  # by `_key`
         self._violations: set[tuple[int, int | None]] = set()  # with the seed that `check` got
-        self._ended_by_check = self._has_own_failure = False
+        self._ended_by_check = False  # whether `check` ended the latest example
+        self._has_own_failure = False  # whether anything but `check` has failed an example
 
     def includes(self, generator: object) -> bool:
         """Return whether the running example, which draws from ``generator``, is of this search."""
@@ -97,7 +98,8 @@ class Search:
         if example is not self._example:
             if internals.has_failed(self._example) and not self._ended_by_check:
                 self._has_own_failure = True
-            self._example, self._ended_by_check = example, False
+            self._example = example
+            self._ended_by_check = False
             self._is_reporting = internals.is_final_example()
 
     def admit_seed(self, seed: int) -> int:
@@ -112,7 +114,8 @@ class Search:
         """Return a drawn scenario for the test, or reject it if our shrinker is to do the work."""
         key = _key(raw)
         if self._is_reporting:
-            for seed in (seed for failed, seed in self._violations if failed == key):
+            failing_seeds = (seed for failed_key, seed in self._violations if failed_key == key)
+            for seed in failing_seeds:
                 if minimal := self._minimize(raw, seed):
                     reported = _Reported(raw)
                     reported.minimal = minimal

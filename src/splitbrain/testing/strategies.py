@@ -62,7 +62,8 @@ def scenarios(*subject: Argument[Subject], **keys: Any) -> st.SearchStrategy[Raw
             scenarios("fuzz-raft", protocol=MyServer)
             scenarios(MyLock, workload=CALLS, checks=["mutual-exclusion"])
     """
-    folder = Path(sys._getframe(1).f_globals.get("__file__", "")).parent
+    calling_file = sys._getframe(1).f_globals.get("__file__", "")
+    folder = Path(calling_file).parent
     if len(subject) > 1:
         raise TypeError(f"scenarios() takes one scenario or protocol, got {len(subject)}")
     tested = subject[0] if subject else None  # the protocol may also be given by keyword

@@ -115,7 +115,9 @@ def _changed_fields(value: Any, owner: str) -> Iterator[str]:
     for field in fields(value):
         member = getattr(value, field.name)
         if is_default(member):
-            yield from _if_changed(field.name.removesuffix("_us"), owner, member, member)
+            # A derived default is the current value, and `fix_defaults` gives its former one.
+            key = field.name.removesuffix("_us")
+            yield from _if_changed(key, owner, now_us=member, default=member)
         yield from _changed_fields(member, owner)
 
 

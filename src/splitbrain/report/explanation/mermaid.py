@@ -116,4 +116,5 @@ def _text(texts: Iterable[str], width: int) -> str:
 
 def _visible(text: str) -> str:
     line = truncate(one_line(text), _MAX_LENGTH)
-    return "".join(c if c.isprintable() else ascii(c)[1:-1] for c in line)
+    # `ascii` puts quotes around an escape, which the slice removes.
+    return "".join(char if char.isprintable() else ascii(char)[1:-1] for char in line)

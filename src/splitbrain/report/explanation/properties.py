@@ -58,7 +58,8 @@ def _describe_predicate(predicate: object, name: str) -> str:
         return name
     first_paragraph = (inspect.getdoc(predicate) or "").partition("\n\n")[0]
     one_line = " ".join(first_paragraph.split())
-    if sentence := re.split(r"[.;] |[.]$", one_line)[0]:
+    clauses = re.split(r"[.;] |[.]$", one_line)
+    if sentence := clauses[0]:
         return f'"{sentence}"'
     if predicate.__name__ == "<lambda>":
         code = predicate.__code__

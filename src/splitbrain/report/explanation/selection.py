@@ -42,6 +42,7 @@ def select_steps(candidates: Candidates, chain: Chain) -> list[int]:
         for event_id in chain.steps
         if not _is_needless_restart(candidates, candidates.events[event_id])
     ]
+    # `links` are the steps that are tied to the violation, most important first.
     links = _distinct([*witnesses, *chain_steps])
     room_for_links = max(len(witnesses), MAX_STEPS - _LAST_STEPS)
     first_links = links[:room_for_links]

@@ -34,13 +34,17 @@ def describe_start_race(
     """Name the race behind a failure and its remedy. ``rerun(prepare=…)`` repeats the seed."""
 
     def fails(trial: int, settings: dict[str, object]) -> bool | None:
+        """Return whether a trial fails in the same way, or None if it is inconclusive."""
         again = rerun(prepare=partial(_prepare, trial, settings))
         if again is not None and kind in dict(failures(again)):
             return True
         # Another exception may have ended the run before it could fail in this way.
-        return False if again is not None and again.end_us >= run.end_us else None
+        if again is None or again.end_us < run.end_us:
+            return None
+        return False
 
     suspects = list(_suspects(run)) if run.scenario.kinds.has_asyncio else []
+    # Trial 0 keeps the run's own timings, and empty settings give the usual order.
     if not suspects or fails(0, {}) is not False:
         return None
     for settings, text in suspects:

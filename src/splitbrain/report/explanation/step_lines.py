@@ -136,6 +136,7 @@ class _Tracer:
         values = flatten_snapshot(self._process, snapshot(self._process))
         for name, old, new in zip(field_names(self._process), self._values, values, strict=True):
             if has_changed(old, new):
+                # A helper that appends to a sequence is given the last element, not the whole.
                 appended = [*new][-1:] if isinstance(new, tuple | Log) else []
                 self._lines[name] = self._acting_line(new, *appended)
         effects = self._context._effects
@@ -146,6 +147,7 @@ class _Tracer:
         self._effect_count = len(effects)
 
     def _acting_line(self, *values: object) -> SourceLine:
+        """Return the running line, skipping the helpers that were only handed these values."""
         calls = [*self._stack]
         while len(calls) > 1 and _only_passes_on(calls[-1], calls[0], values):
             calls.pop()

@@ -46,7 +46,7 @@ def _races(reports: ThreadReports, until_us: int) -> Iterator[str]:
     ]
     if rows:
         title = "Possible races, where a thread was preempted before a line that another then ran:"
-        yield "\n".join([title, *columns(rows, (0,))])
+        yield "\n".join([title, *columns(rows, right=(0,))])
 
 
 def _stacks(reports: ThreadReports, idle: bool) -> Iterator[str]:
@@ -59,7 +59,7 @@ def _stacks(reports: ThreadReports, idle: bool) -> Iterator[str]:
     for step_id, node, stacks in sorted(snapshots)[-_MAX_NODES:]:
         in_users_code_first = sorted(stacks, key=lambda stack: not stack.lines)
         rows = [_row(stack) for stack in in_users_code_first[:_MAX_THREADS]]
-        lines = [f"{title} of {node} after step #{step_id}:", *columns(rows, ())]
+        lines = [f"{title} of {node} after step #{step_id}:", *columns(rows)]
         if omitted := len(stacks) - len(rows):
             lines.append(f"  and {omitted} other stacks")
         yield "\n".join(lines)

@@ -57,7 +57,9 @@ class Timeline(Struct, frozen=True):
 
     def lines(self) -> Iterator[str]:
         """Yield one line for each entry: ``!`` marks a fault, ``+`` its end, ``x`` a violation."""
-        digits = 1 if self.entries and self.entries[-1].from_us >= 10**7 else 3
+        reaches_ten_seconds = self.entries and self.entries[-1].from_us >= 10**7
+        digits = 1 if reaches_ten_seconds else 3
+        # A range such as "1.2–3.4", or a single time if both ends look the same.
         times = [
             "–".join(dict.fromkeys(f"{us / 1e6:.{digits}f}" for us in (entry.from_us, entry.to_us)))
             for entry in self.entries

@@ -35,17 +35,23 @@ def narrate(record: RunRecord, *, is_over: bool = True) -> list[dict[str, Any]]:
     places = {fact: place for place, fact in enumerate(facts)}
     lines = [part for line in summarize(facts, MAX_LINES) for part in _split(line, size)]
     lines.sort(key=lambda line: places[line[0]])
-    times = [
-        sorted({us for fact in line for us in (fact.at_us, fact.until_us) if us is not None})
-        for line in lines
-    ]
-    limit = max(map(len, times), default=0)
-    while sum(min(len(own), limit) for own in times) > MAX_WORDINGS:
-        limit = limit * 3 // 4
+    times_by_line = [_change_times(line) for line in lines]
+    max_per_line = max(map(len, times_by_line), default=0)
+    while sum(min(len(times), max_per_line) for times in times_by_line) > MAX_WORDINGS:
+        max_per_line = max_per_line * 3 // 4
     return [
-        {"from_us": own[0], "kind": line[0].kind, "wordings": [*_word(line, _sample(own, limit))]}
-        for line, own in zip(lines, times, strict=True)
+        {
+            "from_us": times[0],
+            "kind": line[0].kind,
+            "wordings": list(_word(line, _sample(times, max_per_line))),
+        }
+        for line, times in zip(lines, times_by_line, strict=True)
     ]
+
+
+def _change_times(line: Sequence[Fact]) -> list[int]:
+    """Return the times at which a fact of a line begins or ends."""
+    return sorted({us for fact in line for us in (fact.at_us, fact.until_us) if us is not None})
 
 
 def _split(line: list[Fact], size: int) -> list[list[Fact]]:
@@ -62,6 +68,7 @@ def _sample(times: Sequence[int], limit: int) -> Sequence[int]:
 
 
 def _word(facts: Sequence[Fact], times: Sequence[int]) -> Iterator[tuple[int, int, str]]:
+    """Yield a line's wording at each of ``times``, from what is known by then."""
     if progress.is_running_count(facts):
         latest = {fact.at_us: fact.text for fact in facts}
         yield from ((now, now, latest[now]) for now in times)

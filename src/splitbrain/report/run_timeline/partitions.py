@@ -34,6 +34,7 @@ class Separations:
     def __init__(self, record: RunRecord, suspicions: Collection[tuple[int, str]]) -> None:
         self._record = record
         self._dropped_by: dict[tuple[int, str], FaultRecord] = {}
+        # Whether nodes form their suspicions themselves, and never adopt one from a third node.
         self._is_direct = False
         cuts = {cut.index: cut for cut in record.partitions}
         if cuts and suspicions:
@@ -51,7 +52,8 @@ class Separations:
         has_answers = False  # whether nodes reply to messages; then a lost request silences a peer
         lines = self._record.all_lines or self._record.lines
         for event in map(msgspec.json.Decoder(_Event).decode, islice(lines(), 1, None)):
-            if event.src is not None and senders.get(event.cause, "") == event.node:
+            causing_sender = senders.get(event.cause, "")
+            if event.src is not None and causing_sender == event.node:
                 has_answers = True
             if event.kind == "message" and event.src:
                 senders[event.id] = event.src
@@ -61,7 +63,9 @@ class Separations:
                 if has_answers:
                     broken.setdefault((event.src, event.node), cuts[index])
             for peer in peers_at.get(event.id, ()):
-                if senders.get(event.id, senders.get(event.cause, peer)) != peer:
+                # The sender of this event's message, or else of its cause's, or else the peer.
+                informant = senders.get(event.id, senders.get(event.cause, peer))
+                if informant != peer:
                     self._is_direct = False  # a third node brought the news, as in gossip
                     return
                 self._is_direct = True

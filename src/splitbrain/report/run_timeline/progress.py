@@ -75,11 +75,12 @@ def spread_facts(record: RunRecord) -> Iterator[Fact]:
             is_delete = (at_us, node, key) in deletes
             name = f"{seen.writer}'s {'delete' if is_delete else 'write'} of {key}"
             update = updates.setdefault(update_id, _Update(at_us, name, is_delete))
+            # A deleted key comes back if an older write replaces its delete on a node.
             replaced = updates[latest.get((node, key), update_id)]
             latest[node, key] = update_id
             is_older_write = not update.is_delete and update.started_us < replaced.started_us
             if replaced.is_delete and is_older_write:
-                yield Fact(at_us, "spread", _describe_returns, (node,), key, key)
+                yield Fact(at_us, "spread", _describe_returns, (node,), text=key, key=key)
         else:
             continue
         nodes = reached.setdefault(update_id, set())
@@ -131,8 +132,8 @@ def _format_rumor(rumor: object) -> str:
 
 def extinction_facts(record: RunRecord) -> Iterator[Fact]:
     """Yield each rumor that every node that knew it stopped spreading before it reached all."""
-    spreading: dict[str, set[str]] = {}
-    last_us: dict[str, int] = {}
+    spreading: dict[str, set[str]] = {}  # the nodes that still spread each rumor
+    last_us: dict[str, int] = {}  # when a node last stopped spreading it
     for at, node, seen, _ in record.honest:
         kind = documented_kind(seen, ["Learned", "Removed"])
         if kind == "Learned":
@@ -151,7 +152,7 @@ def extinction_facts(record: RunRecord) -> Iterator[Fact]:
         if not spreading[rumor] and len(arrivals) < total:
             name = _format_rumor(value)
             text = f"the rumor {name} dies out after reaching {len(arrivals)} of {total} nodes"
-            yield Fact(at, "spread", _describe_extinctions, (), text, name)
+            yield Fact(at, "spread", _describe_extinctions, text=text, key=name)
 
 
 def _describe_extinctions(facts: Sequence[Fact]) -> str:

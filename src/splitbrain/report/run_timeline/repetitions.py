@@ -47,6 +47,7 @@ def fold_repetitions(facts: list[Fact], records: Sequence[FaultRecord]) -> list[
             replacements[repetitions[0]] = _fold(repetitions)
     kept = []
     for fact in facts:
+        # The key of a repair is the fact of the fault that it ends.
         is_folded_repair = fact.kind == "repair" and fact.key in replacements
         replacement = replacements.get(fact, fact)
         if replacement is not None and not is_folded_repair:
@@ -76,8 +77,9 @@ def _fold(facts: Sequence[Fact]) -> Fact:
     has_ends = any(fact.until_us is not None for fact in facts)
     rhythm = f"{format_lengths(facts) if has_ends else ''}, every {format_range(gaps)}"
     counted = pluralize(len(facts), first.label, "crashes" if first.label == "crash" else "")
-    where = f" of {format_nodes(nodes)}" if first.data else ""  # the fact of a stop
+    stops_nodes = bool(first.data)  # only the fact of such a fault has data
+    where = f" of {format_nodes(nodes)}" if stops_nodes else ""
     text = f"{counted}{where}{rhythm}"
     if len({fact.text for fact in facts}) == 1:
         text = first_fitting(f"{first.text}{rhythm} ({len(facts):,} times)", text)
-    return Fact(first.at_us, "fault", joined, nodes, text, text, last_us=facts[-1].at_us)
+    return Fact(first.at_us, "fault", joined, nodes, text=text, key=text, last_us=facts[-1].at_us)

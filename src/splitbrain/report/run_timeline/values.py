@@ -44,7 +44,10 @@ class _RevivedMap(dict[str, Any]):
 
 @lru_cache(maxsize=1024)
 def _stand_in(name: str, kind: str, roles: tuple[tuple[str, str | None], ...]) -> type[_Revived]:
-    aliases = {role: property(attrgetter(own)) for role, own in roles if own and own != role}
+    """Create the class for a traced type. ``roles`` pairs a contract's fields with the type's."""
+    aliases = {
+        role: property(attrgetter(field)) for role, field in roles if field and field != role
+    }
     return type(
         name, (_Revived,), {**aliases, "__contract__": Declaration(kind, None, dict(roles))}
     )
@@ -56,7 +59,7 @@ def revive(data: Any, contracts: Mapping[str, Any] | None = None) -> Any:
         return tuple(map(revive, data))
     if not isinstance(data, dict):
         return data
-    if not isinstance(data.get("$"), str):
+    if not isinstance(data.get("$"), str):  # a trace has an object's class name under this key
         return _RevivedMap(data)
     declared = (contracts or {}).get(data["$"])
     kind = declared["kind"] if declared else ""
@@ -106,7 +109,8 @@ def distinct_names(values: Iterable[object]) -> list[str]:
 def format_data(data: Any, depth: int = 3) -> str:
     """Format a trace's JSON as `format_value` does."""
     if not isinstance(data, list | tuple | dict):
-        is_ambiguous = depth < 3 and isinstance(data, str) and "," in data
+        is_nested = depth < 3  # `depth` counts down from its default
+        is_ambiguous = is_nested and isinstance(data, str) and "," in data
         return f"“{data}”" if is_ambiguous else str(data)
     if not depth or (isinstance(data, dict) and "$" not in data):
         return "…"

@@ -28,11 +28,11 @@ from splitbrain.testing.local_code import load, with_named_code
 
 Raw = dict[str, Any]
 
-_TIME = re.compile(r"\b(\d+(?:\.\d+)?)T\b")
+_TIME = re.compile(r"\b(\d+(?:\.\d+)?)T\b")  # such as 3T or 0.5T
 _PILOT_SCALE_US = 100 * MS
 _PILOT_DURATION = "80s"  # the pilot considers timeouts of up to an eighth of this
 _PILOT_KEYS = ("parameters", "node_parameters", "nodes", "assumptions", "workload", "traffic")
-_REFUSED = ["a2", "b3", "a5"]
+_REFUSED = ["a2", "b3", "a5"]  # the transactions on which one node votes no
 
 
 def load_portable(path: Path, changes: Mapping[str, Any]) -> Scenario | None:
@@ -51,7 +51,7 @@ def load_portable(path: Path, changes: Mapping[str, Any]) -> Scenario | None:
         scaled = _TIME.sub(lambda time: format_duration(round(float(time[1]) * scale_us)), text)
         raw: Any = read_yaml(scaled.encode()).value
         counts = [changes["nodes"]] if "nodes" in changes else raw["draw"]["nodes"]
-        sizes = [_cluster(kinds, count, "nodes" in changes) for count in counts]
+        sizes = [_cluster(kinds, count, is_given="nodes" in changes) for count in counts]
         draw = {key: value for key, value in raw["draw"].items() if key != "nodes"}
         draw["cluster"] = {"one_of": sizes}
         return {**raw, **sizes[0], "protocol": changes["protocol"], "draw": draw}
@@ -60,7 +60,8 @@ def load_portable(path: Path, changes: Mapping[str, Any]) -> Scenario | None:
         return load(at_scale(parse_duration(changes["time_scale"])), **changes)
     given = {key: value for key, value in changes.items() if key.partition("__")[0] in _PILOT_KEYS}
     pilot = {**at_scale(_PILOT_SCALE_US), "time_scale": None, "duration": _PILOT_DURATION}
-    return load(at_scale(auto_settings(load(pilot, **given)).time_scale_us), **changes)
+    measured_scale_us = auto_settings(load(pilot, **given)).time_scale_us
+    return load(at_scale(measured_scale_us), **changes)
 
 
 def _cluster(kinds: Kinds, nodes: Any, is_given: bool) -> Raw:
@@ -79,6 +80,7 @@ def _cluster(kinds: Kinds, nodes: Any, is_given: bool) -> Raw:
     last = 0
     refusing = Raw()
     for name, count in nodes_by_kind.items():
+        # A kind has either a number of nodes or a list of their ids.
         ids = [f"n{last + n + 1}" for n in range(count)] if isinstance(count, int) else count
         last += len(ids)
         classes = [kind.protocol.cls for kind in kinds if kind.name == name]
