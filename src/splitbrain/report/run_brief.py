@@ -82,6 +82,7 @@ def _verdict(run: RunResult) -> Iterator[str]:
         yield from _labelled(run, "ok", _name_all_checks(run))
     else:
         yield from _labelled(run, verdict.verdict, verdict.why)
+    # Without an explanation, the verdict's line has already given its reason.
     unknown = [
         wrapped(f"unknown: {_named(name, result)}")
         for name, result in run.checks
@@ -112,6 +113,7 @@ def _name_all_checks(run: RunResult) -> str:
 
 def _checks_that_held(run: RunResult) -> Iterator[str]:
     failed = {name for name, result in run.checks if result.verdict != "ok"}
+    # A scenario may have two checks of one name, of which only one failed.
     held = [
         f"another {name}" if name in failed else name
         for name, result in run.checks
@@ -129,7 +131,8 @@ def _distinct(values: Iterable[Any]) -> list[Any]:
 def _name_failure(run: RunResult, kind: str, violation: Result) -> str:
     """Name a violation by its kind, or by its check if that says more, such as the detector."""
     check = next(name for name, result in run.checks if result is violation)
-    return _named(check if CheckName.parse(check).id == kind else kind, violation, is_kind=True)
+    name = check if CheckName.parse(check).id == kind else kind
+    return _named(name, violation, is_kind=True)
 
 
 def _named(name: str, result: Result, *, is_kind: bool = False) -> str:
@@ -171,6 +174,7 @@ def _requests(run: RunResult) -> Iterator[str]:
 
 
 def _not_tested(run: RunResult) -> Iterator[str]:
+    """Yield remarks on what a run did not exercise: rules, nodes and faults without effect."""
     held = [(name, result) for name, result in run.checks if isinstance(result, Ok)]
     for caveat in _distinct(result.facts().get("caveat") for _, result in held):
         yield str(caveat)

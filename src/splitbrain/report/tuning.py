@@ -129,6 +129,7 @@ def _elapsed(us: int) -> str:
 
 
 def _clock(outage: Outage) -> str | None:
+    # A larger value is no plausible date, and could overflow `datetime`.
     if outage.clock_us is None or not 0 <= outage.clock_us < 100_000 * DAY:
         return None
     time = datetime(1970, 1, 1, tzinfo=UTC) + timedelta(microseconds=outage.clock_us)

@@ -57,7 +57,9 @@ class ScenarioRunner:
     only_seed: int | None = None
 
     def __init__(self, item: pytest.Item, artifacts: Path, *, decides: bool = False) -> None:
-        self.item, self.artifacts, self.decides = item, artifacts, decides
+        self.item = item
+        self.artifacts = artifacts
+        self.decides = decides
         self.vacuous: list[int] = []  # the seeds without activity so far
 
     def run(
@@ -138,11 +140,13 @@ class ScenarioRunner:
         pytest.fail(printable(with_manual_paths("\n".join(lines))), pytrace=False)
 
     def _store(self, run: RunResult) -> str:
+        """Save a failing run, and return the lines that say how to replay and shrink it."""
         name = self.item.nodeid
         if self.only_seed is not None:
+            # Name the folder after this run's seed: `test[seed1-x]` becomes `test[seed7-x]`.
             name = re.sub(rf"(?<=[\[-])seed{self.only_seed}(?=[\]-])", f"seed{run.seed}", name)
-        safe = re.sub(r"[^A-Za-z0-9_.-]+", "-", name).strip("-")[-120:]
-        folder = free_folder(self.artifacts / safe)
+        folder_name = re.sub(r"[^A-Za-z0-9_.-]+", "-", name).strip("-")[-120:]
+        folder = free_folder(self.artifacts / folder_name)
         kept = write_run(run, folder, view=True)
         again = "run " + shell.quote(str(folder / "scenario.yaml")) + f" --seed {run.seed}"
         replay = f"replay {shell.quote(str(folder))}" if run.digest is not None else again
@@ -172,6 +176,8 @@ def _root_cause_lines(run: RunResult) -> Iterator[str]:
 
 # -- the explore fixture --------------------------------------------------------------------------
 
+# The names of the options that belong to the search, and of those that belong to the model. Any
+# other option overrides a key of the scenario.
 _SEARCH = tuple(inspect.signature(explore).parameters)[1:]
 _MODEL = (*inspect.signature(Model).parameters, *inspect.signature(model_of_scenario).parameters)
 
@@ -204,8 +210,10 @@ def _model(
     else:
         others = {"nodes": nodes, "mistake": mistake}
         others |= {name: changes.pop(name) for name in [*changes] if name not in _MODEL}
-        paths = {k.replace("__", "."): value for k, value in others.items() if value is not None}
-        scenario = ScenarioRunner(item, Path()).scenario(what, paths)
+        overrides = {
+            key.replace("__", "."): value for key, value in others.items() if value is not None
+        }
+        scenario = ScenarioRunner(item, Path()).scenario(what, overrides)
         model, _ = model_of_scenario(scenario, **changes)
     return model.but(properties=(*model.properties, *properties))
 

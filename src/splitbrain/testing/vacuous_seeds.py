@@ -27,8 +27,10 @@ if TYPE_CHECKING:
 TOO_MANY = "more than a quarter of the test's seeds had too little activity"
 REMARK = "splitbrain_remark"
 """The name of a report's properties that pytest's summary prints."""
-_LABEL = "splitbrain_vacuous"  # pytest-xdist transfers a report's extra attributes
-_ROWS = "splitbrain_rows"
+# The extra attributes of a report, which pytest-xdist transfers. Each identifies its test by the
+# id of the test's first case.
+_LABEL = "splitbrain_vacuous"  # on a case that was skipped as vacuous
+_ROWS = "splitbrain_rows"  # on every case: the rules that its runs tested
 
 
 class _Case(NamedTuple):
@@ -57,7 +59,8 @@ class VacuousSeeds:
         from splitbrain.search.campaign.tally import rule_fields
 
         self._rows[item.nodeid].append(rule_fields(run))
-        self._trials.setdefault(self._cases_of_test(item)[0], InvariantTrials()).add_run(run)
+        first_case = self._cases_of_test(item)[0]
+        self._trials.setdefault(first_case, InvariantTrials()).add_run(run)
 
     def skip_if_tolerable(self, item: pytest.Item, run: RunResult) -> None:
         """Skip the case of a vacuous run, unless its test has too few seeds to tolerate one."""
@@ -125,7 +128,8 @@ class VacuousSeeds:
             setattr(report, _ROWS, summary)
         if (label := self._labels.pop(item.nodeid, None)) and report.skipped:
             setattr(report, _LABEL, label)
-            report.longrepr = str(item.path), (item.location[1] or 0) + 1, label["why"]
+            line_number = (item.location[1] or 0) + 1  # `location` counts from 0
+            report.longrepr = str(item.path), line_number, label["why"]  # pytest's form for a skip
         return report
 
     @pytest.hookimpl(tryfirst=True)
@@ -138,10 +142,10 @@ class VacuousSeeds:
                 report.outcome = "failed"
                 listed = ", ".join(map(str, sorted(seeds)))
                 report.longrepr = f"{label['why']}\n{TOO_MANY}: {listed}"
-        if label := getattr(report, _ROWS, None):
-            reported = self._reported[label["test"]]
-            reported.append(_Case(label["rows"], label["notes"], report.failed))
-            if len(reported) == label["cases"] and not report.failed:
+        if summary := getattr(report, _ROWS, None):
+            reported = self._reported[summary["test"]]
+            reported.append(_Case(summary["rows"], summary["notes"], report.failed))
+            if len(reported) == summary["cases"] and not report.failed:
                 _require_coverage(report, [row for case in reported for row in case.rows])
                 # Under pytest-xdist, only the controller knows whether every case has passed.
                 has_failed = any(case.has_failed for case in reported)

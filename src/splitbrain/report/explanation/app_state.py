@@ -40,6 +40,7 @@ def with_app_state(
     offending_by_node: dict[str, list[str]] = {}
     stops = events.of_kinds(("crash", "leave"), len(events))
     for node, history in histories.items():
+        # The trace has the host's declared fields. `start` adds the program's, with initial values.
         declared = states[node]["fields"]
         crashes = [event["id"] for event in stops if event["node"] == node]
         added = [name for fields in history.values() for name in fields if name in shown]
@@ -134,10 +135,11 @@ def _deltas(history: History, start: Fields, crashes: list[int]) -> Iterator[tup
     """Yield the changes of a node's fields by event id, given the ids of its crashes."""
     old = start
     event_ids = sorted([*history, *crashes])
-    for event_id, next_id in zip_longest(event_ids, event_ids[1:], fillvalue=-1):
+    no_event = -1
+    for event_id, next_id in zip_longest(event_ids, event_ids[1:], fillvalue=no_event):
         if event_id in history:
             new = {name: history[event_id].get(name, ABSENT) for name in start}
-        else:
+        else:  # a crash
             # A value that is back after the restart was not lost: it may have been on disk.
             restored = history.get(next_id, {})
             kept = [name for name in start if restored.get(name, ABSENT) == old[name]]

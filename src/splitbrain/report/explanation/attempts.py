@@ -19,7 +19,7 @@ from splitbrain.sim.trace.validate import Event
 _MAX_ATTEMPTS = 3
 _MAX_FOLLOWED = 5000  # events that are decoded after the last attempt
 _SAMPLE = 100  # messages by which a server's normal delay and its share of retries are measured
-_BACKLOG_FACTOR = 10
+_BACKLOG_FACTOR = 10  # a delivery is slow if it takes more than this many times the normal delay
 
 
 class Backlog(NamedTuple):
@@ -155,7 +155,8 @@ def _backlog_at(server: str, events: LazyEvents, last: int) -> Backlog | None:
         sender = delivery["src"]
         waited_us = delivery["t"] - _sent_us(delivery, events)
         fastest_us[sender] = min(waited_us, fastest_us.get(sender, waited_us))
-        if not normal_waits_us or waited_us <= _BACKLOG_FACTOR * median(normal_waits_us):
+        is_normal = not normal_waits_us or waited_us <= _BACKLOG_FACTOR * median(normal_waits_us)
+        if is_normal:
             first_slow = None
             if len(normal_waits_us) < _SAMPLE:
                 normal_waits_us.append(waited_us)
@@ -188,7 +189,7 @@ def _undelayed_deliveries(server: str, events: LazyEvents, last: int) -> Iterato
         if event["node"] != server or "src" not in event or event["cause"] is None:
             continue
         message_id = (event["cause"], event["index"])
-        if event["kind"] != "message":
+        if event["kind"] != "message":  # an event on the wire, such as a delay or a hold
             held_up.add(message_id)
         elif message_id not in held_up:
             yield event

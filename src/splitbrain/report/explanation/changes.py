@@ -10,7 +10,8 @@ from typing import Any, Literal, NamedTuple
 from splitbrain.report.explanation.facts import Cell, type_name
 from splitbrain.report.explanation.values import ABSENT, Phrase
 
-_TUPLE = re.compile(r"\((?:'[\w.-]*'|-?\d+)(?:, (?:'[\w.-]*'|-?\d+))+\)")  # as Python writes it
+# A tuple of names and integers as Python writes it, such as ('n1', 2).
+_TUPLE = re.compile(r"\((?:'[\w.-]*'|-?\d+)(?:, (?:'[\w.-]*'|-?\d+))+\)")
 # Up to these sizes, both values are shown whole.
 _SHORT_ITEMS = 3
 _SHORT_TEXT = 48
@@ -88,7 +89,7 @@ def _entry_differences(
     removed = [key for key in old if key not in new]
     added = [key for key in new if key not in old]
     if max(len(removed), len(added)) > _FEW_ENTRIES:
-        yield Change(cell, name, removed, added, "keys")
+        yield Change(cell, name, old=removed, new=added, part="keys")
     path, outer_key = cell
     for key in {**old, **new}:
         # The entries of a map within an entry belong to that entry's cell.
@@ -120,12 +121,12 @@ def _shortened(change: Change) -> Change:
     if not has_many_items and len(f"{old}{new}") <= _SHORT_TEXT:
         return change
     common = min(len(old), len(new))
-    if common and old[:common] == new[:common]:
+    if common and old[:common] == new[:common]:  # one is a prefix of the other
         part: Any = "suffix" if isinstance(old, str) else "last"
         return change._replace(old=old[common:], new=new[common:], part=part)
     if isinstance(old, str):
         return change
-    if new and old[-common:] == new:
+    if new and old[-common:] == new:  # items were removed from the front
         return change._replace(old=old[:-common], new=[], part="first")
     removed = _without(old, new)
     added = _without(new, old)

@@ -14,7 +14,7 @@ Fact = str | tuple[str, int]
 Cell = tuple[str, str | None]
 """A part of a node's state: the path of a field, and a map key or log index within it."""
 
-_WORD = re.compile(r"\w+(?:[.-]\w+)*")
+_WORD = re.compile(r"\w+(?:[.-]\w+)*")  # such as "k1", "c1.72" or "node-3"
 # The checksum at the end of the summary of a traced command's payload.
 _CHECKSUM = re.compile(r" #[0-9a-f]{8}\Z")
 PACKET = "a packet"
@@ -96,7 +96,7 @@ class EventFacts:
 
     def _add_change(self, path: str, change: Any) -> None:
         """Add a change in the notation of `splitbrain.sim.cluster.state_diff`."""
-        entries: dict[str | None, Any] = {None: change}
+        entries: dict[str | None, Any] = {None: change}  # by key; None is the whole field
         if isinstance(change, dict):
             if "~fields" in change:  # of an object
                 for name, inner in change["~fields"].items():
@@ -143,6 +143,8 @@ def _collect(value: Any, name: str, facts: dict[Fact, str]) -> None:
         elif words:
             facts.update(dict.fromkeys([*words[:_MAX_ITEMS], " ".join(words)], ""))
     elif kind is dict:
+        # "$" holds an object's class name. Keys that begin with "=" or "~" are the notation of a
+        # delta, and any other key of a map is itself a fact.
         for key, part in [*value.items()][-_MAX_ITEMS:]:
             if key != "$":
                 _collect(part, name if key in ("=", "~") else key, facts)
@@ -239,11 +241,13 @@ def _variant(value: Any) -> Hashable:
     if not isinstance(value, dict):
         return None
     if isinstance(text := value.get("text"), str):  # a program's payload: its shape is its type
-        return re.sub(r"[^\W\d]*\d[\w.]*", "", text)[:40]
+        without_numbered_words = re.sub(r"[^\W\d]*\d[\w.]*", "", text)  # such as "42" and "k1"
+        return without_numbered_words[:40]
     return (type_name(value), *_flags(value))
 
 
 def _flags(value: dict[str, Any]) -> Iterator[Hashable]:
+    """Yield each field's truth value or class, for the fields that are no numbers or strings."""
     for part in value.values():
         if isinstance(part, bool | list | None):
             yield bool(part)

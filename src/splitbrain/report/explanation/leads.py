@@ -1,5 +1,8 @@
 """Follows a wrong result back to the step that produced it, and a lost value to its last trace."""
 
+# `Candidates` defines the pool and the suspects, and `facts` defines a cell. A value's spellings
+# are the facts by which an event can mention it. `last` is always the id of an event.
+
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping

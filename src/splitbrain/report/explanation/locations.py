@@ -72,7 +72,8 @@ def with_locations(
     if repeat is not None:
         traced = _trace_class_steps(run, shown, repeat)
         for step in explanation.steps:
-            if line := traced.get(step.event, {}).get(step.main):
+            lines_by_effect = traced.get(step.event, {})
+            if line := lines_by_effect.get(step.main):
                 locations[step.event] = Location(*line)
     steps = tuple(replace(step, location=locations.get(step.event)) for step in explanation.steps)
     return replace(explanation, steps=steps)
@@ -165,7 +166,7 @@ def _frames(run: RunResult) -> Iterator[_Frame]:
 
 def handler_line(process: Any, event: Event) -> SourceLine | None:
     """Return the line of ``process`` that handled the event of a step, if it is certain."""
-    handlers = list(_handlers(process, _TABLES[event["kind"]], event.get("value"), ""))
+    handlers = list(_handlers(process, _TABLES[event["kind"]], event.get("value"), prefix=""))
     if len(handlers) != 1:
         return None
     (handler,) = handlers
@@ -189,6 +190,7 @@ def _handlers(process: Any, table: str, value: Any, prefix: str) -> Iterator[_Ha
     This follows `splitbrain.protocols.routing`, but by class name, which is all that a trace has.
     """
     spec = spec_of(type(process))
+    # `Inner` is the envelope of a value that is addressed to a component.
     while own_type(value) == "Inner" and type_name(value["value"]):
         component = value["part"]
         value = value["value"]

@@ -191,7 +191,7 @@ class Explanation(Struct, frozen=True, kw_only=True):
         yield from _sentences(f"Violated at {format_timestamp(self.time_us)}: {self.happened}")
         yield from _sentences(*(f"Fault: {fault}" for fault in self.faults))
         folder = _common_folder(self.steps)
-        sections = (
+        sections = (  # each has a title, rows, and the indexes of its right-aligned columns
             ("operations", _operation_rows(self.operations), (0, 1)),
             (
                 f"steps (bundled code is in {folder})" if folder else "steps",

@@ -94,11 +94,12 @@ def try_without_faults(
 
     kept = planned
     # Most of the faults that came too late or hit nothing are needless, so one run tries them all.
-    in_time = (
-        record for record in run.fault_records if record.acted and record.began_us <= time_us
-    )
-    indexes = {_planned_index(record.usage) for record in in_time}
-    effective = [usage for usage in planned if usage.index in indexes]
+    acted_in_time = {
+        _planned_index(record.usage)
+        for record in run.fault_records
+        if record.acted and record.began_us <= time_us
+    }
+    effective = [usage for usage in planned if usage.index in acted_in_time]
     if len(effective) < len(planned) and reruns.fails_with(effective):
         kept = effective
     needed = []
@@ -147,6 +148,7 @@ def _has_same_failure(run: RunResult, again: RunResult, kind: str) -> bool:
     monitor = run.attached.get(check)
     if not isinstance(monitor, EventuallyAlways):
         return True
+    # A breach is a period in which the predicate is false, and its complaint is the reason given.
     violated_us = original.counterexample.time_us
     # With fewer faults the deadline is earlier, and may catch a breach that the original tolerated.
     if again.attached[check].breach_from(violated_us) is None:
@@ -170,7 +172,7 @@ class _Reruns:
         self._rerun = rerun
         cost_per_event = _PROGRAM_COST if run.scenario.kinds.has_programs else 1
         self._events_left = MAX_EVENTS // cost_per_event
-        self._outcomes: dict[tuple[int, ...], bool | None] = {}
+        self._outcomes: dict[tuple[int, ...], bool | None] = {}  # by the indexes of the faults
 
     def are_possible(self) -> bool:
         """Return whether the run is simulated, repeatable and short enough."""
@@ -187,7 +189,9 @@ class _Reruns:
         key = tuple(usage.index for usage in faults)
         if key not in self._outcomes:
             length = self._run.cluster.engine.events_processed
-            if is_control:  # without it, all other reruns would be wasted
+            # The control repeats the run with all its faults. It gets a budget of its own, because
+            # the other reruns prove nothing without it.
+            if is_control:
                 self._events_left += 2 * length
             elif len(self._outcomes) >= MAX_RUNS or self._events_left < length:
                 return None
@@ -200,7 +204,7 @@ class _Reruns:
         def limit_events(cluster: Cluster) -> None:
             clusters.append(cluster)
             engine = cluster.engine
-            detect_livelock = engine.look
+            detect_livelock = engine.look  # the hook that the engine calls periodically
 
             def poll() -> None:
                 if engine.events_processed > self._events_left:

@@ -61,7 +61,7 @@ class _ChangeCollector:
         self.replay = StateReplay(initial_states)
         self.changes_by_event: dict[int, list[Change]] = {event_id: [] for event_id in chosen}
         self._initial_states = initial_states
-        self._hidden = candidates.hidden
+        self._hidden = candidates.hidden  # by node, the fields of a program's host
         self._last_crashes: dict[str, _Crash] = {}
         # For each event whose changes are shown, the chosen event that shows them. The trace
         # records a disk's losses in the `recover` event. Show them in the `start` after it.
@@ -98,6 +98,7 @@ class _ChangeCollector:
         node = event["node"]
         is_shown = event["id"] in self._shown_in
         is_durable = field in self._initial_states.get(node, {}).get("durable", ())
+        # Whether this event sets the field up afresh, as a restart does.
         is_reset = old in (ABSENT, REMOVED) or (event["kind"] == "start" and not is_durable)
 
         spans_crash = False
@@ -114,7 +115,8 @@ class _ChangeCollector:
 
         if is_shown:
             changes = self.changes_by_event[self._shown_in[event["id"]]]
-            for change in differences((field, None), field, _or_absent(old), _or_absent(new)):
+            whole_field: Cell = (field, None)
+            for change in differences(whole_field, field, _or_absent(old), _or_absent(new)):
                 changes.append(
                     change._replace(field=field, is_durable=is_durable, spans_crash=spans_crash)
                 )

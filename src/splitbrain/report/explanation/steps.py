@@ -56,7 +56,7 @@ class StepWriter:
         self._events = candidates.events
         self._chain = chain
         self._changes = changes
-        self._write_counts = Counter[str]()
+        self._write_counts = Counter[str]()  # by field, the number of candidates that change it
         for candidate in candidates.pool.values():
             self._write_counts.update({path for path, _ in candidate.cells})
 
@@ -175,6 +175,7 @@ class StepWriter:
     def _drift(self, event: Event) -> str:
         """Describe the clock's rate after an event, which records only the change."""
         changes = self._events.of_kinds(("clock",), event["id"])
+        # Each change adds to the clock's drift, which is in parts per million.
         ppm = sum(change.get("ppm", 0) for change in changes if change["node"] == event["node"])
         return f"its clock runs {format_drift(ppm) if ppm else 'normally again'}"
 

@@ -19,7 +19,7 @@ ABSENT = object()
 """The value of a map key or log index that does not exist."""
 REMOVED = {"$": "absent"}
 """Stands for `ABSENT` in the deltas that `app_state` adds to a trace, which are JSON."""
-Subject = Mapping[Fact, float]
+Subject = Mapping[Fact, float]  # what the violation is about: the weight of each fact
 Detail = Literal["bare", "flat", "full"]
 """How much to show of an object; see `Phrase`."""
 INCIDENTAL = 0.3
@@ -31,6 +31,7 @@ FILE_OPERATIONS = {
     "DirectoryChange": "{operation}",
 }
 _MIN_WIDTH = 30
+# A log line's date and time, such as "2024-01-31T12:00:00.123Z" or "31 Jan 2024 12:00:00.123".
 _TIMESTAMP = re.compile(
     r" ?(\d{4}[-/]\d\d[-/]\d\d[ T]|\d\d \w{3} \d{4} )\d\d:\d\d:\d\d([.,]\d+)?Z? "
 )
@@ -75,7 +76,8 @@ def format_payload(value: Any, width: int, subject: Subject, detail: Detail = "f
             return _quote(fit(_without_time(strip_ansi_colours(text)), width))
         case "RecordedCall", {"op": op, "key": key, "value": argument}:
             given = [part for part in (key, argument) if part is not None]
-            return f"{op}({fit(given, width)[1:-1]})"
+            without_brackets = fit(given, width)[1:-1]
+            return f"{op}({without_brackets})"
         case name, _ if name in FILE_OPERATIONS:
             return one_line(FILE_OPERATIONS[name].format_map(value))
     return "absent" if value is ABSENT else truncate(fit(value, width), 3 * width)
@@ -164,7 +166,7 @@ def _fit(value: Any, width: int, subject: Subject, detail: Detail) -> str:
     texts = _fit_parts(parts, room, subject, detail, is_object=bool(name))
     shown = [texts[index] for index in sorted(texts)]
     if len(shown) < len(parts):
-        if name or 0 in texts:
+        if name or 0 in texts:  # an object, or a collection whose first part is shown
             shown.append("…")
         else:
             shown.insert(0, "…")
@@ -175,7 +177,9 @@ def _fit_scalar(value: Any, width: int) -> str:
     text = one_line(format_value(value)) or "''"
     if len(text) <= width:
         return text
-    return f"{text[: width // 2]}…{text[-width // 2 + 1 :]}"
+    head = text[: width // 2]
+    tail = text[-width // 2 + 1 :]
+    return f"{head}…{tail}"
 
 
 def _fields(value: dict[str, Any], detail: Detail) -> list[_Part]:
@@ -216,6 +220,7 @@ def _fit_parts(
         value_text = _fit(_unwrap(part.value), max(_MIN_WIDTH, share), subject, detail)
         text = one_line(part.label) + value_text
         nearly_fits = len(text) <= room + _MIN_WIDTH // 2
+        # One optional part is always shown, so that a value never shrinks to nothing.
         is_first_optional = all(map(is_required, texts))
         if nearly_fits or is_required(index) or is_first_optional:
             texts[index] = text

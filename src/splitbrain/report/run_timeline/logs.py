@@ -73,7 +73,7 @@ def overwrite_facts(record: RunRecord) -> Iterator[Fact]:
         key = by, *((entry.log_index, entry.term) for entry in lost)
         if by == node:
             text = f"{node} removes {_name_entries(lost)} from its own log (committed)"
-            yield Fact(at_us, "overwrite", joined, (node,), text, key)
+            yield Fact(at_us, "overwrite", joined, (node,), text=text, key=key)
         else:
             yield Fact(at_us, "overwrite", _describe_overwrites, (node,), key=key, data=lost)
     yield from _late_copy_facts(record)
@@ -93,12 +93,12 @@ def _late_copy_facts(record: RunRecord) -> Iterator[Fact]:
                 f"{copy.by} copies entry {index} to a majority, "
                 f"but in term {copy.term} cannot commit an entry of term {term}"
             )
-            yield Fact(copy.at_us, "overwrite", joined, (copy.by,), text, key, is_minor=True)
+            yield Fact(copy.at_us, "overwrite", joined, (copy.by,), text, key=key, is_minor=True)
 
 
 def _describe_overwrites(facts: Sequence[Fact]) -> str:
     lost: list[Overwrite] = [entry for fact in facts for entry in fact.data]
-    fates = {entry.is_committed for entry in lost}
+    fates = {entry.is_committed for entry in lost}  # None where that is not known
     if fates == {False}:
         note = " (uncommitted)"
     elif fates == {True}:
@@ -116,7 +116,8 @@ def _describe_overwrites(facts: Sequence[Fact]) -> str:
         return counted
     entries = facts[0].data  # the same at every node
     last = entries[-1]
-    if fates == {False} and 2 * last.copies > last.servers:
+    was_on_majority = 2 * last.copies > last.servers
+    if fates == {False} and was_on_majority:
         note = f" (uncommitted, but on {last.copies} of {last.servers} nodes)"
     named = f"{entries[0].by} overwrites {_name_entries(entries)} at {where}{note}"
     return first_fitting(named, counted)
@@ -173,12 +174,12 @@ def _final_members(record: RunRecord) -> set[str]:
 def _compaction_facts(record: RunRecord, node: str, live: Sequence[str]) -> Iterator[Fact]:
     """Say so if no other live member's log still holds the next entry that a member needs."""
     ranges = record.states.log_ranges
-    others = [ranges[other].start for other in live if other != node and other in ranges]
-    if node in ranges and min(others, default=0) > ranges[node].stop:
+    first_indexes = [ranges[other].start for other in live if other != node and other in ranges]
+    if node in ranges and min(first_indexes, default=0) > ranges[node].stop:
         text = f"{node} needs a snapshot: the others have compacted the entries that it lacks"
         if node in record.states.installed:
             text = f"{node} installed a snapshot, but the others have compacted past it since"
-        yield Fact(record.end_us, "lag", joined, (node,), text, node)
+        yield Fact(record.end_us, "lag", joined, (node,), text=text, key=node)
 
 
 def _describe_lag(facts: Sequence[Fact]) -> str:

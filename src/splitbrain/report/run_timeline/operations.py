@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 _ADMINISTRATIVE = ("ChangeMembership", "TakeSnapshot", "TransferLeadership")
 MAX_DETAILED_OPERATIONS = 100
 _MAX_OPERATIONS = 8
+# For each kind of outcome, the label under which it is counted, and the verb for one operation.
 _OUTCOMES = {
     "ok": ("succeeded", "succeeds"),
     "fail": ("failed", "fails"),
@@ -102,7 +103,8 @@ def _describe_outcome(
     took_us = operation.completed_us - operation.invoked_us
     is_slow = took_us > OUTAGE_LATENCY_FACTOR * fastest_us
     faults_at_start = bisect_right(fault_times, operation.invoked_us)
-    spans_fault = bisect_left(fault_times, operation.completed_us) > faults_at_start
+    faults_at_end = bisect_left(fault_times, operation.completed_us)
+    spans_fault = faults_at_end > faults_at_start
     if took_us and (is_slow or is_redirected or spans_fault or label != "succeeded"):
         text += f" after {duration(took_us)}"
     value = as_data(operation.outcome.value)
@@ -144,7 +146,7 @@ def format_call(call: object) -> tuple[str, str]:
     if not (isinstance(data, dict) and "$" in data):
         return name, name
     op, *arguments = traced_call_to_op_key_value(data)
-    if op == name.lower():
+    if op == name.lower():  # the class itself names the operation
         return name, format_data(data)
     # A program names its own calls.
     given = [argument for argument in arguments if argument is not None]
@@ -177,7 +179,7 @@ def membership_facts(record: RunRecord) -> Iterator[Fact]:
             text = f"the voters become {format_nodes(field_of(configuration, 'voters', ()))}"
             if learners := format_nodes(field_of(configuration, "learners", ())):
                 text += f", and the learners {learners}"
-            yield Fact(at, "membership", _describe_memberships, (node,), text, number)
+            yield Fact(at, "membership", _describe_memberships, (node,), text=text, key=number)
 
 
 def _describe_memberships(facts: Sequence[Fact]) -> str:
