@@ -32,6 +32,7 @@ def metric_lines(metrics: Mapping[str, Any], max_lines: int | None = None) -> It
         lines = list(format_table(family, metric))
         shown = lines if family in ("elections", "maelstrom") else lines[:max_lines]
         if family == "operations" and (metric["unavailable"]["windows"] or not metric["ok"]):
+            # The first of these lines has the total unavailability, which is never cut off.
             total = next(_unavailable(metric["unavailable"], metric["ok"]))
             if total not in shown:
                 shown.append(total)
@@ -60,6 +61,7 @@ _QOS = (
     _QosMetric("p_a", "P_A   query accuracy probability", probability),
 )
 
+# For two of the metrics, the key of the summary that counts the periods which were cut off.
 _CENSORED_KEYS = {"t_d": "undetected", "t_m": "unfinished"}
 
 

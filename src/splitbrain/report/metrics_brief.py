@@ -21,7 +21,7 @@ def brief_metric_lines(result: Mapping[str, Any]) -> Iterator[str]:
     skipped = result.get("skipped_metrics", {})
     for family, metric in result["metrics"].items():
         if metric and family in ("qos", "qos-over-seeds"):
-            yield from _detector_table(metric, result.get("verdict") == "violated")
+            yield from _detector_table(metric, is_violated=result.get("verdict") == "violated")
         elif metric or family not in skipped:
             yield truncate(one_line(_line(family, metric)), _WIDTH)
         if family == "maelstrom":
@@ -69,7 +69,7 @@ def _detector_table(summaries: _Metric, is_violated: bool) -> Iterator[str]:
 
 
 def _mistake_length(summary: _Metric) -> str:
-    t_m = summary["t_m"]
+    t_m = summary["t_m"]  # Chen's mistake duration
     mean = duration(t_m and t_m["value"])
     if unfinished := summary["unfinished"]:
         return f"≥ {mean} ({unfinished:,} unfinished)"
@@ -77,7 +77,7 @@ def _mistake_length(summary: _Metric) -> str:
 
 
 def _detection(summary: _Metric) -> str:
-    t_d = summary["t_d"]
+    t_d = summary["t_d"]  # Chen's detection time
     missed = summary["undetected"]
     if t_d is None:
         return f"never ({missed:,} missed)" if missed else NOTHING
@@ -109,12 +109,14 @@ def _false_suspicions(by_monitor: _Metric) -> str:
 
 def _gossip(rumors: _Metric) -> str:
     worst = max(rumors.values(), key=lambda rumor: (rumor["residue"], rumor["t_last"]))
-    reached = f"{round(worst['n'] * (1 - worst['residue'])):,} of {pluralize(worst['n'], 'node')}"
+    reached_count = round(worst["n"] * (1 - worst["residue"]))  # residue: the share never reached
+    reached = f"{reached_count:,} of {pluralize(worst['n'], 'node')}"
     subject = "the rumor" if len(rumors) == 1 else f"the worst of {len(rumors):,} rumors"
     text = f"{subject} reached {reached} in {duration(worst['t_last'])}"
     live = worst.get("live_nodes", worst["n"])
     if live < worst["n"]:
-        text += f" ({round(live * (1 - worst['live_residue'])):,} of {live:,} live)"
+        live_reached = round(live * (1 - worst["live_residue"]))
+        text += f" ({live_reached:,} of {live:,} live)"
     traffic = worst["traffic"]
     total = worst.get("total_traffic")
     if traffic:
@@ -251,6 +253,7 @@ def _maelstrom(metric: _Metric) -> str:
     return f"{succeeded}; {messages:.2f} messages between servers per operation"
 
 
+# What to say of a family of metrics that has no values.
 _EMPTY = {
     **dict.fromkeys(("qos", "qos-over-seeds", "qos-pairs"), "no detector was running"),
     "false-suspicions": "none",

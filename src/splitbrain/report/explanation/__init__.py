@@ -82,7 +82,7 @@ def _explain_failure(
     explained_run = run if recorded is None else recorded
     explanation = _or_else(
         partial(_explain_recorded, explained_run, kind, rerun, try_faults),
-        _verdict_only(run, kind, violation),
+        partial_result=_verdict_only(run, kind, violation),
     )
     notes = list(explanation.notes)
     if recorded is None:
@@ -226,7 +226,7 @@ def _rerun(run: RunResult, kind: str, scenario: Scenario, **options: Any) -> Run
             redirect_stderr(nowhere),
             slow_run_notice.rerunning(),
         ):
-            if scenario is run.scenario:
+            if scenario is run.scenario:  # an exact repetition; callers pass a copy to avoid that
                 return repeat_run(run, **options)
             return run_scenario(replace(scenario, metrics=()), run.seed, raises=False, **options)
     except (KeyboardInterrupt, TimeUp):
@@ -301,6 +301,7 @@ def _describe_faults(candidates: Candidates, chosen: list[int]) -> tuple[list[st
         sent_us = events[first_slow["cause"]]["t"]
         behind_steps += faults.slowdowns(first_slow, sent_us)
 
+    # `fault["fault"]` is the index in the plan of the fault that an event begins.
     described = list(candidates.witness.clocks)
     unlisted_count = 0
     for fault in faults.began:

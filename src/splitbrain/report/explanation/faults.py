@@ -35,6 +35,7 @@ class FaultIndex:
         self.began = events.of_kinds(("fault",), last)
         self._healed_us = {heal["fault"]: heal["t"] for heal in events.of_kinds(("heal",), last)}
         self._outages = events.of_kinds(("crash", "pause", "recover"), last)
+        # A hit is an event in which a fault acts on a node.
         self._hits = events.of_kinds(("crash", "pause", "clock", "disk"), last)
         self._resumes = events.of_kinds(("resume",), last)
 
@@ -160,7 +161,7 @@ class FaultIndex:
         entry = self._entry(fault)
         if "crash" in entry or "pause" in entry:
             return any(change["id"] > fault["id"] for change in self._outages)
-        return fault.get("cut") != []
+        return fault.get("cut") != []  # the links that a partition blocks; None for other faults
 
     def is_clock_fault(self, fault: Event) -> bool:
         """Return whether a ``fault`` event changes a clock."""
@@ -188,12 +189,12 @@ class FaultIndex:
         """Return whether a fault of the right kind was in force on the event's node or link."""
         entry = self._entry(fault)
         healed_us = self._healed_us.get(fault["fault"], inf)
-        ends_us = fault["t"] if "fire" in entry else healed_us
+        ends_us = fault["t"] if "fire" in entry else healed_us  # firing a timer takes no time
         # A fault on single messages heals just before the trace records its last message, so a
         # fault still counts at the instant of its heal.
         if ends_us < event["t"]:
             return False
-        keys = {*entry, entry.get("does")}
+        keys = {*entry, entry.get("does")}  # a fault on messages names its action under `does`
         if "disk" in entry or _PLAN_KEYS[event["kind"]].isdisjoint(keys):
             return False
 

@@ -46,10 +46,14 @@ def narrow(
     conflict = _Conflict(failure)
     offending = failure.operation
     earlier = [op for op in history if op.start <= (offending.end or 0) and op.id != offending.id]
+    # The sources are the updates whose values the result has more often than expected.
     sources = [op for op in earlier if conflict.surplus(op) > 0]
 
+    # `roles` has the operations to show, each with the words for its part in the violation.
     roles = conflict.missed_write_roles()
-    if roles:  # beside a lost element, one that was added without an acknowledgement is not wrong
+    if roles:
+        # The result lacks a write. If it also has an element whose add was never acknowledged,
+        # that is allowed, unless the element occurs twice.
         optional = [op for op in sources if op.op == "add" and op.kind == "info"]
         sources = [op for op in sources if op not in optional or conflict.surplus(op) > 1]
     else:
@@ -88,7 +92,7 @@ class _Conflict:
     def __init__(self, failure: Failure) -> None:
         self._failure = failure
         self._offending = failure.operation
-        self._prefix = failure.prefix or ()
+        self._prefix = failure.prefix or ()  # the operations linearized before the offending one
         self.expected = failure.possible[0] if failure.possible else failure.state
         self.keys = _differing_keys(self._offending, self.expected)
 
@@ -162,6 +166,7 @@ def _format_elements(elements: Iterable[str]) -> str:
 def add_sources(counterexample: Counterexample, history: Iterable[Operation]) -> Counterexample:
     """Add the write whose value each of the last two reads returned, unless it is there already."""
     cited = counterexample.operations
+    # Among several writes of the value, prefer one that is cited already, and else the last.
     source_by_last_write: dict[int, Operation] = {}
     for read in cited[-2:]:
         if writes := _possible_sources(read, history):

@@ -42,8 +42,9 @@ if TYPE_CHECKING:
     from splitbrain.sim.history.operations import Operation
     from splitbrain.sim.trace.validate import Event
 
-_IDENTIFIER = re.compile(r"[^\W\d][\w.-]{0,80}\d\w*")  # unbounded, it would take quadratic time
-_NUMBERS = re.compile(r"[\[{(]\d+(?:, \d+)*,?[\]})]")
+# A name that contains a digit, such as "job-7". Without the bound, it would take quadratic time.
+_IDENTIFIER = re.compile(r"[^\W\d][\w.-]{0,80}\d\w*")
+_NUMBERS = re.compile(r"[\[{(]\d+(?:, \d+)*,?[\]})]")  # such as "[7, 9]", "{7}" or "(7,)"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -99,7 +100,7 @@ def witness_of(run: RunResult, kind: str, violation: Violated, events: LazyEvent
     monitor = run.attached.get(check)
     counterexample = violation.counterexample
     history = history_from_records(operations_of(run) if counterexample.operations else ())
-    failure = getattr(monitor, "failure", None)
+    failure = getattr(monitor, "failure", None)  # the analysis of a non-linearizable history
     if failure is not None and failure.operation in counterexample.operations:
         violation = replace(violation, counterexample=narrow(counterexample, failure, history))
     is_transactional = CheckName.parse(check).id in ("atomic-commit", "atomic-transactions")
@@ -115,7 +116,7 @@ def witness_of(run: RunResult, kind: str, violation: Violated, events: LazyEvent
 
     processes = {name: node.process for name, node in run.cluster.non_byzantine_nodes.items()}
     predicate = getattr(monitor, "predicate", None)
-    if predicate is None:
+    if predicate is None:  # the check is no invariant, so its counterexample names the fields
         named = [process for name, process in processes.items() if name in counterexample.nodes]
         fields = _stored_names(counterexample.fields, named or processes.values())
         witness = replace(witness, fields=fields)
@@ -294,6 +295,7 @@ def _with_failed_step(witness: Witness, run: RunResult, events: LazyEvents) -> W
     node = run.cluster.nodes.get(getattr(run.error, "node", ""))
     if node is None:
         return replace(witness, events=_last_matching(events, lambda event: True))
+    # The events from which the search for steps starts, in place of the missing step.
     anchors = _last_matching(events, lambda event: event["node"] == node.id)
     if node.failure is None:
         # An external program's error quotes its output, whose stack traces have absolute paths.

@@ -47,6 +47,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.check.elections import Leadership
     from splitbrain.sim.check.result import Violated
 
+# The order of the kinds of fact that happen at the same time. These two also begin a new period.
 _RANKS = {"repair": 0, "fault": 1}
 _OTHER_RANK = 2
 
@@ -104,7 +105,8 @@ def _timeline(record: RunRecord, violation: Entry | None, max_lines: int) -> Tim
     last = [violation] if violation else []
     facts = read_facts(record, until_us=violation.from_us if violation else None)
     max_lines -= len(last)
-    if len(summarize(facts, len(facts))) > max_lines:
+    unabridged = summarize(facts, max_lines=len(facts))
+    if len(unabridged) > max_lines:
         facts = fold_repetitions(facts, record.faults)
     return Timeline((*map(_entry_of, summarize(facts, max_lines)), *last))
 
@@ -121,12 +123,11 @@ def _last_us(facts: Sequence[Fact]) -> int:
 
 
 def _describe_violation(run: RunResult, kind: str, violation: Violated) -> str:
-    if violation.obligation is None or not (
-        violation.obligation.anomaly and violation.obligation.kind
-    ):
+    rule = violation.obligation
+    if rule is None or not (rule.anomaly and rule.kind):
         return f"{kind} is violated"
     check = next(name for name, result in run.checks if result is violation)
-    return f"{CheckName.parse(check).id} is violated: {violation.obligation.kind}"
+    return f"{CheckName.parse(check).id} is violated: {rule.kind}"
 
 
 def read_facts(
@@ -151,8 +152,8 @@ def read_facts(
     transactions = Transactions(record)
     role_at = _find_roles(record, groups, transactions)
     faults = [*fault_facts(record, stops, role_at, is_detailed)]
-    starts = sorted(fact.at_us for fact in faults if fact.kind == "fault")
-    edges = sorted(fact.at_us for fact in faults if fact.kind in _RANKS)
+    fault_starts = sorted(fact.at_us for fact in faults if fact.kind == "fault")
+    period_starts = sorted(fact.at_us for fact in faults if fact.kind in _RANKS)
     spread = [*progress.spread_facts(record), *progress.extinction_facts(record)]
     # A report prints the table of this metric below the timeline. A page that plays a run does not.
     has_qos_table = not is_detailed and "qos" in (record.scenario.get("metrics") or ())
@@ -169,13 +170,13 @@ def read_facts(
         *suspected,
         *spread,
         *transactions.facts(until_us, is_detailed),
-        *operations.operation_facts(record, edges, are_operations_covered, is_detailed),
+        *operations.operation_facts(record, period_starts, are_operations_covered, is_detailed),
         *operations.membership_facts(record),
         *observation_facts(record.honest, has_transactions),
     ]
     has_line_per_outcome = 0 < len(transactions.found) < MAX_LINES
     if not has_line_per_outcome:
-        facts += outages.outage_facts(record, starts, has_begun_transaction, is_detailed)
+        facts += outages.outage_facts(record, fault_starts, has_begun_transaction, is_detailed)
     if is_over:
         facts += logs.lag_facts(record, stops)
     # Totals up to a violation would contradict the metric ``qos``, which covers the whole run.
@@ -217,7 +218,9 @@ def _find_roles(
         return started > 0 and at_us <= tenures[started - 1].to_us
 
     def is_only_origin(node: str, at_us: int) -> bool:
-        return [origin for since_us, origin in origins[:2] if since_us <= at_us] == [node]
+        """Return whether exactly one rumor has started so far, and at this node."""
+        origins_so_far = [origin for since_us, origin in origins[:2] if since_us <= at_us]
+        return origins_so_far == [node]
 
     def is_coordinator(node: str, at_us: int) -> bool:
         """Return whether a node coordinates all transactions, or the latest of a few."""

@@ -34,6 +34,7 @@ if TYPE_CHECKING:
 RoleAt = Callable[[str, int], str]
 """Returns the role that a node has at a time, if it is worth naming."""
 
+# For each kind of event, the kind of stop that it ends.
 _ENDED_BY = {"recover": "crash", "resume": "pause", "join": "leave"}
 # The verbs for the start and the end of an outage: of one node, and of several.
 _VERBS = {
@@ -97,6 +98,7 @@ def cuts_at(record: RunRecord, at: int) -> list[FaultRecord]:
 
 
 def _name(role_at: RoleAt, nodes: Sequence[str], at: int) -> str:
+    """Name some nodes, each with the role that it has at the time ``at``, if it has one."""
     roles = {node: role for node in nodes if (role := role_at(node, at))}
     names = [f"{node} ({role})" for node, role in roles.items()]
     if rest := [node for node in nodes if node not in roles]:
@@ -139,7 +141,7 @@ def fault_facts(
     for node, (at_us, command) in record.untraced.commands.items():
         if at_us >= record.untraced.startup_us:
             text = f"{node} runs `{command}`"
-            yield Fact(at_us, "fault", _describe_faults, (node,), text, node, label="command")
+            yield Fact(at_us, "fault", _describe_faults, (node,), text, key=node, label="command")
     other_faults = []
     for fault in record.faults:
         is_drawn_cut = is_detailed and bool(fault.usage.groups or fault.usage.blocked)
@@ -173,7 +175,15 @@ def _stop_facts(record: RunRecord, stops: Iterable[Stop], role_at: RoleAt) -> It
             noun = "clean stop"
         text = f"{_name(role_at, nodes, at_us)} {stop_verb}"
         fact = Fact(
-            at_us, "fault", _describe_faults, nodes, text, key, until_us, noun, data=stop_verb
+            at_us,
+            "fault",
+            _describe_faults,
+            nodes,
+            text,
+            key=key,
+            until_us=until_us,
+            label=noun,
+            data=stop_verb,
         )
         yield from _with_repair(fact, f"{format_nodes(nodes)} {restart_verb}", record.end_us)
 
@@ -181,7 +191,7 @@ def _stop_facts(record: RunRecord, stops: Iterable[Stop], role_at: RoleAt) -> It
 def _fault_fact(fault: FaultRecord, role_at: RoleAt) -> Fact:
     usage = fault.usage
     text = _describe_fault(usage, partial(_name, role_at, at=fault.began_us))
-    fact = Fact(fault.began_us, "fault", _describe_faults, usage.targets, text, fault.index)
+    fact = Fact(fault.began_us, "fault", _describe_faults, usage.targets, text, key=fault.index)
     fact.label = fault.fault.noun
     if usage.used_up_us is None:  # else its text says how many messages it lasted for
         fact.until_us = fault.ended_us
@@ -226,7 +236,7 @@ def is_fact_of(fact: Fact, usage: Usage) -> bool:
 def _describe_fault(usage: Usage, name: Callable[[Sequence[str]], str]) -> str:
     """Describe a fault without its times, naming the nodes that a role or a draw selected."""
     fault = usage.fault_with_actual_times
-    if usage.groups:
+    if usage.groups:  # the sides of a partition
         split = {node for side in usage.groups for node in side}
         bridge = format_nodes(node for node in usage.targets if node not in split)
         through = f", connected only through {bridge}" if bridge else ""
@@ -245,6 +255,7 @@ def _describe_fault(usage: Usage, name: Callable[[Sequence[str]], str]) -> str:
     elif isinstance(fault, f.Disk) and fault.kind == "full" and usage.touched:
         fault = replace(fault, enospc=False)
         suffix = FULL_DISK_CRASH
+    # Replace the fault's targets, such as a role or the trigger, by the nodes that it really hit.
     if isinstance(fault, f.Reset) and usage.targets and TRIGGER in usage.fault.src:
         fault = replace(fault, src=f.node_targets(usage.targets[-1:]))
     elif isinstance(fault, f.Reset) and usage.targets and TRIGGER in usage.fault.dst:
@@ -272,6 +283,7 @@ def fold_repair(repair: Fact) -> None:
 
 
 def _describe_faults(facts: Sequence[Fact]) -> str:
+    # Only the fact of a stop has `data`, which is its verb. The label is the fault's noun.
     if len(facts) == 1:
         return joined(facts)
     counts = []

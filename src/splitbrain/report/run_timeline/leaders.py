@@ -125,7 +125,7 @@ def leader_facts(
     for change in roles:
         if change.role != "leader":
             demotions.setdefault((change.node, change.at_us), change)
-    rivals: list[Leadership] = []
+    rivals: list[Leadership] = []  # the earlier tenures that have not ended yet
     for tenure in tenures:
         nodes = (tenure.node,)
         rivals = [rival for rival in rivals if rival.to_us > tenure.from_us]
@@ -135,11 +135,13 @@ def leader_facts(
         elif shows_step_downs or tenure.term:  # otherwise nothing suggests that tenures overlap
             text += _describe_rivals(rivals, tenure.from_us, undone_step_downs or {})
         rivals.append(tenure)
-        yield Fact(tenure.from_us, "leader", _describe_leaders, nodes, text, tenure, label="won")
+        yield Fact(
+            tenure.from_us, "leader", _describe_leaders, nodes, text, key=tenure, label="won"
+        )
         is_renewed = tenure.to_us > tenure.from_us and (tenure.node, tenure.to_us) in starts
         if tenure.ended == "stepped down" and not is_renewed:
             text = _describe_step_down(tenure, demotions.get((tenure.node, tenure.to_us)))
-            yield Fact(tenure.to_us, "leader", _describe_leaders, nodes, text, tenure.to_us)
+            yield Fact(tenure.to_us, "leader", _describe_leaders, nodes, text, key=tenure.to_us)
 
 
 def _describe_step_down(tenure: Leadership, demotion: RoleChange | None) -> str:
@@ -159,8 +161,9 @@ def _describe_rivals(
     followers = []
     for rival in rivals:
         times = undone_step_downs.get(rival.node, ())
-        place = bisect_left(times, rival.from_us)
-        if place < len(times) and times[place] <= at_us:
+        first_in_tenure = bisect_left(times, rival.from_us)
+        has_stepped_down = first_in_tenure < len(times) and times[first_in_tenure] <= at_us
+        if has_stepped_down:
             followers.append(rival.node)
         else:
             believers.append(rival.node)
@@ -177,7 +180,7 @@ def _leads(tenure: Leadership) -> str:
 
 
 def _describe_leaders(facts: Sequence[Fact]) -> str:
-    won = [fact for fact in facts if fact.label]
+    won = [fact for fact in facts if fact.label]  # a step-down has no label
     if not won:
         if len(facts) == 1:
             return facts[0].text
@@ -227,7 +230,7 @@ def _has_won(change: RoleChange, following: RoleChange | None) -> bool:
 def _refusal_facts(record: RunRecord, candidacies: Container[tuple[str, int]]) -> Iterator[Fact]:
     """Yield the votes that a voting rule denied to ``candidacies``, which are (node, term)."""
     requests = {}
-    for event in record.events_with(b'"last_log_term":'):
+    for event in record.events_with(b'"last_log_term":'):  # a field of a vote request
         if event["kind"] != "message" or not isinstance(event["value"], dict):
             continue
         term = event["value"].get("term")
@@ -244,7 +247,8 @@ def _describe_refusals(facts: Sequence[Fact]) -> str:
     causes = [fact.causes[0] for fact in facts]
     clauses = []
     for (peer, text), same in group_by(causes, lambda cause: (cause.peer, cause.text)).items():
-        who = with_verb([*{cause.node: None for cause in same}], "refuses", "refuse")
+        voters = list(dict.fromkeys(cause.node for cause in same))
+        who = with_verb(voters, "refuses", "refuse")
         clauses.append(f"{who} to vote for {peer}: {text}")
     counts = Counter(_RULES[cause.reason] for cause in causes).most_common()
     counted = ", ".join(f"{rule}: {count}" for rule, count in counts)

@@ -94,7 +94,7 @@ def outage_facts(
         for name, of_type in by_name.items():
             yield from outages.partial(of_type, name)
         for client, of_client in group_by(operations, lambda operation: operation.client).items():
-            yield from outages.partial(of_client, "request", (client,))
+            yield from outages.partial(of_client, "request", clients=(client,))
     yield from outages.total()
 
 
@@ -128,6 +128,7 @@ class _Outages:
 
         The successes of earlier requests do not count: behind a backlog, everyone waits in turn.
         """
+        # The successes are sorted by invocation, and a 1-tuple sorts before those of its time.
         first = bisect_left(self._successes, (from_us + 1,))
         last = bisect_left(self._successes, (to_us + 1,))
         served = 0
@@ -149,6 +150,8 @@ class _Outages:
             in_gap = operations[bisect_left(starts, gap.from_us) : bisect_right(starts, gap.to_us)]
             asked = [operation for operation in in_gap if operation not in self._claimed]
             failed = [operation for operation in asked if operation.kind != "ok"]
+            # An outage is lasting if none of these requests succeeds after it. That of a client is
+            # reported in any case, but that of a type only if it is lasting.
             is_lasting = gap.to_us > last_ok_us and len(failed) >= _MIN_LASTING_FAILURES
             if not failed or not (clients or is_lasting):
                 continue
@@ -156,7 +159,9 @@ class _Outages:
             last_failure_us = min(gap.to_us, last_end_us)
             if not self._is_overtaken(failed[0].invoked_us, last_failure_us):
                 continue
-            fact = Fact(gap.from_us, "outage", _describe_partial, clients, name, is_period=True)
+            fact = Fact(
+                gap.from_us, "outage", _describe_partial, clients, text=name, is_period=True
+            )
             failures = None
             has_ended = not is_lasting and last_failure_us != self._end_us
             if has_ended:
@@ -177,7 +182,9 @@ class _Outages:
 
         While a client asks nothing, the run does not show whether it would have been served.
         """
-        busy_until = [*accumulate((operation.end_us(self._end_us) for operation in asked), max)]
+        ends_us = (operation.end_us(self._end_us) for operation in asked)
+        busy_until = list(accumulate(ends_us, max))  # the latest end so far, for each operation
+        # The times at which the client asked again after having been idle.
         resumed = [
             operation.invoked_us
             for operation, busy_us in zip(asked[1:], busy_until, strict=False)
@@ -186,7 +193,8 @@ class _Outages:
         if not resumed:
             return gap.to_us, None
         is_continuous = resumed[0] > last_failure_us
-        return last_failure_us, None if is_continuous else len(failed)
+        failures = None if is_continuous else len(failed)
+        return last_failure_us, failures
 
     def total(self) -> Iterator[Fact]:
         """Yield the metric's windows, except those that only a partial outage accounts for."""
@@ -244,6 +252,7 @@ class _Outages:
 
 
 def _lengths(facts: Sequence[Fact]) -> str:
+    """Say how long outages lasted, from their true start, which `_after_fault` keeps in `data`."""
     return format_lengths([replace(fact, at_us=fact.data.from_us) for fact in facts])
 
 

@@ -29,6 +29,9 @@ from splitbrain.sim.check.observation_kinds import documented_kind
 from splitbrain.sim.check.suspicion_timeline import PairRecord, Span
 from splitbrain.sim.check.suspicions import MonitoredPair, Suspicion
 
+# In the fact of a suspicion, `nodes` has the monitor, `text` the peer, and `label` the detector if
+# several are compared. `describe` tells the kinds of suspicion apart.
+
 if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
 
@@ -75,11 +78,13 @@ class _SuspicionReader:
     """Turns suspicions into facts. It must be given them in the order in which they began."""
 
     def __init__(self, record: RunRecord, stops: Sequence[Stop], counts_mistakes: bool) -> None:
-        self._record, self._counts_mistakes = record, counts_mistakes
+        self._record = record
+        self._counts_mistakes = counts_mistakes
         self._detectors = find_detectors(record)
-        self._faultless = [*self._detectors]
+        self._faultless = [*self._detectors]  # those that have suspected no live peer so far
         downtimes = (stop for stop in stops if stop.kind != "pause")
         self._down = group_by(downtimes, lambda stop: stop.node)
+        # The stops that a pair has detected, by the time from which the monitor could notice them.
         self._detected: set[tuple[MonitoredPair, int]] = set()
         asked = [
             (suspicion.suspect.event, suspicion.pair.peer) for suspicion in record.facts.suspicions
@@ -125,13 +130,14 @@ class _SuspicionReader:
     def _classify(self, suspicion: Suspicion) -> Fact | None:
         """Return the fact of a suspicion's start, or None for a detector's initial state."""
         name, node, peer = suspicion.pair
-        at_us, boots = suspicion.suspect.at_us, self._record.boots
+        at_us = suspicion.suspect.at_us
+        boots = self._record.boots
         detector = format_value(name) if self._detectors else ""
         fact = Fact(at_us, "suspicion", _describe_false, (node,), peer, label=detector)
         if stop := stop_at(self._down.get(peer, ()), at_us):
-            since_us = max(
-                [stop.at_us, *(boot_us for boot_us in boots.get(node, ()) if boot_us <= at_us)]
-            )
+            # A monitor that has restarted since the peer stopped detects that stop anew.
+            monitor_boots = [boot_us for boot_us in boots.get(node, ()) if boot_us <= at_us]
+            since_us = max([stop.at_us, *monitor_boots])
             is_first = (suspicion.pair, since_us) not in self._detected
             self._detected.add((suspicion.pair, since_us))
             fact.describe = _describe_down if is_first else _describe_down_again
@@ -177,7 +183,12 @@ def detector_facts(record: RunRecord, suspicions: Sequence[Fact]) -> Iterator[Fa
         elif is_any_crash_detected:
             text = f"does not react to a crash and {text}"
         yield Fact(
-            record.end_us, "detector", _describe_detectors, (), f"{name} {text}", name, data=brief
+            record.end_us,
+            "detector",
+            _describe_detectors,
+            text=f"{name} {text}",
+            key=name,
+            data=brief,
         )
 
 
@@ -236,7 +247,7 @@ def _who(facts: Sequence[Fact], singular: str, plural: str) -> str:
     """Say who suspects or trusts whom, without implying a pair that did not occur."""
     by_node = group_by(facts, lambda fact: fact.nodes[0])
     peers = {node: tuple(sorted({fact.text for fact in own})) for node, own in by_node.items()}
-    by_peers = group_by(peers, peers.__getitem__)
+    by_peers = group_by(peers, lambda node: peers[node])  # the nodes that name the same peers
     is_mutual = all(node in peers.get(peer, ()) for node in peers for peer in peers[node])
     if is_mutual and len(by_peers) == 2:
         sides = map(_format_side, by_peers.values())
@@ -287,7 +298,8 @@ def _describe(circumstance: str, facts: Sequence[Fact], by_name: bool) -> str:
     text += circumstance
     if by_name:
         text = first_fitting(_who(facts, "suspects", "suspect") + circumstance, text)
-    order = ", then ".join({fact.label: None for fact in facts})
+    detectors = dict.fromkeys(fact.label for fact in facts)
+    order = ", then ".join(detectors)
     return first_fitting(f"{text} ({order})", text) if order else text
 
 
@@ -346,7 +358,7 @@ def _describe_forgetting(facts: Sequence[Fact]) -> str:
 
 
 def _describe_trust(facts: Sequence[Fact], circumstance: str = "") -> str:
-    peers = [*{fact.text: None for fact in facts}]
+    peers = list(dict.fromkeys(fact.text for fact in facts))
     counted = f"{with_verb(peers, 'is', 'are')} trusted again{circumstance}"
     return first_fitting(f"{_who(facts, 'trusts', 'trust')} again{circumstance}", counted)
 
