@@ -54,8 +54,8 @@ def report(run: RunResult, folder: str | os.PathLike[str]) -> Iterator[str]:
         yield from ("", *lines)
     yield from _verdicts(run, explanation, os.fspath(folder))
     yield from _warnings(run)
-    yield from _faults(run, run.end_us if explanation is None else explanation.time_us)
-    yield from _metrics(result, None if explanation is None else _MAX_METRIC_LINES)
+    yield from _faults(run, until_us=run.end_us if explanation is None else explanation.time_us)
+    yield from _metrics(result, max_lines=None if explanation is None else _MAX_METRIC_LINES)
     yield from _coverage_conditions(run)
     yield from _rejections(run)
     yield from _remarks(result)
@@ -232,6 +232,7 @@ def _skipped(run: RunResult) -> Iterator[str]:
     """List the invariants that checks could not evaluate, grouped by what would enable them."""
     if is_bundled(run.scenario):
         return  # nothing for the reader to change; the JSON result still has them
+    # The ids of atomic commit's rules, such as AC1, say nothing without their texts.
     numbered = {rule.id: f"{rule.id} ({rule.text})" for rule in commit.OBLIGATIONS if rule.text}
     for name, result in run.checks:
         invariants_by_need: dict[str, list[str]] = {}

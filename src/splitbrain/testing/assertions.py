@@ -128,7 +128,8 @@ def check(
     if target not in (None, "divergence", "latency"):
         raise ValueError(f'unknown target {target!r}; expected "divergence" or "latency"')
     caller = sys._getframe(1)
-    tally = current_tally(place := f"{caller.f_code.co_filename}:{caller.f_lineno}")
+    place = f"{caller.f_code.co_filename}:{caller.f_lineno}"
+    tally = current_tally(place)
     site = tally.call_sites.setdefault(place, CallSite())
     probing: Probing = "copy" if target == "divergence" else site.choose_probing()
     try:
@@ -140,11 +141,9 @@ def check(
         raise
     with outside_deadline():  # counting forks if an invariant seems unable to fail
         is_conclusive = count_example(result, tally)
-    return (
-        LazyRun.of(result, site)
-        if is_conclusive
-        else _InconclusiveRun.watching(result, site, tally)
-    )
+    if is_conclusive:
+        return LazyRun.of(result, site)
+    return _InconclusiveRun.watching(result, site, tally)
 
 
 def count_example(result: RunResult, tally: Tally) -> bool:
@@ -170,6 +169,7 @@ def count_example(result: RunResult, tally: Tally) -> bool:
     # Release 0.5 could not run local code, so its leniency (`Tally.only_warns`) does not apply.
     if local_names(result.scenario.raw):
         tally.forms.add("0.6")
+    # For each check, whether it holds and has tested all of its required rules.
     in_full = [check.verdict == "ok" and not untested_required_rules(check) for _, check in checks]
     tally.could_have_failed = tally.could_have_failed or any(in_full) or _has_assertions(result)
     if result.passed and all(in_full):
@@ -303,7 +303,7 @@ def check_regression(
     tally.add()  # an inconclusive run only warns, below
     with remembering_trust():  # the command is part of the test's own code
         raw = from_bytes(scenario.encode(), Path(file) if file else None).raw
-    result = _run_and_assert(as_stored_by(raw, release), seed, None, tally)
+    result = _run_and_assert(as_stored_by(raw, release), seed, target=None, tally=tally)
     safety = _with_safety_checks(result.scenario)
     for other in range(seed + 1, seed + 1 + more_seeds):
         further = run_scenario(safety, other, trace=False, raises=False, probing="never")
@@ -361,7 +361,8 @@ def _how_to_repeat(result: RunResult) -> str:
     if SESSIONS and not is_verbose():
         folder = SESSIONS[-1].artifacts / f"drawn-{sha256(text.encode()).hexdigest()[:8]}"
         with suppress(OSError):
-            write_run(result, folder := free_folder(folder), view=False)
+            folder = free_folder(folder)
+            write_run(result, folder, view=False)
             words = ["splitbrain", "run", str(folder / SCENARIO), "--seed", str(result.seed)]
             again = shell.with_trust(shell.join(words))
             if paths := import_paths(result.scenario.raw, Path()):
@@ -378,17 +379,19 @@ def divergence(made: RunResult) -> int:
     """
     from splitbrain.protocols.step import field_names, flatten_snapshot, snapshot
 
-    nodes = [made.cluster.nodes[n] for n in made.scenario.nodes if n in made.cluster.nodes]
+    nodes = [made.cluster.nodes[name] for name in made.scenario.nodes if name in made.cluster.nodes]
     states = [flatten_snapshot(node.process, snapshot(node.process)) for node in nodes]
     names = [field_names(node.process) for node in nodes]
-    if len(dict.fromkeys(names)) != 1:
+    have_same_fields = len(set(names)) == 1
+    if not have_same_fields:
         return 0
-    return sum(len(dict.fromkeys(map(repr, values))) - 1 for values in zip(*states, strict=True))
+    values_by_field = zip(*states, strict=True)
+    return sum(len(set(map(repr, values))) - 1 for values in values_by_field)
 
 
 def _latency_ms(result: RunResult) -> float:
-    latencies = [
-        (result.end_us if r.completed_us is None else r.completed_us) - r.invoked_us
-        for r in result.history
-    ]
-    return max(latencies, default=0) / 1000
+    latencies_us = []
+    for operation in result.history:
+        end_us = result.end_us if operation.completed_us is None else operation.completed_us
+        latencies_us.append(end_us - operation.invoked_us)
+    return max(latencies_us, default=0) / 1000

@@ -103,9 +103,9 @@ def pytest_configure(config: pytest.Config) -> None:
 
 def pytest_report_header(config: pytest.Config) -> str:
     """Show the base seed, which is needed to reproduce the session."""
-    many = config.getoption("--splitbrain-seeds")
-    more = f", {many} seeds per test" if many else ""
-    if not many and config.getoption("--splitbrain-base-seed") is None:
+    seed_count = config.getoption("--splitbrain-seeds")
+    more = f", {seed_count} seeds per test" if seed_count else ""
+    if not seed_count and config.getoption("--splitbrain-base-seed") is None:
         more = ", unless a scenario lists its seeds"
     return f"splitbrain: base seed {_base_seed(config)}{more}"
 
@@ -147,6 +147,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     given = _mark_arguments(test).get("seeds")
     if given is None:
         given = 1 if _seeds_are_given(test) else [_first_seed(test)]
+    # Either a count of consecutive seeds, or the seeds themselves.
     chosen = metafunc.config.getoption("--splitbrain-seeds") or given
     base = _base_seed(metafunc.config)
     seeds = range(base, base + chosen) if isinstance(chosen, int) else list(chosen)
@@ -241,20 +242,23 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             if number == seeds[0] or not result.passed:
                 # Avoid the record_property fixture, which warns under the default junit_family.
                 request.node.user_properties.extend(runs.properties(result).items())
-            if must_pass:
-                request.config.stash[_VACUOUS].add(request.node, result)
-            if must_pass and seed is None and is_vacuous(result):
+            if not must_pass:
+                return result
+            vacuous_seeds = request.config.stash[_VACUOUS]
+            vacuous_seeds.add(request.node, result)
+            # A vacuous run had too little activity for a verdict. It is excused if its seed is
+            # meant to have no faults while others have some, or if few runs are vacuous.
+            if seed is None and is_vacuous(result):
                 if is_fault_free_seed(result) and not all(map(is_fault_free, seeds)):
                     return result
                 if is_fault_free_seed(result):
-                    request.config.stash[_VACUOUS].skip_if_among_others(request.node, result)
+                    vacuous_seeds.skip_if_among_others(request.node, result)
                 runs.vacuous.append(number)
                 if len(runs.vacuous) <= tolerated_vacuous_runs(len(seeds)):
                     return result
-                if len(seeds) == 1:
-                    request.config.stash[_VACUOUS].skip_if_tolerable(request.node, result)
-            if must_pass:
-                runs.require_pass(result)
+                if len(seeds) == 1:  # the test's other seeds are in other cases
+                    vacuous_seeds.skip_if_tolerable(request.node, result)
+            runs.require_pass(result)
             return result
 
         first = run_seed(seeds[0])
@@ -320,7 +324,8 @@ def pytest_runtest_call(item: pytest.Item) -> None:
     tally = current_tally(MARK)
     if tally.not_tried:  # a report's properties also reach the controller of pytest-xdist
         item.user_properties.append((_NOT_TRIED, tally.not_tried))
-    problem, ambiguous = tally.problem, tally.only_warns
+    problem = tally.problem
+    only_warns = tally.only_warns
     ran = tally.examples or tally.simulated
     if not ran and item.get_closest_marker(MARK) and not _reads_the_seed(item):
         problem = (
@@ -331,9 +336,11 @@ def pytest_runtest_call(item: pytest.Item) -> None:
         inherited = all(mark.name != MARK for mark in item.own_markers)
         # Another fixture may provide a run that it made for an earlier test.
         fixtures = {*_arguments_of(item)} & {*getattr(item, "fixturenames", ())}
-        fixtures -= {*getattr(getattr(item, "callspec", None), "params", ())}
-        ambiguous = (inherited or bool(fixtures)) and not {"simulate", "explore"} & fixtures
-    if problem and ambiguous:
+        parametrized = getattr(getattr(item, "callspec", None), "params", ())
+        fixtures -= set(parametrized)
+        requests_ours = "simulate" in fixtures or "explore" in fixtures
+        only_warns = (inherited or bool(fixtures)) and not requests_ours
+    if problem and only_warns:
         item.warn(UserWarning(problem))
     elif problem:
         pytest.fail(with_manual_paths(problem), pytrace=False)
@@ -367,7 +374,8 @@ def _reads_the_seed(item: pytest.Item) -> bool:
         definition for name in fixtures if name != "simulate" for definition in fixtures[name]
     ]
     requests = [_arguments_of(item), *(definition.argnames for definition in others)]
-    return any(_SEED in names for names in requests) or (_SEED in used and "simulate" not in used)
+    is_argument = any(_SEED in names for names in requests)
+    return is_argument or (_SEED in used and "simulate" not in used)
 
 
 def _arguments_of(item: pytest.Item) -> tuple[str, ...]:

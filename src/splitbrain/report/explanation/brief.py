@@ -11,6 +11,9 @@ from splitbrain.report.explanation.model import Effect, Explanation, Location, S
 from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.report.sanitize import one_line
 
+# Each part of a step, its action or an effect, has several forms of increasing length. Each form
+# has a rank. A line grows by trying the forms from the lowest rank up, and keeps those that fit.
+
 WIDTH = 100
 _NODE_WIDTH = 16
 _LABEL_WIDTH = 28
@@ -121,6 +124,7 @@ def _step_lines(explanation: Explanation) -> Iterator[str]:
     # Only a few rows may take a second line. Restarts, and steps that matter for an output or an
     # observation, take precedence, and then the latest.
     cramped = [row for row in rows if row.step is not failing and row.lacks_essentials()]
+    # `main` is an index if it points to an output or an observation, and a name for a field.
     cramped.sort(key=lambda row: row.step.kind == "start" or isinstance(row.step.main, int))
     continued = cramped[-_MAX_CONTINUED:]
     for row in rows:
@@ -271,7 +275,9 @@ def _repeats(group: Sequence[Step], step: Step) -> bool:
     if (step.kind, step.location) != (last.kind, last.location) or not step.nodes or last.witness:
         return False
     if step.nodes == first.nodes == last.nodes:
-        is_same_action = _action(step, step.label, "") == _action(last, last.label, "")
+        is_same_action = _action(step, step.label, senders="") == _action(
+            last, last.label, senders=""
+        )
         return is_same_action and (step.sender != last.sender or step.effects == last.effects)
     nodes_with_step = {member.nodes for member in (*group, step)}
     is_one_more_node = len(step.nodes) == 1 and len(nodes_with_step) > len(group)
@@ -313,6 +319,7 @@ def _labels(step: Step) -> _Labels:
 
 
 def _action_forms(step: Step, group: Sequence[Step], labels: _Labels) -> Forms:
+    """Return a step's action in each of its lengths, by rank."""
     return {
         rank: _group_action(step, group, label)
         for rank, label in zip(_LABEL_RANKS, labels, strict=True)

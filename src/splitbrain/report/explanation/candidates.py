@@ -32,10 +32,10 @@ from splitbrain.sim.trace.validate import WIRE, Event
 
 _DISRUPTIONS = ("crash", "pause", "clock", "disk", "leave", "join")
 # Limits on the events that are decoded, which bound the cost for a long trace.
-_RECENT = 700
-_AROUND_WITNESS = 60
-_PER_SEARCH = 100
-_MAX_SHUTDOWNS = 9
+_RECENT = 700  # the last events before the violation
+_AROUND_WITNESS = 60  # the neighbours on each side of a witness event, and its chain of causes
+_PER_SEARCH = 100  # the last matches of each search through the whole trace
+_MAX_SHUTDOWNS = 9  # the last crashes whose preceding step is included
 _MAX_LOSSES = 3
 # The weights of the facts that the check named. Other facts of its events are `INCIDENTAL`.
 _KEY_WEIGHT = 0.8
@@ -81,7 +81,7 @@ class Candidates:
         ]
         at_violation = bisect_right(events, witness.time_us, key=lambda event: event["t"]) - 1
         self.operation_ends = self._operation_ends(at_violation)
-        anchors = [*self.operation_ends, *self.named]
+        anchors = [*self.operation_ends, *self.named]  # the events of the witness
         # A check that waits for a deadline or for the end of the run has no event at that time.
         self.is_stalled = not anchors or events[max(anchors)]["t"] < witness.time_us
         self.end = at_violation if self.is_stalled else max(anchors)
@@ -105,6 +105,7 @@ class Candidates:
         for candidate in self.pool.values():
             if "src" in candidate.event:
                 self._by_message[_message_id(candidate.event)].append(candidate.event)
+        # Behind a backlog, every latency is worth showing.
         self.late_us = 0 if self.backlog else 5 * self._median_latency_us() + 1000
 
         # What the violation is about.
@@ -283,6 +284,8 @@ class Candidates:
         for spellings in self.values:
             weights.update(dict.fromkeys(spellings, _VALUE_WEIGHT))
 
+        # This is an inverse document frequency: `rarity` is 1 for a fact that few events have, and
+        # falls to about 0.4 for one that all have. The 20 keeps a small pool from seeming crowded.
         log_pool_size = math.log(len(self.pool) + 20)
         subject = {}
         for fact in weights.keys() & occurrences:
@@ -299,6 +302,7 @@ def _find_programs(initial_states: Mapping[str, Any]) -> tuple[dict[str, set[str
     host_fields: dict[str, set[str]] = {}
     plain_programs = set()
     for node, state in initial_states.items():
+        # If `with_app_state` has added the program's fields, "declared" has those of the host.
         fields = set(state.get("declared", state["fields"]))
         if fields in HOST_STATES:
             host_fields[node] = fields

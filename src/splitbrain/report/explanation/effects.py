@@ -85,6 +85,7 @@ class EffectWriter:
         linked = self._linked_outputs()
 
         is_witness = self._step.id in self._candidates.named
+        # The fields by name and the effects by index, from the most telling to the least.
         ranked: list[str | int] = [*named, *linked] if is_witness else [*linked, *named]
         ranked += [*relevant, *durable, *observations[-1:], *changed, *outputs]
         return ranked[0] if ranked else None
@@ -281,7 +282,7 @@ class EffectWriter:
             changes_data = any(own_type(item.value) != "FileSync" for item in on_files)
             yield replace(effect, essential=follows_fault and changes_data)
         if emitted:
-            items, more = self._line.format_list(emitted, 6)
+            items, more = self._line.format_list(emitted, limit=6)
             last = Phrase.join(["emits …, " if len(items) > 1 else "emits ", items[-1], more])
             whole = Phrase.join(["emits ", Phrase.join(items, ", "), more])
             forms = (last.bare, last.flat, whole.flat, whole.full)
@@ -300,11 +301,11 @@ class EffectWriter:
         linked_values = [effect["value"] for effect in linked if effect in effects]
         links = [item for item in sends if item.value in linked_values]
         shown = links or sends
-        items, more = self._line.format_list(shown, 2)
+        items, more = self._line.format_list(shown, limit=2)
         if links and len(sends) > len(items):
             more = f" and {len(sends) - len(items)} more"
         whole = Phrase.join(["sends ", Phrase.join(items, " and "), more])
-        first = self._line.most_relevant(shown, 2)[0]
+        first = self._line.most_relevant(shown, limit=2)[0]
         name = self._line.format_value(first.value, _SHORT_LIST_WIDTH).bare
         shortest = f"sends {name}, …" if len(sends) > 1 else f"sends {name}"
         return Effect("sends", (shortest, *whole), essential=bool(links))
@@ -314,14 +315,15 @@ class EffectWriter:
         for effect in outputs:
             if "reply" in effect:
                 items.append(Item(effect["value"], before=f"the result {effect['outcome']} "))
-        texts, more = self._line.format_list(items, 2)
+        texts, more = self._line.format_list(items, limit=2)
         what = Phrase.join(texts, " and ") if texts else "a packet"
         verb = "wait" if len(items) > 1 else "waits"
-        return Effect("waiting", tuple(Phrase.join([what, more, f" {verb} for the disk"])))
+        phrase = Phrase.join([what, more, f" {verb} for the disk"])
+        return Effect("waiting", (phrase.bare, phrase.flat, phrase.full))
 
     def _list_replies(self, replies: list[_TraceEffect]) -> Effect:
         items = [Item(reply["value"], before=f"{reply['outcome']} ") for reply in replies]
-        effect = _list_effect("returns ", self._line.format_list(items, 2))
+        effect = _list_effect("returns ", self._line.format_list(items, limit=2))
         operations = self._witness.operations
         is_wrong_result = any(op.offending and op.completed == self._step.id for op in operations)
         return replace(effect, essential=is_wrong_result)
@@ -341,7 +343,7 @@ class EffectWriter:
             if not is_hosts_timer(self._candidates, self._event, item.value):
                 last_by_timer[str(item.value)] = item
         if last_by_timer:
-            yield _state_effect(self._line.format_list(list(last_by_timer.values()), 2))
+            yield _state_effect(self._line.format_list(list(last_by_timer.values()), limit=2))
 
     def _list_damaged_files(self, notes: list[Any]) -> Iterator[Effect]:
         """List the simulator's notes on what a crash did to a program's files."""
@@ -356,9 +358,9 @@ class EffectWriter:
             else:
                 read_later.append(Item(note, after=" (read later)"))
         if read_later:
-            yield _loss_effect(self._line.format_list(read_later, 3))
+            yield _loss_effect(self._line.format_list(read_later, limit=3))
         if others:
-            yield _loss_effect(self._line.format_list(others, 1 if read_later else 2))
+            yield _loss_effect(self._line.format_list(others, limit=1 if read_later else 2))
 
 
 def is_restart(candidates: Candidates, step: Event) -> bool:

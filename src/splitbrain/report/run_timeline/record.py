@@ -50,7 +50,7 @@ Observed = tuple[int, str, Any, int]
 T = TypeVar("T")
 _decode = msgspec.json.Decoder().decode
 _LINES_PER_BATCH = 1024
-_LYING = "lose-unsynced"
+_LYING = "lose-unsynced"  # the disk fault that loses writes which it has acknowledged
 
 
 class _OperationRow(NamedTuple):
@@ -243,12 +243,12 @@ def record_run(run: RunResult) -> RunRecord:
         if usage.fault_with_actual_times and usage.start_time_us <= run.end_us
     ]
     return RunRecord(
-        run.scenario.raw,
-        run.scenario.nodes,
-        run.end_us,
-        untraced,
-        cluster.recorder.lines if cluster.recorder else tuple,
-        partial(initial_states, run),
+        scenario=run.scenario.raw,
+        nodes=run.scenario.nodes,
+        end_us=run.end_us,
+        untraced=untraced,
+        lines=cluster.recorder.lines if cluster.recorder else tuple,  # `tuple()` is empty
+        initial_states=partial(initial_states, run),
         facts=facts_of(run),
         history=run.history,
         usage=begun_faults,
@@ -360,7 +360,12 @@ def record_trace(
     untraced = read_part(result, "untraced", Untraced) or Untraced()
     untraced.groups = untraced.groups or _written_groups(scenario, nodes)
     record = RunRecord(
-        scenario, nodes, end_us, untraced, lambda: lines, lambda: initial_states or {}
+        scenario,
+        nodes,
+        end_us,
+        untraced,
+        lines=lambda: lines,
+        initial_states=lambda: initial_states or {},
     )
     protocols = [name for name, _ in untraced.groups] or [str(scenario.get("protocol", ":"))]
     record.is_bundled = not any(":" in name for name in protocols)  # else `module:Class`
@@ -368,6 +373,7 @@ def record_trace(
     record.counts_lost_writes = all(fault.get("fault") != _LYING for fault in plan)
     stream = _read_events(record, header, result)
     unstored_steps = _unstored_steps(record)
+    # The id of the emitting step for each observation. `unstored` has positions in this sequence.
     emitters = (event for _, _, seen, event in stream if type(seen) is not NodeEvent)
     record.facts = RunFacts(
         stream,
@@ -453,7 +459,7 @@ def _read_events(
     contracts = result.get("contracts")
     faults = RecordedUsages(header, result)
     visitors: set[str] = set()  # twins and administrative commands, whose stops are no faults
-    stopping: set[str] = set()
+    stopping: set[str] = set()  # the programs that have been sent SIGTERM since their boot
     for event in record.events_with(*texts):
         at_us = event["t"]
         node = event["node"]
@@ -478,11 +484,8 @@ def _read_events(
             data = effect["observe"]
             observation = revive(data, contracts)
             stream.append((at_us, node, observation, event_id))
-            if (
-                isinstance(data, dict)
-                and data.get("stream") == "simulator"
-                and is_routine(observation)
-            ):
+            is_from_simulator = isinstance(data, dict) and data.get("stream") == "simulator"
+            if is_from_simulator and is_routine(observation):
                 _read_program_note(record.programs, stopping, at_us, node, data["text"])
     record.usage = faults.usages
     record.history.extend(_read_history(replay, record.untraced))
@@ -507,6 +510,7 @@ def _read_history(replay: OperationReplay, untraced: Untraced) -> Iterator[Opera
         row = _OperationRow(*stored)
         rows[row.id] = row
     for _, row in sorted(rows.items()):
+        # `ending` is the kind of the outcome, or None if the operation has not completed.
         outcome = row.ending and Outcome(row.ending, revive(row.value))
         call = revive(row.call)
         yield OperationRecord(row.id, row.node, call, row.invoked_us, row.completed_us, outcome)

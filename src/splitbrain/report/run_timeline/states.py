@@ -22,6 +22,10 @@ from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.sim.trace.query import value_type_name
 from splitbrain.sim.trace.replay import UP_AFTER, StateReplay
 
+# A watched log is that of a real server, which the scenario's `watch` script reads from time to
+# time. Each such reading may show the effects of several steps. In a delta, a log's change is
+# {"~first": its first index, "~from": the first changed index, "~entries": the entries from there}.
+
 CANDIDATES = ("candidate", "precandidate", "pre_candidate", "pre-candidate")
 
 
@@ -204,6 +208,8 @@ def _log_terms(replay: StateReplay, node: str) -> dict[int, int]:
 
 
 class _Reader:
+    """Replays steps in order, and collects their changes in ``states``."""
+
     def __init__(
         self,
         groups: Mapping[str, int],
@@ -220,12 +226,12 @@ class _Reader:
         self._watched = _watched_nodes(initial)
         self._leaders: dict[tuple[int, int], str] = {}  # by group and term
         self._standings: dict[str, _Standing] = {}
-        self._commits: dict[str, int] = {}
+        self._commits: dict[str, int] = {}  # each node's commit index
         # By group: the highest commit index, and the entries that were seen to commit.
         self._highest: dict[int, int] = defaultdict(int)
         self._committed: dict[int, dict[int, Commit]] = defaultdict(dict)
         self._unread: set[str] = set()  # watched nodes with no sign of a reading since their boot
-        self._sliced: set[str] = set()
+        self._sliced: set[str] = set()  # nodes whose log indexes are unknown; see `States`
 
     def add(self, node: str, step: _Step) -> None:
         log_step = step  # for a watched log, the step as if it were the leader's message
@@ -264,7 +270,8 @@ class _Reader:
     def _note_role(self, node: str, step: _Step, cause: _Step) -> None:
         """Note a change of role or term. ``cause`` is the step as the trace has it."""
         fields = self._replay.fields(node)
-        role = fields.get("role") if UP_AFTER.get(step.kind, True) else ""
+        is_up = UP_AFTER.get(step.kind, True)
+        role = fields.get("role") if is_up else ""
         standing = _Standing(role.lower() if isinstance(role, str) else "", _term_of(fields))
         if step.id in self._undone_steps:
             if "role" in (step.delta or ()) and standing.role != "leader":
@@ -299,7 +306,8 @@ class _Reader:
         leader = self._leaders.get((self._groups[node], term), node)
         has_followed = delta["log"].get("~entries") or self._is_truncation(node, delta["log"])
         is_from_leader = leader != node and (step.src == leader or has_followed)
-        return msgspec.structs.replace(step, kind="message" if is_from_leader else "", src=leader)
+        kind = "message" if is_from_leader else ""  # "" marks a change that no leader caused
+        return msgspec.structs.replace(step, kind=kind, src=leader)
 
     def _is_truncation(self, node: str, change: Mapping[str, Any]) -> bool:
         """Return whether a watched log has lost its end, other than to a crash or a snapshot."""
@@ -345,7 +353,8 @@ class _Reader:
             return
         servers = self._servers_with(node)
         copies = sum(self._term_at(server, index) == term for server in servers)
-        if copies == len(servers) // 2 + 1:
+        majority = len(servers) // 2 + 1
+        if copies == majority:
             late_copy = LateCopy(step.t, step.src or "", current_term)
             self.states.late_copies[self._groups[node], index, term] = late_copy
 
@@ -362,6 +371,7 @@ class _Reader:
     def _find_overwrites(self, node: str, step: _Step, change: Any) -> list[Overwrite]:
         """Return the entries that a change to the log removes. Call this before applying it."""
         first, entries = _entries_of(self._replay.fields(node).get("log"))
+        # The log keeps nothing before the index `kept_from`, and has `new` from the index `start`.
         if isinstance(change, dict) and "~from" in change:
             start = change["~from"]
             new = change["~entries"]
@@ -439,6 +449,7 @@ def _message_carries(step: _Step, entry: Any) -> bool:
 def _term_of(fields: Mapping[str, Any]) -> int:
     for name in TERM_FIELDS:
         value = fields.get(name)
+        # A ballot is a list that begins with its number.
         number = value[0] if isinstance(value, list) and value else value
         if type(number) is int:
             return number
@@ -451,11 +462,13 @@ def _entries_of(log: Any) -> tuple[int, list[Any]]:
         return log["first"], log["entries"]
     if not (isinstance(log, list) and log):
         return 1, []
-    return (0 if log[0] is None or _entry_term(log[0]) == 0 else 1), log
+    has_sentinel = log[0] is None or _entry_term(log[0]) == 0
+    first_index = 0 if has_sentinel else 1
+    return first_index, log
 
 
 def _entry_term(entry: Any) -> int | None:
-    if isinstance(entry, list) and len(entry) == 2:
+    if isinstance(entry, list) and len(entry) == 2:  # a pair of a term and a command
         entry = {"term": entry[0]}
     term = entry.get("term") if isinstance(entry, dict) else None
     return term if type(term) is int else None

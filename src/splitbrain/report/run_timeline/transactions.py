@@ -39,6 +39,8 @@ if TYPE_CHECKING:
     from splitbrain.report.diagnosis.model import Cause
     from splitbrain.report.run_timeline.record import RunRecord
 
+# A transaction's `outcome` is True for a commit, False for an abort, and None while undecided.
+
 _LONG_DOUBT = 3
 """A period in doubt is notable if it lasts more than this many round trips."""
 
@@ -146,7 +148,7 @@ class Transactions:
         participants = format_nodes(transaction.participants)
         text = f"{coordinator} begins {self.names[tx]} with {participants}"
         return Fact(
-            transaction.began_us, "transaction", joined, (coordinator,), text, tx, is_minor=True
+            transaction.began_us, "transaction", joined, (coordinator,), text, key=tx, is_minor=True
         )
 
     def _doubt_facts(
@@ -215,7 +217,9 @@ class Transactions:
                 continue
             recipients = self._recipients(start.node, start.at_us, end_us)
             if recipients and recipients.isdisjoint(no_voters):  # an untraced run shows no sends
-                yield Fact(end_us, "doubt", _describe_unasked, (start.node,), peer, (tx, peer))
+                yield Fact(
+                    end_us, "doubt", _describe_unasked, (start.node,), text=peer, key=(tx, peer)
+                )
 
     def _recipients(self, sender: str, from_us: int, to_us: int) -> set[str]:
         return {
@@ -235,8 +239,8 @@ class Transactions:
 
     def _round_trip_us(self) -> float:
         """Return the usual time from asking a remote participant until its vote arrives."""
-        until_counted: list[int] = []
-        estimated_from_votes: list[int] = []
+        until_counted: list[int] = []  # round trips that end when the coordinator counts a vote
+        estimated_from_votes: list[int] = []  # round trips inferred from when the nodes voted
         for transaction in self.found.values():
             began_us = transaction.began_us
             if not transaction.participants:
@@ -339,7 +343,13 @@ class Transactions:
         describe = _describe_conflicts if transaction.outcome else _describe_no_votes
         text = f"{votes} on {self.names[transaction.tx]}{because}"
         return Fact(
-            first_us, "transaction", describe, tuple(voters), text, transaction.tx, causes=causes
+            first_us,
+            "transaction",
+            describe,
+            tuple(voters),
+            text,
+            key=transaction.tx,
+            causes=causes,
         )
 
     def _describe_lock(self, cause: Cause, voters: Sequence[str]) -> str:
@@ -355,7 +365,7 @@ class Transactions:
                 does, did = ("commits", "aborted") if is_commit else ("aborts", "committed")
                 first_decider = _first_decision(transaction).node
                 text = f"{node} {does} {self.names[tx]}, which {first_decider} has {did}"
-                yield Fact(at_us, "transaction", _describe_conflicts, (node,), text, tx)
+                yield Fact(at_us, "transaction", _describe_conflicts, (node,), text, key=tx)
 
     def _abort_reason(
         self, transaction: Transaction, steps: Mapping[int, Any], silent: Sequence[str]
@@ -364,18 +374,17 @@ class Transactions:
         aborted_us, node, _, event = _first_decision(transaction)
         step = steps.get(event, {})
         sender = step.get("src")
-        is_involved = transaction.coordinator in (node, sender)
-        if is_involved and self._named.has_crashed(
+        involves_coordinator = transaction.coordinator in (node, sender)
+        if involves_coordinator and self._named.has_crashed(
             transaction.coordinator, transaction.began_us, aborted_us
         ):
             return f"{transaction.coordinator} crashed before it decided"
         if silent:
             # Only a timer that was set at the beginning is the vote timeout; others may poll.
-            armed = steps.get(step["cause"], {})
+            setting_step = steps.get(step["cause"], {})
             missing = f"no vote from {format_nodes(silent)}"
-            if armed.get("t") == transaction.began_us and (
-                timeout_us := timer_length_us(armed, step)
-            ):
+            is_vote_timer = setting_step.get("t") == transaction.began_us
+            if is_vote_timer and (timeout_us := timer_length_us(setting_step, step)):
                 return f"{missing} within the vote timeout ({duration(timeout_us)})"
             return f"{missing} after {duration(aborted_us - transaction.began_us)}"
         # A watched script's timer may as well be a sleep, or its thread's turn to run.
@@ -383,7 +392,7 @@ class Transactions:
             return f"{node} times out"
         yes_voters = _yes_voters(transaction, aborted_us)
         is_asked = (sender or "") in yes_voters and node not in yes_voters
-        if is_asked and transaction.coordinator not in (node, sender):
+        if is_asked and not involves_coordinator:
             return f"{node} has not voted yet when it hears from {sender}, who is in doubt"
         return f"{node} decides so on a message from {sender}" if sender else ""
 
