@@ -275,9 +275,8 @@ def _repeats(group: Sequence[Step], step: Step) -> bool:
     if (step.kind, step.location) != (last.kind, last.location) or not step.nodes or last.witness:
         return False
     if step.nodes == first.nodes == last.nodes:
-        is_same_action = _action(step, step.label, senders="") == _action(
-            last, last.label, senders=""
-        )
+        without_sender = _action(step, step.label, senders="")
+        is_same_action = without_sender == _action(last, last.label, senders="")
         return is_same_action and (step.sender != last.sender or step.effects == last.effects)
     nodes_with_step = {member.nodes for member in (*group, step)}
     is_one_more_node = len(step.nodes) == 1 and len(nodes_with_step) > len(group)

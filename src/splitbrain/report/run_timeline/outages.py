@@ -150,8 +150,8 @@ class _Outages:
             in_gap = operations[bisect_left(starts, gap.from_us) : bisect_right(starts, gap.to_us)]
             asked = [operation for operation in in_gap if operation not in self._claimed]
             failed = [operation for operation in asked if operation.kind != "ok"]
-            # An outage is lasting if none of these requests succeeds after it. That of a client is
-            # reported in any case, but that of a type only if it is lasting.
+            # An outage is lasting if none of these requests succeeds after it. The outage of a type
+            # counts only if it is lasting, whereas that of a client may have ended.
             is_lasting = gap.to_us > last_ok_us and len(failed) >= _MIN_LASTING_FAILURES
             if not failed or not (clients or is_lasting):
                 continue

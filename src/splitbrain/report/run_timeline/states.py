@@ -22,7 +22,7 @@ from splitbrain.sim.cluster.recorder import encode_json
 from splitbrain.sim.trace.query import value_type_name
 from splitbrain.sim.trace.replay import UP_AFTER, StateReplay
 
-# A watched log is that of a real server, which the scenario's `watch` script reads from time to
+# A watched log is that of a program, which the scenario's `watch` script reads from time to
 # time. Each such reading may show the effects of several steps. In a delta, a log's change is
 # {"~first": its first index, "~from": the first changed index, "~entries": the entries from there}.
 

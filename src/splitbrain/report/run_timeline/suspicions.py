@@ -29,11 +29,11 @@ from splitbrain.sim.check.observation_kinds import documented_kind
 from splitbrain.sim.check.suspicion_timeline import PairRecord, Span
 from splitbrain.sim.check.suspicions import MonitoredPair, Suspicion
 
-# In the fact of a suspicion, `nodes` has the monitor, `text` the peer, and `label` the detector if
-# several are compared. `describe` tells the kinds of suspicion apart.
-
 if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
+
+# In the fact of a suspicion, `nodes` has the monitor, `text` the peer, and `label` the detector if
+# several are compared. `describe` tells the kinds of suspicion apart.
 
 
 class _Mistake(NamedTuple):
