@@ -349,7 +349,7 @@ class HostFaults:
         limit, writers = self.model.assumptions.max_failures, self._crash_targets
         planned = (*self.scenario.faults, *others)
         restart = f.Crash(at_us=line.heal_us - draw.grain_us, until_us=line.heal_us, targets=())
-        # Add the writers in turn, from a random one on, for as long as the limit allows.
+        # Add the writers in turn, from a random one on, skipping any that would exceed the limit.
         first = draw.choice(range(len(writers))) if limit else 0
         for node in writers[first:] + writers[:first]:
             wider = replace(restart, targets=restart.targets + f.node_targets([node]))

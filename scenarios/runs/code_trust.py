@@ -38,7 +38,7 @@ def importing_for(
     import_dirs = [str(Path(source).parent)] if isinstance(source, str) else []
     # Resolving would let a relative path or a symlink match a copy of the run anywhere.
     recorded = Path(str(written)) if trusted is None else Path(str(written)).resolve()
-    # The run has moved, so search the scenario's directory only if the run is inside it.
+    # If the run has moved, search the scenario's directory only if the run is inside it.
     if recorded != folder:
         import_dirs = [path for path in import_dirs if folder.is_relative_to(Path(path).resolve())]
     if trusted is not None:

@@ -244,7 +244,7 @@ def _bca_tail_probabilities(
 
 
 def _bca_acceleration(samples: Sequence[T], statistic: Callable[[Sequence[T]], float]) -> float:
-    """Estimate the statistic's skewness by the jackknife, leaving out one sample at a time."""
+    """Estimate the BCa acceleration, a sixth of the statistic's skewness, by the jackknife."""
     items = list(samples)
     left_out = [statistic(items[:i] + items[i + 1 :]) for i in range(len(items))]
     centre = math.fsum(left_out) / len(left_out)

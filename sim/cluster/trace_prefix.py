@@ -3,7 +3,7 @@
 If two runs are identical up to some time, the second need not encode that part again:
 
     recorder = PrefixRecorder(header, earlier)   # the first run's event lines
-    cluster.record(recorder)
+    cluster.attach_recorder(recorder)
     cluster.start()
     cluster.run_until(moment - 1)
     recorder.start_recording(cluster)            # record in full from here on

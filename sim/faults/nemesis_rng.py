@@ -107,7 +107,7 @@ class FaultSampler:
         if self.options.for_us is not None:
             return at_us, min(at_us + self.draw_duration(self.options.for_us), self.end_us)
         half = int((self.end_us - self.start_us) * self.intensity) // 2
-        halvings = self.rng.randrange(5)  # makes short faults as likely as long ones
+        halvings = self.rng.randrange(5)  # favours short faults
         longest = max(1, (half // self.granularity_us) >> halvings)
         length = self.granularity_us * (1 + self.rng.randrange(longest))
         return at_us, min(at_us + length, self.end_us)

@@ -22,8 +22,8 @@ from splitbrain.sim.programs.python.scripts.interpreter import Interpreter
 _COMMANDS_PER_TIME_SCALE = 3
 _MIN_INTERVAL_US = 20 * MS
 _MAX_ESTIMATE_US = 1500 * MS  # a later first election is often due to a sleep at the start
-# The mean interval is at least the run's age divided by this, so that a wrong estimate of the time
-# scale cannot flood a long run.
+# If the time scale is estimated, the mean interval is at least the run's age divided by this, so
+# that a wrong estimate cannot flood a long run.
 _MAX_COMMANDS_PER_AGE = 100
 _MAX_PENDING = 3  # calls that wait for a commit must not use up the server's workers
 _MAX_RESULT = 80  # characters

@@ -34,7 +34,7 @@ _DISRUPTIONS = ("crash", "pause", "clock", "disk", "leave", "join")
 # Limits on the events that are decoded, which bound the cost for a long trace.
 _RECENT = 700  # the last events before the violation
 _AROUND_WITNESS = 60  # the neighbours on each side of a witness event, and its chain of causes
-_PER_SEARCH = 100  # the last matches of each search through the whole trace
+_PER_SEARCH = 100  # the last matches of each search; a fifth as many first mentions are added
 _MAX_SHUTDOWNS = 9  # the last crashes whose preceding step is included
 _MAX_LOSSES = 3
 # The weights of the facts that the check named. Other facts of its events are `INCIDENTAL`.
