@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence, Sized
+from itertools import islice
 from typing import Any, NamedTuple
 
 from splitbrain.report.maelstrom import maelstrom_lines
@@ -33,9 +34,8 @@ def metric_lines(metrics: Mapping[str, Any], max_lines: int | None = None) -> It
         shown = lines if family in ("elections", "maelstrom") else lines[:max_lines]
         if family == "operations" and (metric["unavailable"]["windows"] or not metric["ok"]):
             # The first of these lines has the total unavailability, which is never cut off.
-            total = next(_unavailable(metric["unavailable"], metric["ok"]))
-            if total not in shown:
-                shown.append(total)
+            total_lines = islice(_unavailable(metric["unavailable"], metric["ok"]), 1)
+            shown += [line for line in total_lines if line not in shown]
         yield from ("", *shown)
         if len(shown) < len(lines):
             yield f"  and more: see {family} in result.json"
